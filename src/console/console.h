@@ -20,10 +20,12 @@ struct console_options {
     const char *profile;          /* Profile name, shown in the prompt, or NULL. */
     const char *user, *password;  /* Credentials, or NULL for none. */
     const char *format;           /* Output format from -w, or NULL for a table. */
-    /* The values of --file and --ca, or NULL. They are passed to child processes together with
-     * `profile`, so that the children trust the same CA. */
+    /* The configuration file from --file and the CA certificate file from --ca. Each may be NULL.
+     * Child processes receive both paths and the profile name, so that they trust the same CA as
+     * this process. */
     const char *file, *authority;
-    /* NULL-terminated lines from -c, or NULL to read standard input. */
+    /* The lines that were given with -c, as an array that ends with a NULL pointer. If `commands`
+     * itself is NULL, the console reads its lines from standard input. */
     const char *const *commands;
     const volatile sig_atomic_t *stop; /* Optional flag that becomes nonzero when the node stops. */
     bool in_node; /* True in the console of `usher node`, where Ctrl-D closes only the console. */

@@ -6,7 +6,8 @@
 
 #include "console/client/client.h"
 
-/* How long NOQUORUM is retried. A normal election finishes within this time. */
+/* How long the client retries a request that fails with the error NOQUORUM. A normal leader
+ * election finishes within this time. */
 #define CLIENT_QUORUM_MS 3000
 /* The pause before a request is retried. */
 #define CLIENT_RETRY_MS  50
@@ -26,7 +27,7 @@ struct client {
     bool session;        /* True if a console session is open on this connection. */
     unsigned sessions;   /* Number of sessions opened so far. */
 
-    struct buf prompt;      /* The node's latest status for the prompt, as JSON. */
+    struct buf prompt;      /* The node's latest status as JSON, shown in the console's prompt. */
     unsigned prompts;       /* Number of status requests (USHER.PROMPT) not yet answered. */
     uint64_t prompt_ms;     /* Time when the oldest pending USHER.PROMPT was sent. */
     unsigned stale_streams; /* Number of timed-out requests whose late output must be skipped. */

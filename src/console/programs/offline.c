@@ -36,7 +36,8 @@ void offline_run(struct offline *o)
     }
 }
 
-/* Undoes offline_open(). It waits for the libuv handles to close before it closes the loop. */
+/* Undoes offline_open(). The event loop runs until its libuv handles have closed, and is then
+ * closed itself. */
 void offline_close(struct offline *o)
 {
     env_uv_free(o->env);

@@ -1,6 +1,6 @@
 /* Produces help, the manual page and shell completions without a node, using
- * lua/console/offline_help.lua. Like a node, it first registers the commands of the default policy
- * and of the built-in scripts. */
+ * lua/console/offline_help.lua. To learn which commands exist, this file loads the default policy
+ * and the built-in scripts, as a node does when it starts. */
 #include "console/programs/program.h"
 
 #include <lauxlib.h>
@@ -24,25 +24,26 @@
 
 /* ---- Commands and usage texts ---- */
 
-/* Loads the default policy and the built-in scripts into the registry, and writes its commands as a
- * JSON array. */
+/* Loads the default policy and the built-in scripts, which add their commands to the registry `r`.
+ * Then appends the definitions of all those commands to `json` as an array. */
 static int add_definitions(struct offline *o, struct registry *r, struct buf *json, struct error *e)
 {
-    const struct policy_options po = { .seed = { 1, 2 } };
+    /* No command is executed here, so the random seed does not matter. */
+    const struct policy_options policy_settings = { .seed = { 1, 2 } };
     struct policy *p = NULL;
     struct scripts *scripts = NULL;
-    int code = policy_new(&po, r, &p, e);
-    const struct scripts_options so = { .env = o->env,
-                                        .registry = r,
-                                        .policy = p,
-                                        .config_json = span_of("{}"),
-                                        .profile = "default",
-                                        .version = USHER_VERSION,
-                                        /* No user script runs here. The limits only have to be high
-                                         * enough to load the built-in commands. */
-                                        .memory_max = 64 << 20,
-                                        .instructions_max = 1000000000 };
-    code = code != 0 ? code : scripts_new(&so, &scripts, e);
+    int code = policy_new(&policy_settings, r, &p, e);
+    const struct scripts_options settings = { .env = o->env,
+                                              .registry = r,
+                                              .policy = p,
+                                              .config_json = span_of("{}"),
+                                              .profile = "default",
+                                              .version = USHER_VERSION,
+                                              /* No user script runs here. The limits only have to
+                                               * be high enough to load the built-in commands. */
+                                              .memory_max = 64 << 20,
+                                              .instructions_max = 1000000000 };
+    code = code != 0 ? code : scripts_new(&settings, &scripts, e);
     buf_put_u8(json, '[');
     for (size_t i = 0; code == 0 && i < registry_count(r); i++) {
         json_put_comma(json);
@@ -104,7 +105,8 @@ static void set_file_field(lua_State *L, const char *key, const char *name)
 }
 
 /* Pushes the input table for lua/console/offline_help.lua. It has the command definitions, the
- * usage text, the codecs, and the source text of the `help` and `complete` commands. */
+ * usage text, the Lua module `engine.codecs`, and the source text of the `help` and `complete`
+ * commands. */
 static void push_source(lua_State *L, const struct helper_call *c)
 {
     lua_createtable(L, 0, 3);
@@ -145,8 +147,9 @@ static int call_helper(lua_State *L)
     /* The four results are the text, error message, error code and hint. */
     const char *text = lua_tostring(L, -4), *message = lua_tostring(L, -3);
     if (text == NULL) {
+        const char *hint = lua_tostring(L, -1);
         error_set(c->e, ERR_NOTFOUND, "%s", message != NULL ? message : "?");
-        error_hint(c->e, "%s", lua_tostring(L, -1) != NULL ? lua_tostring(L, -1) : "usher help");
+        error_hint(c->e, "%s", hint != NULL ? hint : "usher help");
     } else if (*text != 0) {
         (void)puts(text);
     }
@@ -170,6 +173,7 @@ static int print_lua_result(const char *function, const char *text, struct span 
         struct helper_call c = { function, usage, text, buf_span(&commands), answer, e };
         lua_pushcfunction(L, call_helper);
         lua_pushlightuserdata(L, &c);
+        /* call_helper() can also report an error in `e` without raising a Lua error. */
         code = lua_pcall(L, 1, 0, 0) == LUA_OK
                    ? e->code
                    : error_set(e, ERR_INTERNAL, "%s", lua_tostring(L, -1));

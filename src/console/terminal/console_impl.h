@@ -13,11 +13,13 @@ struct console {
     struct client_hooks hooks;
     struct buf statement; /* The lines of an unfinished statement. */
     struct span running;  /* The statement that the node is running. */
-    unsigned sessions;    /* The value of client_sessions() after the last statement. */
-    bool failed;          /* True if any statement has failed. */
-    bool typed;           /* True if a person types the lines in a terminal. */
-    bool timing;          /* True after `timing on`. */
-    FILE *output;         /* The file of the current statement's `> FILE`, or NULL. */
+    /* The number of sessions that the client had opened when the last statement ended. If the
+     * number has grown since then, the client has reconnected and the user's variables are lost. */
+    unsigned sessions;
+    bool failed;  /* True if any statement has failed. */
+    bool typed;   /* True if a person types the lines in a terminal. */
+    bool timing;  /* True if each statement's duration is printed (`timing on`). */
+    FILE *output; /* The file that `> FILE` redirects this statement to, or NULL. */
     bool leave;
     bool exited; /* True if a statement called exit(n), with n in `exit_status`. */
     int exit_status;

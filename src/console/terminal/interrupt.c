@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 static volatile sig_atomic_t count;
-static int ends[2] = { -1, -1 };
+static int wake_pipe[2] = { -1, -1 }; /* The read end and the write end. */
 static struct sigaction old_int, old_stop, old_quit;
 static bool guarded;
 
@@ -18,16 +18,17 @@ static void on_interrupt(int number)
     int saved = errno;
     (void)number;
     count = count + 1;
-    (void)!write(ends[1], "", 1);
+    (void)!write(wake_pipe[1], "", 1);
     errno = saved;
 }
 
-/* Starts counting Ctrl-C presses. If `guard` is true, SIGTSTP and SIGQUIT are ignored too. Returns
- * false if the wakeup pipe cannot be created. */
+/* Starts counting Ctrl-C presses. If `guard` is true, it also makes the process ignore Ctrl-Z
+ * (SIGTSTP) and Ctrl-\ (SIGQUIT). Returns false if it cannot create the pipe through which the
+ * signal handler wakes poll(). */
 bool interrupt_catch(bool guard)
 {
     struct sigaction on = { .sa_handler = on_interrupt }, ignore = { .sa_handler = SIG_IGN };
-    if (ends[0] < 0 && pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0) {
+    if (wake_pipe[0] < 0 && pipe2(wake_pipe, O_CLOEXEC | O_NONBLOCK) != 0) {
         return false;
     }
     count = 0;
@@ -54,7 +55,7 @@ void interrupt_release(void)
 void interrupt_clear(void)
 {
     char drain[64];
-    while (read(ends[0], drain, sizeof drain) > 0) {
+    while (read(wake_pipe[0], drain, sizeof drain) > 0) {
     }
     count = 0;
 }
@@ -65,4 +66,4 @@ unsigned interrupt_count(void) { return (unsigned)count; }
 /* Returns the address of the interrupt count, for code that polls it. */
 const volatile sig_atomic_t *interrupt_counter(void) { return &count; }
 
-int interrupt_fd(void) { return ends[0]; }
+int interrupt_fd(void) { return wake_pipe[0]; }

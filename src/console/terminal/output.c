@@ -1,7 +1,8 @@
 /* Handles errors on standard output. A response that cannot be written makes the process fail.
  *
- * SIGPIPE is ignored so that a lost connection to a node is an ordinary error. A closed pipe
- * therefore shows up as EPIPE, and this file then raises SIGPIPE to exit as other Unix tools do. */
+ * The process ignores SIGPIPE, so that a lost connection to a node does not kill it. As a side
+ * effect, a write to a closed output pipe fails with EPIPE. This file then restores the default
+ * action of SIGPIPE and raises the signal, so that the process exits as other Unix tools do. */
 #include "console/terminal/terminal_io.h"
 
 #include <errno.h>
@@ -15,7 +16,7 @@
 #include "console/console.h"
 #include "console/terminal/render.h"
 
-static bool optional;
+static bool errors_ignored;
 
 /* Opens /dev/null on each closed standard descriptor, so that a socket opened later cannot become
  * descriptor 0, 1 or 2. */
@@ -24,13 +25,14 @@ void output_open(void)
     for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
         /* If `fd` is closed, it is the lowest free descriptor, so open() reuses it. */
         if (fcntl(fd, F_GETFD) < 0) {
-            /* Standard output is opened read-only, so that writes to it still fail. */
+            /* Only standard error gets a writable /dev/null. If standard output was closed, writes
+             * to it must keep failing, so that the lost output is reported. */
             (void)open("/dev/null", fd == STDERR_FILENO ? O_WRONLY : O_RDONLY);
         }
     }
 }
 
-void output_optional(void) { optional = true; }
+void output_optional(void) { errors_ignored = true; }
 
 /* Ends the process after writing to standard output has failed with the errno value `why`. */
 static void exit_on_write_error(int why)
@@ -47,13 +49,15 @@ static void exit_on_write_error(int why)
     _exit(EXIT_FAILED);
 }
 
+/* Flushes `out`. If this or an earlier write has failed, exits the process, unless
+ * output_optional() was called. */
 void output_flush(FILE *out)
 {
     int why = fflush(out) != 0 ? errno : 0;
     if (why == 0 && ferror(out) != 0) {
         why = EIO; /* An earlier write failed, and its errno is lost. */
     }
-    if (why != 0 && !optional) {
+    if (why != 0 && !errors_ignored) {
         exit_on_write_error(why);
     }
 }

@@ -9,7 +9,15 @@
 #include <termios.h>
 #include <unistd.h>
 
-/* Returns the terminal's height, or 24 if it is unknown. */
+enum { KEY_CTRL_C = 3, KEY_CTRL_D = 4, KEY_ESCAPE = 27 };
+
+/* The terminal escape sequences that the pager's prompt uses. */
+#define REVERSE_VIDEO "\33[7m"
+#define NORMAL_VIDEO  "\33[0m"
+#define ERASE_LINE    "\r\33[K"
+
+/* Returns the terminal's height. Returns 24 if the height is unknown or is less than 3 lines, which
+ * is too small for paging. */
 static int screen_lines(FILE *out)
 {
     struct winsize size;
@@ -56,8 +64,8 @@ static char read_key(void)
     }
 }
 
-/* Shows the pager's prompt and waits for a key. Returns how many more lines to show, or 0 for the
- * keys that quit: q, Ctrl-C (3), Ctrl-D (4) and Esc (27). */
+/* Shows the pager's prompt and waits for a key. Returns how many more lines to show: 1 for Enter or
+ * j, 0 for a key that quits, and a page for any other key. */
 static size_t ask_for_more(FILE *out, size_t shown, size_t lines, int screen, bool color)
 {
     char text[80];
@@ -68,15 +76,17 @@ static size_t ask_for_more(FILE *out, size_t shown, size_t lines, int screen, bo
     if (ioctl(fileno(out), TIOCGWINSZ, &size) == 0 && n >= size.ws_col) {
         (void)snprintf(text, sizeof text, "-- more (q: quit) --");
     }
-    (void)fprintf(out, "%s%s%s", color ? "\33[7m" : "", text, color ? "\33[0m" : "");
+    (void)fprintf(out, "%s%s%s", color ? REVERSE_VIDEO : "", text, color ? NORMAL_VIDEO : "");
     (void)fflush(out);
     char key = read_key();
-    (void)fputs("\r\33[K", out);
+    (void)fputs(ERASE_LINE, out);
     if (key == '\n' || key == '\r' || key == 'j') {
         return 1;
     }
-    /* Any key that does not quit shows the next page. */
-    return key == 'q' || key == 'Q' || key == 3 || key == 4 || key == 27 ? 0 : (size_t)screen - 2;
+    bool quits =
+        key == 'q' || key == 'Q' || key == KEY_CTRL_C || key == KEY_CTRL_D || key == KEY_ESCAPE;
+    /* A page leaves two lines of the screen for the prompt and the previous page's last line. */
+    return quits ? 0 : (size_t)screen - 2;
 }
 
 /* Prints `text` one screen at a time. Returns false without printing if it fits on one screen or if
@@ -99,7 +109,8 @@ bool pager_show(FILE *out, struct span text, bool color)
     while (next_lines > 0 && at < text.len) {
         size_t end = skip_lines(text, at, next_lines);
         (void)fwrite(text.data + at, 1, end - at, out);
-        shown += next_lines < lines - shown ? next_lines : lines - shown;
+        size_t remaining = lines - shown;
+        shown += next_lines < remaining ? next_lines : remaining;
         at = end;
         next_lines = at < text.len ? ask_for_more(out, shown, lines, screen_height, color) : 0;
     }

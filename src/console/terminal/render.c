@@ -1,8 +1,9 @@
-/* Prints responses and errors, and calls line_help.lua. If a response cannot be formatted, its raw
- * JSON is printed so that no data is lost.
+/* Prints responses and errors, and calls the line editing helpers in line_help.lua. If a response
+ * cannot be formatted, its raw JSON is printed so that no data is lost.
  *
- * The Lua state belongs to the client and runs only built-in files, so it has the standard
- * libraries. `require "console.NAME"` loads a built-in module. */
+ * The renderer has its own Lua state in the client process. That state runs only built-in files, so
+ * it needs no sandbox and has all of Lua's standard libraries. `require "console.NAME"` loads a
+ * built-in module. */
 #include "console/terminal/render.h"
 
 #include <dirent.h>
@@ -21,11 +22,14 @@
 #include "console/terminal/terminal_io.h"
 #include "sandbox/lua_json.h"
 
+/* The terminal escape sequence that moves to the start of the line and erases the line. */
+#define ERASE_LINE "\r\33[K"
+
 struct render {
     lua_State *L;
     FILE *out;
     const char *format;
-    struct buf columns; /* Column names from a `columns` frame, for the output that follows. */
+    struct buf columns; /* The column names that the node last sent, for the tables that follow. */
     char command[32];   /* The command whose responses are being printed, or "". */
     bool tty, color, paged;
     bool progress; /* True while a progress line is on the screen. */
@@ -37,8 +41,9 @@ static const char *const formats[] = { "table", "json", "lua", "csv", NULL };
 static int load_embedded(lua_State *L)
 {
     const struct embed_file *file = lua_touserdata(L, lua_upvalueindex(1));
-    lua_pushfstring(L, "=%s.lua", file->name);
-    if (luaL_loadbufferx(L, file->text, file->len, lua_tostring(L, -1), "t") != LUA_OK) {
+    /* The leading "=" makes Lua show the name unchanged in error messages. */
+    const char *chunk_name = lua_pushfstring(L, "=%s.lua", file->name);
+    if (luaL_loadbufferx(L, file->text, file->len, chunk_name, /*mode=*/"t") != LUA_OK) {
         return lua_error(L);
     }
     lua_call(L, 0, 1);
@@ -55,7 +60,7 @@ static void store_module(lua_State *L, const char *name)
 }
 
 /* Implements the Lua function list(folder), which returns the names in a folder. The names of
- * subfolders end with "/". */
+ * subfolders end with "/". The list is empty if the folder cannot be opened. */
 static int list_folder(lua_State *L)
 {
     DIR *folder = opendir(luaL_checkstring(L, 1));
@@ -83,8 +88,8 @@ static int builtin_source(lua_State *L)
     return 1;
 }
 
-/* Gives the Lua module line_help.lua its C functions, in the module's field `native`: the JSON
- * functions, list() and source(). */
+/* Sets the field `native` of the Lua module line_help.lua to a table of C functions. The table is
+ * the JSON library with two added functions, list() and source(). */
 static void open_native(lua_State *L)
 {
     static const luaL_Reg functions[] = { { "list", list_folder },
@@ -108,6 +113,7 @@ static int open_state(lua_State *L)
         if (strncmp(f->name, "console/", strlen("console/")) == 0 ||
             strcmp(f->name, "usher/money") == 0 || strcmp(f->name, "engine/currencies") == 0 ||
             strcmp(f->name, "engine/csv_syntax") == 0) {
+            /* preload[module name] = loader. The module name has dots instead of slashes. */
             luaL_gsub(L, f->name, "/", ".");
             lua_pushlightuserdata(L, (void *)(uintptr_t)f);
             lua_pushcclosure(L, load_embedded, 1);
@@ -136,6 +142,7 @@ int render_format(struct render *r, const char *format, struct error *e)
     return ERR_BADARG;
 }
 
+/* Sends further output to `out`, and decides whether to use color there. */
 void render_set_output(struct render *r, FILE *out)
 {
     const char *term = getenv("TERM");
@@ -144,6 +151,7 @@ void render_set_output(struct render *r, FILE *out)
     r->color = r->tty && getenv("NO_COLOR") == NULL && term != NULL && strcmp(term, "dumb") != 0;
 }
 
+/* Creates a renderer that prints to `out` in the given format, and stores it in *result. */
 int render_new(const char *format, FILE *out, struct render **result, struct error *e)
 {
     struct render *r = mem_zalloc(sizeof *r);
@@ -208,7 +216,8 @@ struct render_job {
     struct span kind, json, columns;
 };
 
-/* Pushes the decoded JSON text, or an empty table if the text is empty. [-0, +1] MAY_RAISE */
+/* Pushes the decoded JSON text, or an empty table if the text is empty. It may raise a Lua
+ * error. */
 static void push_json(lua_State *L, struct span text)
 {
     if (text.len == 0) {
@@ -218,7 +227,8 @@ static void push_json(lua_State *L, struct span text)
     }
 }
 
-/* Pushes a table that describes the output: format, size, color and command. [-0, +1] MAY_RAISE */
+/* Pushes a table that describes the output: format, size, color and command. It may raise a Lua
+ * error. */
 static void push_context(lua_State *L, const struct render *r)
 {
     int width, height;
@@ -243,12 +253,12 @@ static void push_context(lua_State *L, const struct render *r)
 static int render_protected(lua_State *L)
 {
     const struct render_job *job = lua_touserdata(L, 1);
-    bool frame = job->kind.len > 0;
+    bool streamed = job->kind.len > 0;
     /* For a streamed message, call live_output.frame(render, kind, text, value, columns, context).
      * For a response, call render.render(text, value, columns, context). */
-    lua_getfield(L, LUA_REGISTRYINDEX, frame ? "console.live_output" : "console.render");
-    lua_getfield(L, -1, frame ? "frame" : "render");
-    if (frame) {
+    lua_getfield(L, LUA_REGISTRYINDEX, streamed ? "console.live_output" : "console.render");
+    lua_getfield(L, -1, streamed ? "frame" : "render");
+    if (streamed) {
         lua_getfield(L, LUA_REGISTRYINDEX, "console.render");
         lua_pushlstring(L, job->kind.data, job->kind.len);
     }
@@ -256,8 +266,8 @@ static int render_protected(lua_State *L)
     push_json(L, job->json);
     push_json(L, job->columns);
     push_context(L, job->r);
-    lua_call(L, frame ? 6 : 4, 2);
-    luaL_checkstring(L, -2);
+    lua_call(L, /*nargs=*/streamed ? 6 : 4, /*nresults=*/2);
+    luaL_checkstring(L, -2); /* The first result, the text, must be a string. */
     return 2;
 }
 
@@ -266,7 +276,7 @@ static void end_progress(struct render *r)
 {
     if (r->progress) {
         r->progress = false;
-        (void)fputs("\r\33[K", stderr); /* Go to the start of the line, and erase it. */
+        (void)fputs(ERASE_LINE, stderr);
     }
 }
 
@@ -280,15 +290,17 @@ static void print_job(struct render *r, const struct render_job *job, const char
     const char *note = NULL;
     int top = lua_gettop(r->L) - 2; /* The stack's height before the two pushes above. */
     if (lua_pcall(r->L, 1, 2, 0) == LUA_OK) {
+        /* The two results are the formatted text and an optional note for stderr. */
         text.data = lua_tolstring(r->L, -2, &text.len);
         note = lua_tostring(r->L, -1);
     } else {
         end = "\n"; /* Formatting failed, so the raw JSON is printed. */
     }
     end_progress(r);
-    /* Print directly unless the pager shows the text. Streamed messages, whose `end` is empty, are
-     * never paged. */
-    if (!r->paged || !r->tty || end[0] == 0 || !pager_show(r->out, text, r->color)) {
+    /* `end` is empty for a streamed message, and such messages are not paged. */
+    bool may_page = r->paged && r->tty && end[0] != 0;
+    bool shown_by_pager = may_page && pager_show(r->out, text, r->color);
+    if (!shown_by_pager) {
         (void)fwrite(text.data, 1, text.len, r->out);
         (void)fputs(end, r->out);
     }
@@ -310,6 +322,8 @@ void render_command(struct render *r, struct span line)
     r->command[len] = 0;
 }
 
+/* Prints one JSON response and a newline. If `columns` is empty, the column names that the node
+ * last sent are used. */
 void render_print(struct render *r, struct span json, struct span columns)
 {
     struct render_job job = { .r = r, .json = json, .columns = columns };
@@ -319,7 +333,8 @@ void render_print(struct render *r, struct span json, struct span columns)
     print_job(r, &job, "\n");
 }
 
-/* Resets the streaming output for a new statement. It is called through lua_pcall(). */
+/* Makes live_output.lua forget the seat map or list that it displayed for the previous statement.
+ * This function is called through lua_pcall(). */
 static int begin_protected(lua_State *L)
 {
     lua_getfield(L, LUA_REGISTRYINDEX, "console.live_output");
@@ -328,8 +343,8 @@ static int begin_protected(lua_State *L)
     return 0;
 }
 
-/* Resets the display state for a new statement, so that its live updates do not overwrite earlier
- * output. */
+/* Resets the display state before a new statement. Without this, a command that redraws its output
+ * in place, such as `watch`, could overwrite the previous statement's output. */
 void render_begin(struct render *r)
 {
     buf_clear(&r->columns);
@@ -343,15 +358,17 @@ void render_begin(struct render *r)
  * `text` ends with a newline. */
 static void print_progress(struct render *r, struct span text)
 {
-    bool stays = text.len > 0 && text.data[text.len - 1] == '\n';
-    text.len -= stays;
-    if (stays || isatty(STDERR_FILENO) != 1) {
+    bool has_newline = text.len > 0 && text.data[text.len - 1] == '\n';
+    text.len -= has_newline ? 1 : 0;
+    if (has_newline || isatty(STDERR_FILENO) != 1) {
         end_progress(r);
         (void)fprintf(stderr, "%.*s\n", SPAN_ARG(text));
         return;
     }
+    /* Leave the last column free, so that the line does not wrap. */
     int width = render_width(r) - 1;
-    (void)fprintf(stderr, "\r\33[K%.*s", (int)text.len < width ? (int)text.len : width, text.data);
+    (void)fprintf(stderr, ERASE_LINE "%.*s", (int)text.len < width ? (int)text.len : width,
+                  text.data);
     (void)fflush(stderr);
     r->progress = true;
 }
@@ -369,7 +386,9 @@ void render_frame(struct render *r, struct span kind, struct span text, struct s
         buf_put(&r->columns, text.data, text.len);
     } else if (span_is(kind, "live") || span_is(kind, "change") || span_is(kind, "row")) {
         struct render_job job = { r, kind, text, columns };
-        job.columns = buf_span(&r->columns); /* Use those of the last "columns" message. */
+        /* These kinds are a seat map, a change to that map, and a row of a growing list. They
+         * always use the column names from the last "columns" message. */
+        job.columns = buf_span(&r->columns);
         print_job(r, &job, "");
     } else if (span_is(kind, "out")) {
         end_progress(r);
@@ -395,11 +414,12 @@ static void print_wrapped(const char *text, int width)
     while (*text != 0) {
         size_t len = strcspn(text, " \n");
         int word_width = utf8_length(text, len);
-        bool wraps = column > 0 && column + 1 + word_width > width;
+        int end_on_same_line = column + 1 + word_width; /* The 1 is the space before the word. */
+        bool wraps = column > 0 && end_on_same_line > width;
         if (column > 0) {
             (void)fputc(wraps ? '\n' : ' ', stderr);
         }
-        column = wraps || column == 0 ? word_width : column + 1 + word_width;
+        column = wraps || column == 0 ? word_width : end_on_same_line;
         (void)fwrite(text, 1, len, stderr);
         text += len;
         if (*text == '\n') {
@@ -411,13 +431,15 @@ static void print_wrapped(const char *text, int width)
     (void)fputc('\n', stderr);
 }
 
+/* Prints an error on stderr, followed by the traceback if there is one. On a terminal, the error
+ * replaces the current line and is wrapped to the terminal's width. */
 void render_error(const struct error *e, struct span traceback)
 {
     char line[ERROR_MESSAGE_BYTES + ERROR_HINT_BYTES + 32];
     struct winsize size;
     (void)error_format(e, line, sizeof line);
     if (isatty(STDERR_FILENO) == 1 && ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0) {
-        (void)fputs("\r\33[K", stderr);
+        (void)fputs(ERASE_LINE, stderr);
         print_wrapped(line, size.ws_col > 0 ? size.ws_col : 80);
     } else {
         (void)fprintf(stderr, "%s\n", line);
@@ -438,8 +460,9 @@ struct line_help_call {
     bool found;
 };
 
-/* Calls a function of line_help.lua, and copies its first two results as text. Argument 1 is a
- * struct line_help_call with the function's name and arguments. It runs under lua_pcall(). */
+/* Calls a function of line_help.lua. Argument 1 is a struct line_help_call, which holds the
+ * function's name and arguments. The first two values that the function returns are appended as
+ * text to the struct's `results` buffers. Run line_help_protected() under lua_pcall(). */
 static int line_help_protected(lua_State *L)
 {
     struct line_help_call *a = lua_touserdata(L, 1);
@@ -455,10 +478,11 @@ static int line_help_protected(lua_State *L)
         }
     }
     lua_call(L, (int)a->count, 2);
-    a->found = lua_toboolean(L, -2);
+    const int first_result = -2; /* The stack index of the first of the two results. */
+    a->found = lua_toboolean(L, first_result);
     for (int i = 0; i < 2; i++) {
         size_t len;
-        const char *text = lua_tolstring(L, -2 + i, &len);
+        const char *text = lua_tolstring(L, first_result + i, &len);
         if (a->results[i] != NULL && text != NULL) {
             buf_put(a->results[i], text, len);
         }

@@ -12,7 +12,7 @@
 
 /* Catches and counts SIGINT until interrupt_release(). Calls must not be nested. If `guard` is
  * true, Ctrl-Z and Ctrl-\ are ignored, so that they cannot suspend or kill a node in the same
- * process. Returns false if the pipe cannot be created. */
+ * process. Returns false if it cannot create the pipe that interrupt_fd() returns. */
 bool interrupt_catch(bool guard);
 void interrupt_release(void);
 void interrupt_clear(void); /* Resets the count to 0. */

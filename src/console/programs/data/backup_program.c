@@ -3,8 +3,9 @@
  * USHER.BACKUP returns ["data", bytes] frames, which are written to FILE.part. That file is
  * fsynced, read back to verify every block, and renamed to FILE. Then the directory is fsynced.
  *
- * If the node is stopping or unreachable, the download restarts at the next address. After a full
- * disk, Ctrl-C or an error from the node, FILE.part is removed and one error is returned.
+ * If the node is stopping or unreachable, the download restarts at the next address. If the disk is
+ * full, the user presses Ctrl-C or the node reports another error, the download fails and FILE.part
+ * is removed.
  *
  * Invariants:
  *   1 FILE is never overwritten. It appears complete and verified, or not at all.
@@ -25,8 +26,8 @@
 #include "console/programs/offline.h"
 
 #define TRIES_PER_NODE   2
-/* This timeout is long because the node may have to catch up with the leader and write a snapshot
- * before its first reply. */
+/* How long to wait for each reply. The first reply can be slow, because the node may have to catch
+ * up with the leader and write a snapshot first. */
 #define REPLY_TIMEOUT_MS 30000
 
 struct backup_copy {
@@ -40,7 +41,9 @@ struct backup_copy {
     struct buf *metadata;
 };
 
-/* Returns true if the arguments are a `backup FILE` command whose file the client writes. */
+/* Returns true if the arguments are a `backup FILE` command that saves FILE on the client's
+ * machine. With the option --request, the command is instead sent to the node like any other
+ * command, and the node saves FILE on its own disk. */
 bool backup_is_local(size_t argc, const struct span *argv)
 {
     if (argc < 2 || !span_is(argv[0], "backup")) {
@@ -50,7 +53,7 @@ bool backup_is_local(size_t argc, const struct span *argv)
         size_t len = strlen("--request=");
         if (span_is(argv[i], "--request") ||
             (argv[i].len >= len && memcmp(argv[i].data, "--request=", len) == 0)) {
-            return false; /* With a request ID, the node itself writes the file. */
+            return false;
         }
     }
     return true;
@@ -58,8 +61,8 @@ bool backup_is_local(size_t argc, const struct span *argv)
 
 /* ---- The file ---- */
 
-/* Converts errno to the error "cannot WHAT PATH" with a suitable code and hint, and returns the
- * code. */
+/* Sets `e` for a failed file operation, and returns the error code. `what` is the operation, such
+ * as "write". The code and the hint are chosen from errno. */
 static int file_error(const char *what, const char *path, struct error *e)
 {
     int code = ERR_IO;
@@ -100,6 +103,7 @@ static int file_error(const char *what, const char *path, struct error *e)
     return code;
 }
 
+/* Writes all `len` bytes to the temporary file, and adds them to the total in t->bytes. */
 static int write_bytes(struct backup_copy *t, const char *data, size_t len, struct error *e)
 {
     while (len > 0) {
@@ -107,7 +111,7 @@ static int write_bytes(struct backup_copy *t, const char *data, size_t len, stru
         if (n < 0 && errno != EINTR) {
             return file_error("write", t->part, e);
         }
-        n = n < 0 ? 0 : n;
+        n = n < 0 ? 0 : n; /* After EINTR, nothing was written, so try again. */
         data += n;
         len -= (size_t)n;
         t->bytes += (size_t)n;
@@ -147,12 +151,13 @@ static int verify_file(const char *path, struct error *e)
     return rc;
 }
 
-/* Gives FILE.part its final name without replacing an existing file. It creates a hard link, or
- * renames the file if the file system has no hard links. */
+/* Makes the temporary file t->part available under its final name, t->file, by creating a hard
+ * link. Fails if t->file already exists. */
 static int publish_file(const struct backup_copy *t, struct error *e)
 {
     int rc = link(t->part, t->file);
     if (rc != 0 && (errno == EPERM || errno == EOPNOTSUPP || errno == ENOSYS)) {
+        /* These errors mean that the file system has no hard links, so rename the file instead. */
         rc = renameat2(AT_FDCWD, t->part, AT_FDCWD, t->file, RENAME_NOREPLACE);
     }
     return rc != 0 ? file_error("create", t->file, e) : 0;
@@ -205,7 +210,7 @@ static int next_reply(struct backup_copy *t, redisReply **out, struct error *e)
             return 0;
         }
         struct pollfd p = { t->c->redis->fd, POLLIN, 0 };
-        int n = poll(&p, 1, 100);
+        int n = poll(&p, 1, 100); /* Wake up every 100 ms to check for Ctrl-C and the timeout. */
         if (t->interrupts != NULL && *t->interrupts != 0) {
             client_disconnect(t->c);
             error_set(e, ERR_CANCELED, "interrupted; nothing was written");
@@ -243,9 +248,9 @@ static int read_stream(struct backup_copy *t, struct error *e)
             }
         } else if (span_is(kind, "done")) {
             /* The frame is ["done", status, error text, metadata]. */
-            struct span line = reply_text(r, 2), metadata = reply_text(r, 3);
+            struct span error_text = reply_text(r, 2), metadata = reply_text(r, 3);
             done = true;
-            rc = line.len > 0 ? client_parse_error(line.data, line.len, e) : 0;
+            rc = error_text.len > 0 ? client_parse_error(error_text.data, error_text.len, e) : 0;
             buf_clear(t->metadata);
             buf_put(t->metadata, metadata.data, metadata.len);
         } else {
@@ -272,9 +277,9 @@ static int fetch_once(struct backup_copy *t, struct error *e)
     const char *argv[] = { "USHER.BACKUP", "--stale" };
     const size_t lens[] = { strlen(argv[0]), strlen(argv[1]) };
     (void)redisAppendCommandArgv(t->c->redis, t->stale ? 2 : 1, argv, lens);
-    int written = 0;
-    while (written == 0) {
-        if (redisBufferWrite(t->c->redis, &written) != REDIS_OK) {
+    int all_sent = 0;
+    while (all_sent == 0) {
+        if (redisBufferWrite(t->c->redis, &all_sent) != REDIS_OK) {
             return fail_connection_lost(t, t->c->redis->errstr, e);
         }
     }
@@ -306,7 +311,8 @@ static int fail_usage(struct error *e)
     return ERR_BADARG;
 }
 
-/* Parses `backup FILE [--stale]`. The caller frees *file, even on error. */
+/* Parses `backup FILE [--stale]` into *file and t->stale. *file must be NULL on entry. The caller
+ * frees *file, even on error. */
 static int parse_args(struct backup_copy *t, size_t argc, const struct span *argv, char **file,
                       struct error *e)
 {
@@ -340,7 +346,9 @@ static void put_response(const struct backup_copy *t, struct buf *json, struct b
 {
     buf_put_str(json, "{");
     json_field_string(json, "file", span_of(t->file));
-    if (t->metadata->len > 2) { /* Merge in the members of the node's JSON object. */
+    /* The metadata is a JSON object from the node. If it has members, append it without its opening
+     * brace. Its closing brace then ends the result. */
+    if (t->metadata->len > strlen("{}")) {
         buf_put_str(json, ",");
         buf_put(json, t->metadata->data + 1, t->metadata->len - 1);
     } else {
@@ -350,7 +358,7 @@ static void put_response(const struct backup_copy *t, struct buf *json, struct b
                "%s is complete: it contains everything that was acknowledged before the backup "
                "began. To create a new cluster from it, run: usher restore %s --id 0",
                t->file, t->file);
-    /* A backup taken with --stale may lack recent writes, so it gets a different note. */
+    /* A backup taken with --stale may lack recent writes, so replace the note with a warning. */
     if (t->stale) {
         buf_clear(note);
         buf_printf(note,
@@ -410,20 +418,22 @@ bool backup_line(struct client *c, struct span line, const volatile sig_atomic_t
         while (at < line.len && (line.data[at] == ' ' || line.data[at] == '\t')) {
             at++;
         }
+        /* The word's opening quote, which is skipped, or NUL if the word is not quoted. */
         char quote = at < line.len && (line.data[at] == '"' || line.data[at] == '\'')
                          ? line.data[at++]
                          : '\0';
-        size_t from = at;
+        size_t word_start = at;
         while (at < line.len && (quote != '\0' ? line.data[at] != quote
                                                : line.data[at] != ' ' && line.data[at] != '\t')) {
             at++;
         }
-        if (at > from) {
-            words[count++] = span_make(line.data + from, at - from);
+        if (at > word_start) {
+            words[count++] = span_make(line.data + word_start, at - word_start);
         }
         at += quote != '\0'; /* Skip the closing quote. */
     }
-    /* A line such as `backup = 3` is Lua code, not the `backup` command. */
+    /* If the second word starts with one of the characters below, the line is Lua code that uses a
+     * variable named `backup`, as in `backup = 3`. */
     if (!backup_is_local(count, words) || strchr("=([.:,", words[1].data[0]) != NULL) {
         return false;
     }

@@ -17,6 +17,7 @@
 #include "console/programs/program.h"
 #include "console/terminal/render.h"
 
+/* Appends the JSON member `key` with the value `v`, written as a string of 16 hex digits. */
 static void put_hex(struct buf *b, const char *key, uint64_t v)
 {
     char text[24];
@@ -24,8 +25,9 @@ static void put_hex(struct buf *b, const char *key, uint64_t v)
     json_field_string(b, key, span_of(text));
 }
 
-/* Writes the JSON summary of a restore: the new node and cluster IDs, the cluster that the backup
- * came from, and the numbers of charts, events, orders and so on. */
+/* Appends the summary of a restore as JSON members, without the enclosing braces. They describe the
+ * new node and cluster (except in a dry run), the backup's origin, and the numbers of charts,
+ * events, orders and so on. */
 static void put_result(struct buf *b, const struct restore_options *o,
                        const struct restore_result *r)
 {
@@ -80,10 +82,12 @@ static void put_later(struct buf *json, struct archive *archive, const char *fil
     if (archive_load_newest(archive, file, &result->head, &archive_end, &newest, &e) != 0) {
         json_field_string(json, "incomplete", span_of(e.message));
     }
-    /* Compare the two states if the archive could be read at least up to the restore point. */
+    /* Compare the restored state with the archive's newest state. Skip this if the archive could
+     * not be read as far as the restore point. */
     if (newest != NULL && archive_end.head.index >= result->head.index) {
         json_field_int(json, "archive_index", (int64_t)archive_end.head.index);
         restore_put_later(json, restored, result->head.index, newest);
+        /* Record the highest archived index, because the new cluster must use higher ones. */
         result->last_index = archive_end.head.index > result->last_index ? archive_end.head.index
                                                                          : result->last_index;
     }
@@ -116,8 +120,9 @@ static int write_directory(struct offline *loop, const struct restore_options *o
     struct restore *restore = NULL;
     int rc = restore_write(loop->env, store, o->dir, o->address, result, &restore, offline_done,
                            loop, e);
-    /* If writing has begun, wait for it to end even after an error, and then finish or abandon
-     * it. */
+    /* `restore` is set once writing has begun. The event loop must then run until the files are
+     * closed, even after an error. On success, restore_finish() gives the new directory its final
+     * name. On failure, restore_abandon() removes the directory. */
     if (restore != NULL) {
         offline_run(loop);
         if (rc == 0) {
@@ -142,8 +147,12 @@ static int run_restore(const struct restore_options *o, struct restore_point unt
     buf_put_str(json, "{");
     /* A dry run only loads the state. It neither checks nor writes the data directory. */
     rc = o->dry_run ? 0 : restore_check_directory(loop.env, o->dir, e);
-    rc = rc != 0 ? rc : load_state(loop.env, o, until, result, &store, json, e);
-    rc = rc != 0 || o->dry_run ? rc : write_directory(&loop, o, store, result, e);
+    if (rc == 0) {
+        rc = load_state(loop.env, o, until, result, &store, json, e);
+    }
+    if (rc == 0 && !o->dry_run) {
+        rc = write_directory(&loop, o, store, result, e);
+    }
     if (rc == 0) {
         put_result(json, o, result);
         buf_put_str(json, "}");
@@ -153,6 +162,7 @@ static int run_restore(const struct restore_options *o, struct restore_point unt
     return rc;
 }
 
+/* Tells the operator on stderr what to do after a successful restore or dry run. */
 static void print_next_steps(const struct restore_options *o, const struct restore_result *result)
 {
     if (o->dry_run) {
@@ -172,6 +182,7 @@ static void print_next_steps(const struct restore_options *o, const struct resto
     }
 }
 
+/* Runs a restore, prints its summary and the next steps, and returns the exit status. */
 int restore_main(const struct restore_options *o)
 {
     struct restore_point until = { 0 };

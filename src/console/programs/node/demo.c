@@ -48,7 +48,9 @@ struct demo {
     char *password;
     struct config config;
     unsigned shift; /* The offset added to the profile's ports. */
-    int claim;      /* The socket that reserves the ports for this demo, or -1. */
+    /* A Unix socket that serves as a lock, or -1. While it is open, no other demo chooses the same
+     * ports. */
+    int claim;
     pid_t pids[DEMO_NODES_MAX];
     char logs[DEMO_NODES_MAX][512];
 };
@@ -63,9 +65,11 @@ static bool claim_ports(struct demo *d)
     struct sockaddr_un name = { .sun_family = AF_UNIX };
     int n =
         snprintf(name.sun_path + 1, sizeof name.sun_path - 1, "usher-demo-%s", d->config.nodes[0]);
-    /* An abstract name starts with a NUL byte. Use at most 90 more bytes, which always fit. */
-    socklen_t len =
-        (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + (n < 90 ? (size_t)n : (size_t)90));
+    /* The name of an abstract socket is a NUL byte followed by text. Limit the length of the text,
+     * so that the name always fits in sun_path. */
+    enum { TEXT_BYTES_MAX = 90 };
+    size_t text_len = n < TEXT_BYTES_MAX ? (size_t)n : (size_t)TEXT_BYTES_MAX;
+    socklen_t len = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + text_len);
     d->claim = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     /* Only EADDRINUSE shows that another demo has the ports. Any other failure is ignored. */
     if (d->claim < 0 || bind(d->claim, (struct sockaddr *)&name, len) == 0 || errno != EADDRINUSE) {
@@ -77,12 +81,13 @@ static bool claim_ports(struct demo *d)
 }
 
 /* Returns true if another program listens on one of the profile's addresses, and copies that
- * address to `out`. Nodes on the same machine use consecutive HTTP ports. */
+ * address to `out`. It tests each node's own address and its HTTP address, if the profile has one.
+ * The HTTP port of node i is the configured port plus i. */
 static bool find_address_in_use(const struct config *c, char *out, size_t cap)
 {
-    char host[256] = "", digits[ADDRESS_PORT_BYTES];
+    char host[256] = "", port_text[ADDRESS_PORT_BYTES];
     unsigned http_port =
-        c->web.listen != NULL ? address_split(c->web.listen, host, sizeof host, digits) : 0;
+        c->web.listen != NULL ? address_split(c->web.listen, host, sizeof host, port_text) : 0;
     for (unsigned i = 0; i < c->nodes_count; i++) {
         (void)snprintf(out, cap, "%s", c->nodes[i]);
         if (client_is_listening(out)) {
@@ -104,8 +109,9 @@ static bool is_on_loopback(const char *address)
            strncmp(address, "[::1]:", 6) == 0;
 }
 
-/* Shifts the profile's ports until all of them are free. Ports are shifted only if the profile's
- * nodes are on a loopback address. */
+/* Finds and reserves free ports for the demo. While any of the profile's ports is in use, it raises
+ * all of them by DEMO_PORT_STEP, trying up to DEMO_PORT_SETS sets. Ports are raised only if the
+ * profile's first node is on a loopback address. Returns ERR_CONFLICT if no set is free. */
 static int choose_ports(struct demo *d, struct error *e)
 {
     char first_in_use[300] = "", in_use[300];
@@ -135,7 +141,8 @@ static int choose_ports(struct demo *d, struct error *e)
         d->config = shifted;
         d->profile = d->config.profile;
     }
-    /* No address was tested if other demos have reserved all the ports. */
+    /* `first_in_use` is empty if other demos had reserved every set of ports that was tried. The
+     * message then names the first node's address. */
     error_set(e, ERR_CONFLICT, "%s is in use by another program",
               first_in_use[0] != 0 ? first_in_use : d->config.nodes[0]);
     error_hint(
@@ -165,9 +172,10 @@ _Noreturn static void exec_node(const struct demo *d, size_t id)
                            "--no-console", "--config", d->profile,     "--shift-ports",
                            shift,          "--file",   d->config.file, NULL };
     (void)setenv(DEMO_NODE_VARIABLE, "1", 1);
+    /* The cast through uintptr_t drops `const` without a compiler warning. */
     (void)execv(DEMO_PROGRAM, (char *const *)(uintptr_t)args);
     (void)fprintf(stderr, "usher demo: cannot start a node process: %s\n", strerror(errno));
-    _exit(127);
+    _exit(127); /* Shells use this status for a command that they cannot find. */
 }
 
 /* Creates a directory if necessary, and checks that it is writable. */
@@ -215,13 +223,14 @@ static void stop_nodes(struct demo *d)
             if (client_now_ms() > deadline) {
                 (void)kill(d->pids[i], SIGKILL);
             }
-            (void)poll(NULL, 0, 20);
+            (void)poll(NULL, 0, 20); /* Sleep for 20 ms. */
         }
         d->pids[i] = 0;
     }
 }
 
-/* Copies the last line of a node's log, which usually explains why the node exited. */
+/* Copies the last line of a node's log, which usually explains why the node exited. If the log is
+ * empty or unreadable, `out` gets the text "see PATH" instead. */
 static void read_last_line(const char *path, char *out, size_t cap)
 {
     char line[1024];
@@ -256,9 +265,9 @@ static int check_alive(struct demo *d, struct error *e)
 static int probe_node(const struct demo *d, const char *address, struct client **out,
                       struct error *e)
 {
-    const char *const one[] = { address, NULL };
+    const char *const single_node[] = { address, NULL };
     const struct client_options co = { .addresses = address != NULL
-                                                        ? one
+                                                        ? single_node
                                                         : (const char *const *)d->config.nodes,
                                        .user = d->user,
                                        .password = d->password,
@@ -277,7 +286,8 @@ static int probe_node(const struct demo *d, const char *address, struct client *
     return code;
 }
 
-/* Waits until every node serves reads, then returns a client for the whole cluster in *out. */
+/* Waits until every node serves reads, then returns a client for the whole cluster in *out. Fails
+ * if a node exits, if the user is denied access, or after DEMO_START_MS. */
 static int wait_ready(struct demo *d, struct client **out, struct error *e)
 {
     uint64_t deadline = client_now_ms() + DEMO_START_MS;
@@ -305,7 +315,7 @@ static int wait_ready(struct demo *d, struct client **out, struct error *e)
                        i < d->config.nodes_count ? d->logs[i] : "data/demo");
             return code;
         }
-        (void)poll(NULL, 0, code != 0 ? 50 : 0);
+        (void)poll(NULL, 0, code != 0 ? 50 : 0); /* After a failure, sleep for 50 ms. */
     }
     return 0;
 }
@@ -330,7 +340,9 @@ static void format_show_date(char out[32])
         (void)localtime_r(&now, &tm);
     }
     (void)strftime(offset, sizeof offset, "%z", &tm);
+    /* The date and the offset may each use 16 of the 32 bytes of `out`. */
     (void)strftime(out, 16, "%Y-%m-%d", &tm);
+    /* Append the offset, changing its form from +HHMM to +HH:MM. */
     (void)snprintf(out + strlen(out), 16, "%.3s:%.2s", offset, offset + 3);
 }
 
@@ -492,6 +504,7 @@ static int run_demo(struct demo *d)
     return status;
 }
 
+/* Parses the options of `usher demo`, runs the demo and returns the exit status. */
 int demo_main(int argc, char **argv)
 {
     struct program_options o = { .word = "demo" };

@@ -48,8 +48,9 @@ static void *run_console(void *arg)
 }
 
 /* Decides whether to open a console in this terminal, and stores the decision in *want. If the
- * profile has users, a console requires --user. This function prompts for the password before the
- * node starts, so that log lines cannot overwrite the prompt. */
+ * profile has users, a console requires --user. This function also stores the console's user,
+ * password and configuration file in `t`. Call it before the node starts, so that log lines cannot
+ * overwrite the password prompt. */
 static int choose_console(const struct program_options *o, const struct config *config,
                           struct console_thread *t, bool *want, struct error *e)
 {
@@ -68,8 +69,9 @@ static int choose_console(const struct program_options *o, const struct config *
     return *want ? password_get(o->user, &t->password, e) : 0;
 }
 
-/* Writes the data directory's path to `out`. The path is the value of --data, or by default
- * DATA/PROFILE/ADDRESS. Returns the result of snprintf(). */
+/* Writes the data directory's path to `out`. The path is the value of --data if that option was
+ * given. Otherwise it is ROOT/PROFILE/ADDRESS, where ROOT is the profile's `data` setting or, by
+ * default, "data". Returns the result of snprintf(). */
 static int format_data_dir(const struct program_options *o, const struct config *config,
                            const char *address, char *out, size_t cap)
 {
@@ -90,18 +92,18 @@ static int run_node(const struct program_options *o, const struct config *config
     if (n < 0 || (size_t)n >= sizeof dir) {
         return usage_error("node", "the data directory's path is too long", "");
     }
-    struct node_options no = { .config = config,
-                               .address = address,
-                               .dir = dir,
-                               .found = o->found,
-                               .version = USHER_VERSION };
-    const struct rebuild_options ro = { .dir = dir,
-                                        .address = address,
-                                        .nodes = (const char *const *)config->nodes,
-                                        .user = o->user,
-                                        .file = o->file,
-                                        .profile = o->profile,
-                                        .program = "usher" };
+    struct node_options options = { .config = config,
+                                    .address = address,
+                                    .dir = dir,
+                                    .found = o->found,
+                                    .version = USHER_VERSION };
+    const struct rebuild_options rebuild = { .dir = dir,
+                                             .address = address,
+                                             .nodes = (const char *const *)config->nodes,
+                                             .user = o->user,
+                                             .file = o->file,
+                                             .profile = o->profile,
+                                             .program = "usher" };
     struct node *node;
     error_clear(&e);
     heap_pad_start();
@@ -109,10 +111,11 @@ static int run_node(const struct program_options *o, const struct config *config
     /* Static because the detached thread outlives this function. */
     static struct console_thread console;
     bool with_console;
-    if ((o->rebuild && rebuild_prepare(&ro, &e) != 0) ||
+    /* Run the startup steps in order, and stop at the first one that fails. */
+    if ((o->rebuild && rebuild_prepare(&rebuild, &e) != 0) ||
         choose_console(o, config, &console, &with_console, &e) != 0 ||
-        (with_console && client_tls_profile(config, true, &e) != 0) ||
-        node_start(&no, &node, &e) != 0) {
+        (with_console && client_tls_profile(config, /*always=*/true, &e) != 0) ||
+        node_start(&options, &node, &e) != 0) {
         if (e.code == ERR_CORRUPT && config->nodes[1] == NULL) { /* There is only one node. */
             error_hint(&e,
                        "the profile has no other node to rebuild it from: put back a copy of its "
@@ -124,7 +127,7 @@ static int run_node(const struct program_options *o, const struct config *config
     }
     notify_serve(node, address);
     if (o->rebuild) {
-        rebuild_join(&ro);
+        rebuild_join(&rebuild);
     }
     (void)snprintf(console.address, sizeof console.address, "%s", address);
     (void)snprintf(console.profile, sizeof console.profile, "%s", config->profile);
@@ -139,9 +142,9 @@ static int run_node(const struct program_options *o, const struct config *config
     return status != 0 ? EXIT_FAILED : EXIT_DONE;
 }
 
-/* Loads the profile and sets *id to the value of --id, or to `fallback` without that option. On
- * success, it returns true and the caller frees `config`. Otherwise it prints the error, sets the
- * exit status in *status and returns false. */
+/* Loads the profile, with its ports raised by the value of --shift-ports. Sets *id to the value of
+ * --id, or to `fallback` without that option. On success, it returns true and the caller frees
+ * `config`. Otherwise it prints the error, sets the exit status in *status and returns false. */
 static bool find_node(const struct program_options *o, int64_t fallback, struct config *config,
                       size_t *id, int *status)
 {
@@ -201,8 +204,9 @@ int restore_program(const struct program_options *o)
     struct config config;
     size_t id;
     char dir[4096];
-    /* Reject several arguments, an unknown option, or a call with neither FILE nor --until. */
-    if (o->argc > 1 || (o->argc == 1 ? o->argv[0][0] == '-' : o->until == NULL)) {
+    bool unknown_option = o->argc == 1 && o->argv[0][0] == '-';
+    bool nothing_to_restore = o->argc == 0 && o->until == NULL;
+    if (o->argc > 1 || unknown_option || nothing_to_restore) {
         return usage_error("restore", "restore takes one FILE, --until, or both", "");
     }
     if (o->archive != NULL && o->until == NULL) {
@@ -213,7 +217,7 @@ int restore_program(const struct program_options *o)
         return status;
     }
     const char *address = config.nodes[id];
-    int n = format_data_dir(o, &config, address, dir, sizeof dir);
+    int dir_len = format_data_dir(o, &config, address, dir, sizeof dir);
     const struct restore_options options = {
         .format = o->format,
         .dir = dir,
@@ -224,7 +228,7 @@ int restore_program(const struct program_options *o)
         .keys = (const char *const *)config.backup_keys,
         .dry_run = o->dry_run,
     };
-    if (n < 0 || (size_t)n >= sizeof dir) {
+    if (dir_len < 0 || (size_t)dir_len >= sizeof dir) {
         status = usage_error("restore", "the data directory's path is too long", "");
     } else if (o->until != NULL && options.archive == NULL) {
         status =

@@ -6,8 +6,8 @@
 #include "base/error.h"
 #include "node/node.h"
 
-/* The environment variable that `usher demo` sets for the nodes that it starts. It makes them allow
- * test payments and store mails instead of sending them. */
+/* The environment variable that `usher demo` sets for the nodes that it starts. Such a node allows
+ * test payments, and keeps outgoing emails in a mailbox instead of sending them. */
 #define DEMO_NODE_VARIABLE "USHER_DEMO_NODE"
 
 /* ---- Passwords (password.c) ---- */

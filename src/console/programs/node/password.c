@@ -20,7 +20,7 @@
 #define LINE_BYTES (PASSWORD_BYTES_MAX + 2)
 
 /* Reads one line and strips its line ending. Returns ERR_BADARG if the line is missing, empty or
- * too long. */
+ * too long. `what` names the input in error messages, such as "the terminal". */
 static int read_line(FILE *in, const char *what, char line[LINE_BYTES], struct error *e)
 {
     if (fgets(line, LINE_BYTES, in) == NULL) {
@@ -41,7 +41,7 @@ static int read_line(FILE *in, const char *what, char line[LINE_BYTES], struct e
 static int prompt_password(const char *prompt, char line[LINE_BYTES], struct error *e)
 {
     FILE *terminal = fopen("/dev/tty", "r+e");
-    struct termios shown, hidden;
+    struct termios original, hidden;
     if (terminal == NULL) {
         (void)error_set(e, ERR_BADARG,
                         "a password is required, but there is no terminal to prompt for it");
@@ -50,17 +50,17 @@ static int prompt_password(const char *prompt, char line[LINE_BYTES], struct err
         return ERR_BADARG;
     }
     int fd = fileno(terminal);
-    bool quiet = tcgetattr(fd, &shown) == 0;
-    if (quiet) {
-        hidden = shown;
+    bool can_hide = tcgetattr(fd, &original) == 0;
+    if (can_hide) {
+        hidden = original;
         /* Disable signals too, so that Ctrl-C cannot leave echo off. */
         hidden.c_lflag &= ~(tcflag_t)(ECHO | ISIG);
         (void)tcsetattr(fd, TCSAFLUSH, &hidden);
     }
     (void)dprintf(fd, "%s", prompt);
     int code = read_line(terminal, "the terminal", line, e);
-    if (quiet) {
-        (void)tcsetattr(fd, TCSAFLUSH, &shown);
+    if (can_hide) {
+        (void)tcsetattr(fd, TCSAFLUSH, &original);
     }
     (void)dprintf(fd, "\n");
     (void)fclose(terminal);
@@ -82,6 +82,7 @@ static int read_password_file(const char *path, char line[LINE_BYTES], struct er
     int code = read_line(in, path, line, e);
     struct span text = code == 0 ? text_without_mark(span_of(line)) : SPAN_EMPTY;
     if (code == 0) {
+        /* Move the password and its terminating NUL over the byte order mark, if there is one. */
         memmove(line, text.data, text.len + 1);
     }
     (void)fclose(in);

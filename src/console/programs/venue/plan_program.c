@@ -1,8 +1,10 @@
-/* Implements `usher plan`.
- * Both subcommands run `add-chart` in a private policy VM with a private store. `check` then
- * draws the chart, and `import` sends it to the cluster in its stored form. The plan is read in the
- * client because a stadium's plan takes seconds to read, which would pause bookings if the leader
- * did it. */
+/* Implements `usher plan check` and `usher plan import`. A plan is a file that describes a venue's
+ * seats, and a chart is the form in which Usher stores it.
+ *
+ * Both subcommands convert the plan to a chart by running the command `add-chart` in this process,
+ * on a temporary in-memory store. `check` then draws the chart, and `import` sends it to the
+ * cluster. The client does the conversion because it takes seconds for a stadium. On the leader, it
+ * would pause bookings for that long. */
 #include "console/programs/venue/venue_programs.h"
 
 #include <stdio.h>
@@ -46,22 +48,25 @@ static int option_words(const char *word)
  * other arguments. */
 static bool parse_request(int argc, char **argv, struct plan_request *r)
 {
-    const char *positional[3] = { "" };
+    enum { POSITIONAL_MAX = 3 }; /* The verb, the ID and the file. */
+    const char *positional[POSITIONAL_MAX] = { "" };
     size_t count = 0;
     *r = (struct plan_request){ 0 };
     for (int i = 0; i < argc;) {
-        int option_len = option_words(argv[i]);
-        /* An argument that is not an option is positional: the verb, the ID or the file. */
-        if (option_len == 0 && count < 3) {
+        int word_count = option_words(argv[i]);
+        bool is_positional = word_count == 0;
+        if (is_positional && count < POSITIONAL_MAX) {
             positional[count++] = argv[i++];
             continue;
         }
-        /* Reject a fourth positional argument, an option without its value, or too many options. */
-        if (option_len == 0 || i + option_len > argc ||
-            r->options_count + (size_t)option_len > OPTION_WORDS_MAX) {
+        /* Reject a surplus positional argument, an option without its value, or too many
+         * options. */
+        bool lacks_value = i + word_count > argc;
+        if (is_positional || lacks_value ||
+            r->options_count + (size_t)word_count > OPTION_WORDS_MAX) {
             return false;
         }
-        for (; option_len > 0; option_len--) {
+        for (; word_count > 0; word_count--) {
             r->options[r->options_count++] = span_of(argv[i++]);
         }
     }
@@ -87,11 +92,11 @@ struct draft {
 static int draft_open(struct draft *d, struct error *e)
 {
     /* Use generous limits, so that even the largest plan can be read. This VM runs in the client,
-     * so it cannot delay any bookings. */
+     * so it cannot delay any bookings. It creates no orders, so a fixed random seed is enough. */
     const struct policy_options o = { .seed = { 1, 2 },
                                       .instructions_max = UINT32_MAX,
-                                      .operator_ms_max = 600000,
-                                      .memory_max = (size_t)2 << 30 };
+                                      .operator_ms_max = 10 * 60 * 1000,
+                                      .memory_max = (size_t)2 << 30 /* 2 GiB */ };
     d->registry = registry_new();
     d->store = store_new();
     if (d->registry == NULL || d->store == NULL) {
@@ -121,7 +126,8 @@ static int draft_run(struct draft *d, size_t count, const struct span *words, st
     if (code != 0) {
         return code;
     }
-    /* Run the command in a log entry of its own, and commit that entry immediately. */
+    /* The store expects each change to belong to a log entry. There is no Raft log here, so use the
+     * next index as a made-up entry, and commit it immediately. */
     store_group_begin(d->store, /*time_ms=*/0, ++d->index);
     store_tx_begin(d->store);
     policy_evaluate(d->policy, d->store, &d->call, &user, /*now_ms=*/0, d->index, &d->answer);
@@ -134,7 +140,8 @@ static int draft_run(struct draft *d, size_t count, const struct span *words, st
     return d->answer.code;
 }
 
-/* Reads a seating plan file, and runs `add-chart` on it in the private store. */
+/* Reads a seating plan file, creates the temporary in-memory store in `d`, and adds the plan to
+ * that store by running `add-chart`. */
 static int read_plan(struct draft *d, const struct plan_request *r, struct error *e)
 {
     struct buf text = BUF_INIT;
@@ -144,6 +151,8 @@ static int read_plan(struct draft *d, const struct plan_request *r, struct error
         code = draft_open(d, e);
     }
     if (code == 0) {
+        /* Build the command `add-chart ID OPTION... -- TEXT`. It has 4 words besides the
+         * options. */
         struct span words[4 + OPTION_WORDS_MAX] = { span_of("add-chart"), span_of(r->id) };
         size_t count = 2 + r->options_count;
         memcpy(words + 2, r->options, r->options_count * sizeof *words);
@@ -163,20 +172,22 @@ static void put_count(struct buf *out, uint32_t count, const char *noun, const c
     buf_printf(out, "%u %s%s%s", count, noun, count == 1 ? "" : "s", then);
 }
 
-/* Appends the warnings about a seating plan, one per line, or "No warnings." They come from the
- * `notes` in the response of add-chart. */
+/* Appends the warnings about a seating plan, one per line, or a line saying that there are none.
+ * The warnings are the strings in the list `notes` of `response`, which is the JSON response of
+ * `add-chart`. */
 static void put_warnings(struct buf *out, struct span response)
 {
     struct json_scan scan;
     enum json_token token;
     json_scan_init(&scan, response);
+    /* Skip to the key "notes", or to the end if there is no such key. */
     do {
         token = json_next(&scan);
     } while (token != JSON_DONE && token != JSON_FAILED &&
              !(token == JSON_KEY && span_is(scan.text, "notes")));
-    bool any = token == JSON_KEY && json_next(&scan) == JSON_LIST;
-    buf_put_str(out, any ? "Warnings:\n" : "No warnings.\n");
-    while (any && json_next(&scan) == JSON_STRING) {
+    bool has_notes = token == JSON_KEY && json_next(&scan) == JSON_LIST;
+    buf_put_str(out, has_notes ? "Warnings:\n" : "No warnings.\n");
+    while (has_notes && json_next(&scan) == JSON_STRING) {
         buf_printf(out, "- %.*s\n", SPAN_ARG(scan.text));
     }
     json_scan_free(&scan);
@@ -202,7 +213,10 @@ static int check_plan(struct draft *d, const struct plan_request *r, const char 
 {
     struct render *render;
     int code = read_plan(d, r, e);
-    if (code != 0 || (code = render_new(format, stdout, &render, e)) != 0) {
+    if (code == 0) {
+        code = render_new(format, stdout, &render, e);
+    }
+    if (code != 0) {
         return code;
     }
     /* The seat map is drawn by `seats`, which needs an event, so create a temporary one. */
@@ -231,6 +245,7 @@ static int check_plan(struct draft *d, const struct plan_request *r, const char 
  * plan`. */
 static bool cluster_has_plan(struct client *client)
 {
+    /* `help plan` succeeds only if the cluster has such a command. */
     const struct span words[] = { span_of("help"), span_of("plan") };
     struct buf json = BUF_INIT;
     struct error ignored;
@@ -239,8 +254,8 @@ static bool cluster_has_plan(struct client *client)
     return found;
 }
 
-/* Implements `usher plan import`, which reads a plan locally and sends the encoded chart to the
- * cluster. */
+/* Implements `usher plan import`, which converts a seating plan file to Usher's binary chart format
+ * in this process, and sends the result to the cluster. */
 static int import_plan(struct draft *d, struct client *client, const struct plan_request *r,
                        const char *format, struct error *e)
 {
@@ -250,8 +265,8 @@ static int import_plan(struct draft *d, struct client *client, const struct plan
     if (code == 0) {
         buf_put_str(&plan, "{\"encoded\":\"");
         base64_put(&plan, chart_encoded(store_chart(d->store, span_of(r->id))));
-        /* read_plan() has run `add-chart` locally. Its response is sent too, so that the cluster
-         * can repeat the warnings from it. */
+        /* Also send the response of the local `add-chart`, which read_plan() has run. The cluster
+         * copies the warnings from that response into its own. */
         buf_put_str(&plan, "\",\"answer\":");
         buf_put(&plan, d->answer.json.data, d->answer.json.len);
         buf_put_u8(&plan, '}');
@@ -277,6 +292,7 @@ static int import_plan(struct draft *d, struct client *client, const struct plan
     return code;
 }
 
+/* Prints the usage of `usher plan` on stderr, and returns the exit status for a usage error. */
 static int show_usage(void)
 {
     (void)fputs(
@@ -290,7 +306,8 @@ static int show_usage(void)
     return EXIT_USAGE;
 }
 
-/* Returns true for `usher plan check FILE` if FILE exists or is "-". That needs no cluster. */
+/* Returns true if the command can run without contacting a cluster. This is the case for `usher
+ * plan check FILE` if FILE exists or is "-" (standard input). */
 bool plan_is_local(int argc, char **argv)
 {
     struct plan_request r;
@@ -310,8 +327,9 @@ static int run_command(const struct console_options *o, int argc, char **argv)
     return oneshot_main(o, argc + 1, words);
 }
 
-/* Runs `usher plan check` or `usher plan import`, and returns the exit status. `o` is NULL if no
- * cluster is needed. */
+/* Runs `usher plan check` or `usher plan import`, and returns the exit status. `o` holds the
+ * connection options, or is NULL to run `check` without contacting a cluster. If the cluster
+ * defines its own command `plan`, that command is run instead. */
 int plan_main(const struct console_options *o, const char *format, int argc, char **argv)
 {
     struct error e;

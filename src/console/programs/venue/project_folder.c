@@ -1,8 +1,8 @@
 /* Implements the verbs `new` and `types` of `usher policy`, `usher plugin` and `usher script`.
- * `new` copies a template or a shipped plugin into a new folder, and removes that folder again if
- * it fails. Both verbs write the Lua type annotations and settings for code editors, which
- * lua/console/editor_files.lua generates. An existing folder of annotations is replaced, but an
- * existing .luarc.json is kept. */
+ * `new` copies a template or a shipped plugin into a new folder. After a failure, the folder is
+ * removed again. Both verbs write Lua type annotations and a settings file for code editors.
+ * lua/console/editor_files.lua generates these files. An existing folder of annotations is
+ * replaced, but an existing .luarc.json is kept. */
 #include <errno.h>
 #include <ftw.h>
 #include <lauxlib.h>
@@ -23,13 +23,16 @@
 #include "policy/plugins/plugin_store.h"
 #include "sandbox/lua_json.h"
 
-#define TYPES_FOLDER  ".usher" /* The name starts with a dot so that the files are not deployed. */
+/* The folder for the type annotations. Its name starts with a dot because deploying a policy skips
+ * hidden files and folders. */
+#define TYPES_FOLDER  ".usher"
 #define SETTINGS_FILE ".luarc.json"
 #define TEMPLATE_NAME "my-plugin" /* In the template, this text stands for the plugin's name. */
 #define OPEN_FOLDERS  8           /* The number of descriptors that nftw() may use. */
 
 /* ---- Copying built-in files ---- */
 
+/* An nftw() callback that removes one file or empty folder. */
 static int remove_entry(const char *path, const struct stat *s, int kind, struct FTW *position)
 {
     (void)s, (void)kind, (void)position;
@@ -42,11 +45,12 @@ void folder_remove(const char *path)
     (void)nftw(path, remove_entry, OPEN_FOLDERS, FTW_DEPTH | FTW_PHYS);
 }
 
-/* Creates the parent folders of the file `path`. The folders in the first `from` bytes of `path`
- * must already exist. */
-static void make_parents(char *path, size_t from)
+/* Creates the parent folders of the file `path`. The first `existing_len` bytes of `path` name a
+ * folder that already exists, and are skipped. */
+static void make_parents(char *path, size_t existing_len)
 {
-    for (char *slash = strchr(path + from, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
+    for (char *slash = strchr(path + existing_len, '/'); slash != NULL;
+         slash = strchr(slash + 1, '/')) {
         *slash = 0;
         (void)mkdir(path, 0777); /* If this fails, opening the file reports the error. */
         *slash = '/';
@@ -98,7 +102,8 @@ static int copy_built_in(const char *prefix, const char *folder, const char *nam
     return rc;
 }
 
-/* Copies a plugin that is shipped with Usher into `folder`. `word` is NAME or usher:NAME. */
+/* Copies a plugin that is shipped with Usher into `folder`. `word` is the plugin's name, written as
+ * NAME or usher:NAME. */
 int plugin_copy_shipped(const char *word, const char *folder, struct error *e)
 {
     char prefix[ID_BYTES_MAX];
@@ -131,23 +136,28 @@ static int load_built_in(lua_State *L)
     return 1;
 }
 
-/* Lets `require` load every built-in file, and pushes a table of their texts by name. [-0, +1] */
+/* Lets `require` load every built-in file, and pushes a table that maps each file's name to its
+ * text. */
 static void push_sources(lua_State *L)
 {
     lua_newtable(L);
     (void)luaL_getsubtable(L, LUA_REGISTRYINDEX, LUA_PRELOAD_TABLE);
-    /* For each file, add a loader to package.preload, and add the text to the result below it. */
+    /* The stack now holds the result table, with package.preload on top of it. */
     for (const struct embed_file *f = embed_files; f->name != NULL; f++) {
+        /* preload[module name] = loader. The module name has dots instead of slashes. */
         luaL_gsub(L, f->name, "/", ".");
         lua_pushlightuserdata(L, (void *)(uintptr_t)f);
         lua_pushcclosure(L, load_built_in, 1);
         lua_settable(L, -3);
+        /* result[file name] = text */
         lua_pushlstring(L, f->text, f->len);
         lua_setfield(L, -3, f->name);
     }
     lua_pop(L, 1);
 }
 
+/* Returns the string at a Lua stack index. Raises a Lua error if the value is neither a string nor
+ * a number. */
 static struct span string_at(lua_State *L, int index)
 {
     struct span text;
@@ -176,10 +186,11 @@ static int write_editor_files(lua_State *L)
     lua_call(L, 3, 1);
     int files = lua_gettop(L);
     folder_remove(lua_pushfstring(L, "%s/" TYPES_FOLDER, r->folder));
-    /* lua_next() pushes a file's name and text, and the loop body pushes the file's path. The text
-     * is then at index -2. */
+    /* Write each file. lua_pop() leaves the file's name on the stack for the next lua_next(). */
     for (lua_pushnil(L); rc == 0 && lua_next(L, files) != 0; lua_pop(L, 2)) {
+        /* The top of the stack is: name, text. */
         const char *file = lua_pushfstring(L, TYPES_FOLDER "/%s", lua_tostring(L, -2));
+        /* The top of the stack is now: name, text, path. */
         rc = write_file(r->folder, file, string_at(L, -2), NULL, r->e);
     }
     if (rc == 0 && access(lua_pushfstring(L, "%s/" SETTINGS_FILE, r->folder), F_OK) != 0) {
@@ -206,6 +217,7 @@ static int write_types(const char *kind, const char *folder, struct error *e)
         struct types_request r = { kind, folder, buf_span(&commands), e };
         lua_pushcfunction(L, write_editor_files);
         lua_pushlightuserdata(L, &r);
+        /* write_editor_files() reports a failed write in `e`, without raising a Lua error. */
         rc = lua_pcall(L, 1, 0, 0) == LUA_OK
                  ? e->code
                  : error_set(e, ERR_INTERNAL, "%s", lua_tostring(L, -1));
@@ -219,8 +231,9 @@ static int write_types(const char *kind, const char *folder, struct error *e)
 
 /* ---- Creating a folder ---- */
 
-/* Copies the last part of a folder's path to `name`. Returns false if a plugin cannot have that
- * name; lua/engine/plugin.lua has the same rule. */
+/* Copies the last part of a folder's path to `name`. Returns true if it is a valid plugin name: a
+ * lowercase letter followed by lowercase letters, digits, '_' or '-', at most PLUGIN_NAME_BYTES_MAX
+ * bytes in all. "policy" and "usher" are reserved. lua/engine/plugin.lua has the same rule. */
 static bool name_from_folder(const char *folder, char name[PLUGIN_NAME_BYTES_MAX + 1])
 {
     size_t end = strlen(folder);
@@ -274,10 +287,12 @@ static int create_folder(const char *kind, const char *folder, const char *shipp
 bool folder_is_command(const char *kind, const char *verb)
 {
     bool is_script = strcmp(kind, "script") == 0;
-    return (is_script || strcmp(kind, "policy") == 0 || strcmp(kind, "plugin") == 0) &&
-           verb != NULL &&
-           (strcmp(verb, "new") == 0 || strcmp(verb, "types") == 0 ||
-            (is_script && strcmp(verb, "test") == 0));
+    bool known_kind = is_script || strcmp(kind, "policy") == 0 || strcmp(kind, "plugin") == 0;
+    if (!known_kind || verb == NULL) {
+        return false;
+    }
+    return strcmp(verb, "new") == 0 || strcmp(verb, "types") == 0 ||
+           (is_script && strcmp(verb, "test") == 0);
 }
 
 /* Runs `usher KIND new|types FOLDER` or `usher script test`, and returns the exit status. `kind` is
@@ -286,6 +301,7 @@ int folder_main(const char *kind, int argc, char **argv)
 {
     const char *verb = argv[0], *folder = argv[1];
     bool creates = strcmp(verb, "new") == 0, is_plugin = strcmp(kind, "plugin") == 0;
+    /* `usher plugin new FOLDER --from NAME` copies a shipped plugin instead of the template. */
     bool copies = creates && is_plugin && argc == 4 && strcmp(argv[2], "--from") == 0;
     if (argc > 1 && strcmp(verb, "test") == 0) {
         return policy_test_main(argc - 1, argv + 1);
@@ -302,7 +318,8 @@ int folder_main(const char *kind, int argc, char **argv)
         return rc == ERR_BADARG ? EXIT_USAGE : EXIT_FAILED;
     }
     if (creates) {
-        /* If the folder has the name of a shipped plugin, "./" makes the command use the folder. */
+        /* If the folder has the same name as a shipped plugin, the suggested command needs "./"
+         * before the name. Without it, the command would test the shipped plugin. */
         (void)printf("Created %s. Run its specs with `usher %s test %s%s`.\n", folder, kind,
                      is_plugin && plugin_shipped(span_of(folder), NULL) ? "./" : "", folder);
     } else {

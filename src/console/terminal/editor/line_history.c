@@ -15,8 +15,9 @@
 
 #include "base/mem.h"
 
-/* Writes the path of the history file: $XDG_STATE_HOME/usher/history, whose folders are created if
- * necessary, or else ~/.usher_history. Returns false if there is no usable location. */
+/* Stores the path of the history file in `path`. If $XDG_STATE_HOME is an absolute path, the file
+ * is $XDG_STATE_HOME/usher/history, and both folders are created if necessary. Otherwise the file
+ * is ~/.usher_history. Returns false if there is no usable location. */
 bool history_path(char *path, size_t cap)
 {
     const char *state = getenv("XDG_STATE_HOME"), *home = getenv("HOME");
@@ -69,7 +70,8 @@ static void put_escaped(struct span s, struct buf *out)
     buf_put_u8(out, '\n');
 }
 
-/* Opens or creates a file for writing, so that only its owner can access it. */
+/* Opens or creates a file for writing, and sets its permissions so that only its owner can access
+ * it. Returns the descriptor, or -1. */
 static int open_private(const char *path, int flags)
 {
     int fd = open(path, flags | O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
@@ -123,6 +125,8 @@ void history_load(const char *path, void (*cb)(void *arg, const char *statement)
         }
     }
     size_t count = total < HISTORY_LINES ? total : HISTORY_LINES;
+    /* List the kept statements oldest first. The first `total - count` statements of the file have
+     * been overwritten in the ring buffer. */
     char **ordered = mem_zalloc((count + 1) * sizeof *ordered);
     for (size_t i = 0; ordered != NULL && i < count; i++) {
         ordered[i] = kept[(total - count + i) % HISTORY_LINES];
@@ -142,13 +146,15 @@ void history_load(const char *path, void (*cb)(void *arg, const char *statement)
     }
 }
 
+/* Appends one statement to the history file. Errors are ignored. */
 void history_append(const char *path, struct span statement)
 {
     struct buf b = BUF_INIT;
     put_escaped(statement, &b);
     int fd = open_private(path, O_APPEND);
     if (fd >= 0) {
-        /* A single write keeps lines of different consoles from interleaving. */
+        /* A single write keeps lines of different consoles from interleaving. The `!` silences the
+         * compiler's warning about the unused result. */
         (void)!write(fd, b.data, b.len);
         (void)close(fd);
     }

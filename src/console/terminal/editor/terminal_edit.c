@@ -41,6 +41,7 @@ static int create_draft(struct span text, char path[PATH_MAX], struct error *e)
 static int run_editor(const struct terminal *t, char *path, struct error *e)
 {
     static char shell[] = "sh", option[] = "-c", script[] = "${VISUAL:-${EDITOR:-vi}} \"$1\"";
+    /* This runs `sh -c SCRIPT sh PATH`. In the script, $0 is the second "sh" and $1 is the path. */
     char *argv[] = { shell, option, script, shell, path, NULL };
     pid_t pid;
     int status = -1;
@@ -80,6 +81,7 @@ static int edit_file(const struct terminal *t, char *path, struct buf *out, stru
     if (code == 0 && before.tv_sec == after.tv_sec && before.tv_nsec == after.tv_nsec) {
         (void)printf("the file was not saved, so nothing was run\n");
     } else if (code == 0) {
+        /* client_argument() reads the file when it is given an argument of the form @FILE. */
         (void)snprintf(argument, sizeof argument, "@%s", path);
         code = client_argument(argument, TEXT_REFUSE_LEGACY, out, e);
     }
@@ -87,7 +89,7 @@ static int edit_file(const struct terminal *t, char *path, struct buf *out, stru
 }
 
 /* Opens `file` in the user's editor, or a temporary copy of the previous statement if `file` is
- * empty. Appends the saved text to `out`. */
+ * empty. Appends the saved text to `out`. On failure, it prints the error and clears `out`. */
 void terminal_edit(const struct terminal *t, struct span file, struct buf *out)
 {
     char path[PATH_MAX];

@@ -16,16 +16,18 @@ static bool prompt_line(struct terminal *t, const char *question, const char *pr
     return r == READ_LINE;
 }
 
-/* Prompts for each missing argument of a command, and appends the answers to `line`. Returns false
- * if the user cancels. */
+/* Prompts for each missing argument of a command, and appends the answers to `line`. If it has
+ * prompted, it prints the completed line. Returns false if the user cancels. The answer "cancel"
+ * counts as canceling, and so does a blank answer to a question without a default. */
 bool terminal_complete_arguments(struct terminal *t, struct buf *line)
 {
     struct buf question = BUF_INIT, default_value = BUF_INIT, next = BUF_INIT,
                takes_many = BUF_INIT;
     bool prompted = false, ok = true;
     while (ok) {
-        /* line_help's ask() returns the next question and its default answer. Its second argument
-         * is passed only after the first question. */
+        /* ask() in line_help.lua returns the next question and its default answer. After the first
+         * question, pass "started" too, so that ask() also prompts for arguments that have a
+         * default value. */
         struct span args[] = { buf_span(line), span_of("started") };
         if (!call_line_help(t->c->render, "ask", args, prompted ? 2 : 1, &question,
                             &default_value)) {
@@ -46,7 +48,8 @@ bool terminal_complete_arguments(struct terminal *t, struct buf *line)
             (void)printf("canceled; nothing was done\n");
             ok = false;
         } else {
-            /* Build the line with the answer appended in `next`, and swap it with `line`. */
+            /* add() appends the answer to a copy of the line, which is stored in `next`. That copy
+             * then becomes `line`. */
             struct span parts[] = { buf_span(line), answer, buf_span(&takes_many) };
             (void)call_line_help(t->c->render, "add", parts, takes_many.len > 0 ? 3 : 2, &next,
                                  NULL);
@@ -89,7 +92,9 @@ bool terminal_confirm(struct terminal *t, struct buf *line)
 {
     struct buf mode = BUF_INIT, question = BUF_INIT, without_yes = BUF_INIT;
     struct span arg = buf_span(line), answer = { "", 0 };
-    /* The mode is "none" (do not prompt), "show" (show a dry run, then prompt) or empty. */
+    /* before() in line_help.lua returns the mode. "none" means that no confirmation is needed.
+     * "show" means that a dry run comes before the question. An empty mode leaves the decision to
+     * confirm(), which is called below. */
     (void)call_line_help(t->c->render, "before", &arg, 1, &mode, NULL);
     bool skip_prompt = span_is(buf_span(&mode), "none");
     bool proceed = !span_is(buf_span(&mode), "show") || show_dry_run(t, line);
@@ -104,7 +109,8 @@ bool terminal_confirm(struct terminal *t, struct buf *line)
         if (!proceed) {
             (void)printf("canceled; nothing was done\n");
         }
-    } else if (without_yes.len > 0) { /* Use the line with --yes removed. */
+    } else if (without_yes.len > 0) {
+        /* No question is needed. Replace `line` by its copy that has no --yes option. */
         struct buf old = *line;
         *line = without_yes;
         without_yes = old;
