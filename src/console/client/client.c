@@ -3,8 +3,10 @@
  * Invariants:
  *   1 A command is always resent with the request ID of its first attempt.
  *   2 Errors that are temporary or leave the outcome unknown (UNKNOWN, NOTREADY, BUSY) are retried
- *     until the deadline. NOQUORUM is retried for CLIENT_QUORUM_MS. All other errors are final, as
- *     is every response to a node command. */
+ *     until the deadline. NOQUORUM is retried for CLIENT_QUORUM_MS. Other error replies are not
+ *     retried.
+ *   3 Some commands run on a single node instead of going through the Raft log. Such a command is
+ *     not retried after the node has responded, whatever the response is. */
 #include "console/client/client.h"
 
 #include <errno.h>
@@ -41,7 +43,8 @@ uint64_t client_now_ms(void)
 /* Sleeps for `ms` milliseconds, or until a signal arrives. */
 void client_pause_ms(unsigned ms) { (void)poll(NULL, 0, (int)ms); }
 
-/* Splits a comma-separated list of addresses into a NULL-terminated array. */
+/* Splits a comma-separated list of addresses into a NULL-terminated array. Empty entries are
+ * skipped. */
 char **client_addresses(const char *text)
 {
     size_t n = 1;
@@ -100,8 +103,9 @@ static bool is_picture(struct span bytes)
             (memcmp(bytes.data, "RIFF", 4) == 0 && memcmp(bytes.data + 8, "WEBP", 4) == 0));
 }
 
-/* Reads a file for use as an argument. TEXT_REFUSE_LEGACY means that the result must be UTF-8. In
- * that mode, a binary spreadsheet or a picture is converted to a base64 `data:` URL. */
+/* Reads a file into `out`, for use as a command's argument. If `legacy` is TEXT_REFUSE_LEGACY, the
+ * caller needs UTF-8 text. A spreadsheet or a picture is binary, so in that case it is encoded as a
+ * base64 `data:` URL. */
 int client_read_file(FILE *in, const char *name, enum text_legacy legacy, struct buf *out,
                      struct error *e)
 {
@@ -150,6 +154,7 @@ void client_disconnect(struct client *c)
         c->redis = NULL;
     }
     c->session = false;
+    /* Forget the responses that were still expected on the old connection. */
     c->prompts = 0;
     c->stale_streams = 0;
     buf_clear(&c->prompt);
@@ -162,6 +167,8 @@ void client_next_address(struct client *c) { c->at = (c->at + 1) % c->count; }
 static redisContext *open_connection(const char *host, unsigned port)
 {
     struct timeval limit = { CONNECT_MS / 1000, 0 };
+    /* For "localhost", this is "127.0.0.1", to try if the name cannot be resolved. Otherwise
+     * NULL. */
     const char *fallback_host = address_fallback(host);
     redisContext *redis = redisConnectWithTimeout(host, (int)port, limit);
     if (redis != NULL && redis->err != 0 && fallback_host != NULL) {
@@ -173,9 +180,9 @@ static redisContext *open_connection(const char *host, unsigned port)
 
 bool client_is_listening(const char *address)
 {
-    char host[256], text[ADDRESS_PORT_BYTES];
+    char host[256], port_text[ADDRESS_PORT_BYTES];
     bool tls;
-    unsigned port = address_split(client_tls_address(address, &tls), host, sizeof host, text);
+    unsigned port = address_split(client_tls_address(address, &tls), host, sizeof host, port_text);
     redisContext *redis = port != 0 ? open_connection(host, port) : NULL;
     bool listens = redis != NULL && redis->err == 0;
     if (redis != NULL) {
@@ -184,7 +191,8 @@ bool client_is_listening(const char *address)
     return listens;
 }
 
-/* Parses an error reply of the form "CODE message; hint" into `e`, and returns the code. */
+/* Parses an error reply of the form "CODE message; hint" into `e`, and returns the code. The hint
+ * is optional. A reply that does not start with a known code is reported as ERR_INTERNAL. */
 int client_parse_error(const char *line, size_t len, struct error *e)
 {
     size_t code_len = 0;
@@ -199,7 +207,8 @@ int client_parse_error(const char *line, size_t len, struct error *e)
     size_t semicolon = len;
     for (size_t i = message_at; i + 1 < len; i++) {
         if (line[i] == ';' && line[i + 1] == ' ') {
-            semicolon = i; /* Use the last semicolon, because the message may contain others. */
+            /* The hint follows the last semicolon. Earlier ones belong to the message. */
+            semicolon = i;
         }
     }
     if (code == 0) {
@@ -231,12 +240,12 @@ static int authenticate(redisContext *redis, const char *address, const char *us
     return code;
 }
 
-/* Sends PING to check that the node serves this connection. Returns ERR_NOPERM if the node replies
- * with that error, for example because it requires TLS. Returns ERR_UNREACHABLE for any other error
- * reply, and if the node does not respond. */
+/* Sends PING to check that the node accepts commands on this connection. Returns ERR_NOPERM if the
+ * reply is a NOPERM error, for example because the node requires TLS. Returns ERR_UNREACHABLE for
+ * any other error reply, and if the node does not respond. */
 static int check_responds(redisContext *redis, const char *address, struct error *e)
 {
-    struct timeval limit = { PING_TIMEOUT_MS / 1000, 0 }, none = { 0, 0 };
+    struct timeval limit = { PING_TIMEOUT_MS / 1000, 0 }, no_timeout = { 0, 0 };
     int code = 0;
     (void)redisSetTimeout(redis, limit);
     redisReply *r = redisCommand(redis, "PING");
@@ -255,7 +264,7 @@ static int check_responds(redisContext *redis, const char *address, struct error
         error_prefix(e, "%s", address);
     }
     freeReplyObject(r);
-    (void)redisSetTimeout(redis, none);
+    (void)redisSetTimeout(redis, no_timeout);
     return code;
 }
 
@@ -265,6 +274,8 @@ static int encrypt(redisContext **redis, const char *host, const char *address, 
 {
     int fd = redisFreeKeepFd(*redis);
     *redis = NULL;
+    /* This replaces `fd` with a local socket. A background thread encrypts what is written there
+     * and relays it to the node. */
     int code = client_tls_wrap(fd, host, address, &fd, e);
     if (code == 0) {
         *redis = redisConnectFd(fd);
@@ -303,10 +314,10 @@ static int dial_host(const char *host, unsigned port, bool tls, const char *addr
 int client_dial(const char *address, const char *user, const char *password, redisContext **out,
                 struct error *e)
 {
-    char host[256], text[ADDRESS_PORT_BYTES];
+    char host[256], port_text[ADDRESS_PORT_BYTES];
     bool tls;
     const char *bare = client_tls_address(address, &tls);
-    unsigned port = address_split(bare, host, sizeof host, text);
+    unsigned port = address_split(bare, host, sizeof host, port_text);
     if (port == 0) {
         error_set(e, ERR_BADARG, "`%s` is not a valid address", address);
         error_hint(e, "use HOST:PORT, for example localhost:6000");
@@ -346,6 +357,9 @@ static int connect_one(struct client *c, struct error *e)
     return client_dial(c->addresses[c->at], c->user, c->password, &c->redis, e);
 }
 
+/* Tries each address once, starting with the current one, and stops at the first node that is
+ * reachable. If that node returns an error, such as a failed login, the remaining addresses are not
+ * tried. */
 int client_connect_any(struct client *c, struct error *e)
 {
     int code = 0;
@@ -417,8 +431,9 @@ void client_make_id(char out[CLIENT_ID_BYTES])
     }
 }
 
-/* Returns true if an error is temporary, so that the command should be retried. NOQUORUM counts
- * only for CLIENT_QUORUM_MS after the command's start. */
+/* Returns true if an error is temporary, so that the command should be retried. ERR_NOQUORUM is
+ * treated as temporary until CLIENT_QUORUM_MS have passed since `started_ms`, the time of the first
+ * attempt. */
 bool client_should_retry(int code, uint64_t started_ms)
 {
     return code == ERR_UNKNOWN || code == ERR_NOTREADY || code == ERR_BUSY ||
@@ -456,6 +471,7 @@ static int call_once(struct client *c, size_t argc, const char **argv, const siz
                      uint64_t deadline, struct buf *json, struct error *e)
 {
     uint64_t now = client_now_ms();
+    /* Wait for at least 1 ms, because a timeout of 0 would mean no timeout. */
     uint64_t left = deadline > now ? deadline - now : 1;
     struct timeval limit = { (time_t)(left / 1000), (suseconds_t)(left % 1000 * 1000) };
     (void)redisSetTimeout(c->redis, limit);
@@ -488,13 +504,14 @@ size_t client_request_args(size_t argc, const struct span *argv, const char *id,
     for (size_t i = 1; i < argc && !span_is(argv[i], "--"); i++) {
         has_id = has_id || command_names_request(argv[i]);
     }
+    /* The extra entries leave room for `--request` and the ID. */
     *texts = mem_must_alloc((argc + 3) * sizeof **texts);
     *lens = mem_must_alloc((argc + 3) * sizeof **lens);
     for (size_t i = 0; i < argc; i++) {
         (*texts)[total] = argv[i].data;
         (*lens)[total++] = argv[i].len;
-        /* The ID goes directly after the command name, because a later `--` would end the
-         * options. */
+        /* Insert `--request ID` directly after the command name. At the end, it could follow a `--`
+         * argument, and would then not be parsed as an option. */
         if (i == 0 && !has_id) {
             (*texts)[total] = "--request";
             (*lens)[total++] = strlen("--request");
@@ -534,6 +551,8 @@ int client_call(struct client *c, size_t argc, const struct span *argv, struct b
         }
         client_pause_ms(CLIENT_RETRY_MS);
     }
+    /* An attempt got no response, and the last attempt failed to reach a node too. The client
+     * cannot tell whether the command was applied. */
     if (may_have_run && client_is_connection_error(code)) {
         code = client_outcome_unknown(e);
         client_hint_retry(e, total, texts, lens);

@@ -87,6 +87,7 @@ static void print_output(void *arg, struct span kind, struct span text, struct s
     render_frame(arg, kind, text, columns);
 }
 
+/* Called when the user presses Ctrl-C a second time and the script is still running. */
 static void print_still_waiting(void *arg, unsigned n)
 {
     (void)arg, (void)n;
@@ -119,18 +120,20 @@ static bool has_limit(size_t argc, const struct span *argv)
  * page is parsed, so that the total cost stays linear. */
 static struct span find_marker(const struct buf *json, struct span page)
 {
-    struct span last = json_last_element(page), more;
-    if (json->failed || !json_find(last, "more", &more) || !span_is(more, "true") ||
-        !json_find(last, "next", &more)) {
+    struct span last = json_last_element(page), value;
+    if (json->failed || !json_find(last, "more", &value) || !span_is(value, "true") ||
+        !json_find(last, "next", &value)) {
         return SPAN_EMPTY;
     }
-    /* `last` points into `page`. The same element is equally far from the end of `json`. */
+    /* `last` points into `page`, but the result must point into `json`. `json` ends with the same
+     * bytes as `page`, so the element has the same distance from the end in both. */
     size_t from_end = (size_t)(page.data + page.len - last.data);
     return span_make((const char *)json->data + json->len - from_end, last.len);
 }
 
-/* Writes the arguments that request the next page to `out`, and returns their count. They are the
- * original arguments, with any --after replaced by the cursor `after`. */
+/* Writes the arguments that request the next page to `out`, and returns their count. The result is
+ * the command name, the option --after with the value `after`, and then the original arguments
+ * without any previous --after option. */
 static size_t next_page_args(size_t argc, const struct span *argv, struct span after,
                              struct span *out)
 {
@@ -150,7 +153,8 @@ static size_t next_page_args(size_t argc, const struct span *argv, struct span a
     return count;
 }
 
-/* Splits a line such as `log 101..200` at spaces, and returns the number of arguments. */
+/* Splits a line such as `log 101..200` at spaces. Stores up to `cap` arguments in `out`, and
+ * returns their number. */
 static size_t split_args(struct span line, struct span *out, size_t cap)
 {
     size_t count = 0;
@@ -158,7 +162,7 @@ static size_t split_args(struct span line, struct span *out, size_t cap)
         const char *end = memchr(line.data, ' ', line.len);
         size_t len = end != NULL ? (size_t)(end - line.data) : line.len;
         out[count++] = span_make(line.data, len);
-        len += end != NULL;
+        len += end != NULL; /* Skip the space too. */
         line = span_make(line.data + len, line.len - len);
     }
     return count;
@@ -171,28 +175,30 @@ static int list_add_pages(struct render *render, struct client *client,
                           struct buf *json, struct error *e)
 {
     struct buf after = BUF_INIT, line = BUF_INIT, page = BUF_INIT;
-    struct span *words = mem_must_alloc((argc + 3) * sizeof *words);
+    const size_t words_cap = argc + 3; /* Leaves room for --after and its value. */
+    struct span *words = mem_must_alloc(words_cap * sizeof *words);
     struct span marker = find_marker(json, buf_span(json));
     int code = 0;
-    /* A truncated list ends with a marker element. From it, line_help's list_rest() returns the
-     * command line for the next page, and that command's --after cursor if it has one. */
+    /* The last element of a truncated list is a marker that says how to get the next page. The Lua
+     * function list_rest() in line_help.lua extracts the command line for that page into `line`. If
+     * that line has the option --after, its value (a cursor) is stored in `after`. */
     while (code == 0 && !has_limit(argc, argv) && marker.len > 0 &&
            call_line_help_with_json(render, "list_rest", &marker, 1, &line, &after)) {
+        /* With a cursor, repeat the original command from there. Without one, run `line`. */
         size_t count = after.len > 0 ? next_page_args(argc, argv, buf_span(&after), words)
-                                     : split_args(buf_span(&line), words, argc + 3);
+                                     : split_args(buf_span(&line), words, words_cap);
         buf_clear(&page);
         code = client_stream(client, count, words, hooks, &page, e);
-        if (code == 0 && page.len >= 2 && page.data[0] == '[') {
+        bool got_list = code == 0 && page.len >= 2 && page.data[0] == '[';
+        if (got_list) {
             /* Replace the marker and the closing bracket with the page, minus its opening
              * bracket. */
             json->len = (size_t)(marker.data - (char *)json->data);
-            /* If the next page is the empty array "[]", remove the comma after the last element. */
+            /* If the new page is "[]", no element follows, so remove the trailing comma. */
             json->len -= page.len == 2 && json->data[json->len - 1] == ',';
             buf_put(json, page.data + 1, page.len - 1);
         }
-        marker = code == 0 && page.len >= 2 && page.data[0] == '['
-                     ? find_marker(json, buf_span(&page))
-                     : SPAN_EMPTY;
+        marker = got_list ? find_marker(json, buf_span(&page)) : SPAN_EMPTY;
     }
     mem_free(words);
     buf_free(&after);
@@ -233,19 +239,20 @@ static void put_args_json(const struct arguments *args, size_t count, struct buf
     buf_put_u8(out, ']');
 }
 
-/* Runs the command on the node and fetches all pages of its response. If the user presses Ctrl-C
- * during a command that may still take effect, the error is replaced by an explanation from
- * line_help.lua. */
+/* Runs the command on the node and fetches all pages of its response. If Ctrl-C interrupts a change
+ * of the cluster's membership, `e` is set to a message that tells the user what happens to the
+ * unfinished change. */
 static int run_command(struct render *render, struct client *client, struct client_hooks hooks,
                        const struct arguments *args, struct buf *json, struct error *e)
 {
     struct buf words = BUF_INIT, explanation = BUF_INIT;
     put_args_json(args, args->given, &words);
     struct span list = buf_span(&words);
-    /* Catch Ctrl-C only if line_help.lua has an explanation for this command. */
+    /* The Lua function interrupted_words() returns the message to print after Ctrl-C, but only for
+     * a membership change. For other commands, Ctrl-C is not caught and ends the process. */
     bool handles_ctrl_c =
         call_line_help_with_json(render, "interrupted_words", &list, 1, &explanation, NULL) &&
-        interrupt_catch(false);
+        interrupt_catch(/*guard=*/false);
     if (handles_ctrl_c) {
         hooks.close_on_interrupt = true;
         hooks.interrupts = interrupt_counter();
@@ -274,8 +281,8 @@ static bool prompt_yes_no(const struct buf *question)
     return fgets(answer, sizeof answer, stdin) != NULL && (answer[0] == 'y' || answer[0] == 'Y');
 }
 
-/* Prompts for confirmation of a dangerous command on a terminal, and returns 0 to continue. --yes
- * skips the prompt and is removed from the arguments. */
+/* Asks the user to confirm a dangerous command, if standard input and output are terminals. Returns
+ * 0 if the command should run. The option --yes skips the prompt, and is removed from `args`. */
 static int confirm_command(struct render *render, struct client *client,
                            const struct client_hooks *hooks, struct arguments *args,
                            struct error *e)
@@ -284,15 +291,19 @@ static int confirm_command(struct render *render, struct client *client,
     int code = 0;
     put_args_json(args, args->count, &words);
     struct span text = buf_span(&words);
+    /* The Lua function confirm_words() returns the question to ask. If --yes is given, it returns
+     * the position of that option instead. */
     bool needs_confirmation =
         call_line_help_with_json(render, "confirm_words", &text, 1, &question, &yes_position);
-    /* The mode is "none" (do not prompt), "show" (show a dry run, then prompt) or empty. */
+    /* The Lua function before_words() says how to confirm the command: "none" (do not prompt),
+     * "show" (show a dry run, then prompt) or an empty string (just prompt). */
     (void)call_line_help_with_json(render, "before_words", &text, 1, &mode_text, NULL);
     struct span mode = buf_span(&mode_text);
     buf_put_u8(&yes_position, 0);
     /* The 1-based position of --yes in the arguments, or 0 if it is absent. */
     size_t yes_index = yes_position.len > 1 ? (size_t)atoi((char *)yes_position.data) : 0;
     if (yes_index > 1 && yes_index <= args->count) {
+        /* Remove --yes from the arguments that are sent. */
         memmove(args->spans + yes_index - 1, args->spans + yes_index,
                 (args->count - yes_index) * sizeof *args->spans);
         args->given--;
@@ -316,7 +327,7 @@ static int take_backup(struct client *client, const struct arguments *args, stru
                        struct error *e)
 {
     struct buf note = BUF_INIT;
-    bool handler_installed = interrupt_catch(false);
+    bool handler_installed = interrupt_catch(/*guard=*/false);
     int code = backup_download(client, args->given, args->spans,
                                handler_installed ? interrupt_counter() : NULL, json, &note, e);
     if (handler_installed) {
@@ -332,7 +343,7 @@ static int take_backup(struct client *client, const struct arguments *args, stru
  * restore the terminal. */
 static void show_response(struct render *render, const struct buf *json)
 {
-    bool handler_installed = interrupt_catch(false);
+    bool handler_installed = interrupt_catch(/*guard=*/false);
     if (handler_installed) {
         interrupt_clear();
     }
@@ -343,9 +354,9 @@ static void show_response(struct render *render, const struct buf *json)
     }
 }
 
-/* Returns true if the response `json` reports a problem: a check of `doctor` has an error, or a
- * node has not finished a `purge`. The caller then exits with status 1, which monitoring tools can
- * detect. */
+/* Returns true if the response `json` reports a problem. That can happen for two commands:
+ * `doctor`, if one of its health checks has the status "error", and `purge`, if a node has not
+ * finished purging. The caller then exits with status 1, which monitoring tools can detect. */
 static bool found_errors(const char *command, const struct buf *json)
 {
     struct span complete;
@@ -353,6 +364,7 @@ static bool found_errors(const char *command, const struct buf *json)
         return strcmp(command, "purge") == 0 && json_find(buf_span(json), "complete", &complete) &&
                span_is(complete, "false");
     }
+    /* The command is `doctor`, whose response is a list of health checks. */
     struct json_scan checks;
     struct span check;
     char status[16];
@@ -401,11 +413,12 @@ int oneshot_main(const struct console_options *o, int argc, char **argv)
         show_response(render, &json);
     } else if (strcmp(argv[0], "help") == 0 && argc <= 2 &&
                (code == ERR_UNREACHABLE || code == ERR_NOTFOUND)) {
-        /* Fall back to the built-in help. If that fails too, report the node's error if the node
-         * responded, because only the node knows the commands that the policy defines. Otherwise,
-         * report the error of the built-in help. */
+        /* `help` failed because no node is reachable or the node does not know the topic. Try the
+         * help that is built into this program. */
         struct error offline_error;
         code = offline_help(argc == 2 ? argv[1] : NULL, &offline_error) == 0 ? 0 : code;
+        /* Choose the error to print if the built-in help has failed too. Prefer the error of a node
+         * that responded, because only a node knows the commands that the policy defines. */
         e = e.code == ERR_UNREACHABLE ? offline_error : e;
     }
     if (client != NULL) {
@@ -450,7 +463,8 @@ static int script_arguments(struct arguments *a, int argc, char **argv, struct e
         }
         text_unix_lines(&a->texts[i]);
         a->spans[i].len = a->texts[i].len;
-        /* Decode the text strictly this time, only to find out whether to warn. */
+        /* The file was read above without rejecting legacy code pages. Decode it again with that
+         * check enabled, and print any error as a warning. */
         if (text_decode(&a->texts[i], argv[i] + 1, TEXT_REFUSE_LEGACY, &note) != 0) {
             (void)fprintf(stderr, "warning: %s; %s\n", note.message, note.hint);
         }
@@ -458,8 +472,10 @@ static int script_arguments(struct arguments *a, int argc, char **argv, struct e
     return code;
 }
 
-/* Runs the script named argv[0] on the node, and returns its exit status. Modules that the script
- * loads from neighboring files are sent with it. */
+/* Sends `script` to the node, runs it there and returns its exit status. argv[0] is the script's
+ * path, or "-" for standard input. Local Lua modules that the script loads are sent too, unless the
+ * script came from standard input. Returns EXIT_USAGE if those modules cannot be read, and -1 if
+ * the connection is lost. */
 static int send_script(struct client *client, struct client_script script, char **argv,
                        const struct client_hooks *hooks, struct error *e, struct buf *traceback)
 {
@@ -502,10 +518,11 @@ int run_script_in_console(struct client *client, const struct client_hooks *hook
     return status;
 }
 
-/* Installs the handler for Ctrl-C. Returns 0 or an error code. */
+/* Installs the handler for Ctrl-C. Returns 0, or ERR_INTERNAL if the pipe that the handler needs
+ * cannot be created. */
 static int catch_ctrl_c(struct error *e)
 {
-    return interrupt_catch(false)
+    return interrupt_catch(/*guard=*/false)
                ? 0
                : error_set(e, ERR_INTERNAL, "cannot create a pipe: %s", strerror(errno));
 }
@@ -555,5 +572,5 @@ int run_main(const struct console_options *o, bool dry_run, int argc, char **arg
     buf_free(&script);
     buf_free(&traceback);
     arguments_free(&args);
-    return status < 0 ? EXIT_FAILED : status;
+    return status < 0 ? EXIT_FAILED : status; /* A status of -1 means a lost connection. */
 }

@@ -3,8 +3,8 @@
  *
  * The node decides whether a line is a command or Lua, and keeps the session's variables. For an
  * incomplete statement it returns status 2 without an error, and the console resends the statement
- * with the next line appended. The console handles a few lines itself, such as exit, set output,
- * history and ? (see `own` in line_help.lua).
+ * with the next line appended. The console handles a few lines itself, such as `exit`, `set
+ * output`, `history` and `?`. The function own() in line_help.lua recognizes those lines.
  *
  * The first Ctrl-C cancels the running statement on the node. The second prints what the console is
  * waiting for, and the third closes the connection. None of this affects the node's other work. */
@@ -30,8 +30,11 @@
  * status EXIT_USAGE, which has the same value. */
 #define STATUS_INCOMPLETE 2
 
-/* Prints one message (frame) of a statement's output. A frame of the kind "exit" is not printed. It
- * ends the console, and its text is the exit status. */
+/* Moves the terminal's cursor to the start of the line, and erases the line. */
+#define ERASE_LINE "\r\33[K"
+
+/* Prints one message of a statement's output. A message of the kind "exit" is not printed. Instead,
+ * the console exits, with the message's text as its exit status. */
 static void print_output(void *arg, struct span kind, struct span text, struct span columns)
 {
     struct console *c = arg;
@@ -47,11 +50,13 @@ static void print_output(void *arg, struct span kind, struct span text, struct s
 static void explain_waiting(void *arg, unsigned n)
 {
     const struct console *c = arg;
+    /* Quote the statement's first line, cut to 60 bytes. */
     const char *end = memchr(c->running.data, '\n', c->running.len);
     size_t len = end != NULL ? (size_t)(end - c->running.data) : c->running.len;
     (void)n;
     (void)fprintf(stderr,
-                  "\r\33[Kwaiting for %s to stop `%.*s`: it has not responded yet. Press Ctrl-C "
+                  ERASE_LINE
+                  "waiting for %s to stop `%.*s`: it has not responded yet. Press Ctrl-C "
                   "again to disconnect.\n",
                   client_address(c->client), (int)(len < 60 ? len : 60), c->running.data);
 }
@@ -73,6 +78,7 @@ bool console_is_blank(struct span line) { return trim_blanks(line).len == 0; }
 
 static struct span statement_text(const struct console *c) { return buf_span(&c->statement); }
 
+/* Switches to the output format `name`, which the caller has already validated. */
 static void set_format(struct console *c, const struct buf *name)
 {
     char text[16] = "";
@@ -113,8 +119,9 @@ static void run_file(struct console *c, struct buf *words)
 }
 
 /* Runs a line that the console handles itself, such as `exit` or `set output`. Returns false if the
- * line must be sent to the node instead. In that case, the line may have been rewritten, and *line
- * then points into `argument`. */
+ * line must be sent to the node instead. Some lines are rewritten for the node: `?` becomes `help`,
+ * for example. The new text is then stored in the buffer `argument`, and *line points to that
+ * text. */
 static bool run_console_line(struct console *c, struct span *line, struct buf *argument)
 {
     struct buf what = BUF_INIT;
@@ -125,7 +132,8 @@ static bool run_console_line(struct console *c, struct span *line, struct buf *a
          * a user-defined command named `timing` overrides the console's own. */
         (void)load_commands(c, &ignored);
     }
-    /* If the console handles the line itself, own() returns the action and its argument. */
+    /* If the console handles this line itself, the Lua function own() in line_help.lua returns the
+     * name of an action and the action's argument. */
     if (call_line_help(c->render, "own", line, 1, &what, argument)) {
         struct span verb = buf_span(&what);
         if (span_is(verb, "exit")) {
@@ -145,7 +153,7 @@ static bool run_console_line(struct console *c, struct span *line, struct buf *a
             c->timing = span_is(buf_span(argument), "on");
             done = true;
         } else if (span_is(verb, "line")) {
-            *line = buf_span(argument);
+            *line = buf_span(argument); /* The node gets this text instead of the typed line. */
         }
     }
     buf_free(&what);
@@ -157,11 +165,12 @@ static bool run_console_line(struct console *c, struct span *line, struct buf *a
 static void report_interrupt(struct console *c, const char *why)
 {
     struct buf text = BUF_INIT;
-    /* The default is line_help's explanation for this statement, or else "interrupted". */
+    /* Without `why`, ask line_help.lua for a message that is specific to this statement. If there
+     * is none, print "interrupted". */
     if (why != NULL || !call_line_help(c->render, "interrupted", &c->running, 1, &text, NULL)) {
         buf_put_str(&text, why != NULL ? why : "interrupted");
     }
-    (void)fprintf(stderr, "\r\33[K%.*s\n", (int)text.len, (const char *)text.data);
+    (void)fprintf(stderr, ERASE_LINE "%.*s\n", (int)text.len, (const char *)text.data);
     buf_free(&text);
 }
 
@@ -173,8 +182,9 @@ static void report_result(struct console *c, int status, const struct error *e,
     if (e->code == 0) {
         return;
     }
-    /* After Ctrl-C, report the interruption instead of the error, unless the connection failed. A
-     * status of -1 means that the client stopped waiting, and its message explains that. */
+    /* After Ctrl-C, report the interruption instead of the error, unless the connection failed.
+     * ERR_CANCELED with a status of -1 means that the client gave up waiting for the node. In that
+     * case, print e->message instead of the usual text. */
     if (interrupt_count() > 0 && e->code != ERR_IO && e->code != ERR_UNREACHABLE) {
         report_interrupt(c, e->code == ERR_CANCELED && status == -1 ? e->message : NULL);
         return;
@@ -208,9 +218,9 @@ static bool show_program_help(struct console *c)
 {
     struct buf topic = BUF_INIT;
     struct error e;
-    bool shown = call_line_help(c->render, "topic", &c->running, 1, &topic, NULL);
+    bool has_topic = call_line_help(c->render, "topic", &c->running, 1, &topic, NULL);
     buf_put_u8(&topic, 0);
-    shown = shown && offline_help((char *)topic.data, &e) == 0;
+    bool shown = has_topic && offline_help((char *)topic.data, &e) == 0;
     buf_free(&topic);
     return shown;
 }
@@ -243,14 +253,17 @@ static bool load_commands(struct console *c, struct error *e)
     return loaded;
 }
 
-/* If a line failed and starts with a subcommand of `usher`, adds a hint that the subcommand must be
- * run from the shell. The check is repeated after loading the node's command definitions, because
- * the cluster may have a command with the same name. */
+/* Adds a hint to `e` if the failed statement starts with a word such as `bench`, which works only
+ * as a subcommand of `usher` in the shell. The Lua function misplaced() in line_help.lua supplies
+ * the hint. */
 static void hint_to_use_shell(struct console *c, struct error *e)
 {
     struct buf hint = BUF_INIT;
     struct error ignored;
     error_clear(&ignored);
+    /* The first call to misplaced() avoids fetching the command definitions for most lines. The
+     * second call uses those definitions, and returns no hint if the cluster has a command with
+     * that name. */
     if ((e->code == ERR_BADARG || e->code == ERR_NOTFOUND) &&
         call_line_help(c->render, "misplaced", &c->running, 1, NULL, NULL) &&
         load_commands(c, &ignored) &&
@@ -273,7 +286,8 @@ static void run_statement(struct console *c)
     int status = 0;
     bool incomplete = false;
     error_clear(&e);
-    /* Send the statement to the node, unless it needs local files and has just run locally. */
+    /* policy_line() and run_backup() run the statements that need files on this machine, and return
+     * false for all others. Those others are sent to the node. */
     if (!policy_line(c->o, c->running, &status) && !run_backup(c, &status, &e)) {
         status = client_line(c->client, c->running, &c->hooks, &e, &traceback);
         incomplete = status == STATUS_INCOMPLETE && e.code == 0;
@@ -284,8 +298,8 @@ static void run_statement(struct console *c)
             error_clear(&e);
         }
     }
-    /* The client counts the sessions that it has opened. Any new one after the first is a
-     * reconnect. */
+    /* Warn if the client has reconnected since the previous statement. A reconnect increases the
+     * session count beyond 1. */
     if (client_sessions(c->client) > 1 && client_sessions(c->client) != c->sessions) {
         (void)fprintf(stderr, "connected to %s in a new session; your variables were lost\n",
                       client_address(c->client));
@@ -312,11 +326,14 @@ static void put_quoted(struct span text, struct buf *out)
     buf_put_u8(out, '"');
 }
 
-/* Expands one `@FILE` argument of a console line. Copies `line` to `out` from offset *at up to the
- * argument, appends the file's text in quotes, and advances *at past the argument. `word` is the
- * argument's text. `location` has the form "START END KIND", where START and END are the argument's
- * one-based offsets in the line. KIND is "id" if the command expects an ID there. An ID may start
- * with "@", so it is copied unchanged if no such file can be read. */
+/* Expands one `@FILE` argument of a console line. Appends to `out` the part of `line` from offset
+ * *at up to the argument, followed by the file's text in quotes. Then advances *at past the
+ * argument.
+ *
+ * `word` is the argument's text. `location` is the string "START END KIND". START is the 1-based
+ * position of the argument's first byte, and END is the position after its last byte. KIND is "id"
+ * if the command expects an ID there. An ID may itself start with "@", so such an argument is
+ * copied unchanged if the file cannot be read. */
 static int put_file(struct span line, struct buf *word, struct buf *location, size_t *at,
                     struct buf *out, struct error *e)
 {
@@ -347,8 +364,9 @@ static int put_line_with_files(struct console *c, struct span line, struct buf *
     size_t at = 0;
     int code = 0;
     if (memmem(line.data, line.len, " @", 2) != NULL && load_commands(c, e)) {
-        /* line_help's file() finds the next `@FILE` argument. It takes the 1-based offset to search
-         * from as a string, and returns the argument and its location. */
+        /* The Lua function file() in line_help.lua finds the next `@FILE` argument, and returns the
+         * argument and its location. The search starts at `from`, a 1-based position that is
+         * written as a decimal string. */
         char from[24] = "1";
         struct span args[] = { line, span_of(from) };
         while (code == 0 && call_line_help(c->render, "file", args, 2, &word, &location)) {
@@ -378,7 +396,7 @@ static void collect_output(void *arg, struct span kind, struct span text, struct
 static void explain_waiting_query(void *arg, unsigned n)
 {
     (void)arg, (void)n;
-    (void)fputs("\r\33[Kthe node has not responded yet. Press Ctrl-C again to disconnect.\n",
+    (void)fputs(ERASE_LINE "the node has not responded yet. Press Ctrl-C again to disconnect.\n",
                 stderr);
 }
 
@@ -396,6 +414,7 @@ int console_query(struct console *c, struct span statement, struct buf *out, str
     int status = client_line(c->client, statement, &hooks, e, &traceback);
     buf_free(&traceback);
     if (status != 0 && e->code == 0) {
+        /* The node reports an incomplete statement as a nonzero status without an error. */
         (void)error_set(e, ERR_BADARG, "the Lua expression is incomplete");
     }
     return e->code;
@@ -407,11 +426,13 @@ static int replace_values(struct console *c, struct span *line, struct buf *stor
                           struct error *e)
 {
     struct buf query = BUF_INIT, values = BUF_INIT, problem = BUF_INIT;
-    /* args[0] will hold the values. The first call below takes only the other two. */
+    /* The arguments of the Lua function with_values(): the values (filled in below), the line, and
+     * whether the line was typed at a terminal. values_query() takes only the last two. */
     struct span args[] = { SPAN_EMPTY, *line, span_of(c->typed ? "typed" : "") };
     int code = 0;
-    /* line_help's values_query() builds Lua code that prints the values as JSON. The node runs that
-     * code, and with_values() then inserts the values into the line. */
+    /* The replacement has three steps. First, values_query() in line_help.lua builds Lua code that
+     * prints the values of the `$` arguments as JSON. Next, the node runs that code. Finally,
+     * with_values() inserts the printed values into the line. */
     if (memmem(line->data, line->len, " $", 2) != NULL && load_commands(c, e) &&
         call_line_help(c->render, "values_query", args + 1, 2, &query, NULL) &&
         (code = console_query(c, buf_span(&query), &values, e)) == 0) {
@@ -445,7 +466,8 @@ static void run_line(struct console *c, struct span line)
         buf_free(&argument);
         return;
     } else if ((code = replace_values(c, &line, &replaced, &e)) == 0) {
-        /* The line starts a new statement. */
+        /* The line starts a new statement, and its `$` arguments have been replaced. Now expand its
+         * `@FILE` arguments. */
         code = put_line_with_files(c, line, &c->statement, &e);
     }
     buf_free(&replaced);
@@ -465,9 +487,9 @@ static void run_line(struct console *c, struct span line)
     run_statement(c);
 }
 
-/* If the line has `> FILE`, opens the file and redirects the output to it. *line then points to the
- * line without the redirection, which is stored in `rest`. The file is not truncated yet, so a
- * statement that fails without output leaves it intact. */
+/* If the line has `> FILE`, opens the file and redirects the output to it. The line without `>
+ * FILE` is then stored in `rest`, and *line points there. The file is not truncated yet, so its old
+ * contents survive if the statement fails without output. */
 static int begin_redirection(struct console *c, struct span *line, struct buf *rest,
                              struct error *e)
 {
@@ -501,8 +523,8 @@ static void end_redirection(struct console *c, bool failed)
     if (c->output == NULL) {
         return;
     }
-    /* `size` is the number of bytes written, or -1 for a pipe. A pipe or a device (EINVAL) cannot
-     * be truncated, which is not an error. */
+    /* `size` is the number of bytes written, or -1 if the output is a pipe. ftruncate() fails with
+     * EINVAL for a device such as /dev/null, and that failure is ignored. */
     off_t size = ftello(c->output);
     bool must_truncate = size > 0 || (size == 0 && !failed);
     if (must_truncate && ftruncate(fileno(c->output), size) != 0 && errno != EINVAL) {
@@ -537,8 +559,8 @@ void console_feed(struct console *c, struct span line)
     bool failed_earlier = c->failed, timed = c->timing && !console_is_blank(line);
     double start_ms = monotonic_ms();
     error_clear(&e);
-    /* Until the end of this function, c->failed refers only to this line. Only the first line of a
-     * statement can have a redirection. */
+    /* Overwrite c->failed, so that it shows whether this line fails. Earlier failures are added
+     * back at the end. Look for `> FILE` only on the first line of a statement. */
     c->failed =
         c->statement.len == 0 && line.len > 0 && begin_redirection(c, &line, &rest, &e) != 0;
     if (c->failed) {
@@ -548,6 +570,8 @@ void console_feed(struct console *c, struct span line)
     }
     if (c->statement.len == 0) {
         end_redirection(c, c->failed);
+        /* Timing must be on both before and after the line, so that `timing on` and `timing off`
+         * are not timed themselves. */
         if (timed && c->timing) {
             (void)fprintf(stderr, "time: %.1f ms\n", monotonic_ms() - start_ms);
         }
@@ -556,7 +580,8 @@ void console_feed(struct console *c, struct span line)
     buf_free(&rest);
 }
 
-/* Reports an error if the input has ended in the middle of a statement. */
+/* Reports an error if the input has ended in the middle of a statement. The message quotes up to
+ * 200 bytes of the statement. */
 static void finish_input(struct console *c)
 {
     if (c->statement.len > 0) {
@@ -605,7 +630,8 @@ static int open_console(struct console *c, struct error *e)
     if (code == 0 && (code = client_open(&co, &c->client, e)) != 0) {
         render_free(c->render);
     }
-    if (code == 0 && !interrupt_catch(o->in_node)) {
+    /* If a node runs in this process, also ignore Ctrl-Z and Ctrl-\, which would stop that node. */
+    if (code == 0 && !interrupt_catch(/*guard=*/o->in_node)) {
         code = error_set(e, ERR_INTERNAL, "cannot create a pipe: %s", strerror(errno));
         client_close(c->client);
         render_free(c->render);

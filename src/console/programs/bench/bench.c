@@ -43,7 +43,7 @@ static void put_chart_rows(struct buf *out)
     buf_put_u8(out, ']');
 }
 
-/* Creates one chart, and enough events to provide a seat for every request. */
+/* Creates one seating chart, and as many events with that chart as the benchmark needs. */
 static int create_events(struct bench *b, struct client *client, struct error *e)
 {
     char chart[64], event[64];
@@ -52,7 +52,8 @@ static int create_events(struct bench *b, struct client *client, struct error *e
     put_chart_rows(&rows);
     const struct span add_chart[] = { span_of("add-chart"), span_of(chart), buf_span(&rows) };
     int code = client_call(client, 3, add_chart, &response, e);
-    /* The other modes reuse their seats, so one event is enough for them. */
+    /* In the modes `book` and `hold`, every request needs its own seat. The modes `hot` and `seats`
+     * need just one event. */
     uint64_t seats_needed =
         b->load.mode == BENCH_BOOK || b->load.mode == BENCH_HOLD ? b->load.requests : 1;
     for (uint64_t i = 0; code == 0 && i * BENCH_SEATS_PER_EVENT < seats_needed; i++) {
@@ -89,7 +90,8 @@ static void remove_events(const struct bench *b, struct client *client)
         char chart[64];
         (void)snprintf(chart, sizeof chart, "bench-%s", b->run);
         const struct span words[] = { span_of("remove-chart"), span_of(chart) };
-        /* Below feature level 2, the cluster rejects remove-chart, so the chart remains. */
+        /* Ignore errors. A cluster that still uses the oldest log format (feature level 1) cannot
+         * remove charts, so the chart remains there. */
         (void)client_call(client, 2, words, &response, &e);
     }
     buf_free(&response);
@@ -121,6 +123,8 @@ static void print_report(const struct bench *b, const char *address)
                           histogram_us(h, 1.0 - 1e-9) };
     double rate = seconds > 0 ? (double)h->count / seconds : 0;
     if (b->json) {
+        /* `json_tail` holds the value of "histogram_us", followed by the optional "stages"
+         * field. */
         struct buf json_tail = BUF_INIT;
         histogram_json(h, &json_tail);
         if (b->stages != NULL) {
@@ -174,6 +178,7 @@ static int run_load(struct bench *b, struct client *client, const struct client_
         } else if (b->stages != NULL) {
             code = bench_stages_end(b->stages, e);
         }
+        /* Print what was measured, even if the run has failed. */
         print_report(b, leader);
     }
     bench_stages_free(b->stages);
@@ -194,6 +199,7 @@ static int run_bench(struct bench *b, const struct client_options *co, struct er
     if (code != 0) {
         return code;
     }
+    /* The unique name of the run is the current time in microseconds, in hexadecimal. */
     (void)clock_gettime(CLOCK_REALTIME, &now);
     (void)snprintf(b->run, sizeof b->run, "%llx",
                    (unsigned long long)now.tv_sec * 1000000 +
@@ -260,6 +266,7 @@ static bool parse_option(struct bench *b, const char *name, const char *value)
     if (strcmp(name, "--requests") == 0) {
         return parse_number(value, 50000000, &b->load.requests);
     }
+    /* The remaining options are all counts with the same upper limit. */
     size_t *out = NULL;
     if (strcmp(name, "--clients") == 0) {
         out = &b->load.clients;

@@ -6,8 +6,8 @@
  *   seats  reads the seat map of one event
  * If `batch` is above 1, that many requests are sent as one BATCH.
  *
- * The run always ends: no request is sent once `seconds` or `requests` is reached, and missing
- * responses time out. */
+ * The run always ends. Sending stops when the time limit (`seconds`) or the request limit
+ * (`requests`) is reached, and the wait for the remaining responses has a timeout. */
 #include "console/programs/bench/bench_load.h"
 
 #include <errno.h>
@@ -25,6 +25,9 @@
 #define READ_BYTES          (256 * 1024)
 #define RESPONSE_TIMEOUT_NS 10000000000u
 
+/* Moves the terminal's cursor to the start of the line, and erases the line. */
+#define ERASE_LINE "\r\33[K"
+
 struct bench_connection {
     /* The hiredis context is used only to connect and log in. Afterwards, the benchmark reads and
      * writes its socket directly. */
@@ -32,7 +35,7 @@ struct bench_connection {
     struct buf out;    /* Requests waiting to be sent. */
     size_t out_at;     /* Number of bytes of `out` already sent. */
     struct buf in;     /* Bytes of an incomplete reply. */
-    uint64_t *started; /* Start time in ns of each pending request, as a ring buffer. */
+    uint64_t *started; /* A ring buffer with the start time (ns) of each pending request. */
     /* `head` is the position of the oldest pending request in the ring buffer `started`. `count` is
      * the number of pending requests. */
     size_t head, count;
@@ -61,6 +64,8 @@ static void put_bulk(struct buf *out, const char *text, size_t len)
     buf_put(out, "\r\n", 2);
 }
 
+/* Appends a command as a RESP array of bulk strings. json_put_int() just writes a decimal
+ * number. */
 static void put_resp_array(struct buf *out, const struct span *words, size_t count)
 {
     buf_put_u8(out, '*');
@@ -71,10 +76,10 @@ static void put_resp_array(struct buf *out, const struct span *words, size_t cou
     }
 }
 
-/* Appends one request of a BATCH, as a single string with space-separated arguments. */
+/* Appends one request of a BATCH, as one RESP bulk string of space-separated arguments. */
 static void put_batch_element(struct buf *out, const struct span *words, size_t count)
 {
-    size_t len = count - 1; /* The spaces between the arguments. */
+    size_t len = count - 1; /* Start with the number of spaces between the arguments. */
     for (size_t i = 0; i < count; i++) {
         len += words[i].len;
     }
@@ -82,7 +87,7 @@ static void put_batch_element(struct buf *out, const struct span *words, size_t 
     json_put_int(out, (int64_t)len);
     buf_put(out, "\r\n", 2);
     for (size_t i = 0; i < count; i++) {
-        buf_put(out, " ", i > 0 ? 1 : 0);
+        buf_put(out, " ", i > 0 ? 1 : 0); /* No space before the first argument. */
         buf_put(out, words[i].data, words[i].len);
     }
     buf_put(out, "\r\n", 2);
@@ -126,14 +131,16 @@ static void put_request(struct bench_load *b, struct bench_connection *c, uint64
     /* The arguments are the event "bench-RUN-1" and, for a booking, a customer such as "u7" and a
      * seat such as "R1-8". */
     char *run_end = stpcpy(stpcpy(event, "bench-"), b->run);
-    words[count++] =
-        span_between(event, put_number(run_end, '-', seat_index / BENCH_SEATS_PER_EVENT + 1));
+    char *event_end = put_number(run_end, '-', seat_index / BENCH_SEATS_PER_EVENT + 1);
+    words[count++] = span_between(event, event_end);
     if (b->mode != BENCH_SEATS) {
         char *row_end = put_number(seat, 'R', seat_in_event / BENCH_SEATS_PER_ROW + 1);
-        words[count++] = span_between(customer, put_number(customer, 'u', request_number));
-        words[count++] =
-            span_between(seat, put_number(row_end, '-', seat_in_event % BENCH_SEATS_PER_ROW + 1));
+        char *customer_end = put_number(customer, 'u', request_number);
+        words[count++] = span_between(customer, customer_end);
+        char *seat_end = put_number(row_end, '-', seat_in_event % BENCH_SEATS_PER_ROW + 1);
+        words[count++] = span_between(seat, seat_end);
     }
+    /* Encode the request as an element of a BATCH, or as a command of its own. */
     (b->batch > 1 ? put_batch_element : put_resp_array)(&c->out, words, count);
     c->started[(c->head + c->count) % in_flight_max(b)] = now;
     c->count++;
@@ -202,7 +209,8 @@ static size_t reply_length(const uint8_t *p, size_t len)
     for (const uint8_t *d = p + 1; d < end && *d >= '0' && *d <= '9'; d++) {
         body = body * 10 + (size_t)(*d - '0');
     }
-    return line + body + 2 <= len ? line + body + 2 : 0;
+    size_t total = line + body + 2; /* The header line, the body and its CRLF. */
+    return total <= len ? total : 0;
 }
 
 /* Records the latency and the outcome of a connection's oldest pending request. `p` points to the
@@ -211,7 +219,8 @@ static void count_reply(struct bench_load *b, struct bench_connection *c, const 
                         size_t len, uint64_t now)
 {
     if (p[0] == '*') {
-        return; /* Skip the array header of a BATCH response. */
+        /* This is the array header of a BATCH response. The replies follow it one by one. */
+        return;
     }
     uint64_t latency_ns = now - c->started[c->head];
     c->head = (c->head + 1) % in_flight_max(b);
@@ -220,6 +229,7 @@ static void count_reply(struct bench_load *b, struct bench_connection *c, const 
     if (p[0] != '-') { /* In RESP, only an error starts with "-". */
         return;
     }
+    /* TAKEN means that the seat is not available. That is a normal rejection, not a failure. */
     if (len > 6 && memcmp(p, "-TAKEN", 6) == 0) {
         b->rejected++;
         return;
@@ -250,6 +260,7 @@ static int read_replies(struct bench_load *b, struct bench_connection *c)
         count_reply(b, c, c->in.data + at, used, now);
         at += used;
     }
+    /* Keep the bytes of an incomplete reply for the next read. */
     memmove(c->in.data, c->in.data + at, c->in.len - at);
     c->in.len -= at;
     return 0;
@@ -266,7 +277,7 @@ static void show_progress(const struct bench_load *b, uint64_t *next_ns)
     }
     *next_ns += 1000000000u;
     double seconds = (double)(now - b->begin_ns) / 1e9;
-    (void)fprintf(stderr, "\r\33[K%.0f s: %llu responses, %.0f/s, p99 %.0f us", seconds,
+    (void)fprintf(stderr, ERASE_LINE "%.0f s: %llu responses, %.0f/s, p99 %.0f us", seconds,
                   (unsigned long long)b->latency.count, (double)b->latency.count / seconds,
                   histogram_us(&b->latency, 0.99));
 }
@@ -287,6 +298,8 @@ static int poll_once(struct bench_load *b)
             return -1;
         }
     }
+    /* Give up if no connection was ready for a second and the run's time limit has passed by more
+     * than RESPONSE_TIMEOUT_NS. */
     return n == 0 && bench_now_ns() > b->end_ns + RESPONSE_TIMEOUT_NS ? -1 : 0;
 }
 
@@ -303,6 +316,7 @@ static bool has_outstanding(const struct bench_load *b)
 int bench_load_run(struct bench_load *b, struct error *e)
 {
     b->begin_ns = bench_now_ns();
+    /* During the run, `end_ns` is the time limit. Afterwards, it is the time when the run ended. */
     b->end_ns = b->begin_ns + b->seconds * 1000000000u;
     uint64_t next_progress_ns = b->begin_ns + 1000000000u;
     int broken = 0;
@@ -316,13 +330,15 @@ int bench_load_run(struct bench_load *b, struct error *e)
     }
     b->end_ns = bench_now_ns();
     if (b->progress) {
-        (void)fputs("\r\33[K", stderr);
+        (void)fputs(ERASE_LINE, stderr);
     }
     return broken == 0
                ? 0
                : error_set(e, ERR_IO, "a connection was closed, or the responses timed out");
 }
 
+/* Opens one non-blocking connection to `address` for each simulated client, and adds it to
+ * epoll. */
 int bench_load_connect(struct bench_load *b, const char *address, struct error *e)
 {
     b->poll_fd = epoll_create1(EPOLL_CLOEXEC);
@@ -358,6 +374,7 @@ void bench_load_free(struct bench_load *b)
         mem_free(c->started);
     }
     mem_free(b->connections);
+    /* If `connections` is NULL, bench_load_connect() never ran, so `poll_fd` was never opened. */
     if (b->connections != NULL && b->poll_fd >= 0) {
         (void)close(b->poll_fd);
     }

@@ -48,7 +48,8 @@ static void read_fields(struct measured_node *n, const char *text)
         struct measured_field *f = &n->fields[n->count];
         at += *at == '\n'; /* Skip the previous line's newline. */
         f->cpu_ns_or_count = 0;
-        /* A line is either "NAME:ns=NUMBER,KEY=NUMBER" or "NAME:NUMBER". Others are ignored. */
+        /* A line is either "NAME:ns=NUMBER,KEY=NUMBER" or "NAME:NUMBER". KEY is `cpu_ns` or
+         * `count`, and `%*` skips it. Other lines are ignored. */
         if (sscanf(at, "%23[a-z_]:ns=%lf,%*[a-z_]=%lf", f->name, &f->ns, &f->cpu_ns_or_count) ==
                 3 ||
             sscanf(at, "%23[a-z_]:%lf", f->name, &f->ns) == 2) {
@@ -165,7 +166,8 @@ static double idle_fraction(const struct measured_node *n)
 
 /* Returns true if a measurement is a waiting time of requests, such as `wait_turn`. */
 static bool is_wait(const struct measured_field *f) { return strncmp(f->name, "wait_", 5) == 0; }
-/* Returns true if a measurement is a processing stage, rather than a wait or a total. */
+/* Returns true if a measurement is a processing stage, rather than a wait or a total. Totals have
+ * names such as `measured_ns` and `idle_ns`. */
 static bool is_stage(const struct measured_field *f)
 {
     return !is_wait(f) && strstr(f->name, "_ns") == NULL;
@@ -178,14 +180,19 @@ static double wait_us(const struct measured_field *f)
     return f->cpu_ns_or_count > 0 ? f->ns / f->cpu_ns_or_count / 1e3 : 0;
 }
 
-/* Prints a table of the time that each node spent per request in each processing stage. */
+/* Prints a table with one column per node and one row per measurement, in microseconds. A
+ * processing stage shows the CPU time and the elapsed time per request. A wait shows its average
+ * duration. The last row is the percentage of time in which each node was idle. */
 void bench_stages_print(const struct bench_stages *s, uint64_t requests, FILE *out)
 {
-    const double divisor = requests > 0 ? 1e3 * (double)requests : 1; /* ns to us per request */
+    /* Dividing a total in nanoseconds by this gives microseconds per request. */
+    const double divisor = requests > 0 ? 1e3 * (double)requests : 1;
     (void)fprintf(out, "\nus/request: CPU, total ");
     for (size_t i = 0; i < s->count; i++) {
         (void)fprintf(out, "  %20s", s->nodes[i].address);
     }
+    /* The row names come from the first node. All nodes are assumed to report the same measurements
+     * in the same order. */
     for (size_t k = 0; s->count > 0 && k < s->nodes[0].count; k++) {
         const struct measured_field *first = &s->nodes[0].fields[k];
         if (!is_stage(first) && !is_wait(first)) {
@@ -208,10 +215,12 @@ void bench_stages_print(const struct bench_stages *s, uint64_t requests, FILE *o
     (void)fputc('\n', out);
 }
 
-/* Appends a JSON array with the time that each node spent per request in each processing stage. */
+/* Appends a JSON array with one object per node. Each object has the node's idle fraction, its time
+ * per request in each processing stage, and the average duration of each wait. */
 void bench_stages_json(const struct bench_stages *s, uint64_t requests, struct buf *out)
 {
-    const double divisor = requests > 0 ? 1e3 * (double)requests : 1; /* ns to us per request */
+    /* Dividing a total in nanoseconds by this gives microseconds per request. */
+    const double divisor = requests > 0 ? 1e3 * (double)requests : 1;
     buf_put_u8(out, '[');
     for (size_t i = 0; i < s->count; i++) {
         const struct measured_node *n = &s->nodes[i];

@@ -62,7 +62,8 @@ static void put_log(struct buf *b, const struct journal_inspection *in)
         } else {
             put_raw(b, "vote", "null");
         }
-        /* The vote is stored twice. `vote_bad` is negative unless one copy is damaged. */
+        /* Report how many of the two vote files are intact. `vote_bad` is the index of the damaged
+         * file, or -1 if there is none. */
         json_field_int(b, "vote_copies", in->vote_bad < 0 ? 2 : 1);
     }
     json_field_int(b, "segments", (int64_t)in->segments);
@@ -73,6 +74,7 @@ static void put_log(struct buf *b, const struct journal_inspection *in)
         json_field_int(b, "last_term", (int64_t)rec->entries[rec->entries_count - 1].term);
     }
     json_field_int(b, "log_bytes", (int64_t)in->log_bytes);
+    /* The size of an incomplete write at the end of the log, as a crash can leave behind. */
     json_field_int(b, "torn_bytes", (int64_t)rec->cut_bytes);
 }
 
@@ -99,6 +101,7 @@ static void put_snapshots(struct buf *b, const struct journal_inspection *in)
 static void put_state(struct buf *b, const struct cluster_inspection *state)
 {
     if (state->store == NULL) {
+        /* The state could not be rebuilt. */
         put_raw(b, "index", "null");
         return;
     }
@@ -117,8 +120,8 @@ static void put_state(struct buf *b, const struct cluster_inspection *state)
     json_field_int(b, "results", (int64_t)n.results);
 }
 
-/* Appends the number of unfinished files and the names of files that Usher did not create. Neither
- * counts as damage. */
+/* Appends to the JSON report the number of partly written (*.part) files, and the names of any
+ * files that Usher did not create. Neither kind of file counts as damage. */
 static void put_other_files(struct buf *b, const struct journal_inspection *in)
 {
     json_field_int(b, "unfinished", (int64_t)in->unfinished);
@@ -234,6 +237,7 @@ int check_main(const char *format, int argc, char **argv)
     if (env_uv_new(&loop, &env, &e) == 0) {
         status = check_directory(env, argv[0], format);
         env_uv_free(env);
+        /* Let libuv finish closing its handles. */
         (void)uv_run(&loop, UV_RUN_DEFAULT);
     } else {
         render_error(&e, SPAN_EMPTY);

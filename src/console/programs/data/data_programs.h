@@ -13,9 +13,10 @@
 
 /* Returns true if the arguments are a `backup FILE` command that the client runs itself. */
 bool backup_is_local(size_t argc, const struct span *argv);
-/* Downloads a backup, verifies it and stores it durably as FILE. If the connection is lost, it
- * starts again with another node. It appends a description of the backup to `json`, and a sentence
- * for the user to `note`. `interrupts` is the Ctrl-C counter, or NULL. */
+/* Runs the command `backup FILE` that is given in `argv`: downloads a backup, verifies it and
+ * stores it durably as FILE. If the connection is lost, the download starts again from another
+ * node. Appends a description of the backup to `json`, and a sentence for the user to `note`.
+ * `interrupts` is the Ctrl-C counter, or NULL. */
 int backup_download(struct client *c, size_t argc, const struct span *argv,
                     const volatile sig_atomic_t *interrupts, struct buf *json, struct buf *note,
                     struct error *e);
@@ -30,15 +31,16 @@ struct restore_options {
     const char *file;        /* The backup, or NULL to use one from the archive. */
     const char *until;       /* The value of --until, or NULL to restore only `file`. */
     const char *archive;     /* The archive's directory. It is required if `until` is set. */
-    const char *const *keys; /* The profile's `backup_key`, as a NULL-terminated list. */
+    const char *const *keys; /* NULL-terminated decryption keys, from the setting `backup_key`. */
     bool dry_run;
 };
-/* Runs `usher restore`, which turns `dir` into the data directory of the first node of a new
- * cluster. Returns the exit status. */
+/* Runs `usher restore`, which creates a data directory at options->dir from a backup. A node that
+ * starts with that directory is the first member of a new cluster. Returns the exit status. */
 int restore_main(const struct restore_options *options);
 
 struct recover_options {
-    const char *const *dirs;     /* NULL-terminated data directories; the first is recovered. */
+    /* A NULL-terminated list of data directories. The first is the one to recover. */
+    const char *const *dirs;
     const char *user, *password; /* Credentials for querying the other members. */
     bool yes;
 };
@@ -49,16 +51,18 @@ int recover_main(const struct recover_options *options);
 
 struct rebuild_options {
     const char *dir, *address;
-    const char *const *nodes; /* NULL-terminated addresses of the profile's nodes. */
-    const char *user;         /* User name or NULL. The password is in $USHER_PASSWORD. */
-    const char *program;      /* The argv[0] for child processes. */
-    /* The values of --file and --config, or NULL. They select the CA that a TLS client trusts. */
+    /* A NULL-terminated list of the node addresses in the configuration. */
+    const char *const *nodes;
+    const char *user;    /* User name or NULL. The password is in $USHER_PASSWORD. */
+    const char *program; /* The name of this program, used as argv[0] of child processes. */
+    /* The configuration file (--file) and the profile in that file (--config). Either may be NULL.
+     * Child processes use them to find the certificate authority to trust for TLS. */
     const char *file, *profile;
 };
 
-/* Moves the data directory aside before the node starts, and prints its new name. A missing or
- * unused directory is left alone. Returns ERR_CONFLICT if the directory is in use or the profile
- * has no other node. */
+/* Renames the data directory so that the node starts empty, and prints the new name. Does nothing
+ * if the directory is missing or holds no data. Returns ERR_CONFLICT if another process is using
+ * the directory, or if the configuration lists no other node to copy the data from. */
 int rebuild_prepare(const struct rebuild_options *o, struct error *e);
 /* Starts a background thread that asks the other nodes to replace the old member at this address
  * with the new node. Call it once the node is listening. The result is printed on stderr. */

@@ -154,8 +154,8 @@ static int fetch_status(const struct recovery *r, const char *address, struct bu
 
 /* Determines whether a cluster member is running at its address. Sets *last to the last log index
  * that the node there reports, if any. A node that does not reveal its ID, for example because it
- * needs another password, is assumed to be the member. Wrongly assuming that the member is gone
- * could leave two clusters running. */
+ * needs another password, is assumed to be the member. That is the safe choice, because wrongly
+ * assuming that the member is gone could leave two clusters running. */
 static enum probe probe_member(const struct recovery *r, const struct recover_member *m,
                                int64_t *last)
 {
@@ -177,9 +177,9 @@ static enum probe probe_member(const struct recovery *r, const struct recover_me
     if (rc == ERR_UNREACHABLE || rc == ERR_UNKNOWN) {
         return PROBE_UNRESPONSIVE;
     }
-    return !identified || (strcmp(id, expected_id) == 0 && strcmp(cluster, expected_cluster) == 0)
-               ? PROBE_MEMBER
-               : PROBE_OTHER_NODE;
+    bool is_other_node =
+        identified && (strcmp(id, expected_id) != 0 || strcmp(cluster, expected_cluster) != 0);
+    return is_other_node ? PROBE_OTHER_NODE : PROBE_MEMBER;
 }
 
 /* Returns a phrase that describes the result of probing a member, such as "is not running". It is
@@ -201,12 +201,12 @@ static int check_no_member_running(const struct recovery *r, struct error *e)
     const struct recover_facts *f = &r->facts[0];
     unsigned running_voters = 0, running = 0;
     char running_address[ADDRESS_BYTES_MAX + 1] = "";
-    bool self_votes = false;
+    bool self_is_voter = false;
     for (unsigned i = 0; i < f->members_count; i++) {
         const struct recover_member *m = &f->members[i];
         int64_t last_index = 0;
         if (m->self) {
-            self_votes = m->voter;
+            self_is_voter = m->voter;
             continue;
         }
         enum probe outcome = probe_member(r, m, &last_index);
@@ -218,7 +218,9 @@ static int check_no_member_running(const struct recovery *r, struct error *e)
             (void)snprintf(running_address, sizeof running_address, "%s", m->address);
         }
     }
-    if (running_voters + self_votes >= f->quorum) {
+    /* Recovery is not needed if the running voters would form a majority together with this
+     * node. */
+    if (running_voters + self_is_voter >= f->quorum) {
         error_set(
             e, ERR_CONFLICT,
             "the majority is not lost: %u other voters of %u are running, and a majority is %u",
@@ -249,6 +251,7 @@ static void print_consequences(const struct recovery *r)
     /* Count the voters whose data directories were given. If they are a majority, at least one of
      * them has every acknowledged entry. */
     for (unsigned i = 0; i < f->members_count; i++) {
+        /* This stays false for a non-voter, because the loop below is skipped. */
         bool has_directory = false;
         for (size_t k = 0; k < r->count && f->members[i].voter; k++) {
             has_directory = has_directory || r->facts[k].node_id == f->members[i].node_id;

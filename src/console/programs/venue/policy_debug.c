@@ -22,9 +22,10 @@ struct debugger {
     const struct console_options *o;
     int argc;
     char **argv;           /* The verb and its arguments. */
-    struct client *client; /* NULL until the first call. */
-    /* `json` holds the last response. `data` collects a download, a child's reply or a typed
-     * line. */
+    struct client *client; /* The cluster connection. NULL until Lua first runs a command. */
+    /* `json` holds the cluster's last response. `data` is a scratch buffer for bytes that will be
+     * returned to Lua: a downloaded policy, the reply of a child process, or a line that the user
+     * typed. */
     struct buf json, data;
     int reply_fd; /* In a child process, the pipe to its parent. */
 };
@@ -71,6 +72,7 @@ static int call(lua_State *L)
     size_t count;
     const struct span *words = house_check_words(L, 1, &count);
     buf_clear(&d->json);
+    /* Connect on first use. */
     int rc = d->client == NULL ? client_open(&options, &d->client, &e) : 0;
     rc = rc != 0 ? rc : client_stream(d->client, count, words, &hooks, &d->json, &e);
     if (rc != 0) {
@@ -146,13 +148,15 @@ static int in_child(lua_State *L)
         buf_put(&d->data, part, n > 0 ? (size_t)n : 0);
     }
     (void)close(ends[0]);
+    /* If fork() failed, the pipe had no writer, so the loop above ended at once. */
     if (child < 0) {
         return luaL_error(L, "cannot start a child process: %s", strerror(fork_errno));
     }
     while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
     }
     push_and_free(L, &d->data);
-    return status == 0 && lua_rawlen(L, -1) > 0 ? 1 : 0;
+    bool has_reply = status == 0 && lua_rawlen(L, -1) > 0;
+    return has_reply ? 1 : 0;
 }
 
 /* ---- Input and output ---- */
@@ -170,6 +174,7 @@ static int read_line(lua_State *L)
     if (line[0] != 0) {
         (void)add_history(line);
     }
+    /* Copy and free the line before pushing it, so that it does not leak if Lua raises an error. */
     buf_put_str(&d->data, line);
     free(line);
     push_and_free(L, &d->data);
@@ -183,8 +188,9 @@ static int close_output(lua_State *L)
     return luaL_fileresult(L, fclose(stream->f) == 0, NULL);
 }
 
-/* Implements take_output(), which returns a Lua file for the original standard output. From then
- * on, everything that is not written to this file goes to standard error. */
+/* Implements take_output(). Returns a Lua file that writes to the original standard output, and
+ * then redirects the process's standard output to standard error. Other output, such as from
+ * print(), therefore cannot mix with what is written to the file. */
 static int take_output(lua_State *L)
 {
     luaL_Stream *stream = lua_newuserdatauv(L, sizeof *stream, 0);
@@ -221,7 +227,7 @@ static int print_table(lua_State *L)
 static int absolute_path(lua_State *L)
 {
     char path[PATH_MAX];
-    lua_pushstring(L, realpath(luaL_checkstring(L, 1), path));
+    lua_pushstring(L, realpath(luaL_checkstring(L, 1), path)); /* Pushes nil for NULL. */
     return 1;
 }
 
@@ -240,15 +246,17 @@ static int run_protected(lua_State *L)
     const struct debugger *d = lua_touserdata(L, 1);
     spec_host_open(L);
     replay_lib_open(L);
-    /* Add the functions to the table that replay_lib_open() pushed, with `d` as their upvalue. */
+    /* replay_lib_open() has pushed a module table. Add `functions` to that table, with the debugger
+     * pointer (at stack index 1) as their upvalue. */
     lua_pushvalue(L, 1);
     luaL_setfuncs(L, functions, 1);
     lua_pushboolean(L, isatty(STDIN_FILENO) && isatty(STDOUT_FILENO));
     lua_setfield(L, -2, "on_terminal");
-    /* Store that table in package.loaded as the module "usher.debugger". */
+    /* Store the module table as package.loaded["usher.debugger"]. */
     (void)luaL_getsubtable(L, LUA_REGISTRYINDEX, LUA_LOADED_TABLE);
-    lua_insert(L, -2);
+    lua_insert(L, -2); /* Move package.loaded below the module table. */
     lua_setfield(L, -2, "usher.debugger");
+    /* Load the main module, which returns a function. Call that function with the arguments. */
     lua_pushcfunction(L, spec_host_require);
     lua_pushliteral(L, "console.debugger.main");
     lua_call(L, 1, 1);

@@ -23,25 +23,27 @@
  * compiled as a function. Otherwise pushes nothing and returns false. [-0, +1] MAY_RAISE */
 static bool push_override(lua_State *L, const char *name)
 {
-    /* The override may also have the name that the file had in an earlier release. */
+    /* Look in $USHER_LUA under the file's current name, and then under the name that the file had
+     * in an earlier release, if any. */
     const char *names[] = { name, embed_former_name(name), NULL }, *dir = getenv("USHER_LUA");
     for (const char *const *n = names; dir != NULL && *n != NULL; n++) {
         const char *path = lua_pushfstring(L, "%s/%s.lua", dir, *n);
         int status = luaL_loadfilex(L, path, "t");
         if (status == LUA_OK) {
-            lua_remove(L, -2);
+            lua_remove(L, -2); /* Remove the path. */
             return true;
         }
         if (status != LUA_ERRFILE) { /* The file exists, but does not compile. */
             lua_error(L);
         }
-        lua_pop(L, 2);
+        lua_pop(L, 2); /* Pop the path and the error message. */
     }
     return false;
 }
 
-/* Pushes the built-in Lua file `name`, compiled as a function. If there is no such file, it pushes
- * nothing and returns false. [-0, +1] MAY_RAISE */
+/* Pushes the built-in Lua file `name`, compiled as a function. A file with that name in the folder
+ * $USHER_LUA takes precedence. If there is no such file, it pushes nothing and returns false. [-0,
+ * +1] MAY_RAISE */
 static bool push_chunk(lua_State *L, const char *name)
 {
     if (push_override(L, name)) {
@@ -55,7 +57,7 @@ static bool push_chunk(lua_State *L, const char *name)
     if (luaL_loadbufferx(L, file->text, file->len, chunk, "t") != LUA_OK) {
         lua_error(L);
     }
-    lua_remove(L, -2);
+    lua_remove(L, -2); /* Remove the chunk name. */
     return true;
 }
 
@@ -71,7 +73,7 @@ static void push_globals(lua_State *L)
     lua_newtable(L);
     lua_pushglobaltable(L);
     lua_pushvalue(L, -1);
-    lua_setfield(L, -3, "__index");
+    lua_setfield(L, -3, "__index"); /* Index -3 is the metatable, below two copies of _G. */
     lua_setfield(L, -2, "__newindex");
     lua_setmetatable(L, -2);
 }
@@ -80,6 +82,7 @@ static void push_globals(lua_State *L)
  * such module, it pushes nothing and returns false. */
 static bool push_module(lua_State *L, const char *name)
 {
+    /* This registry table caches the value of each module that has already run. */
     (void)luaL_getsubtable(L, LUA_REGISTRYINDEX, "usher.modules");
     int modules = lua_gettop(L);
     if (lua_getfield(L, modules, name) == LUA_TNIL) {
@@ -88,10 +91,12 @@ static bool push_module(lua_State *L, const char *name)
             lua_pop(L, 1);
             return false;
         }
+        /* Give the compiled file its own globals, by setting its first upvalue, which is _ENV. */
         push_globals(L);
         if (lua_setupvalue(L, -2, 1) == NULL) {
-            lua_pop(L, 1); /* The chunk has no _ENV upvalue. */
+            lua_pop(L, 1); /* There is no upvalue to set, so pop the unused table of globals. */
         }
+        /* Run the file, and store a copy of its result in the cache. */
         lua_call(L, 0, 1);
         lua_pushvalue(L, -1);
         lua_setfield(L, modules, name);
@@ -123,13 +128,16 @@ int spec_host_require(lua_State *L)
     return 1;
 }
 
-/* The package.searchers entry that finds built-in modules such as "usher.test", and overrides in
- * $USHER_LUA. Returns a loader and the file's name, or a message if it finds neither. */
+/* A function for package.searchers. It finds built-in modules such as "usher.test", and also
+ * modules that have a file in the folder $USHER_LUA. Returns a loader and the file's name, or a
+ * message if the module is not found. */
 static int search_built_in(lua_State *L)
 {
     const char *module = luaL_checkstring(L, 1);
     const char *name = push_name(L, module);
     bool compiled_in = strncmp(module, "usher.", 6) == 0 && embed_find(name) != NULL;
+    /* push_override() serves only to test that the file exists. The function that it pushes is
+     * unused. */
     if (!compiled_in && !push_override(L, name)) {
         lua_pushfstring(L, "no compiled-in file '%s'", name);
         return 1;
@@ -146,14 +154,15 @@ void spec_host_open(lua_State *L)
     luaL_openlibs(L);
     lua_getglobal(L, "package");
     lua_getfield(L, -1, "searchers");
-    /* Insert search_built_in() at position 2 of package.searchers, after the preload searcher. */
+    /* Insert search_built_in() at position 2 of package.searchers, after the preload searcher. The
+     * loop first moves the later entries up by one. */
     for (lua_Integer i = luaL_len(L, -1); i >= 2; i--) {
         lua_rawgeti(L, -1, i);
         lua_rawseti(L, -2, i + 1);
     }
     lua_pushcfunction(L, search_built_in);
     lua_rawseti(L, -2, 2);
-    lua_pop(L, 1);
+    lua_pop(L, 1); /* Pop package.searchers, which leaves `package` on top. */
     lua_getfield(L, -1, "preload");
     lua_pushcfunction(L, luaopen_usher_house);
     lua_setfield(L, -2, "usher.house");
@@ -166,6 +175,7 @@ struct test_run {
     bool folder;
 };
 
+/* A message handler for lua_pcall(). Returns the error message with a stack traceback appended. */
 static int add_traceback(lua_State *L)
 {
     luaL_traceback(L, L, lua_tostring(L, 1), 1);
@@ -173,8 +183,8 @@ static int add_traceback(lua_State *L)
 }
 
 /* Runs the specs with lua/usher/test/runner.lua. This function is called through lua_pcall(), with
- * a struct test_run as its argument. Its argv[0] is the path to test, and the other entries are
- * options for the runner. */
+ * a struct test_run as its argument. In that struct, argv[0] is the folder or spec file to run. The
+ * remaining entries are options, which the runner reads from the Lua global `arg`. */
 static int run_protected(lua_State *L)
 {
     const struct test_run *run = lua_touserdata(L, 1);

@@ -1,8 +1,9 @@
 /* The subcommands that define a venue: `usher policy`, `usher plugin` and `usher plan`.
  *
- * `policy test` and `policy check` need no cluster. `policy deploy` compiles the files, runs their
- * specs and sends them. `policy diff` and `policy rehearse` send the files to the cluster's
- * `policy` command (lua/commands/node/policy.lua), and other verbs are passed to it unchanged. */
+ * `policy test` and `policy check` need no cluster. `policy deploy` compiles the policy's files,
+ * runs the policy's specs, and then sends the files to the cluster. `policy diff` and `policy
+ * rehearse` send the files to the cluster's `policy` command (lua/commands/node/policy.lua). Any
+ * other `policy VERB` is forwarded to that command unchanged. */
 #ifndef USHER_CONSOLE_VENUE_PROGRAMS_H
 #define USHER_CONSOLE_VENUE_PROGRAMS_H
 
@@ -35,8 +36,9 @@ bool policy_is_local(int argc, char **argv);
  * needed (see policy_is_local()). */
 int policy_main(const struct console_options *o, int argc, char **argv);
 
-/* Runs a console line that uses local files, such as `policy deploy PATH` or `plugin install PATH`,
- * in a child process, and stores its exit status in *status. Returns false for any other line. */
+/* If a console line needs local files, as `policy deploy PATH` and `plugin install PATH` do, runs
+ * the line in a child process, stores the exit status in *status and returns true. Returns false
+ * for any other line. */
 bool policy_line(const struct console_options *o, struct span line, int *status);
 
 /* Returns true if the option is given, as `--option value` or `--option=value`. */
@@ -50,8 +52,9 @@ int spawn_self(char **argv, bool to_stderr);
  * the file's folder. */
 size_t count_specs(const char *path);
 
-/* Returns true if `usher KIND VERB` is a command that folder_main() runs: `new` or `types` for a
- * policy, plugin or script, or `script test`. `verb` may be NULL. */
+/* Returns true if folder_main() handles `usher KIND VERB`. It handles the verbs `new` and `types`
+ * for the kinds `policy`, `plugin` and `script`, and also `usher script test`. `verb` may be
+ * NULL. */
 bool folder_is_command(const char *kind, const char *verb);
 /* Runs `usher KIND new`, `usher KIND types` or `usher script test` on a project folder, and returns
  * the exit status. `argv` starts with the verb and ends with NULL. */
@@ -63,14 +66,15 @@ void folder_remove(const char *path);
  * false if no node responds quickly. */
 bool cluster_defines(const struct console_options *o, const char *name);
 
-/* Copies a shipped plugin, given as NAME or usher:NAME, into an existing folder. Returns
- * ERR_BADARG, ERR_NOTFOUND or ERR_IO. */
+/* Copies a plugin that ships with Usher into an existing folder. `word` names the plugin, as NAME
+ * or usher:NAME. Returns 0, ERR_BADARG, ERR_NOTFOUND or ERR_IO. */
 int plugin_copy_shipped(const char *word, const char *folder, struct error *e);
 /* Runs the specs in a plugin's folder in a child process, with the options in `argv`. Returns the
  * exit status, which is EXIT_DONE if there are no specs. */
 int plugin_run_specs(const char *folder, int argc, char **argv, bool to_stderr);
-/* Runs the specs of a shipped plugin in a temporary folder, and stores the exit status. Returns
- * ERR_NOTFOUND or ERR_IO if they could not be run. */
+/* Copies the plugin named by `word`, which ships with Usher, to a temporary folder and runs its
+ * specs there. Stores their exit status in *status. Returns an error code if the plugin could not
+ * be copied. */
 int plugin_run_shipped_specs(const char *word, int argc, char **argv, int *status, struct error *e);
 
 void plugin_usage(FILE *out);
@@ -81,15 +85,16 @@ bool plugin_is_local(int argc, char **argv);
  * arguments are sent to that command instead. */
 int plugin_main(const struct console_options *o, int argc, char **argv);
 
-/* Returns true if the arguments of `usher plan` are `check FILE [OPTION...]` and the file exists.
- * Such a check needs no cluster, because it runs the node's commands on this machine. */
+/* Returns true if the arguments of `usher plan` are `check FILE [OPTION...]`, and FILE exists or is
+ * "-". The seating plan is then checked on this machine, without a cluster. */
 bool plan_is_local(int argc, char **argv);
 /* Runs `usher plan check FILE` or `usher plan import ID FILE`, and returns the exit status. `o` is
  * NULL if no cluster is needed (see plan_is_local()). If the cluster's policy defines a command
  * named `plan`, the arguments are sent to that command instead. */
 int plan_main(const struct console_options *o, const char *format, int argc, char **argv);
 
-/* Returns true if an argument of `usher verify-draw` is the name of a JSON file. */
+/* Returns true if an argument of `usher verify-draw` ends in ".json". The command then checks that
+ * file on this machine, without a cluster. */
 bool draw_is_local(int argc, char **argv);
 /* Runs `usher verify-draw FILE [OPTION...]`, which needs no cluster. Returns the exit status. */
 int draw_main(const char *format, int argc, char **argv);
