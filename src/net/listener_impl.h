@@ -25,7 +25,7 @@ struct pending_conn {
     int fd;
     uint64_t since_ms;
     enum sniff protocol;
-    bool web;          /* True if it arrived on the web address. */
+    bool web;          /* True if the client connected to the web (HTTP) port. */
     bool same_machine; /* True if the client is on this machine, whichever address it used. */
     struct http_peer peer;
     bool closing;
@@ -41,7 +41,7 @@ struct socket {
 struct listener {
     struct listener_options o;
     struct resp *resp;
-    struct http *http; /* NULL if the node has no web address. */
+    struct http *http; /* NULL if the node has no web (HTTP) port. */
     struct socket sockets[SOCKETS_MAX];
     size_t sockets_count;
     DEQUE(struct pending_conn) pending;
@@ -50,7 +50,7 @@ struct listener {
     int spare_fd;
     unsigned handles; /* Number of libuv handles that are not closed yet. */
     bool closing, resp_closed, http_closed, tls_closed;
-    unsigned draining; /* Number of servers (RESP, HTTP) that are still draining. */
+    unsigned draining; /* Number of servers (RESP, HTTP) still finishing their requests. */
     void (*drained)(void *arg);
     void *drain_arg;
     void (*cb)(void *arg);
@@ -60,8 +60,8 @@ struct listener {
 
 /* listener.c */
 /* Ends protocol detection for a connection. Once libuv has released the descriptor, the connection
- * is passed to the server for `protocol`. If `protocol` is SNIFF_MORE, the connection is closed
- * instead. */
+ * is passed to the server for `protocol`. If `protocol` is SNIFF_MORE (no protocol was recognized),
+ * the connection is closed instead. */
 void listener_finish_detection(struct pending_conn *conn, enum sniff protocol);
 
 /* listener_dispatch.c */

@@ -1,5 +1,6 @@
-/* Connects scripts and webhooks to the HTTP and mail clients. If the profile lists no outgoing
- * address or relay, libcurl is not initialized and no commit listener is registered. */
+/* Connects scripts and webhooks to the HTTP and mail clients. libcurl is initialized only if the
+ * profile lists an allowed URL, a webhook or a mail relay. The listener for committed log entries
+ * is registered only if there are webhooks. */
 #include "net/outgoing.h"
 
 #include <string.h>
@@ -14,7 +15,7 @@
 struct outgoing {
     struct outgoing_options o;
     struct allowed_addresses *allowed;
-    struct http_client *client; /* NULL if the profile lists no address */
+    struct http_client *client; /* NULL if the profile has no allowed URLs or webhooks */
     struct mail_client *mail;   /* NULL if the profile has no mail relay */
     struct webhooks *webhooks;  /* NULL if the profile has no webhooks */
 };
@@ -106,8 +107,8 @@ static int send_request(void *arg, const struct http_call *call, uint64_t *id, s
     }
     CURLU *url = NULL;
     const char *ca;
-    /* There is no HTTP client if the allowlist is empty. allowed_find() then fails, and is called
-     * only to set the error. */
+    /* If the allowlist is empty, there is no HTTP client. In that case, call allowed_find()
+     * instead. It rejects the URL and sets the usual error. */
     return o->client != NULL ? http_client_call(o->client, call, id, e)
                              : allowed_find(o->allowed, call->url, &url, &ca, e);
 }
@@ -127,8 +128,9 @@ static void list_webhooks(void *arg, struct buf *json)
     }
 }
 
-/* Appends the signatures of a message, made with the named webhook's secrets. Returns false if that
- * webhook does not exist or signing fails. */
+/* Appends the signatures of a message, made with the named webhook's secrets. `id` is the message's
+ * ID, and `seconds` is its timestamp. Returns false if that webhook does not exist or signing
+ * fails. */
 static bool sign_message(void *arg, const char *webhook, const char *id, uint64_t seconds,
                          struct span body, struct buf *out)
 {
@@ -188,8 +190,9 @@ int outgoing_attach(struct outgoing *o, struct cluster *cluster, struct error *e
     return o->o.config->webhooks_count > 0 ? webhooks_new(&wo, &o->webhooks, e) : 0;
 }
 
-/* Does one step of removing erased personal data from the stored webhook messages. Returns true
- * when that is complete, or if there are no webhooks. */
+/* Does one step of removing erased personal data from the stored webhook messages. `index` is the
+ * log entry that requested the removal. Returns true when the removal is complete, or if there are
+ * no webhooks. */
 bool outgoing_purge(struct outgoing *o, uint64_t index)
 {
     return o->webhooks == NULL || webhooks_purge(o->webhooks, index);
@@ -213,7 +216,8 @@ void outgoing_metrics(void *arg, struct buf *out)
 /* ---- Lifecycle ------------------------------------------------------------------------------- */
 
 /* Creates the client for outgoing HTTP requests and the client for mail. Each is created only if
- * the profile needs it. */
+ * the profile needs it. Also makes the clients available to scripts, and registers the webhooks'
+ * listener with the service. */
 int outgoing_new(const struct outgoing_options *options, struct outgoing **out, struct error *e)
 {
     const struct config_outgoing *config = options->config;

@@ -33,17 +33,19 @@ struct http_options {
 int http_new(const struct http_options *o, struct http **out, struct error *e);
 /* The remote end of a connection. */
 struct http_peer {
-    bool local, secure;  /* Whether the peer is on loopback, and whether it uses TLS. */
+    /* `local` is true for a loopback address. `secure` is true if the connection uses TLS. */
+    bool local, secure;
     uint8_t address[16]; /* An IPv6 address, or an IPv4 address as ::ffff:a.b.c.d. */
 };
 /* Takes ownership of a connected stream and starts serving it. Copies `peer`. */
 void http_accept(struct http *h, struct env_stream *stream, const struct http_peer *peer);
 size_t http_connections(const struct http *h);
-/* Returns true if the server can accept another connection. At its limit, it calls http_evict().
- * `descriptors` is the most connections that the process's file descriptors allow. */
+/* Returns true if the server can accept another connection. If the server is full, this function
+ * tries to close a connection with http_evict(). `descriptors` is the maximum number of connections
+ * for which the process has file descriptors. */
 bool http_make_room(struct http *h, size_t descriptors);
-/* Closes the least important connection: an idle one, a guest's stream or a slow client's. Returns
- * false if there is no such connection. */
+/* Closes one connection to make room. The first choice is an idle connection, then a shop guest's
+ * event stream, and then the connection of a slow client. Returns false if there is none. */
 bool http_evict(struct http *h);
 /* Applies new limits for shop guests after a reload, and closes each streamed response whose user
  * account was removed or changed. Returns the number of closed streams. */

@@ -19,7 +19,8 @@ int http_client_new(uv_loop_t *loop, struct env *env, const struct allowed_addre
 /* Fails all open requests with ERR_CANCELED and frees the client. The event loop must then run once
  * more to close the handles. */
 void http_client_free(struct http_client *c);
-/* Starts a request. See outgoing_sink.call for the errors. */
+/* Starts a request, and sets *id for http_client_cancel(). It may fail immediately, without calling
+ * the callback, with ERR_BADARG, ERR_BUSY, ERR_TOOBIG or ERR_NOPERM (the URL is not allowed). */
 int http_client_call(struct http_client *c, const struct http_call *call, uint64_t *id,
                      struct error *e);
 /* Cancels a request without calling its callback. */

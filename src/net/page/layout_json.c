@@ -9,7 +9,9 @@
 #include "base/text.h"
 
 #define SAMPLES_MAX       4096
-#define NUMBER_DIGITS_MAX 9 /* Seats whose numbers have more digits are not combined into runs. */
+/* A seat whose number has more digits is never combined with its neighbors in the compact
+ * layout. */
+#define NUMBER_DIGITS_MAX 9
 
 static int compare_floats(const void *a, const void *b)
 {
@@ -17,8 +19,9 @@ static int compare_floats(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* Returns the median distance between adjacent seats in a row, or 1 if the chart has no
- * coordinates. */
+/* Returns the median distance between two seats that are next to each other in the same row, with
+ * no aisle between them. It samples at most SAMPLES_MAX pairs. Returns 1 if it finds no such pair,
+ * for example because the chart has no coordinates. */
 static float seat_width(const struct chart *c)
 {
     float samples[SAMPLES_MAX];
@@ -28,9 +31,9 @@ static float seat_width(const struct chart *c)
     for (uint32_t i = 0; chart_has_xy(c) && i + 1 < seats; i += step) {
         chart_seat(c, i, &seat);
         chart_seat(c, i + 1, &next);
-        float d = hypotf(next.x - seat.x, next.y - seat.y);
-        if (seat.row == next.row && (seat.flags & CHART_AISLE_AFTER) == 0 && d > 0) {
-            samples[count++] = d;
+        float distance = hypotf(next.x - seat.x, next.y - seat.y);
+        if (seat.row == next.row && (seat.flags & CHART_AISLE_AFTER) == 0 && distance > 0) {
+            samples[count++] = distance;
         }
     }
     if (count == 0) {
@@ -64,8 +67,9 @@ static void begin_seat(struct buf *out, const struct chart *c, struct chart_seat
     }
 }
 
-/* Appends the JSON member "seats" for a row. The coordinates are divided by `width`, the typical
- * distance between seats. */
+/* Appends the JSON member "seats", which lists the seats of a row. `width` is the typical distance
+ * between adjacent seats. The coordinates are divided by it, so that adjacent seats are about 1
+ * apart. */
 static void put_seats(struct buf *out, const struct chart *c, struct chart_row row, float width)
 {
     struct chart_seat seat;
@@ -110,8 +114,10 @@ static int64_t step_between(struct chart_seat a, struct chart_seat b)
     return alike ? to - from : 0;
 }
 
-/* Appends the JSON member "runs" for a row. A run describes `count` consecutive seats that differ
- * only in position and in the number at the end of the label, which increases by `step`. */
+/* Appends the JSON member "runs" for a row. A run is a sequence of seats that differ only in
+ * position and in the number at the end of the label. Each run is written as its first seat. A run
+ * of several seats also has the members "count" (the number of seats) and "step" (the constant
+ * difference between their numbers). */
 static void put_runs(struct buf *out, const struct chart *c, struct chart_row row)
 {
     struct chart_seat seat, next;
@@ -123,11 +129,11 @@ static void put_runs(struct buf *out, const struct chart *c, struct chart_row ro
         begin_seat(out, c, seat);
         for (count = 1; i + count < row.count; count++, seat = next) {
             chart_seat(c, row.first + i + count, &next);
-            int64_t found = step_between(seat, next);
-            if (found == 0 || (count > 1 && found != step)) {
+            int64_t next_step = step_between(seat, next);
+            if (next_step == 0 || (count > 1 && next_step != step)) {
                 break;
             }
-            step = found;
+            step = next_step;
         }
         if (count > 1) {
             json_field_int(out, "count", count);
@@ -138,20 +144,21 @@ static void put_runs(struct buf *out, const struct chart *c, struct chart_row ro
     buf_put_u8(out, ']');
 }
 
-/* Appends the JSON member "moves" for a row. For each seat it has the distances in x and y from the
- * previous seat, in hundredths of `width`. These small numbers repeat, so they compress well. */
+/* Appends the JSON member "moves" for a row. For each seat, it lists the x and y offsets from the
+ * previous seat, or from (0, 0) for the first seat. The unit is one hundredth of `width`, the
+ * typical distance between adjacent seats. These small numbers repeat, so they compress well. */
 static void put_moves(struct buf *out, const struct chart *c, struct chart_row row, float width)
 {
     struct chart_seat seat;
-    double x = 0, y = 0;
+    double previous_x = 0, previous_y = 0;
     json_put_key(out, "moves");
     buf_put_u8(out, '[');
     for (uint32_t i = 0; i < row.count; i++) {
         chart_seat(c, row.first + i, &seat);
-        double next_x = round(100.0 * seat.x / width), next_y = round(100.0 * seat.y / width);
-        buf_printf(out, "%s%.0f,%.0f", i > 0 ? "," : "", next_x - x, next_y - y);
-        x = next_x;
-        y = next_y;
+        double x = round(100.0 * seat.x / width), y = round(100.0 * seat.y / width);
+        buf_printf(out, "%s%.0f,%.0f", i > 0 ? "," : "", x - previous_x, y - previous_y);
+        previous_x = x;
+        previous_y = y;
     }
     buf_put_u8(out, ']');
 }
@@ -174,7 +181,9 @@ static void put_areas(struct buf *out, const struct chart *c)
 }
 
 /* Appends the JSON from which the seat map draws a chart: its rows, seats and standing areas.
- * `levels` is the optional JSON that says which sections are drawn side by side. */
+ * `levels` is the optional JSON that says which sections are drawn side by side. If `compact` is
+ * true, similar consecutive seats are combined into one element, and their positions are listed
+ * separately. */
 void layout_json_put(struct buf *out, const struct chart *c, struct span levels, bool compact)
 {
     float width = seat_width(c);

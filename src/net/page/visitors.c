@@ -1,5 +1,6 @@
-/* Tracks quota usage per guest network in a chained hash table. All entries are also in an LRU
- * list, and the least recently used one is evicted when the table is full. */
+/* Tracks quota usage per client network (an IPv4 address or an IPv6 /64 prefix) in a chained hash
+ * table. All entries are also in an LRU list, and the least recently used one is evicted when the
+ * table is full. */
 #include "net/page/visitors.h"
 
 #include <string.h>
@@ -27,12 +28,12 @@ struct guest_network {
     uint64_t since_ms[QUOTAS_COUNT];
     /* Both arrays grow on demand, because most addresses never hold a seat or try a code. */
     struct counted_hold *holds;
-    uint64_t *codes; /* Hashes of the codes counted in the current window. */
+    uint64_t *codes; /* Hashes of the codes, such as discount codes, tried in this time window. */
 };
 
 struct visitors {
     struct guest_network *buckets[BUCKETS];
-    DEQUE(struct guest_network) by_use; /* The least recently used network is first. */
+    DEQUE(struct guest_network) by_use; /* All entries, least recently used first. */
     size_t count;
     unsigned limits[QUOTAS_COUNT];
 };
@@ -68,14 +69,19 @@ struct visitors *visitors_new(const uint64_t limits[QUOTAS_COUNT])
  * for IPv6. */
 static void network_of(const uint8_t address[16], uint8_t out[16])
 {
+    /* An IPv4 address is stored as ::ffff:a.b.c.d. All 16 of its bytes are kept, but only the first
+     * 8 bytes of an IPv6 address. */
     static const uint8_t v4[12] = { [10] = 0xff, [11] = 0xff };
     memset(out, 0, 16);
     memcpy(out, address, memcmp(address, v4, sizeof v4) == 0 ? 16 : 8);
 }
 
+/* Sets *out to the first 8 bytes of an HMAC of the address's network (the IPv4 address or the IPv6
+ * /64 prefix). Returns false if `secret` is empty or hashing fails. */
 bool visitors_hash_network(struct span secret, const uint8_t address[16], uint64_t *out)
 {
-    /* The prefix keeps this hash apart from the other uses of the secret. */
+    /* The HMAC input is the 8-byte label "network" followed by the 16-byte network address. The
+     * label makes the result differ from other HMACs that use the same secret. */
     uint8_t text[8 + 16] = "network", mac[SHA256_BYTES];
     network_of(address, text + 8);
     if (secret.len == 0 || !hash_hmac_sha256(secret.data, secret.len, text, sizeof text, mac)) {
@@ -93,6 +99,7 @@ static struct guest_network **bucket_of(struct visitors *v, const uint8_t networ
     return &v->buckets[hash64(network, 16) & (BUCKETS - 1)];
 }
 
+/* Removes an entry from its hash bucket and from the LRU list, and frees it. */
 static void remove_entry(struct visitors *v, struct guest_network *entry)
 {
     struct guest_network **at = bucket_of(v, entry->address);
@@ -116,7 +123,8 @@ void visitors_free(struct visitors *v)
     mem_free(v);
 }
 
-/* Returns the entry for the network that contains `address`, or NULL. */
+/* Returns the quota counters for an address, or NULL if it has none. All IPv6 addresses with the
+ * same /64 prefix share one entry. */
 static struct guest_network *find(struct visitors *v, const uint8_t address[16])
 {
     uint8_t network[16];
@@ -128,8 +136,9 @@ static struct guest_network *find(struct visitors *v, const uint8_t address[16])
     return entry;
 }
 
-/* Doubles an array that has *cap items of `item_bytes` each, and zeroes the new items. Returns the
- * new array, or NULL if out of memory, in which case the old one is unchanged. */
+/* Doubles an array that has *cap items of `item_bytes` each, and zeroes the new items. An empty
+ * array grows to 2 items. Returns the new array, or NULL if out of memory, in which case the old
+ * one is unchanged. */
 static void *grow(void *items, unsigned *cap, size_t item_bytes)
 {
     unsigned new_cap = *cap > 0 ? 2 * *cap : 2;
@@ -141,8 +150,9 @@ static void *grow(void *items, unsigned *cap, size_t item_bytes)
     return grown;
 }
 
-/* Returns the quota counters for an address, and creates them if needed. Returns NULL if out of
- * memory, in which case nothing is counted or limited. */
+/* Returns the quota counters for an address, and creates them if needed. Marks the entry as the
+ * most recently used. If the table is full, a new entry replaces the least recently used one.
+ * Returns NULL if out of memory, in which case nothing is counted or limited. */
 static struct guest_network *find_or_add(struct visitors *v, const uint8_t address[16])
 {
     struct guest_network *entry = find(v, address);
@@ -168,8 +178,9 @@ static struct guest_network *find_or_add(struct visitors *v, const uint8_t addre
 
 /* ---- Quotas ---------------------------------------------------------------------------------- */
 
-/* Returns how much of a quota the network `entry` is using. Sets *frees_ms to the time at which
- * this usage next decreases, or to 0 if that time is unknown. */
+/* Returns how much of a quota is in use according to the counters in `entry`, or 0 if `entry` is
+ * NULL. Sets *frees_ms to the time at which this usage next decreases, or to 0 if that time is
+ * unknown. */
 static unsigned quota_used(const struct guest_network *entry, int quota, uint64_t now_ms,
                            uint64_t *frees_ms)
 {
@@ -185,6 +196,8 @@ static unsigned quota_used(const struct guest_network *entry, int quota, uint64_
         *frees_ms = entry->since_ms[quota] + quotas[quota].seconds * 1000ull;
         return now_ms < *frees_ms ? entry->counted[quota] : 0;
     }
+    /* The quota is QUOTA_HOLDS or QUOTA_SEATS. Count the active holds or their seats, and find the
+     * hold that expires first. */
     for (size_t i = 0; i < entry->holds_cap; i++) {
         const struct counted_hold *h = &entry->holds[i];
         if (h->seats > 0 && h->ends_ms > now_ms) {
@@ -208,6 +221,7 @@ unsigned visitors_wait_seconds(struct visitors *v, const uint8_t address[16], in
 {
     uint64_t frees_ms;
     unsigned in_use = quota_used(find(v, address), quota, now_ms, &frees_ms);
+    /* This tests in_use + count <= limit in a way that cannot overflow. */
     return count <= v->limits[quota] && in_use <= v->limits[quota] - count
                ? 0
                : seconds_until(frees_ms, now_ms);
@@ -236,6 +250,7 @@ unsigned visitors_count_code(struct visitors *v, const uint8_t address[16], stru
 {
     uint64_t frees_ms, hash = hash64(code.data, code.len);
     struct guest_network *entry = find_or_add(v, address);
+    /* `entry` is NULL if memory ran out. `count` is then 0, and the code is not recorded. */
     unsigned count = quota_used(entry, QUOTA_CODES, now_ms, &frees_ms);
     for (unsigned i = 0; i < count; i++) {
         if (entry->codes[i] == hash) {
@@ -267,9 +282,9 @@ void visitors_count_stream(struct visitors *v, const uint8_t address[16], bool o
     }
 }
 
-/* Records that a guest at `address` holds `seats` seats until `ends_ms`, so that they count toward
- * the address's quotas. `order` is the ID of the hold. A second call for the same hold replaces its
- * record. Pass 0 for `seats` to remove the hold from the quotas. */
+/* Records that a guest at `address` holds `seats` seats until `ends_ms`, so that the hold and its
+ * seats count toward the address's quotas. `order` is the ID of the hold. A second call for the
+ * same hold replaces its record. Pass 0 for `seats` to remove the hold from the quotas. */
 void visitors_set_hold(struct visitors *v, const uint8_t address[16], struct span order,
                        unsigned seats, uint64_t ends_ms, uint64_t now_ms)
 {
@@ -293,6 +308,7 @@ void visitors_set_hold(struct visitors *v, const uint8_t address[16], struct spa
             slot = holds + used;
         }
     }
+    /* When removing a hold (`seats` is 0), change the slot only if it belongs to that hold. */
     if (slot != NULL && (seats > 0 || slot->order == id)) {
         *slot = (struct counted_hold){ .order = id, .seats = seats, .ends_ms = ends_ms };
     }
@@ -306,13 +322,16 @@ static void put_quota_name(struct buf *out, int quota, bool is_first)
     buf_put_u8(out, '"');
 }
 
-/* Appends a parameter of such an item. `name` includes the separators, as in ";q=". */
+/* Appends a numeric parameter to a quota's item in a RateLimit or RateLimit-Policy header. `name`
+ * includes the separators, as in ";q=". */
 static void put_parameter(struct buf *out, const char *name, unsigned value)
 {
     buf_put_str(out, name);
     json_put_int(out, value);
 }
 
+/* Appends the value of the RateLimit-Policy header for the quotas `from` to `to`, inclusive. The
+ * parameter q is the limit, and w is the time window in seconds. */
 void visitors_put_limits(const struct visitors *v, int from, int to, struct buf *out)
 {
     for (int i = from; i <= to; i++) {
@@ -324,6 +343,9 @@ void visitors_put_limits(const struct visitors *v, int from, int to, struct buf 
     }
 }
 
+/* Appends the value of the RateLimit header for the quotas `from` to `to`, inclusive. The parameter
+ * r is the amount that the address has left, and t is the number of seconds until its usage next
+ * decreases. */
 void visitors_put_remaining(struct visitors *v, const uint8_t address[16], int from, int to,
                             uint64_t now_ms, struct buf *out)
 {

@@ -42,9 +42,9 @@ unsigned visitors_wait_seconds(struct visitors *v, const uint8_t address[16], in
 void visitors_count(struct visitors *v, const uint8_t address[16], int quota, unsigned count,
                     uint64_t now_ms);
 /* Counts a code, such as a discount code, toward QUOTA_CODES, unless the address has already tried
- * that code. Returns 0 if the code may be tried, and otherwise the seconds to wait. The code counts
- * whether or not the request succeeds, because even the price or seat in a response can reveal that
- * the code was valid. */
+ * that code. Returns 0 if the code may be tried, and otherwise the seconds to wait. Both successful
+ * and failed requests count. A successful response can also be used to test a guessed code, because
+ * the price or the seat that it offers shows whether the code was valid. */
 unsigned visitors_count_code(struct visitors *v, const uint8_t address[16], struct span code,
                              uint64_t now_ms);
 void visitors_count_stream(struct visitors *v, const uint8_t address[16], bool opened);
@@ -52,9 +52,10 @@ void visitors_count_stream(struct visitors *v, const uint8_t address[16], bool o
  * removed. */
 void visitors_set_hold(struct visitors *v, const uint8_t address[16], struct span order,
                        unsigned seats, uint64_t ends_ms, uint64_t now_ms);
-/* These functions append the values of the headers RateLimit-Policy and RateLimit
- * (draft-ietf-httpapi-ratelimit-headers-12). `from` and `to` are the first and the last
- * enum visitor_quota to include. */
+/* visitors_put_limits() appends the value of the HTTP header RateLimit-Policy, and
+ * visitors_put_remaining() appends the value of RateLimit
+ * (draft-ietf-httpapi-ratelimit-headers-12). Both include the quotas (enum visitor_quota) from
+ * `from` to `to`, inclusive. */
 void visitors_put_limits(const struct visitors *v, int from, int to, struct buf *out);
 void visitors_put_remaining(struct visitors *v, const uint8_t address[16], int from, int to,
                             uint64_t now_ms, struct buf *out);

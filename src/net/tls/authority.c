@@ -28,7 +28,7 @@
 #define SCRYPT_BYTES (64ull << 20)
 
 /* Converts `bytes` to a valid elliptic curve scalar: a number from 1 to `order` - 1, where `order`
- * is the order of the curve's group. */
+ * is the order of the curve's group. The result is (bytes mod (order - 1)) + 1. */
 static bool to_scalar(const uint8_t *bytes, int len, const BIGNUM *order, BIGNUM *out, BN_CTX *ctx)
 {
     BIGNUM *modulus = BN_CTX_get(ctx);
@@ -70,34 +70,39 @@ static EVP_PKEY *make_key(const EC_GROUP *group, const BIGNUM *number, BN_CTX *c
 static bool sign_deterministically(X509 *x, const uint8_t seed[SEED_BYTES], const EC_GROUP *group,
                                    const BIGNUM *key, BN_CTX *ctx)
 {
-    uint8_t *signed_data = NULL, *der = NULL, digest[32], number[64];
+    uint8_t *signed_data = NULL, *der = NULL, digest[32], nonce_bytes[64];
     int signed_len = i2d_re_X509_tbs(x, &signed_data), der_len = -1;
     const BIGNUM *order = EC_GROUP_get0_order(group);
     BIGNUM *k = BN_CTX_get(ctx), *e = BN_CTX_get(ctx), *r = BN_new(), *s = BN_new();
     EC_POINT *point = EC_POINT_new(group);
     ECDSA_SIG *signature = ECDSA_SIG_new();
-    /* The names are those of the standard: `e` is the hash of the signed data, and `k` is the
-     * nonce. Modulo the group's order, r is the x coordinate of k times the generator, and s = (e +
-     * r * key) / k. */
-    bool ok = signed_len > 0 && point != NULL && signature != NULL && r != NULL && s != NULL &&
-              EVP_Digest(signed_data, (size_t)signed_len, digest, NULL, EVP_sha256(), NULL) == 1 &&
-              HMAC(EVP_sha512(), seed, SEED_BYTES, digest, sizeof digest, number, NULL) != NULL &&
-              to_scalar(number, sizeof number, order, k, ctx) &&
-              EC_POINT_mul(group, point, k, NULL, NULL, ctx) == 1 &&
-              EC_POINT_get_affine_coordinates(group, point, r, NULL, ctx) == 1 &&
-              BN_nnmod(r, r, order, ctx) == 1 && BN_bin2bn(digest, sizeof digest, e) != NULL &&
-              BN_mod_mul(s, r, key, order, ctx) == 1 && BN_mod_add(s, s, e, order, ctx) == 1 &&
-              BN_mod_inverse(k, k, order, ctx) != NULL && BN_mod_mul(s, s, k, order, ctx) == 1;
+    /* The names are those of the standard. All arithmetic is modulo the group's order.
+     *   e = the hash of the signed data
+     *   k = the nonce, derived from HMAC(seed, e)
+     *   r = the x coordinate of (k * generator)
+     *   s = (e + r * key) / k */
+    bool ok =
+        signed_len > 0 && point != NULL && signature != NULL && r != NULL && s != NULL &&
+        EVP_Digest(signed_data, (size_t)signed_len, digest, NULL, EVP_sha256(), NULL) == 1 &&
+        HMAC(EVP_sha512(), seed, SEED_BYTES, digest, sizeof digest, nonce_bytes, NULL) != NULL &&
+        to_scalar(nonce_bytes, sizeof nonce_bytes, order, k, ctx) &&
+        EC_POINT_mul(group, point, k, NULL, NULL, ctx) == 1 &&
+        EC_POINT_get_affine_coordinates(group, point, r, NULL, ctx) == 1 &&
+        BN_nnmod(r, r, order, ctx) == 1 && BN_bin2bn(digest, sizeof digest, e) != NULL &&
+        BN_mod_mul(s, r, key, order, ctx) == 1 && BN_mod_add(s, s, e, order, ctx) == 1 &&
+        BN_mod_inverse(k, k, order, ctx) != NULL && BN_mod_mul(s, s, k, order, ctx) == 1;
     if (ok && ECDSA_SIG_set0(signature, r, s) == 1) {
         r = s = NULL; /* `signature` now owns them. */
         der_len = i2d_ECDSA_SIG(signature, &der);
     }
+    /* OpenSSL has no setter for a certificate's signature, so cast away const and overwrite the old
+     * signature in place. */
     const ASN1_BIT_STRING *old_signature;
     X509_get0_signature(&old_signature, NULL, x);
     ok = der_len > 0 && ASN1_STRING_set((ASN1_STRING *)(uintptr_t)old_signature, der, der_len) == 1;
     BN_free(r);
     BN_free(s);
-    OPENSSL_cleanse(number, sizeof number);
+    OPENSSL_cleanse(nonce_bytes, sizeof nonce_bytes);
     OPENSSL_free(signed_data);
     OPENSSL_free(der);
     ECDSA_SIG_free(signature);

@@ -1,7 +1,9 @@
-/* The env for servers that use TLS. Its stream operations are implemented in tls_stream.c, and all
- * other operations go to the underlying env. The function pointers for operations on a timer or a
- * file are copied unchanged. Operations that take the env as an argument need a wrapper that
- * substitutes the underlying env. */
+/* The env (the interface to the operating system) for servers that use TLS. Its stream operations
+ * are implemented in tls_stream.c. All other operations are forwarded to the underlying env.
+ *
+ * An operation that takes the env as an argument needs a wrapper here, which passes the underlying
+ * env instead. Operations on a timer or an open file take no env, so their function pointers are
+ * copied unchanged. */
 #include "net/tls/tls_state.h"
 
 static struct env *inner(const struct env *env) { return ((const struct tls *)env)->inner; }
@@ -94,9 +96,9 @@ static void on_connected(void *arg, int status, struct env_stream *s)
 /* Opens an outgoing connection without TLS. */
 static void connect_plain(struct env *env, const char *address, env_connect_cb cb, void *arg)
 {
-    struct connect_request *d = mem_must_alloc(sizeof *d);
-    *d = (struct connect_request){ (struct tls *)env, cb, arg };
-    inner(env)->ops->connect(inner(env), address, on_connected, d);
+    struct connect_request *request = mem_must_alloc(sizeof *request);
+    *request = (struct connect_request){ (struct tls *)env, cb, arg };
+    inner(env)->ops->connect(inner(env), address, on_connected, request);
 }
 
 /* Sets up the env (the interface to the operating system) that servers use with TLS. Its stream

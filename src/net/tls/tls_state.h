@@ -49,9 +49,11 @@ struct tls {
     char *certificate, *key, **names;
     struct authority *authority;
     int64_t expires_s;
-    struct renewal *renewal; /* The renewal in progress, or NULL. */
+    struct renewal *renewal; /* The certificate renewal in progress, or NULL. */
     bool renew_again;        /* A renewal was requested while one was in progress. */
-    char *new_secret;        /* The secret for the next renewal's CA, or NULL to keep the CA. */
+    /* A new cluster secret, from which the next certificate renewal derives a new certificate
+     * authority. NULL keeps the current authority. */
+    char *new_secret;
     struct env_timer *check;
 };
 

@@ -89,7 +89,8 @@ static int bio_read(BIO *bio, char *out, size_t len, size_t *got)
     return 1;
 }
 
-/* Collects the ciphertext that OpenSSL wants to send. */
+/* Collects the ciphertext that OpenSSL wants to send. Returns 1 on success, or 0 if memory ran
+ * out. */
 static int bio_write(BIO *bio, const char *data, size_t len, size_t *put)
 {
     struct tls_stream *s = BIO_get_data(bio);
@@ -126,6 +127,7 @@ static void stream_free(struct tls_stream *s)
 
 /* ---- Closing --------------------------------------------------------------------------------- */
 
+/* Writes the ciphertext that OpenSSL has produced, if any, to the underlying stream. */
 static void send_encrypted(struct tls_stream *s)
 {
     if (s->encrypted.len > 0) {
@@ -145,7 +147,9 @@ static void leave_waiting_lists(struct tls_stream *s)
     if (s->phase != STREAM_OPEN) {
         DEQUE_UNLINK(&t->opening, s);
         t->waiting--;
-        s->phase = STREAM_OPEN; /* Also for a closing stream: it means "not in `opening`". */
+        /* Set this phase even if the stream is closing. It records that the stream is no longer in
+         * the list t->opening. */
+        s->phase = STREAM_OPEN;
     }
 }
 
@@ -163,6 +167,7 @@ static void close_inner(struct tls_stream *s, int status)
     }
 }
 
+/* Returns the text of OpenSSL's oldest pending error, or a default text if there is none. */
 static const char *ssl_reason(void)
 {
     const char *reason = ERR_reason_error_string(ERR_peek_error());
@@ -198,8 +203,9 @@ static void send_close_notify(struct tls_stream *s)
     ops_of(s)->stream_finish(s->inner);
 }
 
-/* Encrypts and sends the buffered plaintext while the underlying stream has space. If the stream is
- * finishing, sends close_notify after the last plaintext. */
+/* Encrypts and sends the buffered plaintext while the underlying stream has less than
+ * TLS_SEALED_BYTES of unsent ciphertext. If the stream is finishing, sends close_notify after the
+ * last plaintext. */
 static void encrypt_pending(struct tls_stream *s)
 {
     if (s->plaintext.len == 0) {
@@ -231,7 +237,8 @@ static void encrypt_pending(struct tls_stream *s)
 }
 
 /* Encrypts and sends the bytes of `b`, and takes over its memory. A stream without TLS sends them
- * unchanged. */
+ * unchanged. A TLS stream discards the bytes if it is closing or its sending side is being shut
+ * down. */
 void tls_stream_write(struct env_stream *stream, struct buf *b)
 {
     struct tls_stream *s = tls_stream_of(stream);
@@ -270,7 +277,8 @@ void tls_stream_push(struct env_stream *stream)
     ops_of(tls_stream_of(stream))->stream_push(tls_stream_of(stream)->inner);
 }
 
-/* Closes the sending side after all queued data. With TLS, it sends close_notify. */
+/* Closes the sending side once all queued data has been sent. A TLS stream also sends close_notify:
+ * immediately if no plaintext is waiting, and otherwise later from encrypt_pending(). */
 void tls_stream_finish(struct env_stream *stream)
 {
     struct tls_stream *s = tls_stream_of(stream);
@@ -335,8 +343,10 @@ static size_t read_record(struct tls_stream *s)
     if (SSL_read_ex(s->ssl, s->tls->record, sizeof s->tls->record, &len) == 1) {
         return len;
     }
-    /* SSL_ERROR_ZERO_RETURN means that the client has sent close_notify. Report that through the
-     * `ended` callback if there is one, and otherwise close the stream. */
+    /* There are two cases. Any result other than SSL_ERROR_ZERO_RETURN is an error or a need for
+     * more I/O. SSL_ERROR_ZERO_RETURN means that the client has sent close_notify. An open stream
+     * reports close_notify once through its `ended` callback. A stream that is not open or has no
+     * such callback is closed. */
     if (SSL_get_error(s->ssl, 0) != SSL_ERROR_ZERO_RETURN) {
         (void)can_retry(s); /* Closes the stream unless OpenSSL just needs more I/O. */
     } else if (s->phase != STREAM_OPEN || s->events.ended == NULL) {
@@ -402,7 +412,8 @@ static void detect_protocol(struct tls_stream *s)
             close_inner(s, ERR_NOMEM);
         } else if (len > 0 && s->first(s->first_arg, (struct env_stream *)s, s->from, s->early.data,
                                        s->early.len)) {
-            break; /* The callback `first` has taken over or closed the stream. */
+            /* The detection callback returned true, so it has taken over or closed the stream. */
+            break;
         }
     }
     if (!s->closing) {
@@ -423,7 +434,8 @@ void tls_stream_start(struct env_stream *stream, const struct env_stream_events 
     s->started = true;
     if (s->ssl != NULL) {
         leave_waiting_lists(s);
-        /* The underlying stream of a TLS connection has been running since the handshake. */
+        /* tls_accept() has already started the underlying stream, so just schedule the delivery of
+         * the input that has arrived since then. */
         ops_of(s)->defer(s->tls->inner, &s->deliver_buffered);
     } else {
         ops_of(s)->stream_start(s->inner, &inner_events, s);
@@ -474,8 +486,10 @@ static void run_handshakes(void *arg)
         s->handshake_queued = false;
         process_input(s, NULL, 0, continue_handshake);
         if (!s->closing && !s->paused) {
+            /* Resume reading, which queue_handshake() paused. */
             ops->stream_pause(s->inner, false);
         }
+        /* End the loop if the time is used up. */
         t->backing_off = ops->mono_ns(t->inner) - start_ns >= TLS_SHAKE_NS;
     }
     /* If the time ran out with handshakes left, continue after a short delay. */
@@ -549,8 +563,9 @@ static void on_ended(void *arg)
     if (s->ssl == NULL && s->events.ended != NULL) {
         s->events.ended(s->arg);
     } else if (!s->ended) {
-        /* An open TLS stream that ends without close_notify was truncated, which is an error. Any
-         * other stream is closed normally. */
+        /* The client has not sent close_notify, which would have set s->ended. For an open TLS
+         * stream, this means that the input was truncated, which is an error. Any other stream is
+         * closed normally. */
         close_inner(s, s->ssl == NULL || s->phase != STREAM_OPEN ? 0 : ERR_IO);
     }
 }
@@ -632,6 +647,7 @@ void tls_accept(struct tls *t, struct env_stream *inner, struct tls_origin from,
     s->from = from;
     s->phase = STREAM_HANDSHAKE;
     s->since_ms = t->inner->ops->mono_ms(t->inner);
+    /* Limit the number of connections that are still being set up. */
     if (t->waiting >= TLS_WAITING_MAX) {
         (void)tls_drop_oldest(t);
     }
@@ -665,6 +681,8 @@ bool tls_drop_oldest(struct tls *t)
     return false;
 }
 
+/* Stops the periodic timers and closes all streams. Calls `cb` once every stream has been freed,
+ * which may be immediately. */
 void tls_close(struct tls *t, void (*cb)(void *arg), void *arg)
 {
     t->inner->ops->timer_stop(t->sweep);
@@ -676,17 +694,18 @@ void tls_close(struct tls *t, void (*cb)(void *arg), void *arg)
     t->closed = cb;
     t->closed_arg = arg;
     for (struct tls_stream *s = t->streams, *next; s != NULL; s = next) {
-        next = s->next; /* Closing a stream that was never started frees it immediately. */
+        next = s->next; /* Read the link first, because tls_stream_close() may free `s`. */
         tls_stream_close((struct env_stream *)s);
     }
 }
 
+/* Returns how long a connection that is still being set up may stay in `phase`. */
 static uint64_t phase_timeout_ms(enum stream_phase phase)
 {
     switch (phase) {
     case STREAM_HANDSHAKE: return TLS_HANDSHAKE_MS;
     case STREAM_REJECTED: return CLIENT_LINGER_MS;
-    default: return SILENT_MS;
+    default: return SILENT_MS; /* STREAM_DETECTING: waiting for the client's first bytes. */
     }
 }
 
@@ -705,6 +724,8 @@ static void sweep(void *arg)
     t->inner->ops->timer_start(t->sweep, SWEEP_MS);
 }
 
+/* Creates the timers and the OpenSSL BIO method that all TLS streams share, and starts the periodic
+ * check for timeouts. Returns false if the BIO method cannot be created. */
 bool tls_streams_init(struct tls *t)
 {
     const struct env_ops *ops = t->inner->ops;

@@ -34,14 +34,18 @@ static void end_record(struct buf *b, size_t at)
     }
 }
 
-/* Recalculates the checksum of a backlog record whose `len` bytes were changed in place. */
+/* Recalculates the checksum of a backlog record that was modified in place. `len` is the size of
+ * the whole record. */
 void record_rehash(char *record, size_t len)
 {
+    /* Wrap the record in a buffer, without copying it, so that end_record() can be used. */
     struct buf view = { (uint8_t *)record, len, len, false };
     end_record(&view, 0);
 }
 
-/* Appends the header record of a webhook backlog file. */
+/* Appends the header record of a webhook backlog file. The messages that follow belong to the log
+ * entries after f->from. If f->unknown is lower than f->from, the messages between these two log
+ * indices were lost. */
 void record_put_head(struct buf *b, const struct backlog_file *f)
 {
     size_t at = begin_record(b, RECORD_HEAD);
@@ -66,7 +70,8 @@ void record_put_message(struct buf *b, const struct change_message *m)
 }
 
 /* Appends a progress (REACH) record, which states that all messages up to log entry `index` have
- * been written. `time_ms` is the time of the messages that follow the record, or 0. */
+ * been written. `time_ms` is the timestamp of the log entry whose messages follow this record, or 0
+ * to omit the timestamp. */
 void record_put_reach(struct buf *b, uint64_t index, uint64_t time_ms)
 {
     size_t at = begin_record(b, RECORD_REACH);
@@ -97,7 +102,8 @@ static bool read_fields(struct reader *r, struct backlog_entry *out)
         out->message.kind = reader_u8(r);
         out->message.body = span_make((const char *)r->p, reader_left(r));
     } else if (reader_left(r) > 0) {
-        out->message.time_ms = reader_varint(r); /* The optional time of a progress record. */
+        /* A progress (REACH) record may end with the timestamp of the messages that follow it. */
+        out->message.time_ms = reader_varint(r);
     }
     return !r->failed && (out->record == RECORD_REACH ||
                           (out->record == RECORD_MESSAGE && out->message.kind < MESSAGE_KINDS));
@@ -113,14 +119,15 @@ size_t record_read(struct span bytes, struct backlog_entry *out)
     uint32_t len = reader_u32(&r);
     uint64_t hash = reader_u64(&r);
     if (r.failed || len > reader_left(&r)) {
-        /* The record is incomplete. An impossibly large length means that it is damaged. */
+        /* The record is incomplete, so set out->wanted to the number of bytes needed. If that
+         * exceeds the maximum record size, the record is damaged, and out->wanted becomes 0. */
         out->wanted = RECORD_HEAD_BYTES + (size_t)(r.failed ? 0 : len);
         out->wanted = out->wanted <= BACKLOG_RECORD_BYTES_MAX ? out->wanted : 0;
         return 0;
     }
-    r.end = r.p + len;
+    r.end = r.p + len; /* Limit the reader to this record. */
     if (len == 0 || hash64(r.p, len) != hash || !read_fields(&r, out)) {
-        out->record = 0;
+        out->record = 0; /* 0 is not a record kind, so it marks the failure. */
         return 0;
     }
     return RECORD_HEAD_BYTES + (size_t)len;
@@ -158,6 +165,7 @@ static void read_rest(struct span bytes, size_t at, struct backlog_file *f, uint
     struct backlog_entry entry;
     *reached = f->from;
     memcpy(totals, f->totals, sizeof f->totals);
+    /* Stop at the end of the data, or at the first incomplete or damaged record. */
     for (size_t len; (len = record_read(span_make(bytes.data + at, bytes.len - at), &entry)) > 0;
          at += len) {
         if (entry.record == RECORD_REACH && entry.message.index > *reached) {
@@ -176,9 +184,11 @@ int backlog_file_cut(struct env *env, struct env_file *f, uint64_t bytes, struct
     return code != 0 ? code : env->ops->file_sync(f, e);
 }
 
-/* Reads a backlog file's header record into `f`. If `whole` is true, also scans the other records,
- * and removes an incomplete record from the end of the file. *reached then receives the last log
- * index that the file covers, and `totals` the message counts. */
+/* Reads a backlog file's header record into `f`.
+ *
+ * If `whole` is true, it also scans the other records and truncates the file after the last valid
+ * one. It then stores the last log index that the file covers in *reached, and the message counts
+ * in `totals`. If `whole` is false, these two outputs are not set. */
 int backlog_file_read(struct env *env, const char *dir, struct backlog_file *f, bool whole,
                       uint64_t *reached, uint64_t totals[MESSAGE_KINDS], struct error *e)
 {

@@ -25,10 +25,11 @@ struct webhook_options {
 /* Creates a webhook that is not sending yet. Returns NULL if memory runs out. */
 struct webhook *webhook_new(const struct webhook_options *o);
 void webhook_free(struct webhook *w);
-/* Returns the kinds that the webhook subscribes to, as a bit mask of enum message_kind. */
+/* Returns the kinds of messages that the webhook subscribes to, as a bit mask of enum
+ * message_kind. */
 unsigned webhook_kinds(const struct webhook *w);
 
-/* Starts sending the messages after the entry `index`. */
+/* Starts sending, beginning with the messages of the log entries after log index `index`. */
 void webhook_begin(struct webhook *w, uint64_t index);
 void webhook_end(struct webhook *w);  /* Stops sending, and cancels open requests. */
 void webhook_wake(struct webhook *w); /* Notifies the webhook that the backlog has grown. */
@@ -40,12 +41,12 @@ struct webhook_state {
     bool ended;         /* The receiver responded with 410. */
     bool failing;       /* The receiver, or one message, failed several times in a row. */
     uint64_t delivered; /* All messages up to this log index have been delivered. */
-    /* The number of messages read from the backlog so far. `delivered` also grows with log entries
-     * that have no messages, whereas this count grows only with real work. */
+    /* The number of messages read from the backlog so far. Unlike `delivered`, this count does not
+     * grow for log entries that produce no messages. */
     uint64_t messages;
     uint64_t waiting;
-    uint64_t since_ms; /* The time of the oldest undelivered message, or 0. */
-    uint64_t next_ms;  /* The time of the next attempt, or 0 if none is scheduled for later. */
+    uint64_t since_ms; /* The timestamp of the oldest undelivered message, or 0. */
+    uint64_t next_ms;  /* The time of the next attempt if it is in the future, or else 0. */
     uint64_t last_ms;  /* The time of the last response or error, or 0. */
     const char *last;  /* The last response's status or error, such as "204". */
     /* The numbers of successful and of failed delivery attempts since the node started. */

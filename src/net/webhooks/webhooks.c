@@ -1,8 +1,9 @@
-/* Once a second, the leader checks each webhook. It starts sending if necessary, acts on a
- * requested retry (the key `webhooks/NAME/retry`, which any node can set), and saves a checkpoint.
+/* Manages the configured webhooks. Once a second, the Raft leader checks each webhook: it starts
+ * sending if necessary, handles a retry request and saves the delivery progress (a "checkpoint").
+ * Any node can request a retry by setting the key `webhooks/NAME/retry`.
  *
- * A partitioned leader keeps sending committed messages until it steps down, and the new leader
- * sends them too. The receiver then sees some IDs twice. */
+ * A leader that is cut off from the cluster keeps sending committed messages until it steps down,
+ * and the new leader sends them too. The receiver then sees some message IDs twice. */
 #define LOG_MODULE "webhooks"
 #include "net/webhooks/webhooks.h"
 
@@ -18,7 +19,7 @@
 #include "net/webhooks/webhook_checkpoint.h"
 
 #define TICK_MS 1000
-#define SOON_MS 20 /* The poll interval while a new leader is not ready yet. */
+#define SOON_MS 20 /* How often a newly elected leader checks whether it is ready to serve. */
 
 struct webhooks {
     struct webhooks_options o;
@@ -46,15 +47,16 @@ static uint64_t applied_of(const struct webhooks *w)
 
 /* ---- Sending --------------------------------------------------------------------------------- */
 
-/* Starts delivery for a webhook from its saved checkpoint. If the receiver has stopped the webhook
- * with HTTP 410 (status "ended"), the webhook stays stopped unless an operator has requested a
+/* Starts delivery for a webhook from its checkpoint (its saved delivery progress). Delivery does
+ * not start if the receiver has responded with HTTP 410 (Gone) and no operator has requested a
  * retry since then. */
 static void start_from_checkpoint(struct webhooks *w, struct tracked_webhook *x)
 {
     struct webhook_checkpoint checkpoint = { 0 };
     bool has_stored_checkpoint = checkpoint_read(x, &checkpoint);
     x->retried = checkpoint_read_retry(x);
-    /* Both values are times: of the 410 response, and of the last retry request. */
+    /* The webhook stays stopped if the 410 response (at ended_ms) came after the last retry request
+     * (at x->retried). */
     x->ended = checkpoint.ended_ms > x->retried;
     x->ended_ms = checkpoint.ended_ms;
     x->has_checkpoint = has_stored_checkpoint && checkpoint.ended_ms <= x->retried;
@@ -63,24 +65,25 @@ static void start_from_checkpoint(struct webhooks *w, struct tracked_webhook *x)
     if (x->ended) {
         x->has_checkpoint = x->checkpoint_ended = true;
     } else {
-        /* If the webhook was stopped by a 410 response and has now been restarted, start at the
-         * current log index. Changes from the time in between are not delivered. */
+        /* A nonzero ended_ms here means that an operator has restarted the webhook after a 410
+         * response. Start at the current log index, which skips the changes made while the webhook
+         * was stopped. A webhook without any checkpoint starts at w->first. */
         uint64_t index = checkpoint.ended_ms != 0 ? applied_of(w) : checkpoint.index;
         webhook_begin(x->webhook, has_stored_checkpoint ? index : w->first);
     }
     checkpoint_begin(x);
 }
 
-/* Handles a `webhooks --retry` that an operator has run since the last check. If the webhook was
- * stopped by an HTTP 410 response, it restarts. Otherwise it retries its failed messages
- * immediately. */
+/* Handles a `webhooks --retry` that an operator has run since the last check. A webhook that was
+ * stopped by an HTTP 410 response is restarted at the current log index. For any other webhook, the
+ * failed messages are retried immediately. */
 static void handle_retry_request(struct webhooks *w, struct tracked_webhook *x)
 {
-    uint64_t requested = checkpoint_read_retry(x);
-    if (requested <= x->retried) {
+    uint64_t requested_ms = checkpoint_read_retry(x);
+    if (requested_ms <= x->retried) {
         return;
     }
-    x->retried = requested;
+    x->retried = requested_ms;
     log_info("%s: a retry was requested", x->config->name);
     if (x->ended) {
         x->ended = false;
@@ -96,8 +99,9 @@ static void check_webhook(struct webhooks *w, struct tracked_webhook *x)
 {
     struct webhook_state s;
     webhook_state(x->webhook, &s);
-    /* s.ended is true if this node has received HTTP 410. x->ended is true once that has been noted
-     * here, or was read from the checkpoint. */
+    /* Start the webhook if it is neither sending nor stopped by an HTTP 410 response. Two flags
+     * record such a response. s.ended means that this node received it. x->ended is set from
+     * s.ended below, or from the saved checkpoint. */
     if (!s.sending && !s.ended && !x->ended) {
         start_from_checkpoint(w, x);
     } else {
@@ -111,21 +115,25 @@ static void check_webhook(struct webhooks *w, struct tracked_webhook *x)
     checkpoint_save_if_stale(x, &s);
 }
 
-/* Removes from the backlog the messages that every receiver has accepted, according to the
- * committed checkpoints (saved delivery progress). The leader's store may hold uncommitted
- * checkpoints, so the leader uses its own copy of the last committed ones. Nothing is removed while
- * an active webhook has no checkpoint. */
+/* Removes from the backlog the messages that every receiver has accepted. Nothing is removed while
+ * an active webhook has no checkpoint (saved delivery progress).
+ *
+ * Only committed checkpoints may be used for this decision. A follower reads them from its store.
+ * The leader's store may also contain uncommitted checkpoints, so the leader uses the copy of the
+ * last committed checkpoint in struct tracked_webhook. */
 static void drop_delivered(struct webhooks *w)
 {
     uint64_t lowest_index = UINT64_MAX;
     for (size_t i = 0; i < w->count; i++) {
         const struct tracked_webhook *x = &w->list[i];
         struct webhook_checkpoint checkpoint = { 0 };
-        bool known = w->role == ROLE_LEADER ? x->has_checkpoint : checkpoint_read(x, &checkpoint);
+        bool has_checkpoint =
+            w->role == ROLE_LEADER ? x->has_checkpoint : checkpoint_read(x, &checkpoint);
         uint64_t index = w->role == ROLE_LEADER ? x->checkpoint_index : checkpoint.index;
-        /* Ignore a webhook that its receiver has stopped with HTTP 410. */
-        if (checkpoint.ended_ms == 0 && !x->ended && (!known || index < lowest_index)) {
-            lowest_index = known ? index : 0;
+        /* Find the lowest checkpoint index, counting a missing checkpoint as 0. Ignore a webhook
+         * that its receiver has stopped with HTTP 410. */
+        if (checkpoint.ended_ms == 0 && !x->ended && (!has_checkpoint || index < lowest_index)) {
+            lowest_index = has_checkpoint ? index : 0;
         }
     }
     if (lowest_index != UINT64_MAX) {
@@ -133,7 +141,8 @@ static void drop_delivered(struct webhooks *w)
     }
 }
 
-/* Periodically checks each webhook on the leader, and maintains the backlog on every node. */
+/* Runs periodically on every node. Records the node's progress in the backlog, syncs the backlog
+ * and removes the delivered messages. If this node is the leader, it first checks each webhook. */
 static void on_tick(void *arg)
 {
     struct webhooks *w = arg;
@@ -158,6 +167,7 @@ void webhooks_role(struct webhooks *w, int role)
     if (role == ROLE_LEADER && !was_leader && !w->stopped) {
         w->o.env->ops->timer_start(w->timer, SOON_MS);
     }
+    /* If this node has just lost leadership, stop every webhook. */
     for (size_t i = 0; i < w->count && was_leader && role != ROLE_LEADER; i++) {
         webhook_end(w->list[i].webhook);
         w->list[i].ended = false;
@@ -178,7 +188,7 @@ static void on_grown(void *arg)
 static void on_message(void *arg, const struct change_message *m) { backlog_put(arg, m); }
 
 /* Adds the webhook messages of a committed log entry to the backlog. If they cannot all be built,
- * the entry is recorded as a gap. */
+ * the backlog records that the entry's messages were lost. An empty entry has no messages. */
 void webhooks_committed(struct webhooks *w, uint64_t index, struct span entry)
 {
     if (!backlog_needs_entry(w->backlog, index)) {
@@ -196,7 +206,8 @@ void webhooks_committed(struct webhooks *w, uint64_t index, struct span entry)
  * replaced the store. */
 void webhooks_restored(struct webhooks *w, const struct store *store)
 {
-    /* A webhook without a checkpoint must not start before the snapshot. */
+    /* A webhook that has no saved progress starts at the log index w->first. Raise that index to at
+     * least the snapshot's log index, because earlier messages may be missing. */
     w->first = store_index(store) > w->first ? store_index(store) : w->first;
     backlog_skip(w->backlog, store_index(store));
 }
@@ -231,6 +242,7 @@ void webhooks_json(const struct webhooks *w, struct buf *out)
         } else {
             buf_put_str(out, "null");
         }
+        /* If there is no checkpoint, `stored` keeps the text "null". */
         (void)store_kv(store_of(w), span_of(x->key), &stored);
         json_put_key(out, "noted");
         buf_put(out, stored.data, stored.len);
@@ -239,6 +251,8 @@ void webhooks_json(const struct webhooks *w, struct buf *out)
     buf_put_u8(out, ']');
 }
 
+/* Appends the webhooks' metrics in the Prometheus text format: the delivery attempts, the
+ * undelivered messages and whether delivery is stuck. */
 void webhooks_metrics(const struct webhooks *w, struct buf *out)
 {
     struct webhook_state s;
@@ -281,16 +295,16 @@ void webhooks_metrics(const struct webhooks *w, struct buf *out)
 static int add_webhook(struct webhooks *w, const struct config_webhook *config, struct error *e)
 {
     struct tracked_webhook *x = &w->list[w->count];
-    const struct webhook_options o = { .env = w->o.env,
-                                       .config = config,
-                                       .client = w->o.client,
-                                       .backlog = w->backlog,
-                                       .cluster = w->o.cluster };
+    const struct webhook_options options = { .env = w->o.env,
+                                             .config = config,
+                                             .client = w->o.client,
+                                             .backlog = w->backlog,
+                                             .cluster = w->o.cluster };
     x->o = &w->o;
     x->config = config;
     (void)snprintf(x->key, sizeof x->key, "webhooks/%s", config->name);
     (void)snprintf(x->retry_key, sizeof x->retry_key, "webhooks/%s/retry", config->name);
-    x->webhook = webhook_new(&o);
+    x->webhook = webhook_new(&options);
     if (x->webhook == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
@@ -305,7 +319,7 @@ static int set_up(struct webhooks *w, struct error *e)
     const struct config_outgoing *config = w->o.config;
     struct cluster_status st;
     cluster_status(w->o.cluster, &st);
-    w->first = st.last;
+    w->first = st.last; /* The index of the last entry in this node's log. */
     w->timer = w->o.env->ops->timer_new(w->o.env, on_tick, w);
     w->list = mem_zalloc(config->webhooks_count * sizeof *w->list);
     if (w->timer == NULL || w->list == NULL) {
@@ -335,6 +349,7 @@ int webhooks_new(const struct webhooks_options *o, struct webhooks **out, struct
     return 0;
 }
 
+/* Stops the periodic check and all deliveries, and syncs the backlog one last time. */
 void webhooks_stop(struct webhooks *w)
 {
     w->stopped = true;

@@ -1,5 +1,5 @@
-/* Implements GET /v1/events/ID/stream, which sends an event's changes as server-sent events (WHATWG
- * HTML, 9.2).
+/* Implements GET /v1/events/ID/stream, which sends the seat changes of one event (such as a
+ * concert) as server-sent events (WHATWG HTML, 9.2).
  *
  *   retry: 1650
  *
@@ -7,10 +7,10 @@
  *   data: {"event":"1","index":42,"changes":[{"seat":"A1","status":"held"}]}
  *
  * A client that sends Last-Event-ID, or `after` in the query, gets the changes after that log
- * index. Other clients first get the response of `seats`. Browsers do not reconnect after an HTTP
- * error, so only permanent failures return one. A node that is starting or has lost contact with
- * the cluster sends no data. It ends the stream instead, so that the browser reconnects, possibly
- * to another node.
+ * index. Other clients first get the full state, as the `seats` command returns it. Browsers do not
+ * reconnect after an HTTP error, so only permanent failures return one. A node that is starting or
+ * has lost contact with the cluster sends no data. It ends the stream instead, so that the browser
+ * reconnects, possibly to another node.
  *
  * A change puts the affected streams on a ready list. Only a few streams are served per event loop
  * iteration, so that ten thousand of them do not delay a booking. Changes that accumulate in the
@@ -43,20 +43,21 @@
 #define HEARTBEAT_MS  5000
 /* The minimum time between two messages of a map stream. */
 #define MAP_PERIOD_MS 200
-/* On a busy node, the calls of serve_ready_streams() are more than HTTP_STREAMS_MS apart. Each call
- * then serves proportionally more map streams, up to this factor, so that their delay does not grow
- * with the load. */
+/* serve_ready_streams() normally runs every HTTP_STREAMS_MS. If a busy node calls it N times less
+ * often, each call serves N times as many map streams, so that they do not fall behind. This
+ * constant is the upper limit for N. */
 #define CATCH_UP_MAX  4
 
 struct http_stream {
     struct http_stream *older, *newer; /* Links in the ready list or the resting list. */
     struct http_exchange *exchange;
-    /* A stream has exactly one of these readers. */
+    /* The source of the updates: `reader` for an ordinary stream, or `map` for a seat map stream.
+     * The other pointer is NULL. */
     struct event_reader *reader;
     struct map_reader *map;
     /* A map stream delays its first message until this node has reached the log index `min_index`.
-     * It stops waiting at the time `min_index_ms`, because the index may be from another
-     * cluster. */
+     * The wait ends at the time `min_index_ms` at the latest, because the client may have sent an
+     * index from another cluster, which this node might never reach. */
     uint64_t min_index, min_index_ms;
     uint64_t rest_end_ms;   /* Time at which a map stream's pause between two messages ends. */
     uint64_t last_write_ms; /* Time of the last write. */
@@ -105,7 +106,8 @@ static void make_ready(struct http_stream *s)
     }
 }
 
-/* Removes a stream from the ready list or the resting list. */
+/* Removes a stream from the list that it is in, if any: `ready` (waiting to be served) or `resting`
+ * (pausing between two messages). */
 static void make_unready(struct http_stream *s)
 {
     struct http_streams *streams = s->exchange->conn->server->streams;
@@ -137,7 +139,7 @@ static void resume_paused_streams(void *arg)
     uint64_t now = now_ms(streams->server);
     struct http_stream *s;
     while ((s = streams->resting.first) != NULL && s->rest_end_ms <= now) {
-        make_unready(s);
+        make_unready(s); /* Removes the stream from the `resting` list. */
         make_ready(s);
     }
     if (s != NULL) {
@@ -182,8 +184,8 @@ static void begin_stream(struct http_stream *s)
         response_add_header(x, "X-Accel-Buffering", "no");
         respond_stream(x, "text/event-stream");
         if (!is_head(x)) {
-            /* The delay is 1 to 3 seconds. The prime 977 spreads consecutive IDs over that
-             * range. */
+            /* The delay is 1 to 3 seconds. The prime 977 spreads consecutive connection IDs over
+             * that range. */
             buf_printf(exchange_out(x), "retry: %u\n\n",
                        1000 + (unsigned)(x->conn->id * 977 % 2000));
         }
@@ -191,18 +193,17 @@ static void begin_stream(struct http_stream *s)
     }
 }
 
-/* Writes `text` as the data of an event, with one `data:` field for each line. */
+/* Writes `text` as the data of a server-sent event, with one `data:` field for each line. */
 static void put_data(struct buf *b, struct span text)
 {
     while (text.len > 0) {
-        size_t n = 0;
         const char *lf = memchr(text.data, '\n', text.len);
-        n = lf != NULL ? (size_t)(lf - text.data) : text.len;
+        size_t line_len = lf != NULL ? (size_t)(lf - text.data) : text.len;
         buf_put_str(b, "data: ");
-        buf_put(b, text.data, n);
+        buf_put(b, text.data, line_len);
         buf_put_u8(b, '\n');
-        n += lf != NULL; /* Also skip the line feed. */
-        text = span_make(text.data + n, text.len - n);
+        line_len += lf != NULL; /* Also skip the line feed. */
+        text = span_make(text.data + line_len, text.len - line_len);
     }
 }
 
@@ -256,13 +257,15 @@ void http_stream_end(struct http_exchange *x)
     }
 }
 
+/* Returns true if the connection is open and has less than HTTP_STREAM_BYTES of unsent output. */
 static bool has_buffer_space(const struct http_exchange *x)
 {
     const struct http_conn *c = x->conn;
     return !c->closing && c->queued + c->out.len + x->response.len < HTTP_STREAM_BYTES;
 }
 
-/* Writes a message of a map stream. item->json lacks the log index and the closing brace. */
+/* Writes one message of a seat map stream. item->json must be a JSON object without its closing
+ * brace. This function adds the member "index" and the closing brace. */
 static void put_map_event(struct http_stream *s, const struct event_update *item)
 {
     begin_stream(s);
@@ -285,6 +288,7 @@ static void end_removed(struct http_stream *s, uint64_t index)
     struct buf json = BUF_INIT;
     buf_put_u8(&json, '{');
     json_field_string(&json, "event", span_make(s->event, s->event_len));
+    /* put_map_event() adds the closing brace. */
     buf_put_str(&json, ",\"changes\":[],\"removed\":true");
     if (!json.failed && !is_head(s->exchange)) {
         put_map_event(s, &(struct event_update){ .index = index, .json = buf_span(&json) });
@@ -293,21 +297,27 @@ static void end_removed(struct http_stream *s, uint64_t index)
     end_stream(s->exchange);
 }
 
-/* Handles the result of looking up a map stream's event, which was missing on this node. The stream
- * continues if the event exists, and ends otherwise. */
+/* Handles the result of the command that checks whether a map stream's event exists. That command
+ * runs when this node does not have the event yet. The stream continues if the event exists, and
+ * ends otherwise. */
 static void on_event_result(struct http_exchange *x, const struct answer *a)
 {
     struct http_stream *s = x->stream;
     if (s == NULL) {
-        return; /* The stream has ended, and its response is waiting behind an earlier one. */
+        /* The stream ended during the lookup. The exchange still exists because its response is
+         * queued behind an earlier response. */
+        return;
     }
     if (a->code == 0) {
         s->confirmed = true;
         s->min_index = a->index;
-        s->min_index_ms = UINT64_MAX; /* This index is from our cluster, so wait without limit. */
+        /* The index comes from this cluster, so this node will reach it. No timeout is needed. */
+        s->min_index_ms = UINT64_MAX;
         make_ready(s);
     } else if (error_http(a->code) >= 500 && !tolerates_503(x)) {
-        end_stream(x); /* After a temporary error, a normal end makes the browser reconnect. */
+        /* The error is temporary. End the stream without an error status, so that the browser
+         * reconnects. */
+        end_stream(x);
     } else {
         fail_stream(s, a->error);
     }
@@ -330,7 +340,8 @@ static bool serve_map_stream(struct http_stream *s)
 {
     struct http_exchange *x = s->exchange;
     struct event_update item;
-    /* Add no message while earlier output is unsent, so a slow client skips to the newest state. */
+    /* Do not add a message while earlier output is still unsent. A slow client then skips the
+     * intermediate states and gets only the newest one. */
     s->full = x->conn->closing || x->conn->queued + x->response.len > 0;
     /* `submitted` is true while a command is looking up the stream's event. */
     if (s->full || x->submitted) {
@@ -341,6 +352,7 @@ static bool serve_map_stream(struct http_stream *s)
     case MAP_UPDATED: break;
     case MAP_UNCHANGED: return false;
     case MAP_MISSING: handle_missing(s, item.index); return true;
+    /* In these two cases, try again after a pause. */
     case MAP_BEHIND:
     case MAP_NO_MEMORY: pause_map_stream(s); return false;
     }
@@ -354,8 +366,8 @@ static bool serve_map_stream(struct http_stream *s)
     return true;
 }
 
-/* Writes the available changes to one stream. Returns false only if the stream is already open and
- * had nothing to send. May free `s`. */
+/* Writes the available changes to one stream. Returns false if there was nothing to do, so that the
+ * caller does not count the stream against its budget. May free `s`. */
 static bool serve_stream(struct http_stream *s)
 {
     struct http_exchange *x = s->exchange;
@@ -364,9 +376,9 @@ static bool serve_stream(struct http_stream *s)
     struct error e;
     bool did_work = !s->headers_sent;
     if (service_check_current(x->conn->server->o.service, &e) != 0) {
-        /* This node is not up to date, so end the stream. But if the client is a browser and no
-         * headers have been sent yet, keep waiting. The node then has up to BEGIN_MS to catch
-         * up. */
+        /* This node is not up to date, so end the stream. The exception is a browser that has not
+         * received the response headers yet. Its stream waits for up to BEGIN_MS, which gives the
+         * node time to catch up. */
         if (s->headers_sent || tolerates_503(x)) {
             fail_stream(s, &e);
         }
@@ -375,8 +387,9 @@ static bool serve_stream(struct http_stream *s)
     if (s->map != NULL) {
         return serve_map_stream(s);
     }
-    /* The values above UPDATE_LATER are real updates or a failure. For a HEAD request, the first
-     * update only ends the stream. */
+    /* Loop until the reader returns UPDATE_NONE or UPDATE_LATER, the two lowest enum values, which
+     * mean that no update is available. A HEAD response has no body, so it ends at the first
+     * update. */
     while (has_buffer_space(x) && (update = event_reader_next(s->reader, &item)) > UPDATE_LATER) {
         did_work = true;
         if (update == UPDATE_FAILED) {
@@ -392,7 +405,8 @@ static bool serve_stream(struct http_stream *s)
         }
     }
     s->full = !has_buffer_space(x);
-    /* UPDATE_NONE means that the client is up to date, so the headers can be sent now. */
+    /* UPDATE_NONE means that the client is up to date. Send the response headers if that has not
+     * happened yet. A HEAD response is then complete. */
     if (update == UPDATE_NONE && is_head(x)) {
         end_stream(x);
     } else if (update == UPDATE_NONE) {
@@ -407,16 +421,18 @@ static void serve_ready_streams(void *arg)
 {
     struct http_streams *streams = arg;
     uint64_t now = now_ms(streams->server);
-    /* `factor` is the number of intervals since the previous call, from 1 to CATCH_UP_MAX. The
-     * budget grows by this factor. So does the cost of an ordinary stream, so only map streams
-     * are served in greater numbers after a delay. */
+    /* On a busy node this function runs late. `factor` is the number of HTTP_STREAMS_MS intervals
+     * since the previous call, limited to the range 1 to CATCH_UP_MAX. The budget is multiplied by
+     * `factor`. Serving a map stream costs 1, and serving an ordinary stream costs `factor`. A late
+     * call therefore serves more map streams, but no more ordinary streams. */
     uint64_t factor = (now - streams->round_ms) / HTTP_STREAMS_MS;
     factor = factor < 1 ? 1 : factor > CATCH_UP_MAX ? CATCH_UP_MAX : factor;
     uint64_t budget = HTTP_STREAMS_TURN * factor, spent = 0, visited = 0;
     streams->scheduled = false;
     streams->round_ms = now;
     streams->round_bytes = 0;
-    /* A stream with nothing to send costs nothing, so `visited` has its own limit. */
+    /* A stream with nothing to send uses none of the budget. The limit on `visited` keeps the loop
+     * short even if there are many such streams. */
     while (streams->ready.first != NULL && streams->round_bytes < HTTP_STREAMS_BYTES &&
            spent < budget && visited < 8 * HTTP_STREAMS_TURN) {
         struct http_stream *s = streams->ready.first;
@@ -442,11 +458,13 @@ void http_stream_drained(struct http_exchange *x)
 void http_stream_tick(struct http_exchange *x, uint64_t now)
 {
     struct http_stream *s = x->stream;
-    /* A client that does not tolerate status 503 is a browser. */
+    /* If a browser has waited for BEGIN_MS, send it the response headers. tolerates_503() returns
+     * false only for browsers. */
     if (now >= s->last_write_ms + BEGIN_MS && !tolerates_503(x)) {
         begin_stream(s);
     }
-    /* The heartbeat is an event if the client asked for that, and otherwise an empty comment. */
+    /* The heartbeat is a server-sent event if the client asked for that, and otherwise an empty
+     * comment line. */
     if (s->headers_sent &&
         now >= s->last_write_ms + (s->heartbeat ? HEARTBEAT_MS : HTTP_COMMENT_MS) &&
         has_buffer_space(x)) {
@@ -504,6 +522,7 @@ static bool read_parameters(struct http_exchange *x, uint64_t *after, bool *hear
         const char *end = memchr(query.data, '&', query.len);
         struct span pair =
             span_make(query.data, end != NULL ? (size_t)(end - query.data) : query.len);
+        /* 6 is the length of "after=". */
         if (pair.len >= 6 && memcmp(pair.data, "after=", 6) == 0) {
             index_text = has_last_event_id ? index_text : span_make(pair.data + 6, pair.len - 6);
             has_index = true;
@@ -534,8 +553,8 @@ static bool read_parameters(struct http_exchange *x, uint64_t *after, bool *hear
     return true;
 }
 
-/* Starts a response that streams an event's seat changes as server-sent events. If `compact` is
- * true, it is a map stream. */
+/* Starts a response that streams an event's seat changes as server-sent events. If `is_map_stream`
+ * is true, the stream sends the compact seat map instead. */
 static void open_stream(struct http_exchange *x, struct span event, bool is_map_stream)
 {
     struct http *h = x->conn->server;

@@ -8,26 +8,28 @@
  * the path. Stores the text of each wildcard in `parts`. A wildcard never matches empty text. */
 bool path_matches(const char *pattern, struct span path, struct span parts[PATH_WILDCARDS_MAX])
 {
-    size_t i = 0, wildcards = 0;
+    size_t path_pos = 0, wildcards = 0;
     for (; *pattern != 0; pattern++) {
         if (*pattern == '*') {
             bool matches_rest = pattern[1] == '*';
-            const char *slash =
-                i < path.len && !matches_rest ? memchr(path.data + i, '/', path.len - i) : NULL;
-            size_t match_len = (slash != NULL ? (size_t)(slash - path.data) : path.len) - i;
+            const char *slash = path_pos < path.len && !matches_rest
+                                    ? memchr(path.data + path_pos, '/', path.len - path_pos)
+                                    : NULL;
+            size_t match_len = (slash != NULL ? (size_t)(slash - path.data) : path.len) - path_pos;
             if (match_len == 0) {
                 return false;
             }
-            parts[wildcards++] = span_make(path.data + i, match_len);
-            i += match_len;
+            parts[wildcards++] = span_make(path.data + path_pos, match_len);
+            path_pos += match_len;
             pattern += matches_rest; /* Skip the second star of `**`. */
-        } else if (i == path.len || path.data[i++] != *pattern) {
+        } else if (path_pos == path.len || path.data[path_pos++] != *pattern) {
             return false;
         }
     }
-    return i == path.len;
+    return path_pos == path.len;
 }
 
+/* Returns true if the request uses `method`. A HEAD request also matches GET. */
 bool method_matches(const struct http_exchange *x, const char *method)
 {
     return span_is(x->in.method, method) ||
@@ -36,11 +38,11 @@ bool method_matches(const struct http_exchange *x, const char *method)
 
 /* Responds to a request that matched no route. `has_get` is true if the path has a GET route, and
  * `has_post` if it has a POST route. If it has neither, the status is 404. Otherwise the response
- * lists the allowed methods. */
+ * lists the allowed methods. Error messages quote at most 100 bytes of the path and 20 bytes of the
+ * method. */
 void respond_no_route(struct http_exchange *x, bool has_get, bool has_post)
 {
-    /* The path "*" of `OPTIONS *` stands for the whole server, so it is never unknown. The messages
-     * below quote at most 100 bytes of the path and 20 bytes of the method. */
+    /* The path "*", as in `OPTIONS *`, stands for the whole server, so it never gets a 404. */
     if (!has_get && !has_post && !span_is(x->in.path, "*")) {
         respond_error(x, 404, ERR_NOTFOUND, "commands are at /v1/COMMAND",
                       "there is nothing at %.*s",

@@ -57,9 +57,12 @@ static const struct command_def *find_declared(const struct registry *registry, 
 /* Returns the command that guests reach at this path, or NULL.
  *
  * A command that declares the path as its route takes precedence. Otherwise /shop/NAME and
- * /shop/usher:NAME both mean the built-in command NAME. That keeps the built-in command reachable
- * if a user-defined command has taken its name. Commands from versions 0.1.0 and 0.2.0 have no such
- * fallback, so that guests cannot bypass a policy that overrides them. */
+ * /shop/usher:NAME both mean the built-in command NAME. This fallback keeps a built-in command
+ * reachable if a user-defined command has taken its name.
+ *
+ * The fallback excludes the built-in commands that were introduced in Usher 0.1.0 or 0.2.0. A
+ * policy (the deployed Lua rules) may override those commands, and guests must not be able to
+ * bypass its version. */
 static const struct command_def *find_command(const struct registry *registry, struct span path)
 {
     size_t skip = path.len > strlen(PREFIX) ? strlen(PREFIX) : path.len;
@@ -78,8 +81,9 @@ static const struct command_def *find_command(const struct registry *registry, s
     return reachable ? def : NULL;
 }
 
-/* Sets x->shop->command to `def`, and takes a reference so that the definition outlives a policy
- * change. If guests may not call the command, responds with an error and returns false. */
+/* Sets x->shop->command to `def`. It takes a reference, so that the definition stays valid if the
+ * commands are redeployed during the request. If `def` is NULL or guests may not call the command,
+ * responds with 404 and returns false. */
 static bool use_command(struct http_exchange *x, const struct command_def *def)
 {
     if (def == NULL || def->guest == NULL) {
@@ -97,15 +101,16 @@ static bool use_command(struct http_exchange *x, const struct command_def *def)
 static shop_handler find_handler(struct http_exchange *x)
 {
     const struct registry *registry = service_registry(x->conn->server->o.service);
-    bool reads = false, writes = false;
+    /* Whether a fixed route has the right path but a different method, GET or POST. */
+    bool has_get = false, has_post = false;
     for (const struct shop_route *route = routes; route < routes + ROUTES_COUNT; route++) {
         struct span parts[PATH_WILDCARDS_MAX] = { { "", 0 } };
         if (!path_matches(route->path, x->in.path, parts)) {
             continue;
         }
         if (!method_matches(x, route->method)) {
-            reads = reads || strcmp(route->method, "GET") == 0;
-            writes = writes || strcmp(route->method, "POST") == 0;
+            has_get = has_get || strcmp(route->method, "GET") == 0;
+            has_post = has_post || strcmp(route->method, "POST") == 0;
         } else if (!percent_decode(parts[0], false, &x->shop->path_id)) {
             respond_error(x, 400, ERR_BADARG, "", "the URL is malformed");
             return NULL;
@@ -117,8 +122,11 @@ static shop_handler find_handler(struct http_exchange *x)
             return usable ? route->run : NULL;
         }
     }
-    const struct command_def *def = reads || writes ? NULL : find_command(registry, x->in.path);
+    const struct command_def *def = has_get || has_post ? NULL : find_command(registry, x->in.path);
+    /* A read-only command requires GET. Any other command (READ_NONE) requires POST. */
     if (def != NULL && method_matches(x, def->read != READ_NONE ? "GET" : "POST")) {
+        /* If the plain name refers to a different command, add the prefix "usher:" to select the
+         * built-in command. */
         (void)snprintf(x->shop->command_name, sizeof x->shop->command_name, "%s%s",
                        registry_find(registry, span_of(def->name)) == def ? "" : COMMAND_QUALIFIER,
                        def->name);
@@ -127,8 +135,8 @@ static shop_handler find_handler(struct http_exchange *x)
         }
         return def->guest->shared ? shop_read_shared : shop_run_command;
     }
-    respond_no_route(x, def != NULL ? def->read != READ_NONE : reads,
-                     def != NULL ? def->read == READ_NONE : writes);
+    respond_no_route(x, def != NULL ? def->read != READ_NONE : has_get,
+                     def != NULL ? def->read == READ_NONE : has_post);
     return NULL;
 }
 
@@ -141,11 +149,11 @@ void shop_serve(struct http_exchange *x)
                       "the shop is disabled on this node");
         return;
     }
+    /* If `run` is NULL, an error has been sent and `x` may have been freed. */
     shop_handler run = shop_begin(x) ? find_handler(x) : NULL;
     struct error e;
-    /* The shop's settings are served even if this node is not up to date, because they list the
-     * other nodes and do not depend on the replicated state. */
-    /* If `run` is NULL, an error has been sent and `x` may have been freed. */
+    /* Fail the request if this node is not up to date. The exception is a request for the shop's
+     * settings, which list the other nodes and do not depend on the replicated state. */
     if (run != NULL && run != shop_settings &&
         service_check_current(x->conn->server->o.service, &e) != 0) {
         respond_problem(x, 0, &e, SPAN_EMPTY);

@@ -27,14 +27,17 @@ static void put_text(struct buf *b, const char *name, const char *text, const ch
     }
 }
 
-/* Returns this machine's time zone name, from TZ or /etc/localtime. The default is "UTC". */
+/* Returns this machine's time zone name, from TZ or /etc/localtime. The default is "UTC". `out` is
+ * a buffer that the result may point into. */
 static const char *local_time_zone(char out[256])
 {
     static const char folder[] = "/zoneinfo/";
     const char *tz = getenv("TZ");
+    /* Use TZ only if it is a name such as "Europe/Berlin", and not a file path or a POSIX rule. */
     if (tz != NULL && strchr(tz, '/') != NULL && tz[0] != '/' && tz[0] != ':') {
         return tz;
     }
+    /* /etc/localtime is a symbolic link to a path such as /usr/share/zoneinfo/Europe/Berlin. */
     ssize_t n = readlink("/etc/localtime", out, 255);
     out[n > 0 ? n : 0] = 0;
     const char *at = strstr(out, folder);
@@ -56,6 +59,8 @@ static void put_other_nodes(struct buf *b, struct http_exchange *x)
     buf_put_u8(b, ']');
 }
 
+/* Returns the shop's language codes as a NULL-terminated list: the configured languages, or by
+ * default all that ship with Usher. */
 const char *const *shop_languages(const struct http *h)
 {
     static const char *const shipped[] = { "en", "de", "fr", "es", NULL };
@@ -63,6 +68,7 @@ const char *const *shop_languages(const struct http *h)
     return listed != NULL && listed[0] != NULL ? (const char *const *)listed : shipped;
 }
 
+/* Appends the settings that the shop page needs to `b`, as a JSON object. */
 void shop_put_settings(struct http_exchange *x, struct buf *b)
 {
     static const struct config_web defaults;
@@ -87,13 +93,15 @@ void shop_put_settings(struct http_exchange *x, struct buf *b)
     put_text(b, "time_zone", shop->time_zone, local_time_zone(zone));
     json_put_key(b, "staff");
     buf_printf(b, "\"%.*s/staff\"", SPAN_ARG(proxy_prefix(x)));
+    /* Each ticket has its own code only if the cluster has reached this feature level. Otherwise
+     * the order's ID serves as the ticket. */
     json_field_bool(b, "ticket_codes",
                     c != NULL && cluster_feature_level(c) >= LEVEL_ORDERS_AND_PLUGINS);
     put_other_nodes(b, x);
     buf_put_u8(b, '}');
 }
 
-/* Responds with the shop's settings. */
+/* Responds with the shop's settings, and sets the guest cookie if the request had none. */
 void shop_settings(struct http_exchange *x)
 {
     struct buf b = BUF_INIT;
@@ -120,9 +128,10 @@ void shop_read(struct http_exchange *x) { submit_route_command(x, on_read_result
 
 /* ---- Lists ---------------------------------------------------------------------------------- */
 
-/* Returns true if guests may see `element`, a JSON object from a list. That is the case if its
- * `status` is in `states`, where NULL means none. If `paged` is true, guests may also see the
- * marker {"more": ...}, which ends a list that has further pages. */
+/* Returns true if guests may see `element`, a JSON object from a list. Guests may see the object if
+ * its `status` member is in the NULL-terminated list `states`. A NULL list matches no status. If
+ * `paged` is true, guests may also see the marker {"more": ...}, which ends a list that has further
+ * pages. */
 static bool is_visible(struct span element, char *const *states, bool paged)
 {
     struct json_scan s;
@@ -130,6 +139,7 @@ static bool is_visible(struct span element, char *const *states, bool paged)
     bool visible = false;
     json_scan_init(&s, element);
     enum json_token token = json_next(&s);
+    /* Scan the members until "status" or an accepted "more" is found. */
     while (token == JSON_OBJECT && json_next(&s) == JSON_KEY) {
         bool is_status = span_is(s.text, "status");
         visible = paged && span_is(s.text, "more");
@@ -141,7 +151,7 @@ static bool is_visible(struct span element, char *const *states, bool paged)
         if (visible || is_status || !json_skip(&s, token, from, &raw)) {
             break;
         }
-        token = JSON_OBJECT;
+        token = JSON_OBJECT; /* Lets the loop continue with the next member. */
     }
     json_scan_free(&s);
     return visible;
@@ -154,18 +164,18 @@ static void put_visible(struct buf *out, struct span list, char *const *states, 
     struct json_scan s;
     json_scan_init(&s, list);
     if (json_next(&s) == JSON_LIST) {
-        const char *from = s.p;
+        const char *element_start = s.p;
         for (enum json_token token = json_next(&s); token == JSON_OBJECT; token = json_next(&s)) {
-            struct span raw;
-            from += *from == ',';
-            if (!json_skip(&s, token, from, &raw)) {
+            struct span element;
+            element_start += *element_start == ','; /* Skip the comma between two elements. */
+            if (!json_skip(&s, token, element_start, &element)) {
                 break;
             }
-            if (is_visible(raw, states, paged)) {
+            if (is_visible(element, states, paged)) {
                 json_put_comma(out);
-                buf_put(out, raw.data, raw.len);
+                buf_put(out, element.data, element.len);
             }
-            from = s.p;
+            element_start = s.p;
         }
     }
     json_scan_free(&s);
@@ -176,6 +186,7 @@ static void put_visible(struct buf *out, struct span list, char *const *states, 
 static void on_list_result(struct http_exchange *x, const struct answer *a)
 {
     struct buf *list = &x->shop->body;
+    /* If this page of the list was read in advance, use the cached page instead of `a`. */
     struct answer page = paging_cached_result(x, a);
     a = &page;
     if (a->code != 0) {
@@ -203,6 +214,7 @@ static void put_prices(struct buf *b, const struct answer *a)
     struct span text = a->code == 0 ? without_index(a) : span_of("null");
     json_put_key(b, "prices");
     buf_put(b, text.data, text.len);
+    /* If without_index() removed the `index` member, it also removed the closing brace. */
     buf_put_str(b, a->code == 0 && text.len < a->json.len ? "}" : "");
 }
 
@@ -215,10 +227,12 @@ static void on_prices_result(struct http_exchange *x, const struct answer *a)
         return;
     }
     put_prices(event, a);
-    size_t tagged_len = event->len;
+    /* The ETag covers only the JSON up to this point, because `index` changes with every log
+     * entry. */
+    size_t etag_input_len = event->len;
     json_field_int(event, "index", (int64_t)x->shop->index);
     buf_put_u8(event, '}');
-    respond_read(x, buf_span(event), tagged_len, a);
+    respond_read(x, buf_span(event), etag_input_len, a);
 }
 
 /* Saves the event's JSON, and then requests its prices. */
@@ -231,7 +245,8 @@ static void on_event_result(struct http_exchange *x, const struct answer *a)
     }
     struct span event = without_index(a);
     /* Copy the event's JSON without its closing brace, because the member `prices` is appended
-     * later. */
+     * later. without_index() has already removed the brace, unless it returned the whole JSON. In
+     * that case, drop the last byte here. */
     buf_put(&visit->body, event.data, event.len - (event.len == a->json.len));
     visit->index = a->index;
     arg_list_clear(&x->args);
@@ -250,8 +265,8 @@ static void open_counted(struct http_exchange *x,
                          void (*open_stream)(struct http_exchange *x, struct span event))
 {
     struct shop_request *visit = x->shop;
-    const struct guest_def stream = { .args = (char *[]){ "after", "heartbeat", NULL } };
-    if (shop_check_query(x, &stream) &&
+    const struct guest_def allowed_query = { .args = (char *[]){ "after", "heartbeat", NULL } };
+    if (shop_check_query(x, &allowed_query) &&
         shop_check_quota(x, QUOTA_STREAMS, 1, "too many streams are open")) {
         visit->streams = true;
         visitors_count_stream(x->conn->server->visitors, visit->address, true);
@@ -261,14 +276,15 @@ static void open_counted(struct http_exchange *x,
 
 void shop_stream(struct http_exchange *x) { open_counted(x, http_stream_open); }
 
-/* Serves the compact seat map. The guest reads it at the access level that the command `seats`
- * grants to guests. */
+/* Serves the compact seat map to a guest. The request runs with the permissions that guests have
+ * for the `seats` command. */
 void shop_map(struct http_exchange *x)
 {
     x->user.access = x->shop->command->guest->access;
     http_map_serve(x, buf_span(&x->shop->path_id));
 }
 
+/* Streams the compact seat map to a guest, with the same permissions as shop_map(). */
 void shop_map_stream(struct http_exchange *x)
 {
     x->user.access = x->shop->command->guest->access;
@@ -277,6 +293,7 @@ void shop_map_stream(struct http_exchange *x)
 
 /* ---- Orders --------------------------------------------------------------------------------- */
 
+/* Tells the browser not to send this response's URL in a Referer header. */
 static void add_no_referrer(struct http_exchange *x)
 {
     response_add_header(x, "Referrer-Policy", "no-referrer");
@@ -330,6 +347,7 @@ static void list_next_guest(struct http_exchange *x)
 {
     struct shop_request *visit = x->shop;
     arg_list_clear(&x->args);
+    /* `unlisted` counts the earlier tokens whose orders have not been listed yet. */
     if (visit->unlisted == 0) {
         submit_route_command(x, on_list_result);
         return;
@@ -366,7 +384,7 @@ void on_ticket_result(struct http_exchange *x, const struct answer *a)
     (void)shown_order_read(a, &order);
     proxy_put_url(x, &address);
     buf_printf(&address, "/orders/%s", order.order);
-    buf_put_u8(&address, 0);
+    buf_put_u8(&address, 0); /* Terminate the string for span_of(). */
     if (!address.failed && qr_svg_put(&svg, span_of((const char *)address.data))) {
         respond(x, 200, "image/svg+xml", buf_span(&svg));
     } else {
@@ -395,6 +413,7 @@ void shop_get_key(struct http_exchange *x)
     buf_free(&json);
 }
 
+/* Consumes the next JSON token, and returns true if it is of the kind `token`. */
 static bool next_token_is(struct json_scan *s, enum json_token token)
 {
     return json_next(s) == token;

@@ -22,16 +22,16 @@ void parts_begin(struct resp_conn *c, struct resp_request *req, struct resp_requ
 {
     bool header_is_only_output = c->requests.first == req && c->out.len == 0 && count > 0;
     put_array(resp_output(req), count);
-    /* If nothing else is waiting to be sent, hold the header back until its first element is
-     * ready. */
+    /* If the array header is the only pending output, do not send it until the first array element
+     * is ready. A nonzero lone_header_len has that effect. */
     c->lone_header_len = header_is_only_output ? c->out.len : c->lone_header_len;
     resp_complete(req);
     while (list != NULL) {
         struct resp_request *part = list;
         list = part->next;
         part->part = true;
-        /* argc is 0 if the request could not be parsed. Its error response is then already
-         * written. */
+        /* argc is 0 if the request could not be parsed. Such a request already has its error
+         * response, so it is not run. */
         part->state = part->argc > 0 ? REQUEST_DEFERRED : REQUEST_DONE;
         request_append(c, part);
         if (c->next_part == NULL && part->state == REQUEST_DEFERRED) {
@@ -43,8 +43,9 @@ void parts_begin(struct resp_conn *c, struct resp_request *req, struct resp_requ
 }
 
 /* Returns true if the request is allowed inside an EXEC or BATCH. Otherwise responds with an error
- * and returns false. `v` is the request's protocol-level command, or NULL for a registered command.
- * A protocol-level command is allowed only if it returns one immediate response. */
+ * and returns false. `v` is the command if the RESP server implements it itself, or NULL for a
+ * command from the registry. Registry commands are always allowed. The others need the flag
+ * VERB_QUEUED, which marks commands that return one immediate response. */
 static bool may_be_part(struct resp_request *req, const struct resp_verb *v)
 {
     if (v == NULL || (v->flags & VERB_QUEUED) != 0) {
@@ -54,25 +55,26 @@ static bool may_be_part(struct resp_request *req, const struct resp_verb *v)
     return false;
 }
 
-/* Returns true if the request runs a command that changes the replicated state. `v` is the
- * request's protocol-level command, or NULL if it names a registered command. */
+/* Returns true if the request runs a command that changes the replicated state. `v` is the command
+ * if the RESP server implements it itself, or NULL for a command from the registry. */
 static bool is_write(const struct resp_conn *c, const struct resp_request *req,
                      const struct resp_verb *v)
 {
     const struct command_def *def =
         v == NULL ? registry_find(service_registry(c->server->o.service), req->argv[0]) : NULL;
-    /* READ_NONE means that the command writes. */
+    /* def->read is READ_NONE for a command that is not read-only. */
     return def != NULL && def->kind == COMMAND_TRANSACTION && def->read == READ_NONE;
 }
 
-/* Starts the next requests of an EXEC or BATCH. Consecutive writes start together, and any other
- * request runs alone. */
+/* Starts the next requests of an EXEC or BATCH. Consecutive write commands start together, and any
+ * other request runs alone. */
 void parts_run(struct resp_conn *c)
 {
     while (c->next_part != NULL && !c->closing) {
         struct resp_request *req = c->next_part;
         const struct resp_verb *v = verb_find(c, req);
         bool write = is_write(c, req, v);
+        /* Wait for the running commands, unless they and this command are all writes. */
         if (c->parts_running > 0 && !(write && c->parts_write)) {
             return; /* This function is called again when the running commands have completed. */
         }
@@ -108,17 +110,18 @@ static int add_value(struct resp_request *req, struct json_scan *s, enum json_to
                            REQUEST_ARGS_MAX);
 }
 
-/* Parses a request given as a JSON array, such as `["hold","1","ann","A1"]`. This form needs no
- * inline quoting. */
+/* Parses a request given as a JSON array, such as `["hold","1","ann","A1"]`. With this form, the
+ * client does not have to follow the quoting rules of inline commands. */
 static int parse_list(struct resp_request *req, struct span text, struct error *e)
 {
     struct json_scan s;
     int rc = 0;
     json_scan_init(&s, text);
     (void)json_next(&s); /* Skip the opening bracket, which the caller has already checked. */
-    for (enum json_token t = json_next(&s); rc == 0 && t != JSON_LIST_END; t = json_next(&s)) {
-        rc = t == JSON_FAILED ? s.error.code : add_value(req, &s, t, e);
-        if (t == JSON_FAILED) {
+    for (enum json_token token = json_next(&s); rc == 0 && token != JSON_LIST_END;
+         token = json_next(&s)) {
+        rc = token == JSON_FAILED ? s.error.code : add_value(req, &s, token, e);
+        if (token == JSON_FAILED) {
             *e = s.error;
         }
     }
