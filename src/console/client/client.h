@@ -48,8 +48,8 @@ struct client_hooks {
     void (*still_waiting)(void *arg, unsigned n);
     void *arg;
     /* Points to the number of times the user pressed Ctrl-C, or is NULL if interrupts are not
-     * handled. The first interrupt cancels the statement on the node, and the third closes the
-     * connection. */
+     * handled. The first press cancels the statement on the node, the second calls `still_waiting`,
+     * and the third closes the connection. */
     const volatile sig_atomic_t *interrupts;
     /* If true, the first interrupt closes the connection, which cancels the command. */
     bool close_on_interrupt;
@@ -68,10 +68,11 @@ int client_stream(struct client *c, size_t argc, const struct span *argv,
  * number of sessions opened so far. */
 int client_session(struct client *c, struct error *e);
 unsigned client_sessions(const struct client *c);
-/* Runs one console line, and returns the status that the node reports at its end (0 for success). A
- * Lua error may fill `traceback`. If the connection is lost, a command is resent to another node
- * with the same request ID, but Lua code fails with UNKNOWN. Returns -1 and sets `e` if no node is
- * reachable or the user stops waiting. */
+/* Runs one console line, and returns the status that the node reports for it (0 for success). A Lua
+ * error may fill `traceback`. If the connection is lost, the line is resent to another node with
+ * the same request ID. A command then takes effect at most once. Lua code is not safe to repeat, so
+ * it fails with ERR_UNKNOWN. Returns -1 and sets `e` if no node is reachable or the user stops
+ * waiting. */
 int client_line(struct client *c, struct span line, const struct client_hooks *hooks,
                 struct error *e, struct buf *traceback);
 struct client_script;
@@ -96,8 +97,8 @@ struct span client_prompt(const struct client *c);
 /* Returns how many milliseconds ago client_poll() asked the node for its status, or 0 if the node
  * has already replied. */
 uint64_t client_prompt_wait_ms(const struct client *c);
-/* Runs a command that has no arguments, such as `commands`, on the current node, and appends its
- * response to `json`. `word` is the command's name. It uses a short timeout and does not retry. */
+/* Runs the command named `word`, such as `commands`, on the current node, and appends the response
+ * to `json`. The command gets no arguments. The call has a short timeout and is not retried. */
 int client_definitions(struct client *c, struct span word, struct buf *json, struct error *e);
 /* Requests completions for `line`, the text up to the cursor, and stores them in `json` (see
  * docs/reference/resp.md). Returns ERR_UNKNOWN if the node does not respond quickly. */
@@ -112,13 +113,14 @@ uint64_t client_now_ms(void);
 
 /* Returns true if the argument has the form `@FILE`. */
 bool client_names_file(const char *arg);
-/* Reads a file like text_read(), with one addition if `legacy` is TEXT_REFUSE_LEGACY: a spreadsheet
- * (.xlsx, .ods) or a picture is converted to a base64 `data:` URL, instead of being rejected as
- * invalid UTF-8. `add-chart` and `--picture` accept such a URL. */
+/* Reads a file like text_read(). If `legacy` is TEXT_REFUSE_LEGACY, text_read() would reject a
+ * spreadsheet (.xlsx, .ods) or a picture as invalid UTF-8. This function converts such a file to a
+ * base64 `data:` URL instead, which `add-chart` and `--picture` accept. */
 int client_read_file(FILE *in, const char *name, enum text_legacy legacy, struct buf *out,
                      struct error *e);
 /* Appends the value of a command-line argument to `out`. `@FILE` stands for the file's text, and
- * `@@x` stands for "@x". Any other argument is copied unchanged. */
+ * `@@x` stands for "@x". Any other argument is copied unchanged. `legacy` specifies how to handle a
+ * file whose text is not UTF-8. */
 int client_argument(const char *arg, enum text_legacy legacy, struct buf *out, struct error *e);
 
 #endif

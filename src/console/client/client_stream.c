@@ -2,12 +2,12 @@
  * output while they run. It also fetches prompt data between statements.
  *
  * Replies arrive in the order of the requests. Three kinds may be pending: a reply to USHER.PROMPT
- * (c->prompts), abandoned streams (c->stale_streams), and the reply that the caller waits for,
- * which is always the last.
+ * (c->prompts), late output of requests that timed out (c->stale_streams), and the reply that the
+ * caller waits for, which is always the last.
  *
  * Invariants:
  *   1 A statement is resent only with the `again` flag and its original request ID. The node then
- *     applies a command at most once, and rejects Lua code.
+ *     applies a resent command at most once. It rejects resent Lua code, which could run twice.
  *   2 Every wait ends after the third interrupt, whatever the node does.
  *   3 A cluster command that gets no response is resent to another node, marked as `again`. */
 #include <errno.h>
@@ -20,10 +20,11 @@
 #include "console/client/client_impl.h"
 #include "script/script.h"
 
-#define COMPLETE_MS     1500
+/* The timeout for requests that must not hold up the user for long, such as tab completion. */
+#define QUICK_REPLY_MS  1500
 #define SESSION_MS      10000
-/* A request goes to another node if the current one sends nothing for this long. It is longer than
- * an election, and longer than any response takes while there is a leader. */
+/* A request is resent to another node if the current node sends nothing for this long. This timeout
+ * is longer than an election, and longer than any response takes while there is a leader. */
 #define SILENCE_MS      10000
 /* Retries are reported to the user only after this time, so that a normal election stays
  * unnoticed. */
@@ -45,10 +46,10 @@ static int fail_connection_lost(struct client *c, struct error *e)
 static int send_args(struct client *c, size_t argc, const char **argv, const size_t *lens,
                      struct error *e)
 {
-    int written = 0;
+    int done = 0;
     (void)redisAppendCommandArgv(c->redis, (int)argc, argv, lens);
-    while (written == 0) {
-        if (redisBufferWrite(c->redis, &written) != REDIS_OK) {
+    while (done == 0) {
+        if (redisBufferWrite(c->redis, &done) != REDIS_OK) {
             return fail_connection_lost(c, e);
         }
     }
@@ -71,9 +72,9 @@ static struct span reply_text(const redisReply *r, size_t i)
     return span_make(r->element[i]->str, r->element[i]->len);
 }
 
-/* Returns element `i` of an array reply as an integer. The element is an exit status, so the result
- * is 1 (failure) if it is missing or not a number. */
-static int reply_integer(const redisReply *r, size_t i)
+/* Returns the exit status in element `i` of an array reply, or 1 (failure) if the element is
+ * missing or not a number. */
+static int reply_exit_status(const redisReply *r, size_t i)
 {
     long long v = 1;
     if (i < r->elements) {
@@ -101,8 +102,9 @@ static bool consume_background_reply(struct client *c, const redisReply *r)
         c->prompts--;
         buf_clear(&c->prompt);
         buf_put(&c->prompt, r->str, r->len);
-    } else if (c->stale_streams > 0) { /* Skip a timed-out request's output, up to its end. */
-        c->stale_streams -= is_last_reply(r);
+    } else if (c->stale_streams > 0) {
+        /* Discard the output of a request that timed out. Its last reply ends that stream. */
+        c->stale_streams -= is_last_reply(r) ? 1 : 0;
     } else if (c->prompts > 0) {
         c->prompts--; /* The prompt request failed, so the old prompt is kept. */
     } else {
@@ -124,8 +126,8 @@ struct wait {
 };
 
 /* Handles new Ctrl-C presses. The first cancels the statement on the node, the second prints a
- * notice, and the third closes the connection. With `close_on_interrupt`, the first already closes
- * it. Returns false and sets `e` if the connection was closed. */
+ * notice, and the third closes the connection. If the hooks set `close_on_interrupt`, the first
+ * press closes the connection. Returns false and sets `e` if the connection was closed. */
 static bool handle_interrupts(struct client *c, struct wait *w, struct error *e)
 {
     unsigned presses =
@@ -159,9 +161,10 @@ static bool handle_interrupts(struct client *c, struct wait *w, struct error *e)
 static int wait_readable(struct client *c, struct wait *w, struct error *e)
 {
     while (true) {
+        /* p[0] is the connection, and p[1] becomes readable when the user presses Ctrl-C. */
         struct pollfd p[2] = { { c->redis->fd, POLLIN, 0 },
                                { w->hooks != NULL ? w->hooks->wake_fd : -1, POLLIN, 0 } };
-        int n = poll(p, 2, 100);
+        int n = poll(p, 2, 100); /* Wake every 100 ms to check the deadline. */
         if (n < 0 && errno != EINTR) {
             return error_set(e, ERR_IO, "%s: %s", client_address(c), strerror(errno));
         }
@@ -182,8 +185,8 @@ static int wait_readable(struct client *c, struct wait *w, struct error *e)
     }
 }
 
-/* Waits for the next reply to the current request. Returns NULL and sets `e` on failure. The
- * connection stays open after a timeout, and is closed if it failed. */
+/* Waits for the next reply to the current request. Returns NULL and sets `e` on failure. A timeout
+ * leaves the connection open. A read error or a protocol error closes the connection. */
 static redisReply *next_reply(struct client *c, struct wait *w, struct error *e)
 {
     while (true) {
@@ -203,8 +206,8 @@ static redisReply *next_reply(struct client *c, struct wait *w, struct error *e)
             if (w->silence_ms != 0) {
                 w->deadline_ms = client_now_ms() + w->silence_ms;
             }
-        } else if (consume_background_reply(c, reply)) { /* It belongs to another request. */
-            freeReplyObject(reply);
+        } else if (consume_background_reply(c, reply)) {
+            freeReplyObject(reply); /* The reply belonged to an earlier request. */
         } else {
             return reply;
         }
@@ -233,7 +236,7 @@ static int open_session(struct client *c, uint64_t wait_ms, struct error *e)
     code = r->type == REDIS_REPLY_ERROR ? client_parse_error(r->str, r->len, e) : 0;
     freeReplyObject(r);
     c->session = code == 0;
-    c->sessions += code == 0;
+    c->sessions += code == 0 ? 1 : 0;
     return code;
 }
 
@@ -242,9 +245,10 @@ int client_session(struct client *c, struct error *e) { return open_session(c, S
 /* Returns the number of console sessions that this client has opened. */
 unsigned client_sessions(const struct client *c) { return c->sessions; }
 
-/* If `r` is a `resume` frame, stores its arguments and returns true. With these arguments, a
- * command such as `watch` can continue on another node. Returns false for any other frame. */
-static bool store_resume_frame(struct client *c, struct wait *w, const redisReply *r)
+/* If `r` is a "resume" message, saves its text in c->resume and returns true. That text holds the
+ * arguments with which a command such as `watch` can continue on another node. Returns false for
+ * any other message. */
+static bool store_resume_args(struct client *c, struct wait *w, const redisReply *r)
 {
     if (!span_is(reply_text(r, 0), "resume")) {
         return false;
@@ -252,7 +256,8 @@ static bool store_resume_frame(struct client *c, struct wait *w, const redisRepl
     struct span words = reply_text(r, 1);
     buf_clear(&c->resume);
     buf_put(&c->resume, words.data, words.len);
-    /* The node sends this frame periodically, so a long silence now means that it has failed. */
+    /* A healthy node sends "resume" messages periodically. From now on, a long silence therefore
+     * means that the node has failed. */
     w->silence_ms = CLIENT_LIVE_SILENCE_MS;
     w->deadline_ms = client_now_ms() + CLIENT_LIVE_SILENCE_MS;
     return true;
@@ -281,13 +286,13 @@ static int read_stream(struct client *c, const struct client_hooks *hooks, struc
             status = 1;
         } else if (span_is(reply_text(r, 0), "done")) {
             /* The message is ["done", status, error text, traceback]. */
-            struct span line = reply_text(r, 2), trace = reply_text(r, 3);
-            status = reply_integer(r, 1);
-            if (line.len > 0) {
-                client_parse_error(line.data, line.len, e);
+            struct span error_text = reply_text(r, 2), trace = reply_text(r, 3);
+            status = reply_exit_status(r, 1);
+            if (error_text.len > 0) {
+                client_parse_error(error_text.data, error_text.len, e);
             }
             buf_put(traceback, trace.data, trace.len);
-        } else if (r->elements > 1 && !store_resume_frame(c, &w, r)) {
+        } else if (r->elements > 1 && !store_resume_args(c, &w, r)) {
             hooks->output(hooks->arg, reply_text(r, 0), reply_text(r, 1), reply_text(r, 2));
         }
         freeReplyObject(r);
@@ -312,22 +317,22 @@ static void report_retry(const struct client *c, const struct client_hooks *hook
     hooks->output(hooks->arg, span_of("progress"), span_of(text), SPAN_EMPTY);
 }
 
-/* Returns true if a streaming command (watch, monitor) failed only because its node is stopping or
- * unreachable. A stopping node and the `kill` command cancel a statement with the same error code.
- * To tell them apart, this function sends a PING, which fails if the node has closed the
- * connection. */
+/* Returns true if a streaming command (watch, monitor) failed with `code` because its node is
+ * stopping or unreachable. The caller can then continue the command on another node. */
 static bool stream_lost_its_node(struct client *c, const struct client_hooks *hooks, int code)
 {
-    /* Only a streaming command saves arguments in `resume`. */
+    /* An empty `resume` means that this is not a streaming command, so it cannot be continued. */
     if (c->resume.len == 0 || user_interrupted(hooks)) {
         return false;
     }
-    /* The PING is needed only for ERR_UNKNOWN, the ambiguous code, on an open connection. */
+    /* Decide by the error code alone, unless it is ERR_UNKNOWN and the connection is still open. */
     if (code != ERR_UNKNOWN || c->redis == NULL) {
         return code == ERR_NOTREADY || client_is_connection_error(code);
     }
+    /* A stopping node and the `kill` command both end a statement with ERR_UNKNOWN. A PING tells
+     * the two apart, because it fails if the node has closed the connection. */
     struct error e;
-    struct wait w = { .deadline_ms = client_now_ms() + COMPLETE_MS };
+    struct wait w = { .deadline_ms = client_now_ms() + QUICK_REPLY_MS };
     redisReply *r = send_command(c, "PING", &e) == 0 ? next_reply(c, &w, &e) : NULL;
     bool closed = r == NULL;
     freeReplyObject(r);
@@ -337,8 +342,9 @@ static bool stream_lost_its_node(struct client *c, const struct client_hooks *ho
 static int resume_console_line(struct client *c, const struct client_hooks *hooks, struct error *e);
 
 /* Runs one console line on the node and returns its status, or -1 if no result arrived. After a
- * lost connection, it resends the line to the next node with the flag "again", which tells that
- * node that the line may already have run. */
+ * lost connection, the line is resent to the next node with the flag "again", which tells that node
+ * that the line may already have run. A streaming command such as `watch` is not resent, but
+ * continues on the next node from where it stopped. */
 int client_line(struct client *c, struct span line, const struct client_hooks *hooks,
                 struct error *e, struct buf *traceback)
 {
@@ -369,7 +375,8 @@ int client_line(struct client *c, struct span line, const struct client_hooks *h
             client_next_address(c);
             report_retry(c, hooks, e);
         } else if (!sent || !client_is_connection_error(e->code) || user_interrupted(hooks)) {
-            /* No session could be opened. Keep trying only to resend a line that was sent. */
+            /* No session could be opened, so give up. The one case that is retried is a connection
+             * error while resending the line, provided that the user has not pressed Ctrl-C. */
             return -1;
         }
         if (client_now_ms() + CLIENT_RETRY_MS >= deadline) {
@@ -390,23 +397,28 @@ int client_run(struct client *c, const struct client_script *script,
     if (client_session(c, e) != 0) {
         return -1;
     }
-    /* The request is USHER.RUN NAME TEXT ARG..., or USHER.SCRIPT MODE MODULES NAME TEXT ARG... */
+    /* The request is USHER.RUN NAME TEXT ARG..., or USHER.SCRIPT MODE MODULES NAME TEXT ARG... At
+     * most 5 words therefore precede the script's arguments. */
     const char **texts = mem_must_alloc((script->args_count + 5) * sizeof *texts);
     size_t *lens = mem_must_alloc((script->args_count + 5) * sizeof *lens), n = 1;
     texts[0] = "USHER.RUN";
     /* Use USHER.SCRIPT only when its options are needed, because older nodes reject it. */
     if (script->dry_run || script->modules.len > 0) {
         texts[0] = "USHER.SCRIPT";
-        texts[1] = script->dry_run ? "dry-run" : "live", lens[1] = strlen(texts[1]);
+        texts[1] = script->dry_run ? "dry-run" : "live";
+        lens[1] = strlen(texts[1]);
         texts[2] = script->modules.len > 0 ? script->modules.data : "";
         lens[2] = script->modules.len;
         n = 3;
     }
     lens[0] = strlen(texts[0]);
-    texts[n] = script->name.data, lens[n++] = script->name.len;
-    texts[n] = script->text.data, lens[n++] = script->text.len;
+    texts[n] = script->name.data;
+    lens[n++] = script->name.len;
+    texts[n] = script->text.data;
+    lens[n++] = script->text.len;
     for (size_t i = 0; i < script->args_count; i++) {
-        texts[n] = script->args[i].data, lens[n++] = script->args[i].len;
+        texts[n] = script->args[i].data;
+        lens[n++] = script->args[i].len;
     }
     int status = send_args(c, n, texts, lens, e) == 0 ? read_stream(c, hooks, e, traceback) : -1;
     mem_free(texts);
@@ -437,12 +449,13 @@ static int read_response(struct client *c, const struct client_hooks *hooks, boo
         int code = -1; /* It stays negative for output that precedes the response. */
         if (r->type == REDIS_REPLY_ERROR) {
             code = client_parse_error(r->str, r->len, e);
-        } else if (r->type == REDIS_REPLY_ARRAY && store_resume_frame(c, &w, r)) {
+        } else if (r->type == REDIS_REPLY_ARRAY && store_resume_args(c, &w, r)) {
             *is_node_command = true;
         } else if (r->type == REDIS_REPLY_ARRAY) {
             *is_node_command = *is_node_command || span_is(reply_text(r, 0), NODE_COMMAND);
-            /* A node command may be silent for any length of time, so remove the timeout. A
-             * streaming command (which has set `resume`) keeps it. */
+            /* A command that runs only on this node may be silent for any length of time, so remove
+             * the timeout. The exception is a streaming command (c->resume is set), for which the
+             * node sends messages periodically. */
             if (*is_node_command && c->resume.len == 0) {
                 w.silence_ms = 0;
                 w.deadline_ms = 0;
@@ -481,7 +494,8 @@ static size_t resume_args(const struct buf *from, const char ***texts, size_t **
 {
     struct span left = buf_span(from);
     size_t total = 1;
-    /* There cannot be more lines than bytes, so these arrays are large enough. */
+    /* There cannot be more lines than bytes, so these arrays are large enough for all lines and for
+     * USHER.CALL. */
     *texts = mem_must_alloc((left.len + 2) * sizeof **texts);
     *lens = mem_must_alloc((left.len + 2) * sizeof **lens);
     (*texts)[0] = "USHER.CALL";
@@ -491,14 +505,15 @@ static size_t resume_args(const struct buf *from, const char ***texts, size_t **
         size_t len = end != NULL ? (size_t)(end - left.data) : left.len;
         (*texts)[total] = left.data;
         (*lens)[total++] = len;
-        left.data += len + (end != NULL);
-        left.len -= len + (end != NULL);
+        size_t len_with_newline = len + (end != NULL);
+        left.data += len_with_newline;
+        left.len -= len_with_newline;
     }
     return total;
 }
 
-/* Restarts an interrupted streaming command on the current connection, with the arguments from the
- * previous node's last `resume` frame. */
+/* Restarts a streaming command such as `watch` on the current connection, after its previous node
+ * failed. The arguments are in c->resume, and come from that node's last "resume" message. */
 static int resume_once(struct client *c, const struct client_hooks *hooks, struct buf *json,
                        struct error *e)
 {
@@ -512,7 +527,7 @@ static int resume_once(struct client *c, const struct client_hooks *hooks, struc
     buf_init(&c->resume);
     int code = send_args(c, total, texts, lens, e);
     code = code == 0 ? read_response(c, hooks, &is_node_command, json, e) : code;
-    if (c->resume.len == 0) { /* The new node sent no arguments, so keep the old ones. */
+    if (c->resume.len == 0) { /* No new "resume" message arrived, so keep the saved arguments. */
         buf_free(&c->resume);
         c->resume = saved;
     } else {
@@ -541,16 +556,18 @@ static int resume_live_command(struct client *c, const struct client_hooks *hook
         if (!client_is_connection_error(code) && !client_should_retry(code, started)) {
             return code;
         }
+        /* A healthy node sends a "resume" message every CLIENT_LIVE_SILENCE_MS / 3. An attempt that
+         * lasted longer counts as having worked for a while, so restart the timeout. */
         if (client_now_ms() - tried > CLIENT_LIVE_SILENCE_MS / 3) {
-            started = client_now_ms(); /* The command ran for a while, so restart the timeout. */
+            started = client_now_ms();
         }
     }
     return code;
 }
 
-/* Continues a streaming command that was typed in the console, such as `watch`, on another node.
- * The command then runs outside a session, so Ctrl-C cancels it by closing the connection. Returns
- * 0, or -1 on an error. */
+/* Switches to another node to continue a streaming command, such as `watch`, that the user typed in
+ * the console. The command then runs outside a session, so Ctrl-C cancels it by closing the
+ * connection. Returns 0, or -1 on an error. */
 static int resume_console_line(struct client *c, const struct client_hooks *hooks, struct error *e)
 {
     struct client_hooks closing_hooks = *hooks;
@@ -565,8 +582,9 @@ static int resume_console_line(struct client *c, const struct client_hooks *hook
 }
 
 /* Runs one command with retries, passes its intermediate output to the hooks, and appends its
- * response to `json`. After a lost connection, it resends the command as USHER.AGAIN, which tells
- * the next node that the command may already have run. */
+ * response to `json`. After a lost connection, the command is resent as USHER.AGAIN, which tells
+ * the next node that the command may already have run. A streaming command such as `watch` is not
+ * resent, but continues on the next node from where it stopped. */
 int client_stream(struct client *c, size_t argc, const struct span *argv,
                   const struct client_hooks *hooks, struct buf *json, struct error *e)
 {
@@ -613,6 +631,8 @@ int client_stream(struct client *c, size_t argc, const struct span *argv,
         }
         client_pause_ms(CLIENT_RETRY_MS);
     }
+    /* The command was sent, but no node responded, so report that its outcome is unknown. That does
+     * not apply to a streaming command, which has set c->resume. */
     if (may_have_run && client_is_connection_error(code) && c->resume.len == 0) {
         code = client_outcome_unknown(e);
         if (is_node_command) {
@@ -634,7 +654,7 @@ int client_fd(const struct client *c) { return c->redis != NULL ? c->redis->fd :
 bool client_reconnect(struct client *c, struct error *e)
 {
     error_clear(e);
-    return open_session(c, COMPLETE_MS, e) == 0;
+    return open_session(c, QUICK_REPLY_MS, e) == 0;
 }
 
 /* Reads pending replies without blocking, and returns whether the client is connected. If `ask` is
@@ -662,7 +682,7 @@ bool client_poll(struct client *c, bool ask)
     /* Request the status only if no other reply is pending. */
     if (c->redis != NULL && ask && c->prompts == 0 && c->stale_streams == 0) {
         c->prompt_ms = client_now_ms();
-        c->prompts = send_command(c, "USHER.PROMPT", &e) == 0;
+        c->prompts = send_command(c, "USHER.PROMPT", &e) == 0 ? 1 : 0;
     }
     return c->redis != NULL;
 }
@@ -673,7 +693,8 @@ struct span client_prompt(const struct client *c)
     return span_make(c->prompt.data != NULL ? (const char *)c->prompt.data : "", c->prompt.len);
 }
 
-/* Returns how long the pending status request has been unanswered, or 0 if there is none. */
+/* Returns how many milliseconds the client has been waiting for the reply to USHER.PROMPT, or 0 if
+ * no such reply is pending. */
 uint64_t client_prompt_wait_ms(const struct client *c)
 {
     return c->prompts > 0 ? client_now_ms() - c->prompt_ms : 0;
@@ -685,7 +706,7 @@ int client_complete(struct client *c, struct span line, struct buf *json, struct
 {
     const char *argv[] = { "USHER.COMPLETE", line.data };
     const size_t lens[] = { strlen("USHER.COMPLETE"), line.len };
-    struct wait w = { .deadline_ms = client_now_ms() + COMPLETE_MS };
+    struct wait w = { .deadline_ms = client_now_ms() + QUICK_REPLY_MS };
     error_clear(e);
     if (!client_poll(c, false) || !c->session) {
         return error_set(e, ERR_IO, "not connected");
@@ -696,7 +717,8 @@ int client_complete(struct client *c, struct span line, struct buf *json, struct
         if (r == NULL) {
             if (c->redis != NULL) { /* Still connected, so this was a timeout. */
                 c->stale_streams++;
-                (void)send_command(c, "USHER.KILL", &(struct error){ 0 });
+                struct error ignored = { 0 }; /* `e` must keep the timeout error. */
+                (void)send_command(c, "USHER.KILL", &ignored);
             }
             return e->code;
         }
@@ -719,7 +741,7 @@ int client_complete(struct client *c, struct span line, struct buf *json, struct
  * response to `json`. */
 int client_definitions(struct client *c, struct span word, struct buf *json, struct error *e)
 {
-    struct wait w = { .deadline_ms = client_now_ms() + COMPLETE_MS };
+    struct wait w = { .deadline_ms = client_now_ms() + QUICK_REPLY_MS };
     error_clear(e);
     if (!client_poll(c, false)) {
         return error_set(e, ERR_IO, "not connected");

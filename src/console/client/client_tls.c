@@ -1,7 +1,8 @@
 /* Implements TLS for client connections with a relay thread.
  * The hiredis version in Debian 12 can only read from a file descriptor, and the console polls
- * that descriptor together with the keyboard. Both therefore use one end of an unencrypted socket
- * pair. A background thread relays between the other end and the TLS connection to the node. */
+ * that descriptor together with the keyboard. The descriptor is therefore one end of an unencrypted
+ * socket pair. A background thread relays between the other end and the TLS connection to the
+ * node. */
 #include "console/client/client_tls.h"
 
 #include <arpa/inet.h>
@@ -30,7 +31,7 @@
 
 static struct {
     SSL_CTX *context; /* NULL until a CA is configured or the first handshake loads the default. */
-    bool always;
+    bool always;      /* If true, addresses without a scheme use TLS too. */
     bool has_profile; /* True after client_tls_defer_profile(). */
     const char *file, *profile;
 } trust;
@@ -46,6 +47,7 @@ static int context_new(SSL_CTX **out, struct error *e)
         return error_set(e, ERR_INTERNAL, "cannot initialize OpenSSL");
     }
     SSL_CTX_set_verify(*out, SSL_VERIFY_PEER, NULL);
+    /* Allow a write that would have blocked to be retried with a different buffer address. */
     (void)SSL_CTX_set_mode(*out, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
     return 0;
 }
@@ -75,7 +77,7 @@ int client_tls_trust_file(const char *path, struct error *e)
 static int trust_cluster_ca(char *const *secrets, struct error *e)
 {
     SSL_CTX *context;
-    /* Without any secret, check an empty one, to get the usual error message. */
+    /* An empty list is an error. Checking an empty secret produces the standard message for it. */
     int code = secrets[0] == NULL ? authority_check_secret(SPAN_EMPTY, e) : 0;
     code = code != 0 ? code : context_new(&context, e);
     if (code != 0) {
@@ -113,8 +115,9 @@ int client_tls_profile(const struct config *config, bool always, struct error *e
     if (tls->authority != NULL) {
         return client_tls_trust_file(tls->authority, e);
     }
-    /* Without a configured certificate, the nodes use the cluster's own CA, which is derived from
-     * its secrets. With one, the system's CAs apply. */
+    /* If the profile names no certificate file, the nodes use the cluster's own CA, which is
+     * derived from the cluster secrets. Otherwise nothing is set here, and the system's CAs are
+     * trusted. */
     return tls->certificate == NULL ? trust_cluster_ca(config->secrets, e) : 0;
 }
 
@@ -153,17 +156,17 @@ static int trust_default(struct error *e)
 /* Strips `redis://` or `rediss://` from an address, and sets *tls to whether it uses TLS. */
 const char *client_tls_address(const char *address, bool *tls)
 {
-    static const char with[] = "rediss://", without[] = "redis://";
-    if (strncmp(address, with, sizeof with - 1) == 0) {
+    static const char tls_scheme[] = "rediss://", plain_scheme[] = "redis://";
+    if (strncmp(address, tls_scheme, sizeof tls_scheme - 1) == 0) {
         /* Use TLS for later addresses too, because the addresses that nodes report have no scheme
          * such as `rediss://`. */
         trust.always = *tls = true;
-        return address + sizeof with - 1;
+        return address + sizeof tls_scheme - 1;
     }
     *tls = trust.always;
-    if (strncmp(address, without, sizeof without - 1) == 0) {
+    if (strncmp(address, plain_scheme, sizeof plain_scheme - 1) == 0) {
         *tls = false;
-        return address + sizeof without - 1;
+        return address + sizeof plain_scheme - 1;
     }
     return address;
 }
@@ -179,7 +182,7 @@ struct relay_buffer {
 struct relay {
     SSL *ssl;
     int net, local; /* The socket to the node, and the relay's end of the socket pair. */
-    struct relay_buffer up, down;
+    struct relay_buffer up, down; /* Bytes for the node, and bytes for the client. */
     bool finished;
     short net_events; /* The poll events on `net` that OpenSSL is waiting for. */
     struct relay *next, *prev;
@@ -256,8 +259,9 @@ static void *run_relay(void *arg)
         r->net_events = 0;
         bool sent = relay_to_node(r), received = !r->finished && relay_from_node(r);
         if (!sent && !received && !r->finished) {
-            /* Neither direction made progress, so wait. Wait to write to the client if there is
-             * output for it, and to read from the client if its previous input has been sent. */
+            /* Neither direction made progress, so block in poll(). Watch the client's socket for
+             * writing if bytes for the client are pending (`down`). Watch it for reading if no
+             * bytes for the node are pending (`up`). */
             bool has_output = r->down.at < r->down.len;
             struct pollfd p[2] = { { r->net, r->net_events, 0 },
                                    { r->local, (short)(has_output ? POLLOUT : 0), 0 } };
@@ -289,11 +293,13 @@ static void stop_relays(void)
     (void)clock_gettime(CLOCK_REALTIME, &until);
     until.tv_sec += EXIT_FLUSH_TIMEOUT_S;
     (void)pthread_mutex_lock(&relays.lock);
+    /* After the shutdown, each relay sends its remaining input, reads end-of-file, and exits. */
     for (struct relay *r = relays.first; r != NULL; r = r->next) {
         (void)shutdown(r->local, SHUT_RD);
     }
     while (relays.first != NULL &&
            pthread_cond_timedwait(&relays.ended, &relays.lock, &until) == 0) {
+        /* Wait until the last relay has left the list, or until the timeout. */
     }
     (void)pthread_mutex_unlock(&relays.lock);
 }
@@ -400,9 +406,15 @@ int client_tls_wrap(int fd, const char *host, const char *address, int *out, str
     r->net = fd;
     int code = handshake(r, host, address, e);
     /* Create a socket pair. The relay thread gets one end, and the caller gets the other. */
-    if (code == 0 && (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0 ||
-                      (r->local = ends[1], !start_relay(r)))) {
-        code = error_set(e, ERR_INTERNAL, "cannot start a connection: %s", strerror(errno));
+    if (code == 0) {
+        bool ok = socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) == 0;
+        if (ok) {
+            r->local = ends[1];
+            ok = start_relay(r);
+        }
+        if (!ok) {
+            code = error_set(e, ERR_INTERNAL, "cannot start a connection: %s", strerror(errno));
+        }
     }
     if (code != 0) {
         for (size_t i = 0; i < 2 && ends[i] >= 0; i++) {

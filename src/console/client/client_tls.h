@@ -15,8 +15,9 @@
 /* Trusts only the CA certificates in this PEM file. Returns ERR_BADARG if the file is unreadable or
  * contains none. */
 int client_tls_trust_file(const char *path, struct error *e);
-/* Applies the profile's TLS settings, if it has any. A CA file that was set earlier takes
- * precedence. If `always` is true, addresses without a scheme use TLS too. */
+/* Applies the TLS settings of `config`, a profile loaded from config.lua. Does nothing if the
+ * profile has TLS off. A CA file that was set earlier takes precedence over the profile's CA. If
+ * `always` is true, TLS is also used for addresses that have no scheme such as `rediss://`. */
 int client_tls_profile(const struct config *config, bool always, struct error *e);
 /* Sets the profile whose CA is trusted if a node turns out to use TLS. The profile is not loaded
  * before the first TLS handshake. `file` and `profile` may be NULL for the defaults, and must stay

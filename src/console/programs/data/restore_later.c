@@ -1,6 +1,6 @@
 /* Lists what a restore to a point in time leaves out, by comparing the restored state with the
- * newest state in the archive. Contact details come from the newest state, so a person who was
- * erased in the meantime is not listed by name. */
+ * newest state in the archive. Contact details come from the newest state. A customer whose
+ * personal data was erased after the restore point is therefore not listed by name. */
 #include "console/programs/data/restore_later.h"
 
 #include "base/json.h"
@@ -11,7 +11,7 @@
 struct comparison {
     struct buf *out;
     const struct store *restored, *newest;
-    uint64_t index; /* The last entry of the restored state. */
+    uint64_t index; /* The index of the last log entry that the restored state includes. */
 };
 
 static void begin_item(struct buf *out)
@@ -20,51 +20,56 @@ static void begin_item(struct buf *out)
     buf_put_u8(out, '{');
 }
 
-/* Appends the JSON fields `event`, which is the event of the order's first seat, and `seats`. A
- * seat at a different event is written as EVENT/SEAT. A standing area is written as AREA:COUNT. */
+/* Appends two JSON fields for an order. `event` is the event of the order's first seat. `seats`
+ * lists the order's seats, separated by spaces. A seat at a different event is written as
+ * EVENT/SEAT. A standing area is written as AREA:COUNT. */
 static void put_seats(const struct comparison *c, const struct order *o)
 {
     struct buf labels = BUF_INIT;
     struct span removed = store_order_field(c->newest, o, ORDER_REMOVED_PLACES);
-    struct span event = SPAN_EMPTY;
+    struct span first_event = SPAN_EMPTY;
+    /* Each entry of o->places is one seat, or `count` tickets in a standing area. `ticket` is the
+     * position of the entry's first ticket among all tickets of the order. */
     uint32_t ticket = 0;
     for (uint32_t i = 0; i < o->places_count; ticket += o->places[i++].count) {
         const struct place *p = &o->places[i];
         const struct event *ev = store_event_number(c->newest, p->event);
-        /* If the event has been removed, the order has saved the event's ID and the seat's label in
-         * a row for this ticket. */
+        /* `ev` is NULL if the event has been removed. The event's ID and the seat's label then come
+         * from `row`, a copy that the order keeps for each affected ticket. */
         struct span saved = order_ticket_row(removed, ticket);
         struct order_row row;
         (void)order_row_next(ORDER_REMOVED_PLACES, &saved, &row);
-        struct span id = ev != NULL ? ev->id : row.text[REMOVED_EVENT];
+        struct span event_id = ev != NULL ? ev->id : row.text[REMOVED_EVENT];
         struct span label = row.text[REMOVED_SEAT];
         if (ev != NULL) {
             label = p->number & PLACE_AREA ? chart_area(ev->chart, p->number & ~PLACE_AREA).name
                                            : chart_label(ev->chart, p->number);
         }
-        event = i == 0 ? id : event;
+        first_event = i == 0 ? event_id : first_event;
         buf_put_str(&labels, i > 0 ? " " : "");
-        if (!span_eq(id, event)) {
-            buf_printf(&labels, "%.*s/", SPAN_ARG(id));
+        if (!span_eq(event_id, first_event)) {
+            buf_printf(&labels, "%.*s/", SPAN_ARG(event_id));
         }
         buf_put(&labels, label.data, label.len);
         if (p->number & PLACE_AREA) {
             buf_printf(&labels, ":%u", p->count);
         }
     }
-    json_field_string(c->out, "event", event);
+    json_field_string(c->out, "event", first_event);
     json_field_string(c->out, "seats", buf_span(&labels));
     buf_free(&labels);
 }
 
 /* Appends the order `o` as JSON if it was created or changed after the restore point. `o` comes
- * from the archive's newest state. */
+ * from the archive's newest state. The JSON field `restored` is the order's status in the restored
+ * state. Always returns true, so that the iteration over the orders continues. */
 static bool put_order(void *arg, const struct order *o)
 {
     const struct comparison *c = arg;
     const struct order *before = store_order(c->restored, order_id(o));
     struct order_row contact;
-    if (o->index <= c->index) { /* The order's last change is part of the restored state. */
+    /* o->index is the log index of the order's last change. */
+    if (o->index <= c->index) { /* The restored state already includes that change. */
         return true;
     }
     begin_item(c->out);
@@ -84,12 +89,12 @@ static bool put_order(void *arg, const struct order *o)
     return true;
 }
 
-/* Appends the payments and refunds that were recorded after the restored point. */
+/* Appends the payments and refunds that were recorded after the restore point. */
 static void put_payments(const struct comparison *c)
 {
     for (uint32_t n = ledger_count(c->restored); n < ledger_count(c->newest); n++) {
         struct ledger_entry entry;
-        ledger_read(c->newest, n + 1, &entry);
+        ledger_read(c->newest, n + 1, &entry); /* Ledger entries are numbered from 1. */
         if (entry.kind == LEDGER_PAYMENT || entry.kind == LEDGER_REFUND) {
             begin_item(c->out);
             json_field_string(c->out, "order", entry.order);
@@ -130,8 +135,9 @@ static void begin_list(struct buf *out, const char *key)
     buf_put_u8(out, '[');
 }
 
-/* Appends JSON lists of the orders, payments and finished jobs that a restore leaves out. It
- * compares `restored`, the state at log entry `index`, with the later state `newest`. */
+/* Appends JSON lists of the orders, payments and finished jobs that a restore leaves out. They are
+ * found by comparing two states: `restored`, the state at log entry `index`, and the later state
+ * `newest`. */
 void restore_put_later(struct buf *out, const struct store *restored, uint64_t index,
                        const struct store *newest)
 {

@@ -77,6 +77,7 @@ static int print_authority(const struct config *config, struct error *e)
 /* Runs `usher tls ca`, which prints the cluster's CA certificate. Returns the exit status. */
 int tls_program(const struct program_options *o)
 {
+    /* argv[0] is "ca", and the optional argv[1] names the profile. */
     if (o->argc > 2) {
         return usage_error("tls", "tls takes `ca` and at most one profile", "");
     }

@@ -3,8 +3,9 @@
  * A deployment has these steps:
  *   1 Read the files and compile them in a local VM.
  *   2 Run their specs in a child process, because a failing spec may exit the process.
- *   3 Rehearse the policy on recent requests, and prompt if it would reject any that succeeded.
- *   4 Query the current version, and send `deploy-policy --expect` with it.
+ *   3 Replay recent requests against the new policy (a rehearsal). Ask the user for confirmation
+ *     if the policy would reject a request that had succeeded.
+ *   4 Query the current policy version N, and send `deploy-policy --expect N`.
  *
  * If a step fails, it prints an error and nothing is deployed. Of two concurrent deployments, the
  * second fails with CONFLICT because the version has changed. The command has a request ID, so a
@@ -39,6 +40,8 @@
 extern char **environ;
 
 #define PROGRAM_PATH "/proc/self/exe"
+/* Space for the words that a deploy or rollback command has in addition to the user's arguments. */
+#define EXTRA_WORDS  8
 
 /* Prints an error, and returns the exit status for it. */
 static int report_error(const struct error *e)
@@ -91,8 +94,8 @@ static size_t find_non_utf8_line(struct span text)
     return 0;
 }
 
-/* Checks that every file of the bundle is UTF-8 without a byte order mark. Lua accepts any bytes,
- * but bundles are sent as JSON. */
+/* Checks that each of a policy's packed files (`bundle`) is UTF-8 without a byte order mark. Lua
+ * accepts any bytes, but the files are sent to the cluster as JSON, which requires UTF-8. */
 static int check_text(struct span bundle, struct error *e)
 {
     struct reader r;
@@ -116,6 +119,7 @@ static int check_text(struct span bundle, struct error *e)
  * policy is sent. */
 static int compile_bundle(struct span bundle, struct error *e)
 {
+    /* The policy handles no requests here, so any random seed will do. */
     struct policy_options o = { .seed = { 1, 2 } };
     struct registry *r = registry_new();
     struct policy *p = NULL;
@@ -131,7 +135,8 @@ static int compile_bundle(struct span bundle, struct error *e)
     return rc;
 }
 
-/* Reads a policy's files into `bundle`, and checks that they load. */
+/* Reads the files of the policy at `path` into `bundle`. Then compiles and loads the policy
+ * locally, to check it for errors. */
 static int read_compiled(const char *path, struct buf *bundle, struct error *e)
 {
     int rc = policy_files_read(path, bundle, e);
@@ -151,7 +156,8 @@ static void print_hint(void *arg, struct span file, size_t line, const char *tex
     (void)printf("%.*s:%zu: %s\n", SPAN_ARG(file), line, text);
 }
 
-/* Prints the size of a valid policy, and warnings about suspicious durations in it. */
+/* Prints the size of a valid policy. Also warns about durations in the policy that are probably in
+ * the wrong unit, such as milliseconds where seconds are expected. */
 static void print_checked(const char *path, const struct buf *bundle)
 {
     struct reader r;
@@ -272,19 +278,21 @@ size_t count_specs(const char *path)
 static int run_specs(const char *path, struct error *e)
 {
     struct stat s;
-    char spec[PATH_MAX];
+    char spec[PATH_MAX]; /* The path to pass to `usher policy test`. */
     bool is_folder = stat(path, &s) == 0 && S_ISDIR(s.st_mode);
     const char *slash = strrchr(path, '/');
-    bool main_file = strcmp(slash != NULL ? slash + 1 : path, "policy.lua") == 0;
+    bool is_main_file = strcmp(slash != NULL ? slash + 1 : path, "policy.lua") == 0;
     (void)snprintf(spec, sizeof spec, "%s", path);
-    if (!is_folder && !main_file) {
+    if (!is_folder && !is_main_file) {
         size_t len = strlen(path);
-        len -= len > 4 && strcmp(path + len - 4, ".lua") == 0 ? 4 : 0;
+        const size_t suffix_len = strlen(".lua");
+        bool has_suffix = len > suffix_len && strcmp(path + len - suffix_len, ".lua") == 0;
+        len -= has_suffix ? suffix_len : 0;
         (void)snprintf(spec, sizeof spec, "%.*s_spec.lua", (int)len, path);
     }
-    bool has_specs = is_folder || main_file ? count_specs(path) > 0 : stat(spec, &s) == 0;
+    bool has_specs = is_folder || is_main_file ? count_specs(path) > 0 : stat(spec, &s) == 0;
     if (stat(path, &s) != 0 && errno == ENOENT) {
-        return 0; /* This is a built-in policy, which Usher's own tests cover. */
+        return 0; /* No such file, so this is a built-in policy, which Usher's own tests cover. */
     }
     if (!has_specs) {
         (void)fprintf(stderr, "%s has no specs, so it is deployed untested\n", path);
@@ -303,6 +311,7 @@ static int run_specs(const char *path, struct error *e)
 
 /* ---- Arguments and options ---- */
 
+/* Returns true if the arguments contain `option`, either alone or as OPTION=VALUE. */
 bool is_option_given(int argc, char **argv, const char *option)
 {
     size_t len = strlen(option);
@@ -333,11 +342,13 @@ static int check_option(const char *verb, int argc, char **argv, int *i, struct 
     bool deploy_only = span_is(name, "--no-test") || span_is(name, "--yes");
     bool is_flag = deploy_only || span_is(name, "--dry-run");
     bool allowed_for_verb = deploy || !deploy_only;
-    const char *near = text_nearest(name, options);
-    if (!allowed_for_verb || near == NULL || !span_is(name, near)) {
-        bool suggest = allowed_for_verb && near != NULL;
+    const char *nearest = text_nearest(name, options);
+    /* The option exists if the most similar known option is an exact match. */
+    if (!allowed_for_verb || nearest == NULL || !span_is(name, nearest)) {
+        bool suggest = allowed_for_verb && nearest != NULL;
         return error_set(e, ERR_BADARG, "policy %s has no option %.*s%s%s%s", verb, SPAN_ARG(name),
-                         suggest ? "; did you mean " : "", suggest ? near : "", suggest ? "?" : "");
+                         suggest ? "; did you mean " : "", suggest ? nearest : "",
+                         suggest ? "?" : "");
     }
     if (is_flag) {
         return 0;
@@ -393,8 +404,8 @@ static void name_verb_in_error(struct error *e, const char *verb)
 
 #define REHEARSED_REQUESTS "1000"
 
-/* Asks whether to deploy a policy that would reject earlier successful requests. Returns true for
- * yes. */
+/* Asks the user whether to deploy a policy even though it would reject requests that succeeded in
+ * the past. Returns true for yes. */
 static bool confirm_rejections(void)
 {
     char answer[16] = "";
@@ -419,10 +430,11 @@ static bool deploy_rehearse(struct client *c, struct render *r, struct span bund
         (void)fprintf(stderr, "the rehearsal was skipped: %s\n", e.message);
     } else {
         const struct span args[] = { buf_span(&report) };
+        /* Format the report into `lines`. `rejected` stays empty unless the new policy rejected a
+         * request that had succeeded. */
         (void)call_line_help_with_json(r, "rehearsal", args, 1, &lines, &rejected);
         (void)fprintf(stderr, "%.*s\n", (int)lines.len, (const char *)lines.data);
     }
-    /* `rejected` is empty unless the new policy rejected a request that had succeeded. */
     bool interactive = ask && isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
     bool proceed = rejected.len == 0 || !interactive || confirm_rejections();
     buf_free(&report);
@@ -487,23 +499,26 @@ static int newest_version(struct policy_session *s, char out[24], struct error *
     return rc;
 }
 
-/* Returns the local user's login name, which is recorded as the author of a policy or a plugin. */
+/* Returns the local user's login name, which is recorded as the author of a policy or a plugin.
+ * Returns "somebody" if the name is unknown or is not a valid ID. */
 const char *author_name(void)
 {
     const struct passwd *p = getpwuid(geteuid());
     return p != NULL && text_is_id(span_of(p->pw_name)) ? p->pw_name : "somebody";
 }
 
-/* Sends a `deploy-policy` or `rollback-policy` command and prints the response. The first `count`
- * entries of `words` hold the start of the command. This function appends the user's arguments and
- * defaults for --expect and --author, so `words` needs space for argc + 4 more entries. Unlike
- * `policy deploy` on the node, these two commands can be retried with a request ID. */
+/* Sends a `deploy-policy` or `rollback-policy` command and prints the response. These commands are
+ * used because they are safe to retry with a request ID, which the node's `policy deploy` is not.
+ * The caller puts the start of the command in the first `count` entries of `words`. This function
+ * appends the user's arguments, and defaults for --expect and --author. `words` must therefore have
+ * at least count + argc + 4 entries. */
 static int send_change(struct policy_session *s, struct span *words, size_t count, int argc,
                        char **argv, struct error *e)
 {
     char version[24];
     int rc = 0;
     for (int i = 0; i < argc; i++) {
+        /* These two options are handled locally, so they are not sent. */
         if (strcmp(argv[i], "--no-test") != 0 && strcmp(argv[i], "--yes") != 0) {
             words[count++] = span_of(argv[i]);
         }
@@ -520,8 +535,8 @@ static int send_change(struct policy_session *s, struct span *words, size_t coun
     return rc != 0 ? rc : call_and_print(s, words, count, e);
 }
 
-/* Implements `usher policy deploy`: checks, tests and rehearses the policy, and then deploys it.
- * Returns the exit status. */
+/* Implements `usher policy deploy`: compiles the policy, runs its specs, replays recent requests
+ * against it, and then deploys it. Returns the exit status. */
 static int deploy_program(const struct console_options *o, const char *path, int argc, char **argv)
 {
     struct policy_session s = { NULL, NULL };
@@ -542,10 +557,11 @@ static int deploy_program(const struct console_options *o, const char *path, int
         rc = session_open(&s, o, &e);
     }
     if (rc == 0) {
-        struct span *words = mem_must_alloc(((size_t)argc + 8) * sizeof *words);
+        struct span *words = mem_must_alloc(((size_t)argc + EXTRA_WORDS) * sizeof *words);
         words[0] = span_of("deploy-policy");
         words[1] = buf_span(&json);
-        /* --no-test skips the rehearsal, and --yes skips only its confirmation prompt. */
+        /* --no-test skips the replay of recent requests. With --yes, the replay runs, but the user
+         * is not asked for confirmation. */
         if (is_option_given(argc, argv, "--no-test") ||
             deploy_rehearse(s.client, s.render, words[1], !is_option_given(argc, argv, "--yes"))) {
             rc = send_change(&s, words, 2, argc, argv, &e);
@@ -572,7 +588,7 @@ static int rollback_program(const struct console_options *o, int argc, char **ar
         rc = session_open(&s, o, &e);
     }
     if (rc == 0) {
-        struct span *words = mem_must_alloc(((size_t)argc + 8) * sizeof *words);
+        struct span *words = mem_must_alloc(((size_t)argc + EXTRA_WORDS) * sizeof *words);
         words[0] = span_of("rollback-policy");
         rc = send_change(&s, words, 1, argc, argv, &e);
         name_verb_in_error(&e, "rollback");
@@ -597,6 +613,8 @@ static int run_with_bundle(const struct console_options *o, const char *verb, co
     buf_put_u8(&json, 0);
     int status = EXIT_FAILED;
     if (rc == 0 && !json.failed) {
+        /* Build the arguments `policy VERB JSON ARG...`, followed by NULL. The casts remove
+         * const. */
         char **words = mem_must_alloc(((size_t)argc + 4) * sizeof *words);
         size_t n = 0;
         words[n++] = (char *)(uintptr_t) "policy";
@@ -624,8 +642,8 @@ static bool is_path(const char *word)
     return !text_int64(span_of(word), &number) && word[0] != '{' && word[0] != '-';
 }
 
-/* Returns true for `debug` and `requests`, the verbs that download the recorded requests and work
- * on them locally. */
+/* Returns true for `debug` and `requests`. These verbs download past client requests from the
+ * cluster, and process them locally. */
 static bool is_debugger_verb(const char *verb)
 {
     return strcmp(verb, "debug") == 0 || strcmp(verb, "requests") == 0;
@@ -638,7 +656,8 @@ bool policy_is_local(int argc, char **argv)
 }
 
 /* Runs `usher policy VERB ...` and returns the exit status. A verb that needs no local files is
- * sent to the cluster unchanged. */
+ * sent to the cluster unchanged. `o` holds the connection options, and may be NULL for `test` and
+ * `check`, which need no cluster. */
 int policy_main(const struct console_options *o, int argc, char **argv)
 {
     const char *verb = argc > 0 ? argv[0] : "";
@@ -694,8 +713,9 @@ static size_t split_words(char *line, char **words, size_t max_words)
  * because it reads local files. */
 static bool is_policy_line(size_t n, char **words)
 {
-    static const char *const verbs[] = { "deploy",   "test",    "check", "diff",
-                                         "rehearse", "profile", NULL };
+    /* The `policy` verbs whose first argument may be a path. */
+    static const char *const path_verbs[] = { "deploy",   "test",    "check", "diff",
+                                              "rehearse", "profile", NULL };
     if (n >= 3 && folder_is_command(words[0], words[1])) {
         return true;
     }
@@ -710,8 +730,9 @@ static bool is_policy_line(size_t n, char **words)
     if (n < 3 || strcmp(words[0], "policy") != 0) {
         return false;
     }
-    for (const char *const *verb = verbs; *verb != NULL; verb++) {
+    for (const char *const *verb = path_verbs; *verb != NULL; verb++) {
         if (strcmp(words[1], *verb) == 0) {
+            /* An argument that starts with a quote does not count as a path. */
             return is_path(words[2]) && words[2][0] != '"' && words[2][0] != '\'';
         }
     }
@@ -723,7 +744,10 @@ static bool is_policy_line(size_t n, char **words)
 bool policy_line(const struct console_options *o, struct span line, int *status)
 {
     char text[4096], addresses[4096];
-    char *words[74] = { NULL }; /* The program, 60 words, 6 options with values, and NULL. */
+    enum { MAX_LINE_WORDS = 60, MAX_OPTIONS = 6 };
+    /* The child's arguments: the program name, the words of the line, a name and a value for each
+     * connection option, and NULL. */
+    char *words[1 + MAX_LINE_WORDS + 2 * MAX_OPTIONS + 1] = { NULL };
     static char program[] = "usher";
     if (line.len >= sizeof text) {
         return false;
@@ -731,11 +755,11 @@ bool policy_line(const struct console_options *o, struct span line, int *status)
     memcpy(text, line.data, line.len);
     text[line.len] = 0;
     words[0] = program;
-    size_t n = split_words(text, words + 1, 60);
+    size_t n = split_words(text, words + 1, MAX_LINE_WORDS);
     if (!is_policy_line(n, words + 1)) {
         return false;
     }
-    n++;
+    n++; /* Count the program name too. */
     size_t len = 0;
     for (const char *const *a = o->addresses; *a != NULL && len < sizeof addresses; a++) {
         /* Pass the `rediss://` scheme on to the child process if TLS is in use. Without it, the
@@ -745,8 +769,9 @@ bool policy_line(const struct console_options *o, struct span line, int *status)
         len += (size_t)snprintf(addresses + len, sizeof addresses - len, "%s%s%s",
                                 len > 0 ? "," : "", tls ? "rediss://" : "", tls ? address : *a);
     }
-    /* Pass on the console's connection options, except to `test` and `check` of a policy or plugin,
-     * which need no cluster. */
+    /* Pass the console's connection options to the child, unless the verb (words[2]) is `test` or
+     * `check`, which need no cluster. `script test` is an exception and does get the options. The
+     * call to folder_is_command() detects that case. */
     if (!policy_is_local(1, words + 2) || folder_is_command(words[1], words[2])) {
         n = options_append(words, n, "--at", addresses);
         n = options_append(words, n, "-w", o->format);

@@ -1,5 +1,5 @@
-/* The interactive console. libedit edits the line, and this file supplies completions from the
- * node, the history and the main loop.
+/* The interactive console. libedit does the line editing. This file contains the main loop, the
+ * history, and tab completion, which queries the node.
  *
  * While the user types, the console polls the terminal, the connection and Ctrl-C together. The
  * prompt therefore follows the node's role. After a lost connection it shows `not connected>`, and
@@ -28,8 +28,9 @@
 
 /* ---- Tab completion ---- */
 
-/* Writes the input for tab completion to `out`. That is the current line up to the cursor, preceded
- * by the earlier lines of the statement, or by the command whose argument is being prompted for. */
+/* Writes the text that tab completion works on to `out`. That text ends with the current line up to
+ * the cursor. If the console is prompting for a missing argument, the command typed so far comes
+ * first. In a multi-line statement, the earlier lines come first. */
 static void put_typed_text(struct terminal *t, struct buf *out)
 {
     const LineInfo *li = el_line(t->el);
@@ -58,6 +59,7 @@ static unsigned char on_tab(EditLine *el, int key)
     if (client_complete(t->c->client, buf_span(&typed), &t->answer, &e) == 0) {
         (void)snprintf(width, sizeof width, "%d", t->size.ws_col);
         struct span args[] = { buf_span(&t->answer), buf_span(&typed), span_of(width) };
+        /* Turn the node's response into text to insert (t->insert) or a list to print (t->show). */
         (void)call_line_help_with_json(t->c->render, "tab", args, 3, &t->insert, &t->show);
         terminal_nul_terminate(&t->insert);
         if (t->insert.len > 0 && el_insertstr(el, (char *)t->insert.data) == 0) {
@@ -82,6 +84,7 @@ static void disable_echo(void)
     if (tcgetattr(STDIN_FILENO, &mode) == 0) {
         mode.c_lflag &= (tcflag_t) ~(ICANON | ECHO);
         mode.c_lflag |= ISIG;
+        /* A read waits for at least one byte, without a timeout. */
         mode.c_cc[VMIN] = 1;
         mode.c_cc[VTIME] = 0;
         (void)tcsetattr(STDIN_FILENO, TCSADRAIN, &mode);
@@ -100,8 +103,8 @@ enum read_result terminal_read_line(struct terminal *t, struct span *out)
     terminal_bracketed_paste(true);
     const char *line = el_gets(t->el, &count);
     terminal_bracketed_paste(false);
-    /* Ctrl-C can interrupt a write of the prompt. That must not count as lost output of the next
-     * command. */
+    /* Ctrl-C can interrupt a write of the prompt, which sets the error flag of stdout. Clear the
+     * flag, or the next command would report that its output could not be written. */
     clearerr(stdout);
     disable_echo();
     /* A multi-line paste ends el_gets() without a line. Return the paste's first line. */
@@ -143,8 +146,9 @@ static void remember_statement(struct terminal *t, struct buf *statement)
         return;
     }
     struct buf where = BUF_INIT, masked = BUF_INIT;
-    /* line_help's keep() decides where the statement may be stored, if anywhere. It also returns
-     * the text to write to the file. */
+    /* keep() in line_help.lua returns nil if the statement must not be remembered. Otherwise
+     * `where` is "session" (in memory only) or "file" (in the history file too). `masked` is the
+     * text for the history file, with sensitive arguments hidden. */
     if (call_line_help(t->c->render, "keep", &text, 1, &where, &masked)) {
         terminal_nul_terminate(statement);
         add_to_history(t, (const char *)statement->data);
@@ -161,6 +165,8 @@ static bool run_history_line(struct terminal *t, struct span line)
 {
     struct buf verb = BUF_INIT, count = BUF_INIT;
     HistEvent event;
+    /* own() in line_help.lua splits a line that the console handles itself into a verb and its
+     * argument. */
     bool is_history = call_line_help(t->c->render, "own", &line, 1, &verb, &count) &&
                       span_is(buf_span(&verb), "history");
     if (is_history) {
@@ -187,9 +193,9 @@ static bool run_history_line(struct terminal *t, struct span line)
 
 /* ---- The loop ---- */
 
-/* Prints a note if a statement had no lasting effect, for example because it only declared a Lua
- * local. */
-static void warn_if_no_effect(struct terminal *t, const struct buf *statement)
+/* Prints a warning if the statement only declared a Lua `local`, which later statements cannot use.
+ * forgotten() in line_help.lua detects that case and returns the warning. */
+static void warn_if_only_local(struct terminal *t, const struct buf *statement)
 {
     struct span text = buf_span(statement);
     if (call_line_help(t->c->render, "forgotten", &text, 1, &t->show, NULL)) {
@@ -217,11 +223,12 @@ static void handle_line(struct terminal *t, struct span line)
     buf_put(&whole_statement, text.data, text.len);
     if (proceed) {
         console_feed(c, buf_span(&text));
-        /* Refresh the prompt now, because the statement may have changed it. */
+        /* The statement may have changed the prompt. Resetting this time makes the next
+         * terminal_refresh() request the prompt data immediately. */
         t->prompt_requested_ms = 0;
     }
     if (c->statement.len == 0 && !console_is_blank(buf_span(&whole_statement))) {
-        warn_if_no_effect(t, &whole_statement);
+        warn_if_only_local(t, &whole_statement);
         buf_clear(&t->previous);
         buf_put(&t->previous, whole_statement.data, whole_statement.len);
         remember_statement(t, &whole_statement);
@@ -247,6 +254,7 @@ static bool has_edit_variable(struct terminal *t)
 static void run_edited(struct terminal *t, struct span text)
 {
     struct buf chunk = BUF_INIT;
+    /* chunk() in line_help.lua returns the text if all of it is valid Lua code. */
     if (call_line_help(t->c->render, "chunk", &text, 1, &chunk, NULL)) {
         (void)printf("%.*s\n", (int)chunk.len, (char *)chunk.data);
         (void)fflush(stdout);
@@ -265,7 +273,8 @@ static void run_edited(struct terminal *t, struct span text)
 static bool run_edit_line(struct terminal *t, struct span line)
 {
     struct buf verb = BUF_INIT, file = BUF_INIT, text = BUF_INIT;
-    /* Inside an unfinished statement, or if a Lua variable has that name, `edit` is Lua. */
+    /* own() in line_help.lua splits the line into a verb and its argument. `edit` is treated as
+     * ordinary Lua code inside an unfinished statement, or if a Lua variable has that name. */
     bool is_edit = t->c->statement.len == 0 &&
                    call_line_help(t->c->render, "own", &line, 1, &verb, &file) &&
                    span_is(buf_span(&verb), "edit") && !has_edit_variable(t);
@@ -304,7 +313,7 @@ static void open_editor(struct terminal *t)
     (void)el_set(t->el, EL_PROMPT, terminal_prompt);
     (void)el_set(t->el, EL_RPROMPT_ESC, terminal_right_prompt, PROMPT_ESCAPE);
     (void)el_set(t->el, EL_EDITOR, "emacs");
-    (void)el_set(t->el, EL_SIGNAL, 0);
+    (void)el_set(t->el, EL_SIGNAL, 0); /* The console installs its own signal handlers. */
     (void)el_set(t->el, EL_HIST, history, t->history_list);
     (void)el_set(t->el, EL_GETCFN, terminal_read_key);
     /* Use el_wset() and not el_set(), which leaks its wide-character copies of the strings. */
@@ -354,6 +363,7 @@ void terminal_run(struct console *c)
     struct terminal t = { .c = c };
     t.has_shell_mode = tcgetattr(STDIN_FILENO, &t.shell_mode) == 0;
     struct error e;
+    /* If a node runs in this process, its log lines appear on the same terminal as the prompt. */
     log_share_terminal(c->o->in_node);
     open_editor(&t);
     terminal_watch_resume();

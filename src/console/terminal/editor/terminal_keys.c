@@ -18,6 +18,7 @@
 /* The longest gap between the bytes of one escape sequence, allowing for slow links. */
 #define SEQUENCE_MS 100
 #define ESC         '\33'
+#define ASCII_DEL   127
 #define PASTE       "\33[200~"
 #define PASTE_END   "\33[201~"
 
@@ -57,7 +58,8 @@ static const struct key {
 
 #define KEY_COUNT (sizeof keys / sizeof keys[0])
 
-/* Returns true if the node that hosts this console has been asked to stop. */
+/* Returns true if the console runs inside a node's process, and that node has been asked to
+ * stop. */
 bool terminal_node_stopping(const struct terminal *t)
 {
     return t->c->o->stop != NULL && *t->c->o->stop != 0;
@@ -81,8 +83,8 @@ static void remove_hint(struct terminal *t)
     }
 }
 
-/* Waits for input, and keeps the prompt, the hint and the connection up to date meanwhile. Returns
- * false on Ctrl-C or if the node is stopping. */
+/* Waits for terminal input. Meanwhile, keeps the prompt, the argument hint and the connection up to
+ * date. Returns false on Ctrl-C, or if the console runs inside a node that is stopping. */
 static bool wait_key(struct terminal *t)
 {
     while (true) {
@@ -135,8 +137,9 @@ static bool is_bound(const char *sequence)
     return false;
 }
 
-/* Reads the rest of an escape sequence after ESC, and stores it in t->queued for libedit. Returns
- * false if the sequence is not bound, in which case it is dropped. */
+/* Reads the rest of an escape sequence after ESC, and stores it in t->queued for libedit. The
+ * sequence of a special key that has no binding is dropped instead, and the result is false. A lone
+ * ESC, or Alt with a key, is always passed on. */
 static bool read_escape_sequence(struct terminal *t)
 {
     char text[sizeof t->queued] = { ESC };
@@ -153,7 +156,7 @@ static bool read_escape_sequence(struct terminal *t)
     memcpy(t->queued, text, sizeof text);
     t->queued_at = 1; /* The caller already has the ESC. */
     if (is_special_key && !is_bound(text)) {
-        t->queued[0] = t->queued[1] = 0;
+        t->queued[0] = t->queued[1] = 0; /* Empty the queue, whose next byte is at index 1. */
         return false;
     }
     return true;
@@ -184,6 +187,7 @@ int terminal_read_key(EditLine *el, wchar_t *out)
                 continue;
             }
         }
+        /* t->bytes holds the decoder's state between the bytes of one character. */
         size_t rc = mbrtowc(out, &byte, 1, &t->bytes);
         if (rc == (size_t)-2) {
             continue; /* The multibyte character is incomplete. */
@@ -211,7 +215,7 @@ static void put_sanitized(struct span text, struct buf *out)
         if (c == '\r' || c == '\n') {
             buf_put_u8(out, '\n');
             i += c == '\r' && i + 1 < text.len && text.data[i + 1] == '\n'; /* CRLF counts once. */
-        } else if (c == '\t' || ((unsigned char)c >= ' ' && c != 127)) {
+        } else if (c == '\t' || ((unsigned char)c >= ' ' && c != ASCII_DEL)) {
             buf_put_u8(out, (uint8_t)c);
         }
     }
@@ -221,15 +225,15 @@ static void put_sanitized(struct span text, struct buf *out)
  * interrupted. */
 static bool read_paste(struct terminal *t, struct buf *out)
 {
-    const size_t mark = sizeof PASTE_END - 1;
+    const size_t mark_len = sizeof PASTE_END - 1;
     struct buf raw = BUF_INIT;
     char byte;
     int rc;
     while ((rc = read_byte(t, &byte)) > 0) {
         buf_put_u8(&raw, (uint8_t)byte);
-        if (byte == '~' && raw.len >= mark &&
-            memcmp(raw.data + raw.len - mark, PASTE_END, mark) == 0) {
-            raw.len -= mark;
+        if (byte == '~' && raw.len >= mark_len &&
+            memcmp(raw.data + raw.len - mark_len, PASTE_END, mark_len) == 0) {
+            raw.len -= mark_len;
             break;
         }
     }
@@ -268,13 +272,14 @@ static unsigned char on_paste(EditLine *el, int key)
         buf_clear(&t->pasted);
         t->pasted_at = 0;
     } else if (!read_paste(t, &text)) {
-        result = CC_EOF;
+        result = CC_EOF; /* Reading was interrupted, so make el_gets() return. */
     }
-    if (result == CC_REFRESH && text.len > 0 && memchr(text.data, '\n', text.len) != NULL) {
+    bool has_text = result == CC_REFRESH && text.len > 0;
+    if (has_text && memchr(text.data, '\n', text.len) != NULL) {
         /* CC_EOF makes el_gets() return, so that the caller runs the queued lines. */
         queue_pasted_lines(t, buf_span(&text));
         result = CC_EOF;
-    } else if (result == CC_REFRESH && text.len > 0) {
+    } else if (has_text) {
         terminal_nul_terminate(&text);
         result = el_insertstr(el, (char *)text.data) == 0 ? CC_REFRESH : CC_ERROR;
     }
@@ -315,8 +320,9 @@ bool terminal_next_pasted(struct terminal *t, struct span *out)
     }
     size_t len = (size_t)(end - rest.data);
     struct buf length_text = BUF_INIT;
-    /* At the start of a statement, line_help's pasted() may join several lines. It then returns the
-     * joined statement, and the number of pasted bytes that it used. */
+    /* At the start of a statement, the Lua function pasted() in line_help.lua may join several
+     * lines into one statement. In that case, t->chunk receives the statement, and `length_text`
+     * receives the number of pasted bytes that were used, as a decimal string. */
     if (t->question == NULL && t->c->statement.len == 0 &&
         call_line_help(t->c->render, "pasted", &rest, 1, &t->chunk, &length_text)) {
         terminal_nul_terminate(&length_text);

@@ -1,5 +1,5 @@
-/* Draws the prompt and the argument hint at the right edge, and polls the node to keep both up to
- * date. */
+/* Draws the prompt and the argument hint, and polls the node to keep both up to date. The hint
+ * lists a command's remaining arguments at the right edge of the screen. */
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,6 +12,13 @@
 #define PROMPT_INTERVAL_MS 500 /* The interval between requests for prompt data. */
 /* After this time without a reply, the prompt shows the node as not responding. */
 #define UNRESPONSIVE_MS    2500
+
+/* Escape sequences that turn dim text on and off. The \1 bytes around each sequence tell libedit
+ * that it takes no space on the screen. */
+#define DIM_ON               "\1\33[2m\1"
+#define DIM_OFF              "\1\33[0m\1"
+/* Moves the cursor to the start of its row, and erases from there to the end of the screen. */
+#define ERASE_FROM_ROW_START "\r\33[J"
 
 /* Returns the terminal that owns a libedit instance. */
 struct terminal *terminal_of(EditLine *el)
@@ -26,11 +33,12 @@ struct terminal *terminal_of(EditLine *el)
 char *terminal_prompt(EditLine *el)
 {
     struct terminal *t = terminal_of(el);
-    const struct buf *b = t->c->statement.len > 0 ? &t->more : &t->prompt;
+    const struct buf *prompt = t->c->statement.len > 0 ? &t->more : &t->prompt;
     const char *text = t->question;
     if (text == NULL) {
-        text = b->data != NULL ? (const char *)b->data : "> ";
+        text = prompt->data != NULL ? (const char *)prompt->data : "> ";
     }
+    /* Keep a copy, from which terminal_erase() computes the size of the prompt on the screen. */
     (void)snprintf(t->drawn, sizeof t->drawn, "%s", text);
     return t->drawn;
 }
@@ -39,6 +47,7 @@ char *terminal_prompt(EditLine *el)
 char *terminal_right_prompt(EditLine *el)
 {
     const struct terminal *t = terminal_of(el);
+    /* The cast of "" removes const, because libedit's callback type returns `char *`. */
     return t->shown_hint.len > 0 ? (char *)t->shown_hint.data : (char *)(uintptr_t) "";
 }
 
@@ -66,7 +75,7 @@ bool terminal_update_prompt(struct terminal *t)
     }
     buf_free(&t->prompt);
     t->prompt = next;
-    /* Derive the prompt for the continuation lines of a statement. */
+    /* Get the prompt for the continuation lines of a statement from more() in line_help.lua. */
     struct span arg = buf_span(&t->prompt);
     (void)call_line_help(c->render, "more", &arg, 1, &t->more, NULL);
     terminal_nul_terminate(&t->more);
@@ -79,14 +88,15 @@ bool terminal_update_hint(struct terminal *t)
 {
     const LineInfo *li = el_line(t->el);
     struct span line = span_make(li->buffer, (size_t)(li->lastchar - li->buffer));
-    struct buf *out = &t->line;
+    struct buf *out = &t->line; /* A scratch buffer for the hint as it will be displayed. */
     buf_clear(&t->hint);
     /* A hint is shown only while the cursor is at the end of a statement's first and only line. */
     if (t->question == NULL && t->c->statement.len == 0 && line.len > 0 &&
         li->cursor == li->lastchar && memchr(line.data, '\n', line.len) == NULL) {
         (void)call_line_help(t->c->render, "hint", &line, 1, &t->hint, NULL);
     }
-    /* Keep a margin of 4 columns. A hint needs at least 8, and ends with "..." if it is cut. */
+    /* Keep a margin of 4 columns. The hint is shown only if at least 8 more columns are free. A
+     * hint that does not fit is cut, and ends with "...". */
     int free_columns = t->size.ws_col - (int)t->prompt.len - (int)line.len - 4;
     bool color = getenv("NO_COLOR") == NULL;
     buf_clear(out);
@@ -96,13 +106,14 @@ bool terminal_update_hint(struct terminal *t)
         /* libedit writes an escape sequence together with the next character, so it drops a
          * sequence at the very end of the prompt. Without the trailing space, all later text would
          * stay dim. */
-        buf_printf(out, color ? "\1\33[2m\1%.*s%s\1\33[0m\1 " : "%.*s%s", len, (char *)t->hint.data,
+        buf_printf(out, color ? DIM_ON "%.*s%s" DIM_OFF " " : "%.*s%s", len, (char *)t->hint.data,
                    dots);
     }
     terminal_nul_terminate(out);
     if (out->failed || span_eq(buf_span(out), buf_span(&t->shown_hint))) {
         return false;
     }
+    /* Swap the buffers, so that the old hint's memory becomes the next scratch buffer. */
     struct buf old = t->shown_hint;
     t->shown_hint = *out;
     *out = old;
@@ -129,6 +140,7 @@ static void advance_cursor(struct span text, int columns, int *row, int *column)
         wchar_t c;
         size_t n = mbrtowc(&c, text.data + at, text.len - at, &state);
         if (n == 0 || n > text.len - at) {
+            /* Count a NUL, or a byte of invalid or incomplete UTF-8, as one narrow character. */
             n = 1;
             c = L'?';
             memset(&state, 0, sizeof state);
@@ -148,16 +160,19 @@ static void advance_cursor(struct span text, int columns, int *row, int *column)
 void terminal_erase(const struct terminal *t)
 {
     const LineInfo *li = el_line(t->el);
-    int row = 0, column = 0, columns = t->size.ws_col > 0 ? t->size.ws_col : 80;
+    int columns = t->size.ws_col > 0 ? t->size.ws_col : 80;
+    int row = 0, column = 0; /* The cursor's position, relative to the start of the prompt. */
     advance_cursor(span_of(t->drawn), columns, &row, &column);
     advance_cursor(span_make(li->buffer, (size_t)(li->cursor - li->buffer)), columns, &row,
                    &column);
-    row += column >= columns; /* At the end of a full row, the cursor is on the next row. */
+    if (column >= columns) {
+        row++; /* The text fills its last row, so the cursor is on the next row. */
+    }
     /* Move the cursor up to the prompt's row, and erase everything from the start of that row. */
     if (row > 0) {
         (void)printf("\33[%dA", row);
     }
-    (void)printf("\r\33[J");
+    (void)printf(ERASE_FROM_ROW_START);
     (void)fflush(stdout);
 }
 
@@ -178,7 +193,7 @@ bool terminal_draw_below_log(struct terminal *t)
         return false;
     }
     t->logged = lines;
-    (void)printf("\r\33[J");
+    (void)printf(ERASE_FROM_ROW_START);
     (void)fflush(stdout);
     (void)el_set(t->el, EL_REFRESH);
     return true;
@@ -193,6 +208,7 @@ void terminal_load_commands(struct terminal *t)
     struct span word = span_of("commands");
     struct span status = client_prompt(t->c->client);
     bool same_session = t->commands_session == client_sessions(t->c->client);
+    /* An empty status means that the node has not reported one yet, so it is not a change. */
     if (same_session && (status.len == 0 || span_eq(status, buf_span(&t->commands_prompt)))) {
         return;
     }
@@ -201,6 +217,7 @@ void terminal_load_commands(struct terminal *t)
     buf_put(&t->commands_prompt, status.data, status.len);
     if (client_definitions(t->c->client, word, &json, &e) == 0) {
         struct span text = buf_span(&json);
+        /* define() in line_help.lua stores the definitions. */
         (void)call_line_help_with_json(t->c->render, "define", &text, 1, NULL, NULL);
     }
     buf_free(&json);

@@ -20,21 +20,24 @@ struct terminal {
     EditLine *el;
     History *history_list;
     char path[4096]; /* Path of the history file, or "" if there is none. */
+    /* `prompt` is the normal prompt, and `more` is the prompt for continuation lines. `hint` is the
+     * full argument hint, and `shown_hint` is that hint as displayed. The other four are scratch
+     * buffers. */
     struct buf prompt, more, hint, shown_hint, answer, insert, show, line;
     const char *question; /* A question that replaces the prompt, or NULL. */
     const char *prefix;   /* The command typed so far, while `question` asks for an argument. */
     char drawn[512];      /* The prompt that is currently on the screen. */
     uint64_t prompt_requested_ms;
-    unsigned commands_session; /* The session for which command definitions were loaded. */
+    unsigned commands_session; /* client_sessions() when command definitions were last loaded. */
     /* The node's status at the time when the command definitions were last loaded. A different
      * status means that they may be out of date. */
     struct buf commands_prompt;
-    unsigned logged; /* Number of log lines printed when the prompt was last drawn. */
+    unsigned logged; /* The value of log_shared_lines() at the last check for new log lines. */
     struct winsize size;
     /* The number of SIGCONT signals (`fg` after Ctrl-Z) that have been handled. */
     int continued_seen;
     bool connected;
-    mbstate_t bytes;
+    mbstate_t bytes; /* The state of the UTF-8 decoder for terminal input. */
     char queued[16]; /* Bytes of an escape sequence that libedit has not read yet. */
     size_t queued_at;
     struct buf pasted; /* Pasted lines that run next, starting at `pasted_at`. */
@@ -74,7 +77,8 @@ bool terminal_next_pasted(struct terminal *t, struct span *out);
 /* ---- terminal_prompt.c: the prompt and the hint ---- */
 
 struct terminal *terminal_of(EditLine *el);
-/* These libedit callbacks return the prompt and the hint at the right edge. */
+/* These libedit callbacks return the prompt, and the argument hint that is shown at the right edge
+ * of the screen. */
 char *terminal_prompt(EditLine *el);
 char *terminal_right_prompt(EditLine *el);
 /* These functions refresh the prompt, the hint and the terminal size. Each returns true if its
@@ -86,12 +90,12 @@ bool terminal_update_size(struct terminal *t);
 void terminal_erase(const struct terminal *t);
 /* Redraws the prompt and the line. */
 void terminal_redraw(struct terminal *t);
-/* Redraws the prompt below any log lines that the node has printed over it. Returns false if there
- * were none. */
+/* If a node in this process has printed log lines over the prompt, redraws the prompt below them.
+ * Returns true if it redrew the prompt. */
 bool terminal_draw_below_log(struct terminal *t);
-/* Loads the node's command definitions, which the argument hints and the prompts for missing
- * arguments need. They are loaded once per session, and again whenever the node's reported status
- * changes, for example because the set of commands changed. */
+/* Loads the node's command definitions. They are needed to show argument hints and to prompt for
+ * missing arguments. They are loaded once per session, and again whenever the node's reply to
+ * USHER.PROMPT changes. That reply includes a number that changes with the set of commands. */
 void terminal_load_commands(struct terminal *t);
 /* Installs a SIGCONT handler, so that terminal_refresh() redraws the line after Ctrl-Z and
  * `fg`. */
@@ -104,8 +108,8 @@ bool terminal_refresh(struct terminal *t);
 
 /* Prompts for missing arguments and appends them to the line. Returns false if the user cancels. */
 bool terminal_complete_arguments(struct terminal *t, struct buf *line);
-/* Prompts for confirmation of a dangerous command. Returns false if the user declines or the dry
- * run fails. */
+/* Asks the user to confirm a dangerous command, and returns whether to run it. For some membership
+ * changes, a dry run of the command is shown first. Returns false if that dry run fails. */
 bool terminal_confirm(struct terminal *t, struct buf *line);
 
 /* ---- terminal_edit.c: the external editor ---- */
@@ -119,12 +123,13 @@ void terminal_edit(const struct terminal *t, struct span file, struct buf *out);
 
 #define HISTORY_LINES 2000
 
-/* Writes the path of the history file. If $XDG_STATE_HOME is an absolute path, the file is
- * $XDG_STATE_HOME/usher/history, and its directory is created. Otherwise it is ~/.usher_history.
- * Returns false if there is no usable location. */
+/* Stores the history file's path in `path`, which has `cap` bytes. If $XDG_STATE_HOME is an
+ * absolute path, the file is $XDG_STATE_HOME/usher/history, and its directory is created. Otherwise
+ * the file is ~/.usher_history. Returns false if there is no usable location. */
 bool history_path(char *path, size_t cap);
-/* Calls `cb` with each of the newest HISTORY_LINES statements, oldest first, as a NUL-terminated
- * string. If the file has twice that many, it is truncated to those statements. */
+/* Calls `cb` with each of the newest HISTORY_LINES statements in the history file, oldest first, as
+ * a NUL-terminated string. If the file has at least twice that many statements, all but the newest
+ * HISTORY_LINES are deleted from it. */
 void history_load(const char *path, void (*cb)(void *arg, const char *statement), void *arg);
 /* Appends one statement, which may have several lines, to the history file. Only the file's owner
  * can read the file. */
