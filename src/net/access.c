@@ -42,6 +42,8 @@ struct access {
     unsigned char key[DIGEST_BYTES];
 };
 
+/* Creates an empty set of accounts, with a random key for the HMACs of passwords. Returns NULL on
+ * failure. */
 struct access *access_new(void)
 {
     struct access *a = mem_zalloc(sizeof *a);
@@ -133,7 +135,8 @@ static bool has_name(const struct account *account, struct span name)
     return span_is(name.len > 0 ? name : span_of("default"), account->name);
 }
 
-/* Returns one of the accounts with this user name, or NULL. A user has one account per password. */
+/* Returns one of the accounts with this user name, or NULL. A user has one account per password. If
+ * there are several, returns the last one in the list. */
 static struct account *find_account(const struct access *a, struct span name)
 {
     struct account *found = NULL;
@@ -143,7 +146,8 @@ static struct account *find_account(const struct access *a, struct span name)
     return found;
 }
 
-/* Gives a user a staff role, which then replaces the user's access level. */
+/* Gives a user a staff role, which then replaces the user's access level. Does nothing if `role` is
+ * STAFF_UNSET. */
 void access_set_staff_role(struct access *a, const char *name, int role)
 {
     for (struct account *account = a->accounts; account != NULL; account = account->next) {
@@ -154,8 +158,8 @@ void access_set_staff_role(struct access *a, const char *name, int role)
     }
 }
 
-/* Sets the time window for detecting resent writes. If the user repeats a write on a new connection
- * within `ms`, it counts as a resend and not as a new write. */
+/* Sets the time window for detecting resent writes. If the user `name` repeats a write on a new
+ * connection within `ms` milliseconds, both writes are treated as the same request. */
 void access_set_resends(struct access *a, const char *name, uint64_t ms)
 {
     for (struct account *account = a->accounts; account != NULL; account = account->next) {
@@ -188,7 +192,9 @@ static bool copy_roles(struct account *account, const char *const *roles)
     return account->roles != NULL;
 }
 
-/* Adds an account for one password of a user, at the front of the list of accounts. */
+/* Adds an account for one password of a user, at the front of the list of accounts. If `password`
+ * starts with PREFIX, it is a PBKDF2 hash. Otherwise it is plain text, and only its HMAC is
+ * kept. */
 static int add_account(struct access *a, const char *name, const char *password, int level,
                        const char *const *roles, struct error *e)
 {
@@ -235,7 +241,8 @@ static int add_account(struct access *a, const char *name, const char *password,
 int access_add(struct access *a, const char *name, const char *password, int level,
                const char *const *roles, struct error *e)
 {
-    /* find_account() would treat an empty name as "default". add_account() rejects it. */
+    /* Skip the duplicate check for an empty name, which find_account() would treat as "default".
+     * add_account() rejects an empty name below. */
     if (name[0] != 0 && find_account(a, span_of(name)) != NULL) {
         return error_set(e, ERR_BADARG, "user %s is defined twice", name);
     }
@@ -244,13 +251,16 @@ int access_add(struct access *a, const char *name, const char *password, int lev
     return code;
 }
 
+/* Gives the existing user `name` another password, by adding an account with the same rights and
+ * settings. */
 int access_add_password(struct access *a, const char *name, const char *password, struct error *e)
 {
     const struct account *first = find_account(a, span_of(name));
     ASSERT(first != NULL);
     int code = add_account(a, name, password, first->level, (const char *const *)first->roles, e);
     if (code == 0) {
-        /* The new account is at the front of the list. */
+        /* Copy the remaining settings to the new account, which add_account() has put at the front
+         * of the list. */
         a->accounts->staff_role = first->staff_role;
         a->accounts->resends_ms = first->resends_ms;
     }
@@ -271,17 +281,18 @@ struct access *access_new_like(const struct access *a)
 /* Returns true if two accounts have the same name, password and rights. */
 static bool same_account(const struct account *x, const struct account *y)
 {
-    /* Skip the equal roles. The lists are the same if both end at `i`. */
+    /* Advance `i` while the two NULL-terminated lists of roles match. They are equal if both have
+     * NULL at `i` afterwards. */
     size_t i = 0;
     while (x->roles[i] != NULL && y->roles[i] != NULL && strcmp(x->roles[i], y->roles[i]) == 0) {
         i++;
     }
     /* Passwords are compared by their PBKDF2 hash if they have one, and otherwise by their HMAC. */
+    const unsigned char *x_password = x->hashed ? x->hash : x->digest;
+    const unsigned char *y_password = y->hashed ? y->hash : y->digest;
     return strcmp(x->name, y->name) == 0 && x->level == y->level &&
            x->staff_role == y->staff_role && x->roles[i] == NULL && y->roles[i] == NULL &&
-           x->hashed == y->hashed &&
-           memcmp(x->hashed ? x->hash : x->digest, y->hashed ? y->hash : y->digest, DIGEST_BYTES) ==
-               0;
+           x->hashed == y->hashed && memcmp(x_password, y_password, DIGEST_BYTES) == 0;
 }
 
 /* Replaces the accounts of `a` with those of `next`, and frees `next`. An account that was removed
@@ -289,6 +300,7 @@ static bool same_account(const struct account *x, const struct account *y)
 void access_replace(struct access *a, struct access *next)
 {
     while (a->accounts != NULL) {
+        /* Unlink the first old account, and search `next` for an identical account. */
         struct account *old = a->accounts, **at = &next->accounts;
         a->accounts = old->next;
         while (*at != NULL && !same_account(*at, old)) {
@@ -299,8 +311,8 @@ void access_replace(struct access *a, struct access *next)
             old->next = a->retired;
             a->retired = old;
         } else {
-            /* The account is unchanged. Connections point to `old`, so keep it and free the copy.
-             */
+            /* The account is unchanged. Connections point to `old`, so put `old` into the new list
+             * in place of its identical copy. */
             struct account *copy = *at;
             old->resends_ms = copy->resends_ms;
             old->next = copy->next;
@@ -369,9 +381,10 @@ enum access_result access_check(const struct access *a, struct span name, struct
         *user = user_of(found);
         return ACCESS_GRANTED;
     }
-    /* An unknown name gets the slow check too, if any password is hashed (max_iterations > 0).
-     * Otherwise the timing would reveal which accounts exist. */
-    return (user_exists ? user_has_hash : a->max_iterations > 0) ? ACCESS_SLOW : ACCESS_DENIED;
+    /* An unknown user name also goes through the slow PBKDF2 check, unless no password is hashed at
+     * all (max_iterations is 0). A fast rejection would reveal which users exist. */
+    bool needs_pbkdf2 = user_exists ? user_has_hash : a->max_iterations > 0;
+    return needs_pbkdf2 ? ACCESS_SLOW : ACCESS_DENIED;
 }
 
 static bool pbkdf2(struct span password, const unsigned char *salt, size_t salt_len,
@@ -382,7 +395,8 @@ static bool pbkdf2(struct span password, const unsigned char *salt, size_t salt_
 }
 
 /* Prepares a background password check by collecting the accounts of the user `name` that have a
- * hashed password. */
+ * hashed password. t->hashes is the number of hashes to compute. It is the same for every user, so
+ * that the duration of a failed check does not reveal whether the user exists. */
 void access_attempt_begin(const struct access *a, struct span name, struct access_attempt *t)
 {
     size_t count = 0;
@@ -394,8 +408,9 @@ void access_attempt_begin(const struct access *a, struct span name, struct acces
     }
 }
 
-/* Hashes the password for each candidate account, and sets t->matched to the one that matches. This
- * blocks, so it runs on a background thread. */
+/* Hashes the password for each candidate account, and sets t->matched to the one that matches. If
+ * the user has fewer than t->hashes candidates, the remaining ones are NULL. An overlong password
+ * matches nothing. This blocks, so it runs on a background thread. */
 void access_attempt_run(struct access_attempt *t, struct span password)
 {
     static const unsigned char any_salt[16];

@@ -16,9 +16,10 @@ struct http_transfer {
     CURLU *url;
     struct curl_slist *headers;
     bool own, too_big;
-    bool head_ended;      /* The empty line after the response headers has arrived. */
-    bool idempotent;      /* Sending the request again does no harm. */
-    bool resend_rejected; /* Aborted, because libcurl tried to resend a non-idempotent request. */
+    bool head_ended; /* The empty line after the response headers has arrived. */
+    bool idempotent; /* Sending the request again does no harm. */
+    /* True if the transfer was aborted because libcurl tried to resend a non-idempotent request. */
+    bool resend_rejected;
     struct buf head, body;
     void (*cb)(void *arg, const struct http_reply *r);
     void *arg;
@@ -26,8 +27,8 @@ struct http_transfer {
     char why[CURL_ERROR_SIZE];
 };
 
-/* Validates the call and sets the options of t->easy, including t->url. Returns 0, ERR_BADARG,
- * ERR_TOOBIG or ERR_NOMEM. */
+/* Validates the call and configures the libcurl handle t->easy to send it to t->url. `ca` is an
+ * optional CA file. Returns 0, ERR_BADARG, ERR_TOOBIG or ERR_NOMEM. */
 int transfer_prepare(struct http_transfer *t, const struct http_call *call, const char *ca,
                      struct error *e);
 /* Describes a transfer that libcurl finished with `rc`. On failure, out->code is ERR_UNREACHABLE if

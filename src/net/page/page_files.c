@@ -6,6 +6,7 @@
 
 #include "base/limits.h"
 
+/* Returns the index of the built-in file `name` in page_files, or -1 if there is none. */
 int page_file_find(struct span name)
 {
     for (int i = 0; page_files[i].name != NULL; i++) {
@@ -16,6 +17,8 @@ int page_file_find(struct span name)
     return -1;
 }
 
+/* Returns the minified bundle that replaces the file `name` in this language, or NULL. A bundle
+ * whose language is empty matches every language. */
 const struct page_bundle *page_bundle_find(struct span name, struct span language)
 {
     for (const struct page_bundle *b = page_bundles; b->name != NULL; b++) {
@@ -26,6 +29,8 @@ const struct page_bundle *page_bundle_find(struct span name, struct span languag
     return NULL;
 }
 
+/* A list_dir() callback. Sets *overridden if the entry `name` is one of the two folders whose files
+ * are bundled. */
 static void note_override(void *overridden, const char *name)
 {
     if (strcmp(name, "shop") == 0 || strcmp(name, "shared") == 0) {
@@ -33,6 +38,8 @@ static void note_override(void *overridden, const char *name)
     }
 }
 
+/* Returns true if the user's `folder` may override a built-in file that is part of a bundle. That
+ * is also assumed if the folder exists but cannot be listed. */
 bool page_bundles_overridden(struct env *env, const char *folder)
 {
     struct error e;
@@ -47,14 +54,16 @@ static bool is_safe_path(struct span name)
 {
     char previous = '/';
     for (size_t i = 0; i < name.len; i++) {
+        /* Setting the bit 0x20 converts a letter to lower case. */
         char c = name.data[i], low = (char)(c | 0x20);
         bool word = (low >= 'a' && low <= 'z') || (c >= '0' && c <= '9') || c == '_' || c == '-';
+        /* A dot or a slash is allowed too, but not at the start of a segment. */
         if (!word && (previous == '/' || (c != '.' && c != '/'))) {
             return false;
         }
         previous = c;
     }
-    return previous != '/';
+    return previous != '/'; /* The name must not be empty or end with a slash. */
 }
 
 /* Returns the content type for a file name, or NULL if the extension is unknown or the path is
@@ -90,6 +99,8 @@ const char *page_file_type(struct span name)
     return NULL;
 }
 
+/* Reads the whole file `name` in `folder` into the empty buffer `out`. Returns 0 or an error code,
+ * which is ERR_TOOBIG if the file is larger than PAGE_FILE_BYTES_MAX. */
 int page_file_read(struct env *env, struct span folder, struct span name, struct buf *out,
                    struct error *e)
 {
@@ -105,7 +116,7 @@ int page_file_read(struct env *env, struct span folder, struct span name, struct
     if (rc == 0 && bytes > PAGE_FILE_BYTES_MAX) {
         rc = error_set(e, ERR_TOOBIG, "%s is larger than %d bytes", (const char *)path.data,
                        PAGE_FILE_BYTES_MAX);
-    } else if (rc == 0 && !buf_reserve(out, (size_t)bytes + 1)) {
+    } else if (rc == 0 && !buf_reserve(out, (size_t)bytes + 1)) { /* Never reserve 0 bytes. */
         rc = error_set(e, ERR_NOMEM, "out of memory");
     }
     rc = rc != 0 ? rc : env->ops->file_read(f, 0, out->data, (size_t)bytes, &got, e);

@@ -33,8 +33,10 @@ enum parsed {
     PARSE_BAD,  /* An error was sent, and nothing more is parsed. */
 };
 
-/* Returns true if the next request may be parsed: the connection is open, no earlier request has
- * paused parsing, and the pending requests and output are below their limits. */
+/* Returns true if the next request may be parsed: the connection is open, the pending requests and
+ * output are below their limits, and no earlier request has paused parsing. Parsing pauses during a
+ * password check (c->auth), while EXEC or BATCH has commands left to start (c->next_part), and
+ * while WATCH or EXEC waits for the leader (c->multi.waiting). */
 bool resp_conn_can_parse(const struct resp_conn *c)
 {
     return !c->closing && !c->ending && c->auth == NULL && c->next_part == NULL &&
@@ -78,11 +80,14 @@ static bool add_arg(struct resp_request *req, size_t len)
         req->argv = argv;
         req->argv_cap = cap;
     }
-    /* The buffer may still move, so request_resolve_args() sets the pointer later. */
+    /* req->arg_bytes may still be reallocated, so store only the length now. request_resolve_args()
+     * sets the argument's pointer later. */
     req->argv[req->argc++] = span_make("", len);
     return true;
 }
 
+/* Appends a copy of `arg` to the request's arguments. Returns false if there are too many arguments
+ * or memory runs out. */
 bool request_add_arg(struct resp_request *req, struct span arg)
 {
     buf_put(&req->arg_bytes, arg.data, arg.len);
@@ -106,7 +111,7 @@ void request_resolve_args(struct resp_request *req)
 static void dispatch_request(struct resp_conn *c, struct resp_request *req)
 {
     request_resolve_args(req);
-    c->partial_ms = 0;
+    c->partial_ms = 0; /* Stop the timeout for an incomplete request. */
     c->last_request_ms = uv_now(c->server->o.loop);
     req->state = REQUEST_SERVICE;
     c->server->commands++;
@@ -170,13 +175,14 @@ static enum parsed begin_array(struct resp_conn *c, struct input *in)
     if (rc != PARSED) {
         return rc == PARSE_BAD ? protocol_error(c, problem) : rc;
     }
-    /* A count above Redis's limit closes the connection. A count that only exceeds Usher's lower
-     * limit, REQUEST_ARGS_MAX, rejects just this request. */
+    /* A count above Redis's limit, COUNT_MAX, closes the connection. A smaller count that exceeds
+     * Usher's limit, REQUEST_ARGS_MAX, rejects only this request (see the end of this function).
+     * Both error messages state Usher's limit. */
     if (count > COUNT_MAX) {
         return protocol_error(c, "a request can have at most 4096 arguments");
     }
-    if (count <= 0) { /* An empty request is ignored, as in Redis. */
-        c->partial_ms = 0;
+    if (count <= 0) {      /* An empty request is ignored, as in Redis. */
+        c->partial_ms = 0; /* Stop the timeout for an incomplete request. */
         return PARSED;
     }
     r->building = request_new(c->server);
@@ -200,8 +206,9 @@ static enum parsed begin_arg(struct resp_conn *c, struct input *in)
     if (rc != PARSED) {
         return rc == PARSE_BAD ? protocol_error(c, problem) : rc;
     }
-    /* A length above Redis's limit closes the connection. The message names Usher's own lower
-     * limit, which is checked below and only rejects the request. */
+    /* A length above Redis's limit, LENGTH_MAX, closes the connection. The error message states
+     * Usher's lower limit instead. That limit is checked below, and exceeding it rejects only the
+     * request. */
     if (length < 0 || length > LENGTH_MAX) {
         return protocol_error(c, "an argument must have 0 to 16777216 bytes");
     }
@@ -256,7 +263,7 @@ static enum parsed end_array(struct resp_conn *c)
     r->building = NULL;
     if (r->skipping) {
         r->skipping = false;
-        c->partial_ms = 0;
+        c->partial_ms = 0; /* Stop the timeout for an incomplete request. */
         return PARSED;
     }
     if (req->arg_bytes.failed) {
@@ -270,8 +277,8 @@ static enum parsed end_array(struct resp_conn *c)
 /* ---- Inline commands ------------------------------------------------------------- */
 
 /* Splits an inline command into the arguments of `req`. Spaces and tabs separate arguments, except
- * inside single or double quotes. Returns false if a quote is not closed, there are too many
- * arguments or memory runs out. */
+ * inside single or double quotes. Inside double quotes, a backslash escapes the next character.
+ * Returns false if a quote is not closed, there are too many arguments or memory runs out. */
 bool parse_line(struct resp_request *req, const char *p, const char *end)
 {
     while (true) {
@@ -328,7 +335,7 @@ static enum parsed read_line(struct resp_conn *c, struct input *in)
     }
     if (req->argc == 0) { /* An empty line is ignored, as in Redis. */
         request_free(c->server, req);
-        c->partial_ms = 0;
+        c->partial_ms = 0; /* Stop the timeout for an incomplete request. */
     } else {
         dispatch_request(c, req);
     }
@@ -427,9 +434,10 @@ void parse_feed(struct resp_conn *c, const char *bytes, size_t len)
     start_partial_timeout(c);
 }
 
+/* Sends an error and ends the connection, because the rest of a request did not arrive in time. */
 void parse_timed_out(struct resp_conn *c)
 {
-    c->partial_ms = 0;
+    c->partial_ms = 0; /* Stop the timeout for an incomplete request. */
     (void)protocol_error(c, "timed out waiting for the rest of the request");
 }
 

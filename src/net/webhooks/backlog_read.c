@@ -28,8 +28,8 @@ void backlog_cursor_init(struct backlog_cursor *p, uint64_t index)
     *p = (struct backlog_cursor){ .index = index, .number = UINT32_MAX };
 }
 
-/* Returns the index of the newest log entry whose messages have all been read. If p->number is
- * UINT32_MAX, that entry is p->index itself. */
+/* Returns the index of the newest log entry whose messages have all been read. The cursor is in the
+ * entry p->index, and p->number is UINT32_MAX once that entry has been read completely. */
 uint64_t backlog_cursor_index(const struct backlog_cursor *p)
 {
     return p->number == UINT32_MAX ? p->index : p->index - 1;
@@ -40,7 +40,8 @@ uint64_t backlog_cursor_index(const struct backlog_cursor *p)
 static size_t find_file(const struct backlog *b, const struct backlog_cursor *p)
 {
     size_t i = b->count;
-    /* A cursor that has begun reading knows its file ID. Otherwise compare log indices. */
+    /* Search from the newest file backwards. Compare file IDs if the cursor is already in a file
+     * (p->begun), and log indices if it is not. */
     while (i > 0 && (p->begun ? b->files[i - 1].id > p->file : b->files[i - 1].from > p->index)) {
         i--;
     }
@@ -68,9 +69,10 @@ static const struct backlog_file *seek_unread(const struct backlog *b, struct ba
     }
     size_t i = find_file(b, p);
     if (!p->begun || b->files[i].id != p->file) {
-        /* Records may be lost if the cursor's file is gone, or if the oldest file starts after the
-         * cursor. */
-        begin_file(p, &b->files[i], p->begun || b->files[i].from > p->index);
+        /* The cursor skips records if the file that it was reading has been deleted. A new cursor
+         * skips records if even the oldest file starts after the cursor's log index. */
+        bool jumped = p->begun || b->files[i].from > p->index;
+        begin_file(p, &b->files[i], jumped);
     }
     while (p->at >= b->files[i].bytes && i + 1 < b->count) {
         begin_file(p, &b->files[++i], p->jumped);
@@ -81,8 +83,8 @@ static const struct backlog_file *seek_unread(const struct backlog *b, struct ba
 /* Returns the number of messages after the cursor `p` whose kind is in the bit mask `kinds`. */
 uint64_t backlog_count(const struct backlog *b, const struct backlog_cursor *p, unsigned kinds)
 {
-    /* `before` counts, by kind, the messages before the cursor. A cursor that has not read anything
-     * yet is treated as being at the start of its file. */
+    /* `before` holds the number of messages of each kind that precede the cursor. A cursor that has
+     * not begun reading has no such counts, so use the counts at the start of its file. */
     const uint64_t *before = p->begun ? p->totals : NULL;
     uint64_t count = 0;
     if (before == NULL && b->count > 0) {
@@ -96,12 +98,14 @@ uint64_t backlog_count(const struct backlog *b, const struct backlog_cursor *p, 
 
 /* ---- Decoding a chunk ------------------------------------------------------------------------ */
 
-/* Processes a HEAD record, which starts a file or marks a gap. If messages between the cursor and
- * this record are lost, reports the gap to the reader's callback and moves the cursor past it. */
+/* Processes a header record, which starts a file or follows a gap of lost messages. If messages
+ * between the cursor and this record are lost, reports the gap to the reader's callback and moves
+ * the cursor past the gap. */
 static void handle_head(struct backlog_reading *r, const struct backlog_entry *entry)
 {
     struct backlog_cursor *p = r->cursor;
-    /* Messages are lost if the reader has skipped records, or if the writer recorded a gap. */
+    /* There is a gap if the reader has skipped records. There is also one if the writer lost the
+     * messages between the log indices entry->unknown and entry->from. */
     bool gap = p->jumped || entry->unknown < entry->from;
     memcpy(p->totals, entry->totals, sizeof p->totals);
     p->jumped = false;
@@ -109,7 +113,7 @@ static void handle_head(struct backlog_reading *r, const struct backlog_entry *e
         struct change_message m = { .index = entry->from };
         r->on->message(r->arg, &m, true); /* `true` reports a gap. */
         p->index = entry->from;
-        p->number = UINT32_MAX; /* After the last message of that log entry. */
+        p->number = UINT32_MAX; /* After the last message of the log entry p->index. */
     }
 }
 
@@ -118,7 +122,7 @@ static void handle_head(struct backlog_reading *r, const struct backlog_entry *e
 static void deliver_if_after_cursor(struct backlog_reading *r, const struct change_message *m)
 {
     struct backlog_cursor *p = r->cursor;
-    p->totals[m->kind]++;
+    p->totals[m->kind]++; /* The totals count every stored message, even a skipped one. */
     if (m->index < p->index || (m->index == p->index && m->number < p->number)) {
         return;
     }
@@ -138,11 +142,11 @@ static void handle_record(struct backlog_reading *r, const struct backlog_entry 
         struct change_message m = entry->message;
         m.time_ms = p->time_ms;
         deliver_if_after_cursor(r, &m);
-    } else {
+    } else { /* A progress record. */
         p->time_ms = entry->message.time_ms;
         if (entry->message.index >= p->index) {
             p->index = entry->message.index;
-            p->number = UINT32_MAX; /* After the last message of that log entry. */
+            p->number = UINT32_MAX; /* After the last message of the log entry p->index. */
         }
     }
 }
@@ -152,7 +156,7 @@ static void handle_record(struct backlog_reading *r, const struct backlog_entry 
 static void skip_file(struct backlog *b, struct backlog_cursor *p)
 {
     b->closed = b->closed || (b->count > 0 && b->files[b->count - 1].id == p->file);
-    p->at = UINT64_MAX; /* Beyond the end of any file. */
+    p->at = UINT64_MAX; /* An offset beyond any file's end, so the file counts as fully read. */
     p->jumped = true;
 }
 
@@ -168,16 +172,19 @@ static void decode_chunk(struct backlog_reading *r)
         p->at = r->at + at;
         handle_record(r, &entry);
     }
-    /* If not even one record was complete, the next read must cover that record's full size. */
+    /* entry.wanted is now the full size of an incomplete record, or 0 for a damaged record. If the
+     * chunk was too small for its first record, the next read must cover that size. */
     p->wanted = at == 0 ? entry.wanted : 0;
     bool is_shorter = at == 0 && r->got < r->len; /* The file has shrunk. */
-    /* Leftover bytes with `wanted` 0 are a damaged record, not an incomplete one. */
-    if (is_shorter || (at < r->got && entry.wanted == 0)) {
+    bool is_damaged = at < r->got && entry.wanted == 0;
+    if (is_shorter || is_damaged) {
         skip_file(r->backlog, p);
     }
 }
 
-/* Decodes the chunk that was read, unless the read was canceled, and frees the job. */
+/* Decodes the chunk that was read, or skips the file if the read failed. Then calls the reader's
+ * `done` callback and frees the job. If the read was canceled (r->cursor is NULL), only frees the
+ * job. */
 static void job_done(struct env_job *job)
 {
     struct backlog_reading *r = job->arg;

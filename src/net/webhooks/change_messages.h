@@ -10,8 +10,8 @@
 
 #include "store/store.h"
 
-/* Lists the kinds of messages as X(enum name, name in the profile's `events`, `type` in the
- * message). */
+/* Lists the kinds of webhook messages. Each row has the enum constant, the word that subscribes to
+ * the kind in a webhook's `events` setting, and the value of `type` in the message's JSON. */
 #define MESSAGE_MAP(X)                                                                             \
     X(MESSAGE_HELD, "held", "order.held")                                                          \
     X(MESSAGE_BOOKED, "booked", "order.booked")                                                    \
@@ -19,8 +19,8 @@
     X(MESSAGE_EXPIRED, "expired", "order.expired")                                                 \
     X(MESSAGE_CANCELLED, "cancelled", "order.cancelled")                                           \
     X(MESSAGE_MOVED, "moved", "order.moved")       /* moved, swapped or split */                   \
-    X(MESSAGE_CHANGED, "changed", "order.changed") /* customer, metadata, price, tickets */        \
-    X(MESSAGE_SERVED, "served", "order.served")    /* a hold offered by a waiting list */          \
+    X(MESSAGE_CHANGED, "changed", "order.changed") /* new customer, metadata, price or tickets */  \
+    X(MESSAGE_SERVED, "served", "order.served")    /* a waiting list offered a hold */             \
     X(MESSAGE_EVENT, "event", "event.changed")                                                     \
     X(MESSAGE_PAYMENT, "payment", "payment.received")                                              \
     X(MESSAGE_REFUND_OWED, "refund_owed", "refund.owed")                                           \
@@ -51,8 +51,8 @@ struct change_message {
 
 /* Builds the webhook messages of a log entry, and calls `cb`, in order, for each one whose kind is
  * in the bit mask `kinds`. Like store_changes(), it must be called while the entry is being
- * committed. A message is valid only during its callback. `venue_zone` is the venue's time zone, as
- * in policy_options. Returns false if messages are missing for lack of memory. */
+ * committed. A message is valid only during its callback. `venue_zone` is the time zone for events
+ * that do not specify one, or NULL. Returns false if messages are missing for lack of memory. */
 bool change_messages(struct store *s, uint64_t index, struct span entry, unsigned kinds,
                      const char *venue_zone, void (*cb)(void *arg, const struct change_message *m),
                      void *arg);

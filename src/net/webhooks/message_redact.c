@@ -25,6 +25,8 @@ static bool is_erased(const struct store *s, const char *kind, struct span text,
 {
     char hash[SHA256_HEX_BYTES], key[64];
     struct span record;
+    /* Each erasure is stored under a key that contains a hash of the erased text. The record holds
+     * the erasure's log index. */
     hash_sha256_hex(text.data, text.len, hash);
     (void)snprintf(key, sizeof key, ERASED_PREFIX "%s/%.*s", kind, ERASED_HASH_DIGITS, hash);
     return store_kv(s, span_of(key), &record) &&
@@ -68,6 +70,7 @@ static bool replace_value(char *body, struct span data, const char *name, struct
 static bool remove_member(char *body, struct span data, const char *name)
 {
     struct span raw;
+    /* The length of the text before the value: a comma, the quoted name and a colon. */
     size_t prefix_len = strlen(name) + sizeof ",\"\":" - 1;
     if (!json_find(data, name, &raw) || (size_t)(raw.data - data.data) < prefix_len) {
         return false;
@@ -99,23 +102,26 @@ bool message_redact(const struct store *s, uint64_t index, char *body, size_t le
 {
     char id[ID_BYTES_MAX + 1], customer[ID_BYTES_MAX + 1];
     struct span data;
-    /* There is nothing to do if no erasure is on record and this is not a purge, or if the message
-     * names no order and customer. */
-    if ((!purging && store_key_at(s, span_of(ERASED_PREFIX), 0).len == 0) ||
-        !json_find(span_make(body, len), "data", &data) ||
+    /* Unless this is a purge, there is nothing to do while the store has no erasure records. */
+    if (!purging && store_key_at(s, span_of(ERASED_PREFIX), 0).len == 0) {
+        return false;
+    }
+    /* Only a message that names both an order and a customer is redacted. */
+    if (!json_find(span_make(body, len), "data", &data) ||
         !json_find_string(data, "order", id, sizeof id) ||
         !json_find_string(data, "customer", customer, sizeof customer)) {
         return false;
     }
     const struct order *o = store_order(s, span_of(id));
-    /* `anonymous` is true if the customer ID must be removed too, and not only the other data. */
-    bool anonymous = is_erased(s, "customer", span_of(customer), index) ||
-                     is_erased(s, "order", span_of(id), index) ||
-                     has_erased_address(s, span_of(customer), index) ||
-                     (purging && o != NULL && is_anonymous(order_customer(o)));
-    /* The other data is also removed if it contains an erased email address, or if a purge finds
-     * that the order is gone or has no personal data left. */
-    if (!anonymous && !has_erased_address(s, data, index) &&
+    /* `hide_customer` is true if the message's customer ID must be overwritten. */
+    bool hide_customer = is_erased(s, "customer", span_of(customer), index) ||
+                         is_erased(s, "order", span_of(id), index) ||
+                         has_erased_address(s, span_of(customer), index) ||
+                         (purging && o != NULL && is_anonymous(order_customer(o)));
+    /* The metadata, contact details and answers are removed whenever the customer ID is. They are
+     * also removed if the message contains an erased email address, or if a purge finds that the
+     * order is gone or has no personal data left. */
+    if (!hide_customer && !has_erased_address(s, data, index) &&
         !(purging && (o == NULL || !has_personal_data(s, o)))) {
         return false;
     }
@@ -123,7 +129,7 @@ bool message_redact(const struct store *s, uint64_t index, char *body, size_t le
     changes += remove_member(body, data, "contact");
     changes += remove_member(body, data, "answers");
     changes += remove_member(body, data, "ticket_answers");
-    if (anonymous && !is_anonymous(span_of(customer))) {
+    if (hide_customer && !is_anonymous(span_of(customer))) {
         changes += replace_value(body, data, "customer", span_of("\"*\""));
     }
     return changes > 0;

@@ -62,8 +62,9 @@ static uint64_t now_of(const struct webhook *w) { return w->o.env->ops->mono_ms(
 
 /* ---- The window ------------------------------------------------------------------------------ */
 
-/* Adds a copy of a message to the queue of undelivered messages. If memory runs out, w->lost
- * records the log index from which to read the backlog again. */
+/* Adds a copy of a message to the queue of undelivered messages. `number` is the message's position
+ * within its log entry, or MISSED for a notice of lost messages. If memory runs out, the message is
+ * dropped, and w->lost records its log index so that it is read from the backlog again. */
 static void add_post(struct webhook *w, const struct change_message *m, uint32_t number)
 {
     /* After one message was dropped, drop the later ones too, to preserve their order. */
@@ -105,6 +106,7 @@ static void on_message(void *arg, const struct change_message *m, bool missed)
         struct buf body = BUF_INIT;
         const struct store *store = cluster_store(w->o.cluster);
         struct change_message notice = { .index = m->index, .time_ms = store_time_ms(store) };
+        /* No notice is needed if no event has changed since the cursor's position. */
         if (message_put_missed(&body, store, backlog_cursor_index(&w->cursor), m->index)) {
             notice.body = buf_span(&body);
             add_post(w, &notice, MISSED);
@@ -115,13 +117,15 @@ static void on_message(void *arg, const struct change_message *m, bool missed)
     }
 }
 
-/* Resumes sending after a read of the backlog has finished. */
+/* Resumes sending after a read of the backlog has finished. If a message was dropped for lack of
+ * memory, restarts delivery from the oldest undelivered message instead. */
 static void on_read(void *arg)
 {
     struct webhook *w = arg;
     w->reading = NULL;
-    if (w->lost != 0) { /* A message was dropped for lack of memory, so read the messages again. */
-        /* Restart just before the oldest undelivered message, whether queued or dropped. */
+    if (w->lost != 0) {
+        /* The oldest undelivered message is the first one in the queue, or the dropped one if the
+         * queue is empty. Subtract 1, because webhook_begin() starts after the given log index. */
         webhook_begin(w, w->window.first != NULL ? w->window.first->index - 1 : w->lost - 1);
     } else {
         resume_sending(w);
@@ -162,15 +166,17 @@ static void record_success(struct webhook *w)
     w->pause_ms = 0;
 }
 
-/* Schedules a retry of the failed message `p` with backoff, and pauses the whole webhook after
- * repeated failures. `requested_ms` is the delay from the receiver's Retry-After header, or 0. */
+/* Schedules a retry of the failed message `p` with backoff. `requested_ms` is the delay from the
+ * receiver's Retry-After header, or 0. All other messages are paused too if the receiver requested
+ * a delay, or after FAILS_MAX consecutive failures. */
 static void record_failure(struct webhook *w, struct webhook_post *p, uint64_t requested_ms)
 {
     uint64_t now = now_of(w), message_delay = retry_delay_ms(w, ++p->tries);
     p->due_ms = now + (message_delay > requested_ms ? message_delay : requested_ms);
-    w->failed++;
-    /* `failed` counts all failures, and `fails` only the consecutive ones. */
-    uint64_t pause = ++w->fails >= FAILS_MAX ? retry_delay_ms(w, w->fails - FAILS_MAX + 1) : 0;
+    w->failed++; /* The total number of failures. */
+    w->fails++;  /* The number of consecutive failures. */
+    /* The backoff for the whole webhook takes its first step at failure number FAILS_MAX. */
+    uint64_t pause = w->fails >= FAILS_MAX ? retry_delay_ms(w, w->fails - FAILS_MAX + 1) : 0;
     uint64_t until = now + (pause > requested_ms ? pause : requested_ms);
     /* Never shorten the pause, because a parallel request may have received a longer
      * Retry-After. */
@@ -254,7 +260,7 @@ static int call_receiver(struct webhook *w, struct webhook_post *p, struct error
                                     .has_body = true,
                                     /* Resending is safe: webhook-id identifies duplicates. */
                                     .deduplicated = true,
-                                    .own = true,
+                                    .own = true, /* Exempt from the scripts' request limit. */
                                     .cb = on_reply,
                                     .arg = p };
     int code = http_client_call(w->o.client, &call, &p->call, e);
@@ -266,7 +272,8 @@ static int call_receiver(struct webhook *w, struct webhook_post *p, struct error
 static void post(struct webhook *w, struct webhook_post *p)
 {
     struct error e;
-    /* Personal data may have been erased since the message was built. */
+    /* Remove any personal data that has been erased since the message was built. `false` means that
+     * this is not a purge of the backlog files. */
     (void)message_redact(cluster_store(w->o.cluster), p->index, p->body, p->len, false);
     if (call_receiver(w, p, &e) == 0) {
         p->sending = true;
@@ -298,11 +305,12 @@ static uint64_t send_due(struct webhook *w, uint64_t now)
     uint64_t next = UINT64_MAX;
     /* After a failure, only one request is open at a time. */
     size_t max_parallel = w->fails > 0 ? 1 : WEBHOOK_CALLS_MAX;
-    /* While the whole webhook is paused, a timer is needed only if a message is waiting and no open
-     * request will trigger the next attempt. */
+    /* While the webhook is paused, the next attempt is at the end of the pause. No timer is needed
+     * if the queue is empty, or if a request is open, because its response resumes sending. */
     if (w->pause_ms > now) {
         return w->window.first != NULL && w->in_flight == 0 ? w->pause_ms : UINT64_MAX;
     }
+    /* The loop checks the pause again, because a failure in post() may start one. */
     for (struct webhook_post *p = w->window.first;
          p != NULL && w->in_flight < max_parallel && w->pause_ms <= now; p = p->next) {
         if (p->sending || is_blocked(w, p)) {
@@ -315,7 +323,7 @@ static uint64_t send_due(struct webhook *w, uint64_t now)
             next = p->due_ms;
         }
     }
-    return next > w->pause_ms ? next : w->pause_ms;
+    return next > w->pause_ms ? next : w->pause_ms; /* Not before the end of a pause. */
 }
 
 /* Sends the messages that are due, reads more from the backlog and sets the timer for the next
@@ -354,7 +362,8 @@ void webhook_begin(struct webhook *w, uint64_t index)
     resume_sending(w);
 }
 
-/* Stops sending, cancels open requests and empties the queue of undelivered messages. */
+/* Stops sending, cancels open requests and empties the queue of undelivered messages. Also clears
+ * w->ended, which means that the receiver stopped the webhook with status 410. */
 void webhook_end(struct webhook *w)
 {
     w->sending = w->ended = false;
@@ -404,11 +413,14 @@ void webhook_state(const struct webhook *w, struct webhook_state *out)
     /* Count the queued messages and those that are still unread in the backlog. */
     out->waiting = w->count + backlog_count(w->o.backlog, &w->cursor, w->kinds);
     out->since_ms = w->window.first != NULL ? w->window.first->time_ms : 0;
+    /* Find the earliest retry time. One message that fails repeatedly also marks the webhook as
+     * failing. */
     for (const struct webhook_post *p = w->window.first; p != NULL; p = p->next) {
         out->failing = out->failing || p->tries >= FAILS_MAX;
         next_attempt = p->due_ms < next_attempt ? p->due_ms : next_attempt;
     }
     next_attempt = next_attempt > w->pause_ms ? next_attempt : w->pause_ms;
+    /* Report the next attempt only if the webhook is idle and waiting for that time. */
     if (w->window.first != NULL && w->in_flight == 0 && next_attempt > now) {
         out->next_ms = wall + (next_attempt - now); /* Convert monotonic time to wall-clock time. */
     }
@@ -416,6 +428,8 @@ void webhook_state(const struct webhook *w, struct webhook_state *out)
 
 unsigned webhook_kinds(const struct webhook *w) { return w->kinds; }
 
+/* Creates a webhook that is not sending yet. It subscribes to the message kinds that the
+ * configuration lists in `events`. Returns NULL if memory runs out. */
 struct webhook *webhook_new(const struct webhook_options *o)
 {
     struct webhook *w = mem_zalloc(sizeof *w);

@@ -9,8 +9,8 @@
 
 #define SECRET_MARK "whsec_"
 
-/* Appends "v1," and the base64 HMAC-SHA256 of `text`. Returns false if the secret is malformed or
- * signing fails. */
+/* Appends "v1," and the base64 HMAC-SHA256 of `text`. `secret` is "whsec_" followed by the HMAC key
+ * in base64. Returns false if the secret is malformed or signing fails. */
 static bool sign_with(const char *secret, struct span text, struct buf *out)
 {
     struct buf key = BUF_INIT;

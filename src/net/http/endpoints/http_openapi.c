@@ -8,9 +8,9 @@
 #include "command/command_openapi.h"
 #include "net/http/connection/http_conn.h"
 
-/* Identifies a cached OpenAPI document by the command registry's change count and the OpenAPI
- * version. `streams` is true for version 3.2 and false for 3.1. The background job that builds the
- * document gets this struct at the start of its input. */
+/* Identifies a cached OpenAPI document. `registry_changes` counts how often the set of commands has
+ * changed. `streams` is true for OpenAPI 3.2, which can describe event streams, and false for 3.1.
+ * The background job that builds the document gets this struct at the start of its input. */
 struct document_key {
     uint64_t registry_changes;
     bool streams;
@@ -43,7 +43,8 @@ static void document_built(struct http_work *w, struct http_exchange *x)
     }
     struct document_key key;
     memcpy(&key, w->in.data, sizeof key);
-    /* Do not cache the document if the cache has meanwhile moved on to a newer set of commands. */
+    /* `openapi_of` is the version of the set of commands that the cache is for. If that version has
+     * changed during the build, the document is outdated and is not cached. */
     if (key.registry_changes == w->server->openapi_of) {
         struct buf *cached = &w->server->openapi[key.streams];
         buf_free(cached);
@@ -58,13 +59,15 @@ void openapi_serve(struct http_exchange *x)
 {
     struct http *h = x->conn->server;
     const struct registry *r = service_registry(h->o.service);
-    /* key.streams is true for OpenAPI 3.2, and is also the index of the cached document. */
+    /* key.streams selects OpenAPI 3.2, which can describe event streams. It is also the index into
+     * the cache h->openapi: 0 for version 3.1, and 1 for 3.2. */
     const struct document_key key = { registry_changes(r), span_is(x->in.query, "version=3.2") };
     if (!key.streams && x->in.query.len > 0 && !span_is(x->in.query, "version=3.1")) {
         respond_error(x, 0, ERR_BADARG, "use ?version=3.1 or ?version=3.2",
                       "this version of OpenAPI is not supported");
         return;
     }
+    /* h->openapi_of is the registry's change count for which the cached documents were built. */
     if (h->openapi_of != key.registry_changes) {
         buf_free(&h->openapi[0]);
         buf_free(&h->openapi[1]);
@@ -118,6 +121,8 @@ void llms_serve(struct http_exchange *x)
         }
         buf_printf(&b, ": %s\n", def->summary != NULL ? def->summary : "");
     }
+    /* If memory ran out, mark the connection's output as failed, so that no partial text is
+     * sent. */
     x->conn->out.failed = x->conn->out.failed || b.failed;
     respond(x, 200, "text/plain; charset=utf-8", buf_span(&b));
     buf_free(&b);

@@ -5,13 +5,15 @@
  *
  *   - Host must be an IP address, localhost or a name of this node. This defeats DNS rebinding.
  *   - A request that changes something must be JSON, which an HTML form cannot send. It must come
- *     from a page of this node, from an origin in `web.origins`, or from no page.
+ *     from a page of this node, from an origin in `web.origins`, or from a client that is not a web
+ *     page, such as curl.
  *   - A client is not admin if it came through a proxy or from another site's page.
- *   - A proxy may leave no trace in a request. So no client is admin once the profile shows that
- *     the node is public (`web.proxies`, `web.names` or `web.url`).
+ *   - A proxy may leave no trace in a request. So no client is admin if the profile has a
+ *     setting for a public node (`web.proxies`, `web.names` or `web.url`).
  *
- * A plugin's route also accepts a form if the browser shows that it comes from a page of this node.
- * A public route has no user, so it accepts any content from any site. */
+ * A plugin's route also accepts an HTML form if the request's headers prove that the form is on a
+ * page of this node. A plugin's public route acts for no user, so it accepts any content from any
+ * site. */
 #include <string.h>
 
 #include "base/text.h"
@@ -37,6 +39,7 @@ static struct span without_port(struct span host)
     if (end == NULL) {
         return host;
     }
+    /* `end` points to the closing bracket, which is kept, or to the colon, which is not. */
     return span_make(host.data, (size_t)(end - host.data) + (*end == ']'));
 }
 
@@ -53,8 +56,8 @@ static bool is_ip_address(struct span host)
     return only_digits_and_dots || host.data[0] == '[';
 }
 
-/* Returns true if the Host header is an IP address or a name of this node, which rules out DNS
- * rebinding. */
+/* Returns true if the Host header is empty, an IP address, localhost or a name of this node.
+ * Rejecting all other hosts prevents DNS rebinding attacks. */
 static bool is_known_host(const struct http_exchange *x)
 {
     struct span host = without_port(x->in.host);
@@ -155,8 +158,8 @@ static bool has_path(const struct http_exchange *x, const char *pattern)
     return path_matches(pattern, x->in.path, parts);
 }
 
-/* Returns true if the request can change state. A POST to a shop page cannot, because it only
- * redirects (see page_redirect()). */
+/* Returns true if the request can change state. Requests for the shop's pages (/, /events/ID and
+ * /orders/ID) never can, because a POST to them only redirects (see page_redirect()). */
 static bool is_write_request(const struct http_exchange *x)
 {
     if (has_path(x, "/") || has_path(x, "/events/*") || has_path(x, "/orders/*")) {
@@ -178,8 +181,8 @@ bool guard_trusts_local(const struct http *h)
 }
 
 /* Returns true if the request gets admin access without a login: the node trusts local clients, and
- * the request comes from this machine without passing through a proxy. If the Origin header differs
- * from the Host header, a proxy is assumed to have rewritten Host. */
+ * the request comes from this machine without passing through a proxy. Returns false if the Origin
+ * header names a different host than the Host header, because a proxy may have rewritten Host. */
 static bool is_local_admin(const struct http_exchange *x)
 {
     struct span origin = get_header(x, "origin");
@@ -200,14 +203,15 @@ static bool is_safe_for_plugin(const struct http_exchange *x)
 {
     /* Without one of these headers, the origin of the request cannot be checked. */
     bool origin_known = has_header(x, "sec-fetch-site") || has_header(x, "origin");
-    /* Another site's form can only POST. For other methods, browsers first send a CORS
-     * preflight. */
+    /* Write methods other than POST are always safe. An HTML form cannot use them, and a script on
+     * another site can use them only if this node approves the browser's CORS preflight request. */
     return (origin_known && !is_cross_origin(x)) || !span_is(x->in.method, "POST");
 }
 
 /* Returns true if a write request has an acceptable origin and content type. Otherwise responds
- * with an error. `foreign` is true if the request comes from a page of another site, and
- * `web.origins` does not list that site. */
+ * with an error. The content type must be JSON, except that a plugin's route (x->route) accepts
+ * other types if is_safe_for_plugin() is true. `foreign` is true if the request comes from a page
+ * of another site, and `web.origins` does not list that site. */
 static bool check_write(struct http_exchange *x, bool foreign)
 {
     bool json = is_json(get_header(x, "content-type"));
@@ -247,16 +251,18 @@ bool guard_accepts(struct http_exchange *x)
         respond_preflight(x);
         return false;
     }
+    /* `route` stays NULL unless the request is for a plugin. */
     const struct route_terms *route = NULL;
     if (plugin_has_path(x) && (route = plugin_find_route(x)) == NULL) {
-        return false;
+        return false; /* plugin_find_route() has sent the response. */
     }
-    /* `route` is NULL unless the request is for a plugin. A plugin route with neither a login nor a
-     * guest acts for no user, so other sites may write to it. */
     bool uses_login = route != NULL ? route->access > ACCESS_PUBLIC : needs_login(x);
+    /* Any site may send writes to a plugin route that uses neither a login nor a shop guest's
+     * cookie, because such a route does not act on anyone's behalf. */
     bool open_to_all = route != NULL && !uses_login && !route->guest;
     x->user = access_anonymous(o->access);
-    /* On a node without users, the anonymous user is admin. Only a local client keeps that. */
+    /* On a node without users, the anonymous user has admin access. Reduce that to public access if
+     * the request is cross-origin, is for a public path, or is not from a trusted local client. */
     if (cross_origin || !uses_login || !is_local_admin(x)) {
         x->user.access = ACCESS_PUBLIC;
     }

@@ -145,8 +145,8 @@ static struct span pop_item(struct span *list, char separator)
 struct hops {
     const struct http_request *request;
     const char *name;
-    size_t lines; /* Number of header lines not read yet. */
-    struct span line;
+    size_t lines;     /* The number of header lines called `name` that have not been started yet. */
+    struct span line; /* The unread part of the current header line. */
 };
 
 /* Returns an iterator over the comma-separated items of all headers called `name`, from last to
@@ -164,6 +164,8 @@ static struct hops hops_of(const struct http_exchange *x, const char *name)
  * end. */
 static bool hops_next(struct hops *h, struct span *item)
 {
+    /* The header may occur on several lines. When the current line is used up, go to the previous
+     * one. h->lines is the number of lines that remain. */
     while (h->line.len == 0) {
         if (h->lines == 0) {
             return false;
@@ -192,7 +194,7 @@ static struct span parameter(struct span element, const char *name)
 /* Information about the client, as reported by trusted proxies. */
 struct proxy_chain {
     uint8_t address[16];
-    size_t proxies; /* Number of trusted proxies that the request has passed. */
+    size_t proxies; /* The number of trusted proxies that forwarded the request. */
     /* The element that the outermost trusted proxy added to the Forwarded header. Empty if that
      * header is not used. */
     struct span element;
@@ -218,7 +220,8 @@ static struct proxy_chain follow_hops(const struct http_exchange *x)
         chain.proxies++;
         chain.element = uses_forwarded ? item : SPAN_EMPTY;
         if (!ip_parse(uses_forwarded ? parameter(item, "for=") : item, hop)) {
-            /* This entry has no valid address, so the proxy that added it counts as the client. */
+            /* This item of the header has no valid IP address, so the proxy that added the item
+             * counts as the client. */
             break;
         }
         memcpy(chain.address, hop, 16);
@@ -226,21 +229,23 @@ static struct proxy_chain follow_hops(const struct http_exchange *x)
     return chain;
 }
 
-/* Returns the value that the outermost trusted proxy put into `header`. If the request lacks that
- * header and `name` is not NULL, returns the parameter `name` of the Forwarded header instead. The
- * result is empty if the peer is not a trusted proxy. */
+/* Returns the value that the trusted proxy nearest to the client put into `header`, such as
+ * X-Forwarded-Host. If the request lacks that header, falls back to the parameter of the standard
+ * Forwarded header that `fallback_parameter` names, such as "host=". NULL means no fallback. The
+ * result is empty if the request did not come from a trusted proxy. */
 static struct span forwarded_value(const struct http_exchange *x, const char *header,
-                                   const char *name)
+                                   const char *fallback_parameter)
 {
     if (!peer_is_trusted(x)) {
         return SPAN_EMPTY;
     }
     struct proxy_chain chain = follow_hops(x);
     struct hops hops = hops_of(x, header);
-    struct span value = name != NULL ? parameter(chain.element, name) : SPAN_EMPTY;
+    struct span value =
+        fallback_parameter != NULL ? parameter(chain.element, fallback_parameter) : SPAN_EMPTY;
     size_t items_read = 0;
-    /* Each trusted proxy has appended one item, so read that many from the right. `value` keeps the
-     * last item that was read. */
+    /* Each trusted proxy has appended one item to the header. Read one item per proxy, from right
+     * to left, so that `value` ends up as the item of the proxy nearest to the client. */
     while (hops_next(&hops, &value) && ++items_read < chain.proxies) {
     }
     return value;
@@ -268,7 +273,8 @@ void proxy_client(const struct http_exchange *x, uint8_t out[16])
 {
     struct http *h = x->conn->server;
     memcpy(out, follow_hops(x).address, 16);
-    /* proxy_detected() is true for any HTTP/1.0 request, which is too weak a sign for a warning. */
+    /* Do not warn about HTTP/1.0 requests. proxy_detected() is true for all of them, even for those
+     * that did not come through a proxy. */
     if (!x->in.version_1_0 && !peer_is_trusted(x) && proxy_detected(x) &&
         log_allowed(&h->proxies->untrusted_warning, h->o.env->ops->mono_ms(h->o.env), WARN_MS)) {
         char text[INET6_ADDRSTRLEN];
@@ -336,14 +342,15 @@ static struct span public_prefix(const struct http_exchange *x)
     if (prefix.len > 0 && prefix.data[prefix.len - 1] == '/') {
         prefix.len--;
     }
+    /* Ignore the header unless it is an absolute path with safe characters and no empty segment. */
     bool valid = is_plain(prefix, "/.-_~%") && prefix.data[0] == '/' &&
                  memmem(prefix.data, prefix.len, "//", 2) == NULL && prefix.len > 1;
     return valid ? prefix : SPAN_EMPTY;
 }
 
-/* Returns the path prefix to put before this node's paths in links. If the prefix is or starts with
- * one of the node's own paths, such as /shop, it is used only for requests that came through a
- * proxy. */
+/* Returns the path prefix to put before this node's paths in links. The node cannot strip a prefix
+ * that collides with one of its own paths, such as /shop. Links with such a prefix work only
+ * through the proxy, so a direct request gets an empty prefix. */
 struct span proxy_prefix(const struct http_exchange *x)
 {
     struct span prefix = public_prefix(x);
@@ -351,7 +358,8 @@ struct span proxy_prefix(const struct http_exchange *x)
 }
 
 /* Removes the path prefix of the public URL (`web.url`) from the request's path, unless the proxy
- * has already done so. */
+ * has already done so. A prefix that collides with one of the node's own paths, such as /shop, is
+ * never removed. */
 void proxy_strip_prefix(struct http_exchange *x)
 {
     struct span prefix = x->conn->server->proxies->prefix, path = x->in.path;

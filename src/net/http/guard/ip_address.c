@@ -51,6 +51,8 @@ void ip_format(const uint8_t address[16], char out[INET6_ADDRSTRLEN])
                     INET6_ADDRSTRLEN);
 }
 
+/* Parses a CIDR range such as "10.0.0.0/8". An address without a slash is a range of one address.
+ * Returns false if the text is malformed. */
 bool ip_range_parse(struct span text, struct ip_range *out)
 {
     const char *slash = text.len > 0 ? memchr(text.data, '/', text.len) : NULL;
@@ -62,7 +64,8 @@ bool ip_range_parse(struct span text, struct ip_range *out)
         bits < 0 || bits > width) {
         return false;
     }
-    /* An IPv4 address is stored behind a 96-bit prefix, which counts toward the range's length. */
+    /* An IPv4 address is stored as the last 32 bits of an IPv6 address, so add 96 to the prefix
+     * length of an IPv4 range. */
     out->bits = 128 - width + (unsigned)bits;
     return true;
 }
@@ -72,8 +75,8 @@ bool ip_range_parse(struct span text, struct ip_range *out)
 bool ip_range_contains(const struct ip_range *range, const uint8_t address[16])
 {
     unsigned bytes = range->bits / 8, extra_bits = range->bits % 8;
-    /* IPv4 ranges are stored as IPv6 ranges behind a fixed prefix of 96 bits. A shorter prefix
-     * therefore belongs to a real IPv6 range, which contains no IPv4 address. */
+    /* An IPv4 range is stored as an IPv4-mapped IPv6 range, so its prefix length is at least 96
+     * bits. A range with a shorter prefix is a real IPv6 range, which contains no IPv4 address. */
     if (ip_is_v4(address) && bytes < V4_PREFIX_BYTES) {
         return false;
     }

@@ -11,7 +11,8 @@ struct arg_list {
 
 static inline void arg_list_add(struct arg_list *list, struct span arg)
 {
-    /* The buffer may still move, so the pointer is set later. */
+    /* list->bytes may still be reallocated, so store only the length now. arg_list_spans() sets the
+     * argument's pointer later. */
     struct span placeholder = { NULL, arg.len };
     buf_put(&list->bytes, arg.data, arg.len);
     buf_put(&list->spans, &placeholder, sizeof placeholder);

@@ -17,6 +17,7 @@ static bool parse_idempotency_key(struct span value, char out[ID_BYTES_MAX + 1],
         if (quoted && value.data[i] == '\\') {
             i++; /* Skip the backslash, and copy the character after it. */
         }
+        /* Fail if a backslash was the last character, or if the key is too long. */
         if (i == end || *len == ID_BYTES_MAX) {
             return false;
         }
@@ -25,6 +26,8 @@ static bool parse_idempotency_key(struct span value, char out[ID_BYTES_MAX + 1],
     return text_is_id(span_make(out, *len));
 }
 
+/* Reads the Idempotency-Key header into `out`. Sets *len to 0 if there is no such header. Returns
+ * false after responding with an error if the header is invalid or repeated. */
 bool read_idempotency_key(struct http_exchange *x, char out[ID_BYTES_MAX + 1], size_t *len)
 {
     struct span value = http_request_field(&x->in, "idempotency-key", 0);
@@ -44,6 +47,8 @@ bool read_idempotency_key(struct http_exchange *x, char out[ID_BYTES_MAX + 1], s
     return false;
 }
 
+/* Sets *json to the request's body, without a byte order mark. Returns false after responding with
+ * an error if the body is UTF-16. */
 bool read_json_body(struct http_exchange *x, struct span *json)
 {
     *json = buf_span(&x->in.body);

@@ -18,13 +18,14 @@ struct shop_request {
      * most recent first. */
     struct guest earlier[EARLIER_GUESTS_MAX];
     size_t earlier_count;
-    /* The number of identities in `earlier` for which shop_orders() has not read the orders yet. */
+    /* The number of entries in `earlier` whose orders shop_orders() has not read yet. */
     size_t unlisted;
 
     bool had_cookie;     /* True if the request had a valid guest cookie. */
     uint8_t address[16]; /* The guest's own IP address, not that of a proxy. */
-    char share[48];      /* The text that the user's `guest_share` points to. */
-    struct buf path_id;  /* The decoded ID from the URL path. */
+    /* Storage for x->user.guest_share, which tells the leader the guest's seat limit. */
+    char share[48];
+    struct buf path_id; /* The decoded ID from the URL path. */
     /* The command's JSON arguments, or a response that is built from several commands. */
     struct buf body;
     /* If the response combines the results of several commands, this is the log index of the first
@@ -40,7 +41,7 @@ struct shop_request {
     /* The parsed command and arguments. Only shop_run_command() sets this; routes with a handler of
      * their own leave it empty. */
     struct call call;
-    unsigned places;
+    unsigned places; /* The number of seats and standing tickets that the call requests. */
     bool has_code, streams;
 };
 
@@ -54,15 +55,15 @@ bool shop_args_from_query(struct http_exchange *x);
 /* Returns true if `allowed` lists every parameter of the URL's query. Otherwise responds with an
  * error and returns false. */
 bool shop_check_query(struct http_exchange *x, const struct guest_def *allowed);
-/* Returns the secret that signs guest keys. A link that contains a guest key lets a buyer open
- * their orders in any browser. The secret is empty until the cluster has been upgraded to feature
- * level 3. */
+/* Returns the secret that signs guest keys. A guest key is a credential in a link that lets a buyer
+ * open their orders in any browser. The secret is empty until the cluster has been upgraded to
+ * feature level 3, the first level that has such a secret. */
 struct span shop_key_secret(const struct http_exchange *x);
 /* Reads the guest from the request's cookies into `out`. Returns false if there is no valid guest
  * cookie. */
 bool shop_read_guest(const struct http_exchange *x, struct guest *out);
-/* Reads the guest identities that this browser used before its current one from a cookie into
- * `out`, and returns their number. */
+/* Reads the cookie that lists this browser's earlier guest tokens. Stores those guests in `out`,
+ * and returns how many there are. */
 size_t shop_read_earlier_guests(const struct http_exchange *x,
                                 struct guest out[EARLIER_GUESTS_MAX]);
 /* Sets or renews the guest cookies. */
@@ -70,37 +71,39 @@ void shop_put_cookies(struct http_exchange *x);
 /* Returns the guest with this customer ID if the browser has that guest's token, either as its
  * current token or as an earlier one. Returns NULL otherwise. */
 const struct guest *shop_find_guest(const struct shop_request *visit, const char *customer);
-/* Makes the browser act as the guest `g` from now on, by setting its cookies. The token that the
- * browser had until now is kept in a second cookie, which lists its earlier tokens. */
+/* Sets the browser's cookies so that it acts as the guest `g` from now on. The browser's previous
+ * guest token moves to a second cookie, which lists the earlier tokens. */
 void shop_switch_guest(struct http_exchange *x, struct guest g);
-/* Submits x->args with the access level that the command declares for guests. */
+/* Submits the command in x->args, with the access level that the command's definition grants to
+ * guests. */
 void shop_submit(struct http_exchange *x, exchange_result_fn on_result);
 void shop_read_order(struct http_exchange *x, struct span order, exchange_result_fn on_result);
 
 /* http_shop_command.c */
 void shop_run_command(struct http_exchange *x);
 
-/* http_shop_limits.c: quotas per client address. If a quota would be exceeded, these functions
+/* http_shop_limits.c: quotas per client IP address. If a quota would be exceeded, these functions
  * respond with an error and return false. */
 bool shop_check_quota(struct http_exchange *x, int quota, unsigned count, const char *what);
 /* Counts each `code` argument of the call, such as a discount code, toward the number of codes that
- * one address may try. */
+ * one IP address may try. */
 bool shop_count_codes(struct http_exchange *x, const struct call *call);
-/* Checks that the address may book `seats` more seats. Always succeeds for a command that does not
- * book. */
+/* Checks that the guest's IP address may book `seats` more seats. Always succeeds for a command
+ * that does not book. */
 bool shop_check_booking_quota(struct http_exchange *x, unsigned seats);
-/* Counts the seats that the call requests toward the quotas of the guest's address, until
- * shop_settle_quota() is called. */
+/* Adds the seats that the call requests to the quota usage of the guest's IP address, until
+ * shop_settle_quota() is called. Returns false after responding with an error. */
 bool shop_reserve_quota(struct http_exchange *x, const struct call *call);
 /* Updates the quotas after a command has finished, replacing the seat count that
  * shop_reserve_quota() added in advance. `order` is the resulting order, or NULL. `granted` is true
  * if the command succeeded. */
 void shop_settle_quota(struct http_exchange *x, const struct shown_order *order, bool granted);
-/* Sets the user's `guest_share` if the profile has `web.guests`, so that the leader can count the
- * seats of the guest's address across all nodes. */
+/* Sets x->user.guest_share, which tells the leader the guest's IP network and the seat limit for
+ * that network. The leader can then enforce the limit across all nodes. Does nothing unless the
+ * profile sets this limit in `web.guests`. */
 void shop_attach_share(struct http_exchange *x);
-/* Adds RateLimit headers for a range of quotas. `from` and `to` are the first and the last enum
- * visitor_quota to include. */
+/* Adds RateLimit headers for the quotas `from` through `to`, inclusive. Both are values of enum
+ * visitor_quota. */
 void shop_add_limit_headers(struct http_exchange *x, int from, int to);
 
 /* http_shop_shared.c */
@@ -109,8 +112,8 @@ void shop_add_limit_headers(struct http_exchange *x, int from, int to);
 void shop_read_shared(struct http_exchange *x);
 
 /* http_shop_page.c */
-/* Appends the shop's HTML, which is made from the built-in shop.html in `html`. `root` is the URL
- * of the node's root, without the final slash. */
+/* Appends the shop's HTML page to `out`. `html` is the template, the text of the built-in
+ * shop.html. `root` is the node's base URL, without a trailing slash. */
 void shop_put_page(struct http_exchange *x, struct span html, struct span root, struct buf *out);
 /* Appends the Content-Security-Policy source that allows the inline script in the shop's HTML. */
 void shop_put_script_hash(struct buf *out);

@@ -28,30 +28,32 @@ static uint64_t now_ms(const struct http_exchange *x)
 
 /* Reports that guests may not pass the argument `name`. The error's hint lists the arguments that
  * guests may pass. */
-static int reject_argument(const struct guest_def *guest, struct span name, struct error *e)
+static int reject_argument(const struct guest_def *rules, struct span name, struct error *e)
 {
     struct buf names = BUF_INIT;
-    for (char **arg = guest->args; *arg != NULL; arg++) {
+    for (char **arg = rules->args; *arg != NULL; arg++) {
         buf_printf(&names, " %s", *arg);
     }
+    /* Quote at most 60 bytes of the name. */
     (void)error_set(e, ERR_BADARG, "guests cannot pass '%.*s' here",
                     (int)(name.len < 60 ? name.len : 60), name.data);
     error_hint(e, "possible:%.*s%s", SPAN_ARG(buf_span(&names)),
-               guest->contact != NULL ? " contact" : "");
+               rules->contact != NULL ? " contact" : "");
     buf_free(&names);
     return e->code;
 }
 
-/* Copies one member of the request body to the command's arguments in visit->body. Fails if guests
- * may not pass that member. The member `contact` is not copied, but returned in *contact. */
+/* Copies one member of the request body to the command's arguments in visit->body. The scanner `s`
+ * has just read the member's name. Fails if guests may not pass that member. If the command takes
+ * contact details, the member named "contact" is not copied, but returned in *contact. */
 static int copy_member(struct shop_request *visit, struct json_scan *s, struct span *contact,
                        struct error *e)
 {
-    const struct guest_def *guest = visit->command->guest;
-    bool is_contact = guest->contact != NULL && span_is(s->text, "contact");
+    const struct guest_def *rules = visit->command->guest;
+    bool is_contact = rules->contact != NULL && span_is(s->text, "contact");
     struct span raw;
-    if (!is_contact && !guest_may_pass(guest, s->text)) {
-        return reject_argument(guest, s->text, e);
+    if (!is_contact && !guest_may_pass(rules, s->text)) {
+        return reject_argument(rules, s->text, e);
     }
     if (!is_contact) {
         json_put_comma(&visit->body);
@@ -93,34 +95,37 @@ static int read_members(struct shop_request *visit, struct span json, struct spa
     return rc;
 }
 
-/* Builds the command's JSON arguments in x->shop->body. It copies the members of the request body
- * `json`, and adds the validated contact details and the guest's customer ID if the command needs
- * them. */
-static int read_body(struct http_exchange *x, struct span json, struct error *e)
+/* Builds the command's JSON arguments in x->shop->body, starting with the members of the request
+ * body `json`. Adds the validated contact details and the guest's customer ID if the command has
+ * arguments for them. rules->contact and rules->customer are the names of those arguments, or
+ * NULL. */
+static int build_json_arguments(struct http_exchange *x, struct span json, struct error *e)
 {
     struct shop_request *visit = x->shop;
-    const struct guest_def *guest = visit->command->guest;
+    const struct guest_def *rules = visit->command->guest;
     struct span contact = SPAN_EMPTY;
     buf_clear(&visit->body);
     buf_put_u8(&visit->body, '{');
     int rc = read_members(visit, json.len > 0 ? json : span_of("{}"), &contact, e);
-    if (rc == 0 && guest->contact != NULL && contact.len == 0) {
+    if (rc == 0 && rules->contact != NULL && contact.len == 0) {
         rc = error_set(e, ERR_BADARG,
                        "contact: {\"name\", \"email\", \"consent\": true} is required");
-    } else if (rc == 0 && guest->contact != NULL) {
-        json_put_key(&visit->body, guest->contact);
+    } else if (rc == 0 && rules->contact != NULL) {
+        json_put_key(&visit->body, rules->contact);
         rc = policy_check_contact(service_policy(x->conn->server->o.service), contact, &visit->body,
                                   e);
     }
-    if (guest->customer != NULL) {
-        json_field_string(&visit->body, guest->customer, span_of(x->user.guest));
+    if (rules->customer != NULL) {
+        json_field_string(&visit->body, rules->customer, span_of(x->user.guest));
     }
     buf_put_u8(&visit->body, '}');
     return rc == 0 && visit->body.failed ? error_set(e, ERR_NOMEM, "out of memory") : rc;
 }
 
-/* Derives the request ID from the Idempotency-Key and the guest's customer ID. Request IDs are
- * shared by all clients of the cluster, so this keeps one guest from using another client's ID. */
+/* Sets x->shop->key, the request ID, to a hash of the guest's customer ID and the Idempotency-Key
+ * header, if there is one. All clients of the cluster share one set of request IDs. Including the
+ * customer ID keeps a guest from using another client's request ID. Returns false after responding
+ * with an error. */
 static bool derive_request_id(struct http_exchange *x)
 {
     struct shop_request *visit = x->shop;
@@ -146,7 +151,7 @@ static bool args_from_body(struct http_exchange *x)
     if (!derive_request_id(x) || !read_json_body(x, &json)) {
         return false;
     }
-    if (read_body(x, json, &e) != 0) {
+    if (build_json_arguments(x, json, &e) != 0) {
         respond_problem(x, 0, &e, SPAN_EMPTY);
         return false;
     }
@@ -160,7 +165,8 @@ static bool parse_request(struct http_exchange *x)
 {
     struct shop_request *visit = x->shop;
     struct error e = { 0 };
-    if (!(visit->command->read != READ_NONE ? shop_args_from_query(x) : args_from_body(x))) {
+    bool is_read = visit->command->read != READ_NONE;
+    if (!(is_read ? shop_args_from_query(x) : args_from_body(x))) {
         return false;
     }
     const struct span *args = arg_list_spans(&x->args);
@@ -183,8 +189,11 @@ static void on_command_result(struct http_exchange *x, const struct answer *a)
     struct shown_order order;
     bool is_order = a->code == 0 && shown_order_read(a, &order);
     shop_settle_quota(x, is_order ? &order : NULL, a->code == 0);
+    /* Report the quotas for writes, holds and seats. If the request had a `code` argument, also
+     * report the quota for codes. */
     shop_add_limit_headers(x, QUOTA_CHANGES, visit->has_code ? QUOTA_CODES : QUOTA_SEATS);
-    /* Renew the guest cookie, so that its lifetime counts from the newest order. */
+    /* Set the guest cookie if the browser has none. Renew it if the result is an order, so that the
+     * cookie's lifetime counts from the newest order. */
     if (!visit->had_cookie || is_order) {
         shop_put_cookies(x);
     }
@@ -192,7 +201,7 @@ static void on_command_result(struct http_exchange *x, const struct answer *a)
         respond_problem(x, problem_status(a->error, visit->key_len > 0), a->error, a->fields);
     } else if (is_order) {
         struct buf json = BUF_INIT;
-        shown_order_put_own(&json, a->json);
+        shown_order_put_own(&json, a->json); /* Adds "mine":true to the order. */
         respond_json(x, buf_span(&json));
         buf_free(&json);
     } else {
@@ -200,13 +209,15 @@ static void on_command_result(struct http_exchange *x, const struct answer *a)
     }
 }
 
-/* Submits the guest's command in x->args if the quotas of the guest's address allow it. Otherwise
- * responds with an error. */
+/* Submits the guest's command in x->args if the quotas of the guest's IP address allow it.
+ * Otherwise responds with an error. */
 static void submit_command(struct http_exchange *x)
 {
     struct shop_request *visit = x->shop;
     const struct call_value *event = call_value(&visit->call, "event");
     visit->event_hash = event != NULL ? hash64(event->text.data, event->text.len) : 0;
+    /* Check three things: the number of codes tried, the requested seats if the command reserves
+     * any, and the booking quota for the named order's seats unless they are already booked. */
     if (shop_count_codes(x, &visit->call) &&
         (!visit->command->guest->reserves || shop_reserve_quota(x, &visit->call)) &&
         (visit->current_order.booked || shop_check_booking_quota(x, visit->current_order.seats))) {
@@ -217,7 +228,8 @@ static void submit_command(struct http_exchange *x)
 
 /* Continues a guest's command after the order that it names has been read. If the browser has the
  * guest token of the order's owner, runs the command as that owner. Anyone who has an order's URL
- * can view the order, but only its owner can change it. */
+ * can view the order, but only its owner can change it. A command that declares `held` also
+ * requires that the order is still an unconfirmed hold. */
 static void on_order_read(struct http_exchange *x, const struct answer *a)
 {
     struct shop_request *visit = x->shop;
@@ -243,18 +255,20 @@ static void on_order_read(struct http_exchange *x, const struct answer *a)
 }
 
 /* Handles a guest's request for a command. Checks the quotas, the arguments and the owner of any
- * order that the request names, and then submits the command. */
+ * order that the request names, and then submits the command. A command that completes a sale is
+ * rejected if the shop uses an external checkout. */
 void shop_run_command(struct http_exchange *x)
 {
     struct http *h = x->conn->server;
     struct shop_request *visit = x->shop;
-    const struct guest_def *guest = visit->command->guest;
-    if (guest->books && h->o.web != NULL && h->o.web->checkout != NULL) {
+    const struct guest_def *rules = visit->command->guest;
+    if (rules->books && h->o.web != NULL && h->o.web->checkout != NULL) {
         respond_error(x, 403, ERR_NOPERM, h->o.web->checkout,
                       "this shop uses an external checkout");
         return;
     }
-    if (visit->command->read == READ_NONE) {
+    bool is_write = visit->command->read == READ_NONE;
+    if (is_write) {
         if (!shop_check_quota(x, QUOTA_CHANGES, 1, "too many requests")) {
             return;
         }
@@ -263,12 +277,13 @@ void shop_run_command(struct http_exchange *x)
     if (!parse_request(x)) {
         return;
     }
+    /* rules->order is the name of the argument that holds an order ID, or NULL. */
     const struct call_value *order =
-        guest->order != NULL ? call_value(&visit->call, guest->order) : NULL;
+        rules->order != NULL ? call_value(&visit->call, rules->order) : NULL;
     if (order != NULL) {
         shop_read_order(x, order->text, on_order_read);
-    } else if (guest->order != NULL && visit->command->read == READ_NONE) {
-        respond_error(x, 400, ERR_BADARG, "", "%s: an order id is required", guest->order);
+    } else if (rules->order != NULL && is_write) {
+        respond_error(x, 400, ERR_BADARG, "", "%s: an order id is required", rules->order);
     } else {
         submit_command(x);
     }
