@@ -26,10 +26,11 @@ void histogram_add(struct histogram *h, uint64_t ns);
  * samples. */
 double histogram_us(const struct histogram *h, double quantile);
 /* Prints one line for each non-empty range of latencies, with the range's upper bound in
- * microseconds, its number of samples and a bar. Each range ends at a power of two nanoseconds. */
+ * microseconds, its number of samples and a bar. The upper bounds are 2^k nanoseconds, so each is
+ * twice the previous one. */
 void histogram_print(const struct histogram *h, FILE *out);
 /* Appends a JSON list with one [upper bound in microseconds, count] pair for each non-empty range
- * of latencies. Each range ends at a power of two nanoseconds. */
+ * of latencies. The upper bounds are 2^k nanoseconds, so each is twice the previous one. */
 void histogram_json(const struct histogram *h, struct buf *out);
 
 /* ---- The load generator (bench_load.c) ---- */
@@ -46,7 +47,8 @@ struct bench_connection;
  * fields from `mode` to `progress`. */
 struct bench_load {
     enum bench_mode mode;
-    /* The command name and any arguments before the event name. Unused elements are empty. */
+    /* The first words of each request: the command name and any fixed arguments. The event name is
+     * appended after them. Unused elements are empty. */
     struct span verb[BENCH_VERB_WORDS];
     const char *user, *password; /* Credentials, or NULL for none. */
     const char *run;             /* Run ID of up to 32 bytes, used in event names (bench-RUN-1). */
@@ -77,8 +79,8 @@ uint64_t bench_now_ns(void);
 
 struct bench_stages;
 
-/* Connects to every node and makes it start measuring its time per stage. On error, *out is
- * NULL. */
+/* Connects to every node, and makes each one start measuring how long the stages of request
+ * processing take. On error, *out is NULL. */
 int bench_stages_begin(struct client *client, const struct client_options *o,
                        struct bench_stages **out, struct error *e);
 /* Fetches the measurements from every node. */

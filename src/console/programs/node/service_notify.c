@@ -51,7 +51,7 @@ void notify_mark_log(void)
     const char *stream = getenv("JOURNAL_STREAM");
     struct stat s;
     char stderr_id[64];
-    /* systemd sets the variable to the "DEVICE:INODE" of the journal's stream. */
+    /* systemd sets $JOURNAL_STREAM to the "DEVICE:INODE" of the journal's stream. */
     if (stream != NULL && fstat(STDERR_FILENO, &s) == 0) {
         (void)snprintf(stderr_id, sizeof stderr_id, "%llu:%llu", (unsigned long long)s.st_dev,
                        (unsigned long long)s.st_ino);
@@ -66,6 +66,7 @@ static int send_message(const char *text)
     const char *path = getenv("NOTIFY_SOCKET");
     struct sockaddr_un name = { .sun_family = AF_UNIX };
     size_t len = path != NULL ? strlen(path) : 0;
+    /* A valid name has at least one character after its leading '/' or '@'. */
     if (len < 2 || len >= sizeof name.sun_path) {
         return EINVAL;
     }
@@ -77,8 +78,9 @@ static int send_message(const char *text)
     if (fd < 0) {
         return errno;
     }
-    socklen_t bytes = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + len);
-    ssize_t sent = sendto(fd, text, strlen(text), MSG_NOSIGNAL, (struct sockaddr *)&name, bytes);
+    socklen_t address_len = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + len);
+    ssize_t sent =
+        sendto(fd, text, strlen(text), MSG_NOSIGNAL, (struct sockaddr *)&name, address_len);
     int code = sent < 0 ? errno : 0;
     (void)close(fd);
     return code;
@@ -91,7 +93,8 @@ static bool is_temporary(int code)
            code == ENFILE;
 }
 
-/* Sends the pending notifications, and starts the retry timer if one fails temporarily. */
+/* Sends the pending notifications in order. If one fails temporarily, stops there and starts the
+ * retry timer. A notification that was sent, or that failed permanently, is cleared. */
 static void send_pending(uv_timer_t *retry)
 {
     for (int i = 0; i < NOTICES; i++) {

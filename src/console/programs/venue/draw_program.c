@@ -32,27 +32,33 @@ bool draw_is_local(int argc, char **argv)
     return false;
 }
 
-/* Calls the Lua verifier. Run this under lua_pcall(), with a struct draw_check as its argument. */
+/* Verifies a lottery draw by calling the Lua module console.verify_draw, and stores the result or
+ * the error in a struct draw_check. Run this function under lua_pcall(), with a pointer to that
+ * struct as its only argument. */
 static int call_verifier(lua_State *L)
 {
     struct draw_check *check = lua_touserdata(L, 1);
     spec_host_open(L);
+    /* Load the module, which returns the function verify(json, text, token, commitment,
+     * position). */
     lua_pushcfunction(L, spec_host_require);
     lua_pushliteral(L, "console.verify_draw");
     lua_call(L, 1, 1);
-    (void)lua_json_open(L, NULL);
+    (void)lua_json_open(L, NULL); /* Pushes the `json` table, the first argument. */
     lua_pushlstring(L, (const char *)check->file.data, check->file.len);
     lua_pushstring(L, check->token);
     lua_pushstring(L, check->commitment);
     lua_pushstring(L, check->position);
     lua_call(L, 5, 3);
-    /* The three results are the report as JSON, or else nil, an error message and an error code. */
-    if (lua_isstring(L, -3)) {
-        buf_put_str(&check->result, lua_tostring(L, -3));
+    /* On success, the first result is the report as JSON. On failure, it is nil, and the other two
+     * results are the error's message and code. */
+    const int report_index = -3, message_index = -2, code_index = -1;
+    if (lua_isstring(L, report_index)) {
+        buf_put_str(&check->result, lua_tostring(L, report_index));
     } else {
-        bool is_malformed = strcmp(lua_tostring(L, -1), "BADARG") == 0;
+        bool is_malformed = strcmp(lua_tostring(L, code_index), "BADARG") == 0;
         error_set(&check->error, is_malformed ? ERR_BADARG : ERR_CONFLICT, "%s",
-                  lua_tostring(L, -2));
+                  lua_tostring(L, message_index));
     }
     return 0;
 }
@@ -65,6 +71,7 @@ static void verify_file(struct draw_check *check, const char *path)
         error_set(&check->error, ERR_NOTFOUND, "cannot read %s: %s", path, strerror(errno));
         return;
     }
+    /* text_read() closes `in`. */
     int rc = text_read(in, path, TEXT_REFUSE_LEGACY, &check->file, &check->error);
     if (rc != 0) {
         return;
@@ -82,6 +89,8 @@ static void verify_file(struct draw_check *check, const char *path)
     lua_close(L);
 }
 
+/* Runs `usher verify-draw FILE [OPTION...]`, which checks a lottery draw without a cluster. Prints
+ * the report in the output format `format`, and returns the exit status. */
 int draw_main(const char *format, int argc, char **argv)
 {
     struct draw_check check = { .file = BUF_INIT, .result = BUF_INIT };

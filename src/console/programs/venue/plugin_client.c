@@ -1,13 +1,14 @@
-/* Implements `usher plugin check|test|install`, which use a folder on this machine.
- * The other verbs are passed to the cluster's `plugin` command (lua/commands/node/plugin.lua).
+/* Implements `usher plugin check|test|install`, which use a folder on this machine. The other
+ * subcommands are passed to the cluster's `plugin` command (lua/commands/node/plugin.lua).
  *
  * An installation has these steps:
- *   1 Read the files, load them in a local VM, and run the specs unless --no-test was given.
- *   2 Let the cluster check them and the settings, with a dry run.
- *   3 Show what the plugin asks for, and prompt unless --yes was given.
- *   4 Send `install-plugin --expect` with the revision that step 2 saw.
+ * - Read the plugin's files, load them in a local Lua VM, and run the plugin's tests unless
+ *   --no-test was given.
+ * - Send a dry run, so that the cluster checks the files and the settings.
+ * - Show the permissions that the plugin requests, and prompt unless --yes was given.
+ * - Send `install-plugin --expect` with the installed revision that the dry run reported.
  *
- * If a step fails, it prints an error and nothing is installed. */
+ * If a step fails, an error is printed and nothing is installed. */
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -64,7 +65,8 @@ static bool path_exists(const char *path)
     return stat(path, &s) == 0;
 }
 
-/* Returns whether the argument selects a shipped plugin, as NAME or usher:NAME. */
+/* Returns true if `word` is the name of a plugin that ships with Usher. Also returns true for any
+ * word that starts with "usher:", without checking that such a plugin exists. */
 static bool is_shipped(const char *word)
 {
     size_t n = strlen(COMMAND_QUALIFIER);
@@ -116,8 +118,8 @@ static int read_source(const char *word, struct buf *out, struct error *e)
 
 /* ---- Checking it locally ---- */
 
-/* Runs a parsed command against a temporary empty store. The store's feature level is first raised
- * to the one that plugins require. */
+/* Runs a parsed command against a temporary empty store. A store's feature level determines which
+ * kinds of data it accepts, so the level is first raised to the one that allows plugins. */
 static int evaluate_in_empty_store(struct policy *p, const struct call *call,
                                    struct policy_response *response, struct error *e)
 {
@@ -150,7 +152,9 @@ static int evaluate_in_empty_store(struct policy *p, const struct call *call,
 static int check_locally(const char *folder, struct span source, struct policy_response *response,
                          struct error *e)
 {
+    /* The random seed can be any constant, because the temporary store is discarded. */
     const struct policy_options o = { .seed = { 1, 2 } };
+    /* With --check, the command only loads the plugin and does not install it. */
     const struct span words[] = { span_of(INSTALL_COMMAND), source, span_of("--check") };
     struct registry *r = registry_new();
     struct policy *p = NULL;
@@ -171,13 +175,13 @@ static int check_locally(const char *folder, struct span source, struct policy_r
     return rc;
 }
 
-/* Prints a heading and the strings of the list in the response's JSON field `member`. Prints
- * nothing if that list is empty. */
-static void print_list(FILE *out, struct span response, const char *member, const char *heading)
+/* Prints `heading`, followed by a list of strings from the JSON object `response`. `key` is the
+ * name under which the list is stored. Prints nothing if the list is empty or missing. */
+static void print_list(FILE *out, struct span response, const char *key, const char *heading)
 {
     struct span list = SPAN_EMPTY;
     struct json_scan scan;
-    (void)json_find(response, member, &list);
+    (void)json_find(response, key, &list);
     json_scan_init(&scan, list);
     bool is_list = json_next(&scan) == JSON_LIST;
     /* The heading is printed only before the first item. */
@@ -203,7 +207,8 @@ static void print_permissions(FILE *out, struct span response, const char *state
     (void)json_find_string(response, "version", version, sizeof version);
     (void)fprintf(out, "%s %s %s\n", name, version, state);
     print_list(out, response, "permissions", "It asks to:\n");
-    /* "before" is the revision that is already installed, or 0 if the plugin is new. */
+    /* The JSON field "before" holds the revision that is already installed, or 0 if the plugin is
+     * new. */
     if (json_find_int(response, "before", 0) > 0) {
         print_list(out, response, "adds", "Of these, the upgrade adds:\n");
     }
@@ -250,7 +255,7 @@ static int test_program(int argc, char **argv)
 
 /* ---- Installing ---- */
 
-/* Runs the specs in a plugin's folder, and returns ERR_DENIED if they fail. */
+/* Runs the tests (*_spec.lua) in a plugin's folder, and returns ERR_DENIED if they fail. */
 static int require_passing_specs(const char *folder, struct error *e)
 {
     if (plugin_run_specs(folder, /*argc=*/0, /*argv=*/NULL, /*to_stderr=*/true) == EXIT_DONE) {
@@ -284,9 +289,12 @@ static int confirm_installation(struct error *e)
 static int send_installation(struct client *c, struct span source, int argc, char **argv,
                              struct buf *json, struct error *e)
 {
-    struct span *words = mem_must_alloc(((size_t)argc + 8) * sizeof *words), ignored;
-    bool yes = is_option_given(argc, argv, "--yes"),
-         dry_run = is_option_given(argc, argv, "--dry-run");
+    /* 8 is enough for the words that are added to `argv`: the command, the source, --author NAME,
+     * --yes and --expect REVISION. */
+    struct span *words = mem_must_alloc(((size_t)argc + 8) * sizeof *words);
+    struct span ignored;
+    bool yes = is_option_given(argc, argv, "--yes");
+    bool dry_run = is_option_given(argc, argv, "--dry-run");
     char revision[24];
     size_t n = 0;
     words[n++] = span_of(INSTALL_COMMAND);
@@ -301,10 +309,15 @@ static int send_installation(struct client *c, struct span source, int argc, cha
         words[n++] = span_of("--author");
         words[n++] = span_of(author_name());
     }
-    words[n] = span_of("--dry-run"); /* `n` is not advanced, so the real command omits this. */
+    /* Add --dry-run for the first call only. `n` is not incremented, so the words of the second
+     * call overwrite it. */
+    words[n] = span_of("--dry-run");
     int rc = client_call(c, n + 1, words, json, e);
+    /* The JSON field "before" holds the revision that is already installed, or 0 if there is
+     * none. */
     int64_t installed_revision = rc == 0 ? json_find_int(buf_span(json), "before", 0) : 0;
-    /* "already" means that the installation changes nothing, so there is nothing to confirm. */
+    /* The response has the field "already" if the installation would change nothing. The user then
+     * has nothing to confirm. */
     if (rc == 0 && !json_find(buf_span(json), "already", &ignored)) {
         print_permissions(stderr, buf_span(json),
                           installed_revision > 0 ? "replaces the installed revision"
@@ -373,8 +386,8 @@ static bool has_user_command(struct client *c, const char *wanted)
     char name[ID_BYTES_MAX];
     struct json_scan list;
     struct error ignored;
-    bool user_defined = false,
-         have_list = client_definitions(c, span_of("commands"), &json, &ignored) == 0;
+    bool user_defined = false;
+    bool have_list = client_definitions(c, span_of("commands"), &json, &ignored) == 0;
     json_scan_init(&list, buf_span(&json));
     have_list = have_list && json_next(&list) == JSON_LIST;
     while (have_list && json_next_element(&list, &command)) {
@@ -407,21 +420,29 @@ bool cluster_defines(const struct console_options *o, const char *name)
  * plugin check` on a folder or on a plugin that ships with Usher. */
 bool plugin_is_local(int argc, char **argv)
 {
-    return argc >= 2 &&
-           (strcmp(argv[0], "test") == 0 || (argc == 2 && strcmp(argv[0], "check") == 0)) &&
+    if (argc < 2) {
+        return false;
+    }
+    bool is_test_or_check =
+        strcmp(argv[0], "test") == 0 || (argc == 2 && strcmp(argv[0], "check") == 0);
+    /* A word with a slash counts as a folder even if the folder does not exist. */
+    return is_test_or_check &&
            (path_exists(argv[1]) || strchr(argv[1], '/') != NULL || is_shipped(argv[1]));
 }
 
-/* Runs `usher plugin VERB ...` and returns the exit status. `test` and `check` run locally (`o` is
- * then NULL), `install` reads local files first, and other verbs are sent to the cluster
- * unchanged. */
+/* Runs `usher plugin SUBCOMMAND ...`, and returns the exit status.
+ * - If `o` is NULL, the subcommand is `test` or `check`, and runs without a cluster.
+ * - `install PLUGIN` reads and checks the plugin on this machine, and then installs it in the
+ *   cluster.
+ * - Anything else is sent to the cluster unchanged. */
 int plugin_main(const struct console_options *o, int argc, char **argv)
 {
     if (o == NULL) {
         return strcmp(argv[0], "test") == 0 ? test_program(argc - 1, argv + 1)
                                             : check_program(argv[1], /*quiet=*/false);
     }
-    /* The argument of `install` is a folder or a plugin's name, unless it is JSON or an option. */
+    /* Handle `install` here if its first argument names a folder or a shipped plugin. If that
+     * argument is JSON or an option, the command is sent to the cluster unchanged. */
     if (argc > 1 && strcmp(argv[0], "install") == 0 && argv[1][0] != '{' && argv[1][0] != '-') {
         const struct client_options co = { .addresses = o->addresses,
                                            .user = o->user,
@@ -432,7 +453,8 @@ int plugin_main(const struct console_options *o, int argc, char **argv)
         if (client_open(&co, &c, &e) != 0) {
             return report_error(&e);
         }
-        /* If a policy or script defines its own command `plugin`, send the arguments to that. */
+        /* If the cluster has a user-defined command named `plugin`, skip the built-in installation.
+         * The code below then sends the arguments to the cluster unchanged. */
         bool builtin = !has_user_command(c, "plugin");
         int status = builtin ? install_program(c, o->format, argc - 1, argv + 1) : EXIT_DONE;
         client_close(c);
@@ -440,6 +462,8 @@ int plugin_main(const struct console_options *o, int argc, char **argv)
             return status;
         }
     }
+    /* Send `plugin ARGUMENT...` to the cluster. The 2 extra elements are for "plugin" and the
+     * terminating NULL. */
     char **words = mem_must_alloc(((size_t)argc + 2) * sizeof *words);
     words[0] = (char *)(uintptr_t) "plugin";
     memcpy(words + 1, argv, (size_t)argc * sizeof *words);
