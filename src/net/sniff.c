@@ -20,7 +20,8 @@ enum sniff sniff(const void *bytes, size_t len, size_t *need)
         *need = 1;
         return SNIFF_MORE;
     }
-    /* Compare as many bytes as have arrived. After a partial match, more bytes are needed. */
+    /* A connection from another node starts with TRANSPORT_MAGIC. Compare as many bytes as have
+     * arrived. After a partial match, more bytes are needed. */
     size_t compared = len < TRANSPORT_MAGIC_BYTES ? len : TRANSPORT_MAGIC_BYTES;
     if (memcmp(p, TRANSPORT_MAGIC, compared) == 0) {
         *need = TRANSPORT_MAGIC_BYTES;

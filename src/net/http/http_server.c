@@ -13,7 +13,8 @@
 /* Returns the number of open HTTP connections. */
 size_t http_connections(const struct http *h) { return h->count; }
 
-/* Periodically checks every connection for timeouts and evicts expired list pages. */
+/* Runs periodically. Checks every connection for timeouts, and frees the prefetched pages of
+ * paginated lists that have expired. */
 static void on_sweep(void *arg)
 {
     struct http *h = arg;
@@ -115,8 +116,8 @@ int http_new(const struct http_options *o, struct http **out, struct error *e)
     return 0;
 }
 
-/* Returns true if the connection is streaming a response and its user's account has been removed or
- * changed by a reload. */
+/* Returns true if the connection is streaming a response to a user whose account a configuration
+ * reload has removed or changed. */
 static bool has_retired_stream(const struct http_conn *c)
 {
     for (const struct http_exchange *x = c->pipeline.first; x != NULL; x = x->next) {
@@ -157,6 +158,8 @@ void http_drain(struct http *h, void (*cb)(void *arg), void *arg)
     h->o.env->ops->defer(h->o.env, &h->end);
 }
 
+/* Closes every connection immediately, and cancels the callback of a pending http_drain(). Once the
+ * connections and background jobs have ended, on_end() frees the server and calls `cb`. */
 void http_close(struct http *h, void (*cb)(void *arg), void *arg)
 {
     ASSERT(!h->closing);

@@ -1,5 +1,6 @@
-/* The shop's view of an order that a command returned (see docs/reference/responses.md): the fields
- * that the shop needs, and a filter for showing the order to guests. */
+/* Helps the shop handle an order that a command returned (see docs/reference/responses.md). These
+ * functions extract the fields that the shop needs, and filter the order's JSON before guests see
+ * it. */
 #ifndef USHER_NET_SHOWN_ORDER_H
 #define USHER_NET_SHOWN_ORDER_H
 
@@ -16,10 +17,10 @@ struct shown_order {
     unsigned seats;      /* Number of seats, including standing places. */
 };
 
-/* Fills `out` from a response's metadata (command/answer_facts.h). Returns false if the response is
- * not an order. */
+/* Fills `out` from the order details that the service attaches to the response `a`
+ * (command/answer_facts.h). Returns false if the response is not an order. */
 bool shown_order_read(const struct answer *a, struct shown_order *out);
-/* Appends the order's whole JSON, with "mine":true. */
+/* Appends the order's whole JSON for its buyer, and adds the member "mine":true. */
 void shown_order_put_own(struct buf *out, struct span json);
 /* Appends the order's JSON with only the members named in `fields`. `fields` is a NULL-terminated
  * list, or NULL for no members. */

@@ -10,6 +10,8 @@
 #define SPARE_MAX       8192
 #define SPARE_BYTES_MAX 4096 /* Larger buffers are freed instead of pooled. */
 
+/* Returns an empty request that belongs to no connection yet, or NULL if out of memory. Reuses a
+ * spare request if there is one. */
 struct resp_request *request_new(struct resp *r)
 {
     struct resp_request *req = r->spare;
@@ -104,6 +106,7 @@ void resp_complete(struct resp_request *req)
 {
     struct resp_conn *c = req->conn;
     req->state = REQUEST_DONE;
+    /* `part` is true for one of the commands inside an EXEC or BATCH. */
     if (req->part) {
         c->parts_running--;
     }
@@ -124,6 +127,7 @@ void resp_collect_responses(struct resp_conn *c)
             c->out.failed = true;
         }
         buf_put(&c->out, req->response.data, req->response.len);
+        /* The bytes of a pub/sub message now count as buffered output instead of as queued. */
         if (req->push) {
             c->pushed_queued -= req->response.len;
             c->pushed_out += req->response.len;

@@ -11,9 +11,9 @@ enum verb_flags {
     VERB_QUEUED = 1,
     VERB_IMMEDIATE = 2,  /* Between MULTI and EXEC, this command runs instead of being queued. */
     VERB_SUBSCRIBED = 4, /* Allowed on a RESP2 connection that has subscriptions. */
-    VERB_YIELDS = 8,     /* A policy command with the same name takes precedence. */
+    VERB_YIELDS = 8,     /* A user-defined command with the same name takes precedence. */
     /* The RESP server handles this command itself only if the first argument has the form
-     * `event:ID`. Otherwise the request goes to the registered command of the same name. */
+     * `event:ID`. Otherwise the service runs its own command of the same name. */
     VERB_EVENTS = 16,
 };
 
@@ -31,8 +31,8 @@ struct resp_verb {
 /* Returns the verb at position `i` of the table, or NULL if `i` is past the last verb. */
 const struct resp_verb *verb_at(size_t i);
 const struct resp_verb *verb_named(struct span name);
-/* Returns the protocol-level command (such as PING) that `req` names, or NULL if the request is for
- * a registered command and should go to the service. */
+/* Returns the protocol-level command (such as PING) that `req` names. Returns NULL if the RESP
+ * server does not handle the request itself and should submit it to the service. */
 const struct resp_verb *verb_find(const struct resp_conn *c, const struct resp_request *req);
 /* Checks the user's access level and the number of arguments. Returns 0 or an error code. */
 int verb_check(const struct resp_conn *c, const struct resp_verb *v, const struct resp_request *req,

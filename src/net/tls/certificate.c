@@ -24,6 +24,7 @@ void certificate_free(struct certificate *c)
     memset(c, 0, sizeof *c);
 }
 
+/* Converts `t` to Unix seconds. Returns 0 if `t` is invalid. */
 static int64_t unix_time(const ASN1_TIME *t)
 {
     struct tm tm;
@@ -41,6 +42,7 @@ static int no_passphrase(char *out, int cap, int writing, void *arg)
     return -1;
 }
 
+/* Opens a PEM file for reading. On failure, sets `e` and returns NULL. */
 static BIO *open_pem(const char *path, struct error *e)
 {
     errno = 0;
@@ -103,6 +105,8 @@ static int read_key(const char *path, struct certificate *out, struct error *e)
                : error_set(e, ERR_BADARG, "%s contains no private key in PEM format", path);
 }
 
+/* Reads a certificate chain and its private key from the PEM files at the paths `certificate` and
+ * `key`, and checks that the two match. */
 int certificate_read(const char *certificate, const char *key, struct certificate *out,
                      struct error *e)
 {
@@ -146,12 +150,14 @@ bool certificate_add_extension(X509 *x, X509 *issuer, int nid, const char *value
     X509V3_CTX ctx;
     X509V3_set_ctx(&ctx, issuer, x, NULL, NULL, 0);
     X509_EXTENSION *extension = X509V3_EXT_conf_nid(NULL, &ctx, nid, value);
+    /* The position -1 appends the extension after the existing ones. */
     bool ok = extension != NULL && X509_add_ext(x, extension, -1) == 1;
     X509_EXTENSION_free(extension);
     return ok;
 }
 
-/* Writes the subject alternative names in OpenSSL's syntax: "DNS:localhost,IP:127.0.0.1,...". */
+/* Writes the subject alternative names as a NUL-terminated string in OpenSSL's syntax:
+ * "DNS:localhost,IP:127.0.0.1,...". The loopback names are always included, followed by `names`. */
 static void put_alt_names(struct buf *b, const char *const *names)
 {
     struct in6_addr ip;
@@ -186,7 +192,9 @@ int certificate_issue(const struct authority *a, const char *const *names, int64
          ASN1_TIME_set(X509_getm_notBefore(out->leaf), now_s - DAY_S) != NULL &&
          ASN1_TIME_set(X509_getm_notAfter(out->leaf), now_s + CERTIFICATE_DAYS * DAY_S) != NULL &&
          X509_set_issuer_name(out->leaf, X509_get_subject_name(a->certificate)) == 1 &&
-         X509_set_pubkey(out->leaf, out->key) == 1 &&
+         X509_set_pubkey(out->leaf, out->key) == 1;
+    /* Restrict the certificate to TLS servers with the given names, and then sign it. */
+    ok = ok &&
          certificate_add_extension(out->leaf, a->certificate, NID_basic_constraints,
                                    "critical,CA:FALSE") &&
          certificate_add_extension(out->leaf, a->certificate, NID_key_usage,

@@ -20,10 +20,11 @@ struct tls;
 
 struct tls_options {
     struct env *env; /* The I/O environment of the underlying streams. */
-    /* Paths of PEM files. If NULL, the CA derived from `secret` issues a certificate. */
+    /* The paths of the PEM files. If they are NULL, the cluster's own certificate authority issues
+     * a certificate. That authority is derived from `secret`. */
     const char *certificate, *key;
     struct span secret; /* The cluster secret. */
-    /* NULL-terminated host names and IP addresses for an issued certificate. */
+    /* A NULL-terminated list of the host names and IP addresses to put in an issued certificate. */
     const char *const *names;
 };
 /* Creates the TLS state and copies all options. This call blocks, so use it only at startup. On
@@ -49,7 +50,8 @@ int64_t tls_expires_s(const struct tls *t);
 
 /* ---- Streams -------------------------------------------------------------------------------- */
 
-/* Describes where a connection came from. It is passed back unchanged to tls_first_cb. */
+/* Describes where a connection came from. tls_accept() passes this struct unchanged to its
+ * tls_first_cb callback. */
 struct tls_origin {
     /* `web` is true for the HTTP port, and `local` for a client with a loopback address. */
     bool web, local;

@@ -1,9 +1,9 @@
 /* The file format of the webhook backlog, shared by its writer and its readers.
  *
- * A file is a sequence of records. Each has a length (u32), a hash64 of the rest (u64) and a type
- * byte. A file starts with a HEAD record, which contains two log indices, `from` and `unknown`.
- * This file and the later files hold all messages of the log entries after `from`. If `unknown` is
- * lower than `from`, the messages of the entries between the two are lost. */
+ * A backlog file is a sequence of records. Each record starts with a length (u32), a hash64 of the
+ * rest (u64) and a type byte. The first record of a file is a header record (RECORD_HEAD), which
+ * contains a log index, `from`. That backlog file and the newer ones together hold all messages of
+ * the log entries after `from`. */
 #ifndef USHER_NET_BACKLOG_FILES_H
 #define USHER_NET_BACKLOG_FILES_H
 
@@ -12,17 +12,20 @@
 #include "net/webhooks/change_messages.h"
 
 enum backlog_record {
-    /* A header record, which starts a file or marks a gap of lost messages. It holds two log
-     * indices, `from` and `unknown`, and the number of earlier messages of each kind. The messages
-     * that follow belong to the log entries after `from`. If `unknown` is lower than `from`, the
-     * messages in between are lost. */
+    /* A header record, which starts a file or marks a gap of lost messages. It holds:
+     * - `from`, a log index. The messages that follow belong to the log entries after `from`.
+     * - `unknown`, the log index at which a gap starts. If it is lower than `from`, the messages of
+     *   the log entries between the two are lost. Otherwise there is no gap.
+     * - The number of earlier messages of each kind. */
     RECORD_HEAD = 1,
-    RECORD_MESSAGE, /* Holds a message's index, number, event, kind and body. */
+    /* A webhook message: its log index, its position within that log entry, its event, its kind and
+     * its body. */
+    RECORD_MESSAGE,
     /* A progress record, which holds a log index and an optional time. All messages up to that log
      * index precede this record. */
     RECORD_REACH
 };
-#define RECORD_HEAD_BYTES  12  /* The size of a record's length and hash. */
+#define RECORD_HEAD_BYTES  12  /* The bytes that a record's length and hash fields occupy. */
 #define RECORD_START_BYTES 160 /* An upper bound for the size of a HEAD record. */
 
 struct backlog_file {
@@ -32,10 +35,10 @@ struct backlog_file {
 
 /* A decoded record. The message body points into the input. */
 struct backlog_entry {
-    /* `record` is the kind of record (enum backlog_record), or 0 if decoding failed. After a
-     * failure, `wanted` is the record's full size if more bytes must be read, or 0 if the record is
-     * damaged. */
+    /* The kind of record (enum backlog_record), or 0 if decoding failed. */
     int record;
+    /* After decoding failed: the record's full size if more bytes must be read, or 0 if the record
+     * is damaged. */
     size_t wanted;
     uint64_t from, unknown;
     uint64_t totals[MESSAGE_KINDS];
@@ -61,17 +64,20 @@ struct backlog {
     size_t count;
     uint64_t totals[MESSAGE_KINDS]; /* The number of messages ever added, by kind. */
     uint64_t reached;
-    bool closed; /* The newest file must not be extended, because it is damaged or being purged. */
+    /* True if the writer must start a new file, because the newest one is damaged or is being
+     * rewritten to remove personal data. */
+    bool closed;
     /* True while a purge rewrites files. No backlog file may be deleted during that time, because
      * the purge could then recreate the deleted file. */
     bool purging;
     struct backlog_writer *writer; /* The writer's state, which is private to backlog.c. */
 };
 
-/* Prepares the removal of erased personal data (a purge) by making the writer stop using the files
- * that hold the messages up to log entry `index`. Call it with the same pointers until it returns
- * true. The purge may then rewrite the files with IDs from *first up to, but not including, *end.
- * Sets b->purging. */
+/* Makes the writer stop using the files that hold the messages up to log entry `index`, so that the
+ * caller can remove erased personal data from those files. Sets b->purging.
+ *
+ * Returns true once the files with IDs from *first to *end - 1 may be rewritten. Until then, call
+ * this function again with the same `first` and `end`, and leave their values unchanged. */
 bool backlog_freeze(struct backlog *b, uint64_t index, uint64_t *first, uint64_t *end);
 /* Recalculates the checksum of a record whose `len` bytes were changed in place. */
 void record_rehash(char *record, size_t len);
@@ -81,14 +87,15 @@ void backlog_path(const char *dir, uint64_t id, char out[BACKLOG_PATH_BYTES]);
 /* Reads the header record of the backlog file f->id into `f`. This call blocks. Returns ERR_CORRUPT
  * if the file has no valid header record.
  *
- * If `whole` is true, it also scans the other records and cuts off an incomplete one at the end of
- * the file. It then stores the last log index that the file covers in *reached, and the message
- * counts by kind in `totals`. */
+ * If `whole` is true, the function also:
+ * - Scans the other records, and removes an incomplete record from the end of the file.
+ * - Sets *reached to the last log index that the file covers.
+ * - Fills `totals` with the number of messages of each kind. */
 int backlog_file_read(struct env *env, const char *dir, struct backlog_file *f, bool whole,
                       uint64_t *reached, uint64_t totals[MESSAGE_KINDS], struct error *e);
 
-/* Truncates a file and syncs it immediately. Without the sync, a power loss could make the removed
- * bytes reappear after newer records. */
+/* Truncates a file to the length `bytes`, and syncs it immediately. Without the sync, a power loss
+ * could make the removed data reappear at the end of the file, behind newer records. */
 int backlog_file_cut(struct env *env, struct env_file *f, uint64_t bytes, struct error *e);
 
 #endif

@@ -1,26 +1,28 @@
-/* Reads a backlog through a cursor. */
+/* Reads the backlog, which is the on-disk queue of webhook messages. Each reader keeps its position
+ * in a cursor. */
 #ifndef USHER_NET_BACKLOG_READ_H
 #define USHER_NET_BACKLOG_READ_H
 
 #include "net/webhooks/backlog.h"
 
 struct backlog_cursor {
-    uint64_t index; /* All log entries before this one have been read. */
-    /* The position of the next unread message within the log entry `index`, or UINT32_MAX if all
-     * messages of that entry have been read. */
+    uint64_t index; /* A Raft log index. The messages of all earlier log entries have been read. */
+    /* One log entry can produce several messages. This is the position of the next unread one among
+     * the messages of the log entry `index`, or UINT32_MAX if all of them have been read. */
     uint32_t number;
     uint64_t file, at; /* The ID of the current file, and the offset of the next record in it. */
-    /* The timestamp for the next messages. It comes from the last progress (REACH) record that was
-     * read. */
+    /* The timestamp to assign to the messages that are read next. It comes from the most recently
+     * read progress record (RECORD_REACH). */
     uint64_t time_ms;
-    /* The size of the next record if the last read was too small to hold it, and otherwise 0. */
+    /* Normally 0. If the next record did not fit into the last chunk that was read, this is the
+     * record's size, so that the next read can cover it. */
     size_t wanted;
-    /* `begun` is true once `file` and `at` are set. `jumped` is true if records may have been
-     * skipped since the last header record. */
+    /* `begun` is true once `file` and `at` are set. `jumped` is true if the reader may have skipped
+     * records because a file was missing or damaged. The next header record resets `jumped`. */
     bool begun, jumped;
     uint64_t totals[MESSAGE_KINDS]; /* The number of messages before the cursor, by kind. */
 };
-/* Positions the cursor after the entry `index`. */
+/* Positions the cursor after the last message of the log entry `index`. */
 void backlog_cursor_init(struct backlog_cursor *p, uint64_t index);
 /* Returns the index of the newest log entry whose messages have all been read. */
 uint64_t backlog_cursor_index(const struct backlog_cursor *p);

@@ -1,24 +1,26 @@
-/* Finds the effect that caused each change of an order, so that its webhook message gets the right
- * type.
+/* Finds out what caused each change of an order, so that the webhook message gets the right type.
+ * The cause is an effect, which is a state change recorded in the log. This file keeps a list of
+ * the effects that concern orders, and calls each element an "act".
  *
- * A policy may amend an order's metadata, price and fields after the effect that created or changed
- * the order. Such an amendment is reported in the same message as that effect. An amendment without
- * an earlier effect on the order counts as a separate change. */
+ * A transaction may create or change an order, and then amend its metadata, price or fields. Such
+ * an amendment is reported in the same message as the earlier effect. If the transaction has no
+ * earlier effect on that order, the amendment counts as a separate change. */
 #include "net/webhooks/order_acts.h"
 
 #include <string.h>
 
 #include "store/order_fields.h"
 
-/* One recorded effect on an order. It is encoded as a u32 transaction number, a u8 effect and the
- * order's ID. Two kinds of effect have more data:
- * - EFFECT_AMEND adds the metadata and the price, each preceded by a flag, and then `belongs`.
- *   `belongs` is true if an earlier effect of the same transaction changed the same order.
- * - EFFECT_ORDER_FIELDS adds its patch and the booking time. It never causes a message of its
- *   own. */
+/* One recorded effect (state change) on an order. It is encoded as the transaction number (u32),
+ * the kind of effect (u8) and the order's ID. Two kinds have more data:
+ * - EFFECT_AMEND adds `has_metadata`, `metadata`, `has_price`, `price` and `belongs`. `belongs` is
+ *   true if an earlier effect of the same transaction changed the same order.
+ * - EFFECT_ORDER_FIELDS adds `patch`, which holds the changed fields, and `booked_ms`. This kind
+ *   never causes a webhook message of its own. */
 struct order_act {
     uint32_t transaction;
-    uint8_t effect; /* An enum effect_kind, or ACT_STEP. */
+    /* An enum effect_kind, or ACT_STEP for an intermediate change that needs no webhook message. */
+    uint8_t effect;
     struct span order, metadata, patch;
     uint64_t booked_ms;
     int64_t price;
@@ -50,7 +52,8 @@ static bool next_act(struct reader *r, struct order_act *out)
 
 /* ---- Writing --------------------------------------------------------------------------------- */
 
-/* Starts recording the effects of the next transaction in the log entry. */
+/* Starts a new transaction of the log entry. Later calls of acts_put() record the state changes of
+ * that transaction. */
 void acts_begin(struct order_acts *a)
 {
     a->transaction++;
@@ -74,10 +77,13 @@ static void put_amendment(struct order_acts *a, const struct effect *f)
     bool already_changed = false;
     reader_init(&r, a->list.data + a->begin, a->list.len - a->begin);
     while (!already_changed && next_act(&r, &earlier)) {
+        /* EFFECT_ORDER_FIELDS does not count, because it causes no webhook message that could
+         * include this change. */
         already_changed = earlier.effect != EFFECT_ORDER_FIELDS && span_eq(earlier.order, f->id);
     }
     put_act(a, EFFECT_AMEND, f->id);
-    /* The metadata and the price each follow a flag that says whether the effect sets them. */
+    /* Write the metadata and then the price. Before each value, write a flag that is true if the
+     * effect sets that value. */
     buf_put_u8(&a->list, (f->set & SET_METADATA) != 0);
     buf_put_span(&a->list, f->text);
     buf_put_u8(&a->list, (f->set & SET_PRICE) != 0);
@@ -85,7 +91,8 @@ static void put_amendment(struct order_acts *a, const struct effect *f)
     buf_put_u8(&a->list, already_changed);
 }
 
-/* Records an effect if it changes an order, and ignores it otherwise. */
+/* Records the effect (state change) `f` if it changes an order, and ignores it otherwise. f->id is
+ * the order's ID. f->id2 is the second order of a split or a seat swap. */
 void acts_put(struct order_acts *a, const struct effect *f)
 {
     switch (f->kind) {
@@ -95,7 +102,7 @@ void acts_put(struct order_acts *a, const struct effect *f)
         buf_put_span(&a->list, f->fields);
         buf_put_varint(&a->list, f->time_ms);
         break;
-    /* A reinstated order is reported like a new one. */
+    /* EFFECT_REINSTATE books an order of a removed event again. It is reported like a new order. */
     case EFFECT_REINSTATE: put_act(a, EFFECT_TAKE, f->id); break;
     case EFFECT_TAKE:
     case EFFECT_CONFIRM:
@@ -106,8 +113,9 @@ void acts_put(struct order_acts *a, const struct effect *f)
         put_act(a, f->kind, f->id2);
         break;
     case EFFECT_RESEAT:
-        /* In a swap, the first order releases its seats before the second order moves, and gets its
-         * new seats afterwards. The release is an intermediate step without a message. */
+        /* If f->id2 is set, two orders swap seats in three steps. The first order releases its
+         * seats, the second order moves, and the first order gets its new seats. The first step
+         * causes no webhook message. */
         if (f->id2.len > 0) {
             put_act(a, ACT_STEP, f->id);
             put_act(a, f->kind, f->id2);
@@ -141,15 +149,17 @@ static const struct order *apply_act(struct order_acts *a, const struct order *o
     /* The cast is safe, because malloc() aligns the buffer. */
     struct order *copy = (struct order *)(void *)b->data;
     copy->price = act->has_price ? act->price : o->price;
+    /* A change of fields may also set the booking time. 0 keeps the existing time. */
     copy->booked_ms = act->booked_ms != 0 ? act->booked_ms : o->booked_ms;
     copy->metadata_len = (uint32_t)metadata.len;
     copy->fields_len = (uint32_t)(b->len - fields_start);
     return copy;
 }
 
-/* Returns the order `o` with the later changes that the same transaction made to its metadata,
- * price and fields. The reader `r` points just past the recorded effect that produced `o`. The
- * search stops at the first effect that changes this order in any other way. */
+/* Applies the amendments that `transaction` went on to make to the order `o`, and returns the
+ * resulting order. An amendment is a change of metadata, price or fields. `r` reads the recorded
+ * effects that follow the one that produced `o`. The function stops at the first effect that
+ * changes this order in any other way. */
 static const struct order *amend(struct order_acts *a, const struct order *o, struct reader r,
                                  uint32_t transaction)
 {
@@ -166,11 +176,14 @@ static const struct order *amend(struct order_acts *a, const struct order *o, st
     return o;
 }
 
-/* *o is an order as it was after one change. Finds the recorded effect that caused this change, and
- * returns the effect's kind. Also updates *o with later changes of metadata, price and fields from
- * the same transaction. Returns 0 if no effect matches, and ACT_STEP if this version needs no
- * webhook message of its own. `same_seats` is true if this version has the same seats as the
- * previous one. */
+/* Finds the recorded effect (state change) that produced *o, which is one version of an order. Pass
+ * `same_seats` as true if this version has the same seats as the previous version.
+ *
+ * Returns the effect's kind, or 0 if no effect matches. Returns ACT_STEP if this version needs no
+ * webhook message of its own.
+ *
+ * If the same transaction then changed the order's metadata, price or fields, *o is replaced by a
+ * copy that includes those changes. */
 int acts_find_cause(struct order_acts *a, bool same_seats, const struct order **o)
 {
     struct reader r;
@@ -178,13 +191,14 @@ int acts_find_cause(struct order_acts *a, bool same_seats, const struct order **
     reader_init(&r, a->list.data + a->taken, a->list.len - a->taken);
     while (next_act(&r, &act)) {
         bool changes_seats = act.effect != EFFECT_AMEND && act.effect != EFFECT_GIVE;
-        /* Take the next effect on this order that can explain the change. An effect that leaves the
-         * seats alone cannot explain a version with different seats. */
+        /* Look for the next effect on this order that could have produced this version. If the
+         * seats differ from the previous version, only an effect that changes seats qualifies. */
         if (act.effect != EFFECT_ORDER_FIELDS && (changes_seats || same_seats) &&
             span_eq(act.order, order_id(*o))) {
             a->taken = a->list.len - reader_left(&r);
-            /* `belongs` marks an amendment that was already reported with an earlier effect of the
-             * same transaction. */
+            /* If act.belongs is true, this effect only amends an order that the same transaction
+             * changed earlier. The message for that earlier change already includes the
+             * amendment. */
             *o = act.belongs ? *o : amend(a, *o, r, act.transaction);
             return act.belongs ? ACT_STEP : act.effect;
         }
@@ -192,7 +206,8 @@ int acts_find_cause(struct order_acts *a, bool same_seats, const struct order **
     return 0;
 }
 
-/* Frees the recorded effects. Returns false if any were lost for lack of memory. */
+/* Frees the buffers of `a`. Returns false if memory ran out while order changes were being recorded
+ * or applied. */
 bool acts_free(struct order_acts *a)
 {
     bool complete = !a->list.failed && !a->amended[0].failed && !a->amended[1].failed;

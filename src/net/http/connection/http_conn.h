@@ -60,8 +60,8 @@ struct http_exchange {
     bool metrics_only;               /* The request's API key may read /metrics and nothing else. */
     struct buf headers;              /* Response headers in addition to the standard ones. */
     struct buf response;             /* Buffers the response while earlier exchanges are pending. */
-    /* The size of this request in bytes, as last added to the memory totals of its connection and
-     * of the server. */
+    /* The number of bytes that this request currently adds to the memory totals of its connection
+     * and of the server. */
     size_t held;
     enum http_cache cache;
     bool submitted, done;
@@ -94,8 +94,9 @@ struct http_work {
 
 struct login_job;
 
-/* What a connection is used for. When the node needs room, it closes the idle connections first,
- * then the guests' streams, and then the slow clients (http_capacity.c). */
+/* What a connection is used for. To make room for new connections, the node closes idle connections
+ * first, then those that stream to shop guests, and then those of slow clients
+ * (http_capacity.c). */
 enum conn_use {
     CONN_CLOSED,
     CONN_IDLE,
@@ -127,8 +128,9 @@ struct http_conn {
      * been sent at the last timeout check. */
     uint64_t written, sent;
     uint64_t sent_ms; /* Time at which `sent` last increased. */
-    /* The times at which the current request and its headers began to arrive. Each is 0 once that
-     * part is complete. */
+    /* Both hold the time at which the current request began to arrive, for its two timeouts.
+     * `head_start_ms` is reset to 0 when the headers are complete, and `request_start_ms` when the
+     * whole request is. */
     uint64_t request_start_ms, head_start_ms;
     uint64_t idle_ms; /* Time at which the connection became idle or sent its FIN. */
     /* `seen_index` is the newest log index that this connection has seen. It ensures that the
@@ -148,7 +150,7 @@ struct http {
     struct http_options o;
     struct http_conn *conns;
     size_t count;
-    size_t queued; /* Total output of all connections that clients have not read yet. */
+    size_t queued; /* Bytes of output that clients have not read yet, over all connections. */
     size_t held;   /* Total size of all requests that are being read or processed. */
     struct http_exchange *spare;
     size_t spare_count;
@@ -160,8 +162,9 @@ struct http {
     QUEUE(struct login_job) login_jobs;
     char date[32]; /* Cached value of the Date header. */
     uint64_t date_s;
-    /* The cached OpenAPI 3.1 and 3.2 documents. `openapi_of` is the command registry's change count
-     * when they were built. They are rebuilt when that count changes. */
+    /* The cached OpenAPI 3.1 and 3.2 documents. The command registry counts its changes, and
+     * `openapi_of` is the count for which the documents were built. They are rebuilt when the
+     * registry's count differs. */
     struct buf openapi[2];
     uint64_t openapi_of;
     /* One cache entry for each element of page_files (http_page.c). */
@@ -170,19 +173,23 @@ struct http {
     struct layout_cache *layouts;
     struct cached_page *cached_pages; /* Prefetched pages of lists, newest first (http_paging.c). */
     struct visitors *visitors;
-    struct shared_response *shared_responses; /* See http_shop_shared.c. NULL until first used. */
-    struct config_guest_limits guest_limits;  /* From `o.web`, or from the last reload. */
-    /* A counter that numbers the requests of shop guests. While a request runs, its seats count
-     * toward the guest's quota as a temporary hold, and the number identifies that hold. */
+    /* Cached responses that are the same for every shop guest (http_shop_shared.c). NULL until
+     * first used. */
+    struct shared_response *shared_responses;
+    /* The limits for shop guests, as configured at startup or by the last reload. */
+    struct config_guest_limits guest_limits;
+    /* A counter that gives each request of a shop guest a unique number. While such a request runs,
+     * the seats that it asks for count toward the guest's quota. The number identifies that
+     * temporary quota entry. */
     uint64_t shop_holds;
     struct proxies *proxies;
     struct route_rates *route_rates; /* Rate counters of plugin routes, or NULL until first used. */
     struct buf route_text;           /* Scratch space for passing a request to a plugin. */
     struct login_throttle *throttle; /* Counts failed logins. NULL until the first login. */
-    /* The second, on the monotonic clock, of the most recent failed login. */
+    /* The time of the most recent failed login, in whole seconds of the monotonic clock. */
     uint64_t failures_second;
-    /* The number of failed logins in the second `failures_second`. It is used to limit how many
-     * failures are logged per second. */
+    /* The number of failed logins in the one-second interval that starts at `failures_second`. It
+     * is used to limit how many failures are logged per second. */
     unsigned failures_logged;
     /* Called just before an exchange is freed, to free the state that endpoints attached to it. */
     void (*exchange_cleanup)(struct http_exchange *x);
@@ -196,7 +203,8 @@ struct http {
     void *arg;
 };
 
-/* The following functions are grouped by file. Each file calls only the files listed before it. */
+/* The following functions are grouped by the source file that defines them. A source file calls
+ * only functions of its own group and of the groups above it. */
 
 /* http_exchange.c */
 /* Schedules sending the connection's output at the end of this event loop iteration. */
@@ -239,8 +247,9 @@ void exchange_submit(struct http_exchange *x, exchange_result_fn on_result);
  * bytes in the value become spaces. */
 void response_add_header(struct http_exchange *x, const char *name, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
-/* These two functions do the same without printf(), for headers that nearly every response has.
- * Call the first, append the value to x->headers, and pass the first's result to the second. */
+/* Adds a header without the cost of printf(), for headers that nearly every response has. Call
+ * response_begin_header(), append the header's value to x->headers, and then call
+ * response_end_header() with the offset that response_begin_header() returned. */
 size_t response_begin_header(struct http_exchange *x, const char *name);
 void response_end_header(struct http_exchange *x, size_t value_at);
 void respond(struct http_exchange *x, int status, const char *type, struct span body);
@@ -254,9 +263,9 @@ void respond_chunked(struct http_exchange *x, int status, const char *type);
  * response and completes the exchange. */
 void respond_chunk(struct http_exchange *x, struct span text);
 void respond_json(struct http_exchange *x, struct span json);
-/* response_add_etag() adds an ETag header derived from `hash` and stores the tag for
- * respond_if_not_modified(). */
 #define ETAG_BYTES 24
+/* Adds an ETag header derived from `hash`. Also stores its value in `tag`, which the caller can
+ * pass to respond_if_not_modified(). */
 void response_add_etag(struct http_exchange *x, uint64_t hash, char tag[ETAG_BYTES]);
 /* If If-None-Match contains `tag`, responds with 304 and returns true. */
 bool respond_if_not_modified(struct http_exchange *x, const char *tag);
@@ -265,7 +274,8 @@ bool accepts_gzip(const struct http_exchange *x);
 /* Appends `text` compressed with gzip. A megabyte takes about 20 ms, so compress large texts on a
  * background thread. Sets out->failed if out of memory. */
 void gzip_put(struct buf *out, struct span text);
-/* Sends an RFC 9457 error response. If `status` is 0, it is derived from the error code. */
+/* Sends an RFC 9457 error response. If `status` is 0, the HTTP status is derived from the error
+ * code. `fields` holds extra JSON members for the body. */
 void respond_problem(struct http_exchange *x, int status, const struct error *e,
                      struct span fields);
 void respond_error(struct http_exchange *x, int status, int code, const char *hint, const char *fmt,
@@ -275,25 +285,28 @@ void respond_continue(struct http_exchange *x);
 void put_problem(struct buf *b, int status, const struct error *e, struct span fields);
 int problem_status(const struct error *e, bool has_key);
 
-/* http_guard.c: decides whether to accept a request before its body is read, and sets x->user.
- * Returns false if the request has already received a response, or if its credentials are still
- * being checked (conn->login). */
+/* http_guard.c */
+/* Decides whether to accept a request before its body is read, and sets x->user. Returns false if a
+ * response has already been sent, or if the credentials are still being checked in the
+ * background. */
 bool guard_accepts(struct http_exchange *x);
-/* Returns true if a local request without credentials can have admin access. */
+/* Returns true if the configuration gives local clients admin access without a login. */
 bool guard_trusts_local(const struct http *h);
 
-/* http_login.c: authenticates the request. Returns false if it rejected the request, or if
- * conn->login is checking the credentials and will resume the request later. */
+/* http_login.c */
+/* Authenticates the request. Returns false if the request was rejected, or if a background job
+ * (conn->login) is checking the credentials. That job resumes the request later. */
 bool login_check(struct http_exchange *x);
 /* Detaches a closing connection from its pending login check. */
 void login_detach(struct http_conn *c);
 
-/* http_proxy.c: these functions describe the request as the client sent it to a reverse proxy.
- * Returned spans are valid as long as the exchange. */
-/* Parses the settings `web.proxies` and `web.url`. `web` may be NULL. Otherwise it must outlive
- * *out. The caller frees *out with mem_free(). Returns 0, ERR_BADARG or ERR_NOMEM. */
+/* http_proxy.c: behind a reverse proxy, these functions return the details of the client's original
+ * request, such as its address and host. Returned spans are valid until the exchange is freed. */
+/* Parses the settings `web.proxies` and `web.url` into *out, which the caller frees with
+ * mem_free(). The parameter `web` must be NULL or outlive *out. Returns 0, ERR_BADARG or
+ * ERR_NOMEM. */
 int proxies_new(const struct config_web *web, struct proxies **out, struct error *e);
-/* Returns true if the profile sets `web.proxies` or `web.url`. */
+/* Returns true if the configuration sets `web.proxies` or `web.url`. */
 bool proxy_expected(const struct http *h);
 /* Returns the host of `web.url`, or an empty span. */
 struct span proxy_configured_host(const struct http *h);
@@ -308,7 +321,8 @@ struct span proxy_host(const struct http_exchange *x);
 /* Returns the path prefix that precedes the node's own paths in links, such as "/tickets". It is
  * empty if the node is at the root or does not know its prefix. */
 struct span proxy_prefix(const struct http_exchange *x);
-/* Removes the path of `web.url` from x->in.path if the proxy has not done so. */
+/* Removes the prefix from x->in.path if the reverse proxy has not removed it. The prefix is the
+ * path part of the setting `web.url`, such as "/tickets". */
 void proxy_strip_prefix(struct http_exchange *x);
 /* Appends the node's absolute public URL, without a trailing slash. */
 void proxy_put_url(const struct http_exchange *x, struct buf *out);
@@ -321,10 +335,10 @@ void http_work_start(struct http_work *w);
 void http_work_detach(struct http_exchange *x);
 
 /* http_paths.c */
-/* path_matches() returns true if `path` matches the pattern. It stores the text that each wildcard
- * matched in `parts`, still percent-encoded. */
 #define PATH_WILDCARDS_MAX 2
-bool path_matches(const char *form, struct span path, struct span parts[PATH_WILDCARDS_MAX]);
+/* Returns true if `path` matches `pattern`, in which `*` stands for one segment and `**` for the
+ * rest of the path. `parts` receives the text that each wildcard matched, still percent-encoded. */
+bool path_matches(const char *pattern, struct span path, struct span parts[PATH_WILDCARDS_MAX]);
 /* Returns true if the request uses `method`. HEAD also counts as GET. */
 bool method_matches(const struct http_exchange *x, const char *method);
 /* Responds to a request that matched no route. `has_get` and `has_post` tell whether the path has a
@@ -338,43 +352,47 @@ bool paging_has_cursor(const struct http_exchange *x);
 /* Decodes the pagination cursor in the URL, and appends the corresponding command options to
  * x->args. Returns false after responding with an error. */
 bool paging_put_args(struct http_exchange *x, const char *command);
-/* Returns the page of a list that was read in advance for the request's pagination cursor. If no
- * such page is cached, returns *a, the command's own result. The result is valid until the response
- * has been sent. */
+/* Returns the prefetched page of results that the request's pagination cursor refers to. If that
+ * page is not cached, returns *a, which is the command's own response. The returned value is valid
+ * until the HTTP response has been sent. */
 struct answer paging_cached_result(const struct http_exchange *x, const struct answer *a);
 /* Adds a Link header for the next page of a list. Also adds the header Usher-Changed-Since if the
  * state has changed since the first page was read. */
 void paging_put_headers(struct http_exchange *x, const struct answer *a);
-/* Frees prefetched pages that have expired or exceed the memory limit. */
+/* Frees the prefetched pages of paginated lists that have expired or exceed the memory limit. */
 void paging_drop(struct http *h, uint64_t now_ms);
 
 /* Responses to reads (http_paging.c) */
-/* Returns the JSON of a response without its closing `,"index":N}`, or the whole JSON if it does
- * not end that way. ETags leave the index out, because it changes with every log entry. */
+/* Returns the JSON of a response without the trailing `,"index":N}`, where N is a Raft log index.
+ * If the JSON does not end that way, returns all of it. ETags must not depend on N, because N
+ * changes with every log entry. */
 struct span without_index(const struct answer *a);
-/* Sends the JSON `shown` as the result of a read, or 304 if the client's cached copy is current.
- * The ETag is a hash of the first `tagged_len` bytes of `shown`. `a` is the command's original
- * response, from which the pagination headers are built. */
+/* Responds to a read with the JSON `shown`, or with 304 if the client's cached copy is current. The
+ * ETag is a hash of the first `tagged_len` bytes of `shown`. The pagination headers are built from
+ * `a`, the command's original response. */
 void respond_read(struct http_exchange *x, struct span shown, size_t tagged_len,
                   const struct answer *a);
 /* Sends a read command's result unchanged. */
 void on_read_result(struct http_exchange *x, const struct answer *a);
 
-/* http_arguments.c: on failure, these functions respond with an error and return false. */
+/* http_arguments.c: each function in this group responds with an error and returns false if it
+ * fails. */
 /* Reads the Idempotency-Key header. Sets *len to 0 if there is none. */
 bool read_idempotency_key(struct http_exchange *x, char out[ID_BYTES_MAX + 1], size_t *len);
 /* Gets the body as JSON text, without a byte order mark. */
 bool read_json_body(struct http_exchange *x, struct span *json);
-/* These two functions fill x->args with a command and its arguments, taken from a JSON object or
- * from the URL. `key` is the idempotency key, or empty. For a URL, `parts` holds the leading
- * positional arguments. */
+/* Fills x->args with `command` and the arguments in the JSON object `json`. `key` is the
+ * idempotency key, or empty. */
 bool args_from_json(struct http_exchange *x, struct span command, struct span json,
                     struct span key);
+/* Fills x->args with `command` and the arguments in the URL's query. `parts` supplies the first
+ * `count` positional arguments. */
 bool args_from_query(struct http_exchange *x, const char *command, const struct span *parts,
                      size_t count);
 
 /* http_stream.c: responses that stream server-sent events. */
-/* Responds with a stream of the event's changes as they are committed. */
+/* Responds with a stream of the changes to the ticketed event whose ID is `event`. Each change is
+ * sent once it is committed. */
 void http_stream_open(struct http_exchange *x, struct span event);
 /* Sends heartbeats and checks for changes. Called once per second for each exchange that has a
  * stream. */
@@ -382,8 +400,8 @@ void http_stream_tick(struct http_exchange *x, uint64_t now);
 /* Ends the stream because the node is stopping, so that the client reconnects elsewhere. May free
  * `x`. */
 void http_stream_end(struct http_exchange *x);
-/* Resumes an event stream that was paused because its output buffer was full. Call it when that
- * output has been sent. */
+/* Resumes a stream of server-sent events that was paused because the output buffer was full. Call
+ * this function once the buffered output has been sent. */
 void http_stream_drained(struct http_exchange *x);
 /* Frees the exchange's stream, if it has one. */
 void http_stream_free(struct http_exchange *x);
@@ -392,16 +410,17 @@ void http_streams_free(struct http *h);
 
 /* http_batch.c */
 void http_batch_run(struct http_exchange *x);
-/* Frees the batch of an exchange that is being freed. */
+/* Frees x->batch, the state of a batch request. Called when the exchange is being freed. */
 void http_batch_free(struct http_exchange *x);
 
 /* Handles a request under /shop/, on behalf of the guest who sent it. */
 void shop_serve(struct http_exchange *x);
-/* Applies the server's guest limits to its table of guest quotas, if that table exists yet. */
+/* Applies h->guest_limits to the table that tracks each shop guest's quotas. Does nothing if that
+ * table has not been created yet. */
 void shop_update_limits(struct http *h);
 /* Frees the shop state of an exchange that is being freed. */
 void shop_free(struct http_exchange *x);
-/* Frees the cached responses of the read commands that are the same for every guest. */
+/* Frees the cache of responses that are the same for every shop guest. */
 void shop_free_shared(struct http *h);
 /* Adds a Set-Cookie header with a new guest cookie to the shop page's response, if the browser has
  * no guest cookie. */
@@ -410,7 +429,8 @@ void shop_layouts_free(struct http *h);
 /* Responds with the QR code of the ticket for the order in `a`. */
 void on_ticket_result(struct http_exchange *x, const struct answer *a);
 
-/* http_plugin.c: the routes of plugins under /x/ */
+/* http_plugin.c */
+/* Returns true if the request's path is under /x/, where the routes of plugins are served. */
 bool plugin_has_path(const struct http_exchange *x);
 /* Finds the plugin route for the request, stores it in x->route and applies its rate and size
  * limits. Returns the route's settings, or NULL if the request has already received a response,
@@ -429,12 +449,13 @@ void plugin_release(struct http_exchange *x);
 void page_serve_login(struct http_exchange *x);
 /* Serves one file of the web pages. */
 void page_serve(struct http_exchange *x, struct span name);
-/* Redirects a POST to a shop page, such as a return from a payment provider, to a GET of the same
- * page. */
+/* Responds to a POST request for a shop page with a 303 redirect, so that the browser loads the
+ * same page with GET. Such a POST occurs when a buyer returns from a payment provider, for
+ * example. */
 void page_redirect(struct http_exchange *x);
 void http_page_free(struct http *h);
 
-/* http_monitoring.c: /livez, /readyz, /metrics */
+/* http_monitoring.c: the handlers of /livez, /readyz and /metrics. */
 void monitoring_live(struct http_exchange *x);
 void monitoring_ready(struct http_exchange *x);
 void monitoring_metrics(struct http_exchange *x);

@@ -1,9 +1,10 @@
 /* Implements GET /v1/events/ID/map and the same route under /shop, which return the status of an
  * event's seats in the compact format.
  *
- * The response normally comes straight from the shared seat map, and no command runs. If this node
- * is behind or does not have the event, the command `event` runs first. The route thus has the same
- * guarantees and errors as any other local read. */
+ * The response normally comes straight from a seat map that all clients of this node share, and no
+ * command runs. If this node has not applied the required log entries yet, or does not know the
+ * event, it first runs the command `event`. The route thus has the same guarantees and errors as
+ * any other read from this node's state. */
 #include "net/http/endpoints/http_map.h"
 
 #include <stdio.h>
@@ -18,6 +19,8 @@
 /* The position of the event's ID among the arguments that http_map_look_up() submits. */
 #define EVENT_ARGUMENT 4
 
+/* Returns true if the user may see seat maps, which needs the same access as the command `seats`.
+ * Otherwise responds with an error and returns false. */
 bool http_map_check_access(struct http_exchange *x)
 {
     const struct registry *registry = service_registry(x->conn->server->o.service);
@@ -31,6 +34,9 @@ bool http_map_check_access(struct http_exchange *x)
     return true;
 }
 
+/* Checks that an event exists by submitting the command `event --min-index N -- ID`, whose response
+ * goes to `on_result`. That command waits until this node has reached the log index `min_index`,
+ * and asks the leader if this node does not know the event. */
 void http_map_look_up(struct http_exchange *x, struct span event, uint64_t min_index,
                       exchange_result_fn on_result)
 {
@@ -45,7 +51,8 @@ void http_map_look_up(struct http_exchange *x, struct span event, uint64_t min_i
     exchange_submit(x, on_result);
 }
 
-/* Sends a seat map, or 304. The ETag leaves out the log index, which changes with every entry. */
+/* Responds with the seat map, or with 304 if the client's copy is current. The body includes the
+ * Raft log index. The ETag does not depend on that index, which changes even if no seat does. */
 static void send_map(struct http_exchange *x, const struct event_update *map)
 {
     char tag[ETAG_BYTES];
@@ -56,7 +63,8 @@ static void send_map(struct http_exchange *x, const struct event_update *map)
     if (respond_if_not_modified(x, tag)) {
         return;
     }
-    /* map->json lacks the log index and the closing brace, which need at most 32 bytes. */
+    /* map->json is an unfinished JSON object. Complete it with the member "index" and the closing
+     * brace, which together need at most 32 bytes. */
     (void)buf_reserve(&body, map->json.len + 32);
     buf_put(&body, map->json.data, map->json.len);
     json_field_int(&body, "index", (int64_t)map->index);
@@ -71,12 +79,13 @@ static void send_map(struct http_exchange *x, const struct event_update *map)
 static enum map_result try_to_send(struct http_exchange *x, struct span event, uint64_t min_index)
 {
     struct event_update map;
-    struct map_reader *r = map_reader_open(x->conn->server->o.service, event, &x->user, NULL, NULL);
+    struct map_reader *r =
+        map_reader_open(x->conn->server->o.service, event, &x->user, /*cb=*/NULL, /*arg=*/NULL);
     enum map_result result = r != NULL ? map_reader_next(r, min_index, &map) : MAP_NO_MEMORY;
     if (result == MAP_UPDATED) {
         send_map(x, &map);
     } else if (result == MAP_NO_MEMORY) {
-        respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");
+        respond_error(x, /*status=*/0, ERR_NOMEM, "try again", "out of memory");
     }
     if (r != NULL) {
         map_reader_close(r);
@@ -94,8 +103,9 @@ static void on_event_result(struct http_exchange *x, const struct answer *a)
     struct span event = x->request.argv[EVENT_ARGUMENT];
     enum map_result result = try_to_send(x, event, a->index);
     if (result == MAP_BEHIND) {
-        /* The leader has found the event, but this node is behind. The connection has recorded the
-         * leader's log index, so the resubmitted read waits until this node catches up. */
+        /* The event exists on the leader, but this node has not applied all of the leader's log
+         * entries yet. Submit the command again. The connection has recorded the leader's log
+         * index, so this time the command waits until this node has reached that index. */
         exchange_submit(x, on_event_result);
     } else if (result == MAP_MISSING) {
         respond_error(x, 0, ERR_NOTFOUND, "", "there is no event '%.*s'", SPAN_ARG(event));
@@ -109,11 +119,12 @@ static bool read_min_index(struct http_exchange *x, uint64_t *min_index)
     struct span query = x->in.query;
     struct span name = span_make(query.data, strlen("min_index="));
     int64_t index = 0;
-    /* A query must be min_index= or min-index=, followed by a non-negative integer. */
-    if (query.len > 0 &&
-        (query.len < name.len || !(span_is(name, "min_index=") || span_is(name, "min-index=")) ||
-         !text_int64(span_make(query.data + name.len, query.len - name.len), &index) ||
-         index < 0)) {
+    bool has_name =
+        query.len >= name.len && (span_is(name, "min_index=") || span_is(name, "min-index="));
+    bool is_valid = has_name &&
+                    text_int64(span_make(query.data + name.len, query.len - name.len), &index) &&
+                    index >= 0;
+    if (query.len > 0 && !is_valid) {
         respond_error(x, 0, ERR_BADARG, "use min_index=INDEX",
                       "a seat map does not support the query '%.*s'",
                       SPAN_ARG(text_beginning(query, 60)));
@@ -123,6 +134,8 @@ static bool read_min_index(struct http_exchange *x, uint64_t *min_index)
     return true;
 }
 
+/* Responds with the event's seat map. If this node's state is too old or lacks the event, runs the
+ * command `event` first and responds when that has finished. */
 void http_map_serve(struct http_exchange *x, struct span event)
 {
     uint64_t min_index, newest_seen = map_reader_responded_index(x->conn->server->o.service);

@@ -29,7 +29,8 @@ struct collected_value {
 
 struct collector {
     const struct command_def *command;
-    struct buf text, given;
+    struct buf text;  /* The bytes of all values, one after another. */
+    struct buf given; /* An array of `count` elements of struct collected_value. */
     size_t count;
     struct error *e;
 };
@@ -39,15 +40,17 @@ static bool same_name(struct span given, const char *name)
 {
     size_t i = 0;
     for (; i < given.len && name[i] != 0; i++) {
-        char a = given.data[i] == '_' ? '-' : given.data[i], b = name[i] == '_' ? '-' : name[i];
-        if (a != b) {
+        char given_char = given.data[i] == '_' ? '-' : given.data[i];
+        char name_char = name[i] == '_' ? '-' : name[i];
+        if (given_char != name_char) {
             return false;
         }
     }
     return i == given.len && name[i] == 0;
 }
 
-/* Returns the command's argument or the common option with this name, or NULL. */
+/* Returns the definition of the argument called `name`, or NULL. Searches the command's own
+ * arguments first, and then the options that every command accepts. */
 static const struct arg_def *find_argument(const struct command_def *command, struct span name)
 {
     for (size_t i = 0; i < command->args_count; i++) {
@@ -67,7 +70,8 @@ static const struct arg_def *find_argument(const struct command_def *command, st
 static int unknown_argument(struct collector *g, struct span name)
 {
     const char *best = NULL;
-    /* A suggestion may differ by one edit, plus one for every three bytes of the name. */
+    /* Start with the largest edit distance that a suggested name may have: 1, plus 1 for every
+     * three bytes of the unknown name. */
     unsigned best_distance = 1 + (unsigned)(name.len / 3);
     (void)error_set(g->e, ERR_BADARG, "%s has no argument '%.*s'", g->command->name,
                     TRUNCATED(name));
@@ -88,10 +92,12 @@ static int unknown_argument(struct collector *g, struct span name)
  * has one. */
 static int collect(struct collector *g, const struct arg_def *def, struct span text)
 {
+    /* The value's bytes go to g->text, and this entry, which locates them, goes to g->given. */
     struct collected_value value = { def, g->text.len, text.len };
-    const struct collected_value *all = (const struct collected_value *)(const void *)g->given.data;
+    const struct collected_value *earlier_values =
+        (const struct collected_value *)(const void *)g->given.data;
     for (size_t i = 0; !def->many && i < g->count; i++) {
-        if (all[i].def == def) {
+        if (earlier_values[i].def == def) {
             return error_set(g->e, ERR_BADARG, "%s: given twice", def->name);
         }
     }
@@ -130,10 +136,10 @@ static void put_values(const struct collector *g, const struct arg_def *def, str
             continue;
         }
         if (def->option) {
-            char name[NAME_BYTES_MAX + 3];
+            char name[NAME_BYTES_MAX + 3]; /* The 3 extra bytes are for "--" and the NUL. */
             int n = snprintf(name, sizeof name, "--%s", def->name);
-            arg_list_add(out,
-                         span_make(name, (size_t)n < sizeof name ? (size_t)n : sizeof name - 1));
+            bool fits = (size_t)n < sizeof name;
+            arg_list_add(out, span_make(name, fits ? (size_t)n : sizeof name - 1));
         }
         /* A boolean option is just --NAME, without a value. */
         if (!def->option || def->type != ARG_BOOL) {
@@ -156,8 +162,9 @@ static bool needs_dashes(const struct collector *g)
     return false;
 }
 
-/* Appends the collected options and then the positional arguments to `out`, if `rc` (the result so
- * far) is 0. Always frees the collector's buffers. Returns `rc`. */
+/* Appends the collected options and then the positional arguments to `out`, and frees the
+ * collector's buffers. `rc` is the result of collecting them, and is returned unchanged. If `rc` is
+ * an error, nothing is appended, but the buffers are still freed. */
 static int write_args(struct collector *g, int rc, struct arg_list *out)
 {
     const struct command_def *c = g->command;
@@ -184,8 +191,8 @@ static int write_args(struct collector *g, int rc, struct arg_list *out)
 
 /* ---- JSON --------------------------------------------------------------------------------- */
 
-/* Collects one JSON value, starting at `token`, as a value of the argument `def`. `from` points to
- * the start of its source text, including leading whitespace. */
+/* Collects one JSON value as a value of the argument `def`. `token` is the JSON value's first
+ * token. `from` points to the value in the JSON text, and may include leading whitespace. */
 static int collect_json_value(struct collector *g, const struct arg_def *def, struct json_scan *s,
                               enum json_token token, const char *from)
 {
@@ -211,7 +218,8 @@ static int collect_json_value(struct collector *g, const struct arg_def *def, st
     return collect(g, def, raw);
 }
 
-/* Returns true if the argument accepts several comma-separated values, which its usage shows as
+/* Returns true if the argument accepts several comma-separated values. Such an argument is
+ * recognized by its placeholder in the usage text (def->meta), which has the form
  * "NAME[,NAME...]". */
 static bool takes_commas(const struct arg_def *def)
 {
@@ -250,8 +258,11 @@ static int collect_comma_list(struct collector *g, const struct arg_def *def, st
     return rc;
 }
 
-/* Reads the JSON value of the argument `def`. For a repeating argument, each element of a list is
- * one value. */
+/* Reads the JSON value of the argument `def` from `s`, and collects it. A JSON list is handled in
+ * one of three ways:
+ * - If the argument may be repeated (def->many), each element is a separate value.
+ * - Otherwise, if the argument accepts comma-separated values, the elements are joined with commas.
+ * - Otherwise the whole list is one value. */
 static int collect_member(struct collector *g, const struct arg_def *def, struct json_scan *s)
 {
     const char *value_start = s->p;
@@ -281,7 +292,7 @@ static int collect_member(struct collector *g, const struct arg_def *def, struct
         }
         while (*value_start == ' ' || *value_start == '\t' || *value_start == '\n' ||
                *value_start == '\r' || *value_start == ',') {
-            value_start++; /* Skip the separator before the element. */
+            value_start++; /* Skip the comma and whitespace before the list element. */
         }
         int rc = collect_json_value(g, def, s, token, value_start);
         if (rc != 0) {
@@ -340,6 +351,8 @@ int named_arguments_json(const struct command_def *def, struct span json, struct
 
 /* ---- URLs ------------------------------------------------------------------------------------ */
 
+/* Appends `text` to `out` with escapes such as %41 decoded. An invalid escape is copied unchanged.
+ * Returns false if out of memory. */
 bool percent_decode(struct span text, bool plus_is_space, struct buf *out)
 {
     for (size_t i = 0; i < text.len; i++) {
@@ -362,13 +375,15 @@ bool percent_decode(struct span text, bool plus_is_space, struct buf *out)
 static int collect_query_pair(struct collector *g, struct span pair, struct buf *scratch)
 {
     const char *equal = memchr(pair.data, '=', pair.len);
-    size_t n = equal != NULL ? (size_t)(equal - pair.data) : pair.len;
+    size_t encoded_name_len = equal != NULL ? (size_t)(equal - pair.data) : pair.len;
     buf_clear(scratch);
-    /* Decode the name and then the value into `scratch`. `true` makes "+" stand for a space. */
-    bool ok = percent_decode(span_make(pair.data, n), true, scratch);
+    /* Decode the name and then the value into `scratch`, one directly after the other. */
+    bool ok =
+        percent_decode(span_make(pair.data, encoded_name_len), /*plus_is_space=*/true, scratch);
     size_t name_len = scratch->len;
     ok = ok &&
-         (equal == NULL || percent_decode(span_make(equal + 1, pair.len - n - 1), true, scratch));
+         (equal == NULL || percent_decode(span_make(equal + 1, pair.len - encoded_name_len - 1),
+                                          /*plus_is_space=*/true, scratch));
     if (!ok) {
         return error_set(g->e, ERR_NOMEM, "out of memory");
     }

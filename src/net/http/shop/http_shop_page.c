@@ -1,12 +1,12 @@
-/* Writes the shop's HTML so that the page loads in few round trips. It is shop.html with these
- * changes:
+/* Generates the shop's HTML so that the page loads in few round trips. The HTML is shop.html with
+ * these changes:
  *
- * - The links to the script and the style sheets select their bundles: /page/shop/main.js becomes
- *   /page/shop/main.js?v=de.HASH. The path stays the same, so a node of another version can serve
- *   the link during a rolling upgrade.
- * - It contains the shop's settings, and a script that requests the first data.
+ * - Each link to a script or style sheet gets a query that selects a prebuilt bundle by language
+ *   and hash: /page/shop/main.js becomes /page/shop/main.js?v=de.HASH. The path stays the same, so
+ *   a node of another version can serve the link during a rolling upgrade.
+ * - The shop's settings are embedded, together with a script that requests the first data.
  *
- * It does not depend on the replicated state, so a node without a quorum still serves it. */
+ * The HTML does not depend on the replicated state, so a node without a quorum still serves it. */
 #include <string.h>
 
 #include "base/base64.h"
@@ -21,14 +21,16 @@ struct span shop_likely_language(const struct http_exchange *x)
 {
     const char *const *offered = shop_languages(x->conn->server);
     struct span wanted = http_request_field(&x->in, "accept-language", 0);
-    for (size_t at = 0, n = 0; at < wanted.len; at += n + 1, n = 0) {
-        while (at + n < wanted.len && strchr(",;- ", wanted.data[at + n]) == NULL) {
-            n++;
+    /* Split a header such as "de-CH, en;q=0.8" into words at commas, semicolons, hyphens and
+     * spaces. A word after a hyphen, such as the region CH, is not a language. */
+    for (size_t at = 0, word_len = 0; at < wanted.len; at += word_len + 1, word_len = 0) {
+        while (at + word_len < wanted.len && strchr(",;- ", wanted.data[at + word_len]) == NULL) {
+            word_len++;
         }
         bool is_subtag = at > 0 && wanted.data[at - 1] == '-';
-        for (const char *const *one = offered; *one != NULL && !is_subtag; one++) {
-            if (text_ieq(span_make(wanted.data + at, n), span_of(*one))) {
-                return span_of(*one);
+        for (const char *const *language = offered; *language != NULL && !is_subtag; language++) {
+            if (text_ieq(span_make(wanted.data + at, word_len), span_of(*language))) {
+                return span_of(*language);
             }
         }
     }
@@ -48,61 +50,73 @@ static void put_escaped(struct buf *out, struct span text, const char *special, 
     }
 }
 
-/* Appends the shop's settings and the script that requests the first data. */
+/* Appends two <script> elements: the shop's settings as JSON, and the code that requests the page's
+ * first data. The second element's attributes hold `root`, which is the URL of the node's root, and
+ * on an event's page also the event's ID. */
 static void put_head_start(struct http_exchange *x, struct span root, struct buf *out)
 {
     struct span event[PATH_WILDCARDS_MAX] = { SPAN_EMPTY };
     struct buf settings = BUF_INIT;
     shop_put_settings(x, &settings);
     buf_put_str(out, "<script type=\"application/json\" id=\"settings\">");
-    put_escaped(out, buf_span(&settings), "<", true);
+    put_escaped(out, buf_span(&settings), "<", /*json=*/true);
     buf_put_str(out, "</script>\n<script data-root=\"");
-    put_escaped(out, root, "\"&<", false);
+    put_escaped(out, root, "\"&<", /*json=*/false);
     if (path_matches("/events/*", x->in.path, event) ||
         path_matches("/events/*/", x->in.path, event)) {
         buf_put_str(out, "\" data-event=\"");
-        put_escaped(out, event[0], "\"&<", false);
+        put_escaped(out, event[0], "\"&<", /*json=*/false);
     }
     buf_printf(out, "\">%s</script>\n", (const char *)page_preload_script);
     out->failed = out->failed || settings.failed;
     buf_free(&settings);
 }
 
+/* Appends the shop's HTML by copying the template `html` line by line. Each link to /page/NAME is
+ * rewritten to ROOT/page/NAME, where ROOT is `root`, the URL of the node's root. If the file has a
+ * prebuilt bundle, the link also gets the query ?v=LANGUAGE.HASH. */
 void shop_put_page(struct http_exchange *x, struct span html, struct span root, struct buf *out)
 {
     static const char link[] = "=\"/page/";
     const struct config_web *web = x->conn->server->o.web;
     struct span language = shop_likely_language(x);
-    bool started = false;
-    for (size_t at = 0, n; at < html.len; at += n) {
-        const char *line = html.data + at, *end = memchr(line, '\n', html.len - at);
-        n = end != NULL ? (size_t)(end - line) + 1 : html.len - at;
-        const char *path = memmem(line, n, link, sizeof link - 1);
-        if (path == NULL) {
-            buf_put(out, line, n);
+    bool script_inserted = false;
+    for (size_t at = 0, line_len; at < html.len; at += line_len) {
+        const char *line = html.data + at;
+        const char *end = memchr(line, '\n', html.len - at);
+        line_len = end != NULL ? (size_t)(end - line) + 1 : html.len - at;
+        const char *link_start = memmem(line, line_len, link, sizeof link - 1);
+        if (link_start == NULL) {
+            buf_put(out, line, line_len);
             continue;
         }
         /* Insert the inline script before the first link, because a script that follows a style
          * sheet does not run until the style sheet has loaded. */
-        if (!started) {
+        if (!script_inserted) {
             put_head_start(x, root, out);
-            started = true;
+            script_inserted = true;
         }
-        const char *from = path + sizeof link - 1, *to = from + strcspn(from, "\"");
-        struct span name = span_make(from, (size_t)(to - from));
+        const char *name_start = link_start + sizeof link - 1;
+        const char *name_end = name_start + strcspn(name_start, "\"");
+        struct span name = span_make(name_start, (size_t)(name_end - name_start));
         if (span_is(name, "theatre.css") && (web == NULL || web->files == NULL)) {
-            continue; /* The built-in file is empty. */
+            /* Omit the link. Without a `web.files` folder that overrides it, theatre.css has no
+             * rules. */
+            continue;
         }
         const struct page_bundle *bundle = page_bundle_find(name, language);
-        buf_printf(out, "%.*s=\"%.*s/page/%.*s", (int)(path - line), line, SPAN_ARG(root),
+        buf_printf(out, "%.*s=\"%.*s/page/%.*s", (int)(link_start - line), line, SPAN_ARG(root),
                    SPAN_ARG(name));
         if (bundle != NULL) {
             buf_printf(out, "?v=%s.%s", bundle->language, bundle->hash);
         }
-        buf_put(out, to, n - (size_t)(to - line));
+        buf_put(out, name_end, line_len - (size_t)(name_end - line));
     }
 }
 
+/* Appends 'sha256-BASE64', the Content-Security-Policy source that allows the shop's inline script.
+ * The script's hash is computed in hexadecimal, so it is converted to bytes before base64
+ * encoding. */
 void shop_put_script_hash(struct buf *out)
 {
     char hex[SHA256_HEX_BYTES];

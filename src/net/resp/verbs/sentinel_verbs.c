@@ -3,7 +3,8 @@
  *
  * Every node accepts writes, so a node reports itself as the master while it can serve requests. It
  * reports the other reachable nodes as replicas and sentinels. A node that cannot serve requests
- * reports the leader, or no master, in which case the library tries the next node.
+ * reports the leader as the master. If it cannot reach a leader, it reports no master, and the
+ * library tries the next node.
  *
  *   https://redis.io/docs/latest/develop/reference/sentinel-clients/ */
 #include <inttypes.h>
@@ -17,6 +18,7 @@ struct endpoint {
     char host[ADDRESS_BYTES_MAX + 1], port[ADDRESS_PORT_BYTES];
 };
 
+/* Splits `address` into its host and port. Returns false if the address is invalid. */
 static bool endpoint_of(const char *address, struct endpoint *out)
 {
     return address_split(address, out->host, sizeof out->host, out->port) != 0;
@@ -44,7 +46,8 @@ static const char *master_address(struct cluster *cluster, const struct cluster_
     return "";
 }
 
-/* Returns true if a member is reachable and its address is not `excluded`. */
+/* Returns true if the cluster member `m` is reachable and its address is not `excluded`. This node
+ * itself always counts as reachable. */
 static bool is_reachable_except(const struct cluster_member *m, const char *excluded)
 {
     return (m->reachable || m->self) && strcmp(m->address, excluded) != 0;
@@ -71,7 +74,7 @@ static void put_node(struct resp_conn *c, struct buf *b, struct span name, const
         at = (struct endpoint){ "", "" };
     }
     (void)snprintf(number, sizeof number, "%zu", others);
-    put_map(b, c->resp3, 7);
+    put_map(b, c->resp3, 7); /* Seven name/value pairs follow. */
     put_text(b, "name");
     put_bulk(b, name);
     put_text(b, "ip");
@@ -103,20 +106,23 @@ static void put_others(struct resp_conn *c, struct buf *b, const struct cluster_
     }
 }
 
+/* Returns true if the request names this SENTINEL subcommand and has `expected_argc` arguments. The
+ * count includes SENTINEL and the subcommand. */
 static bool is_subcommand(struct resp_request *req, const char *subcommand, size_t expected_argc)
 {
     return req->argc == expected_argc && text_ieq(req->argv[1], span_of(subcommand));
 }
 
-/* Responds to a SENTINEL subcommand. `address` is the node to report as the master, or empty if
- * there is none. */
+/* Responds to a SENTINEL subcommand. `master` is the address of the node to report as the master,
+ * or "" if there is none. */
 static void run_subcommand(struct resp_conn *c, struct resp_request *req,
                            const struct cluster_status *st, const char *master)
 {
     struct buf *b = resp_output(req);
     struct span name = req->argc > 2 ? req->argv[2] : span_of("usher");
     struct endpoint at;
-    /* Each number is the required argument count, including SENTINEL and the subcommand. */
+    /* The last argument of is_subcommand() is the required number of words in the request,
+     * including SENTINEL and the subcommand. */
     if (is_subcommand(req, "GET-MASTER-ADDR-BY-NAME", 3)) {
         if (master[0] != 0 && endpoint_of(master, &at)) {
             put_array(b, 2);
@@ -155,8 +161,8 @@ void sentinel_verb(struct resp_conn *c, struct resp_request *req)
     if (cluster != NULL) {
         cluster_status(cluster, &st);
         address = master_address(cluster, &st);
-        /* sentinel_sweep() detects a failure by a drop in the number of reachable nodes. Record
-         * that number now, in case a node fails before the first sweep. */
+        /* sentinel_sweep() runs periodically, and detects a failure when the number of reachable
+         * nodes drops. Record that number now, in case a node fails before its first run. */
         size_t up = count_others(&st, st.address);
         c->server->others_up = up > c->server->others_up ? up : c->server->others_up;
     }
@@ -177,17 +183,20 @@ void sentinel_sweep(struct resp *r)
     }
     cluster_status(cluster, &st);
     size_t reachable = count_others(&st, st.address);
-    /* Fewer reachable nodes than at the last sweep means that a node has failed. */
+    /* If fewer nodes are reachable than at the previous call, a node has failed. This node
+     * announces itself as the new master only once it can serve requests. */
     if (reachable < r->others_up && !can_serve(cluster, &st)) {
         return; /* Wait until a leader has been elected. */
     }
-    /* Find an unreachable member to report as the old master. If there is none, because the node
-     * was removed from the cluster, this node's own address is reported. */
-    const char *gone = st.address;
+    /* Find an unreachable member to report as the old master. There is none if the failed node has
+     * been removed from the cluster. This node's own address is then used. */
+    const char *old_master = st.address;
     for (size_t i = 0; i < st.members_count; i++) {
-        gone = is_reachable_except(&st.members[i], "") ? gone : st.members[i].address;
+        old_master = is_reachable_except(&st.members[i], /*excluded=*/"") ? old_master
+                                                                          : st.members[i].address;
     }
-    if (reachable < r->others_up && endpoint_of(gone, &from) && endpoint_of(st.address, &to)) {
+    if (reachable < r->others_up && endpoint_of(old_master, &from) &&
+        endpoint_of(st.address, &to)) {
         char text[2 * sizeof from + 16];
         (void)snprintf(text, sizeof text, "usher %s %s %s %s", from.host, from.port, to.host,
                        to.port);
@@ -205,7 +214,7 @@ void sentinel_role(struct resp_conn *c, struct resp_request *req)
     if (cluster != NULL) {
         cluster_status(cluster, &st);
     }
-    put_array(b, 3);
+    put_array(b, 3); /* The role, the offset and the replicas. */
     put_text(b, "master");
     put_int(b, (int64_t)st.commit);
     put_array(b, 0); /* The list of replicas. */
