@@ -41,8 +41,9 @@ static void send_and_close(const struct new_client *client, const char *text)
     (void)close(client->fd);
 }
 
-/* Sends a plain-text HTTP error response and closes the connection. `status` is text such as "403
- * Forbidden". It may be followed by extra header lines, each preceded by CR LF. */
+/* Sends a plain-text HTTP error response with the body `text`, and closes the connection. `status`
+ * is a string such as "403 Forbidden". Extra header lines may be appended to `status`, each
+ * preceded by CR LF. */
 static void send_http_error(const struct new_client *client, const char *status, const char *text)
 {
     char response[1024];
@@ -94,8 +95,8 @@ void listener_warn_low_fds(struct listener *l)
     }
 }
 
-/* Rejects an HTTP client because the node cannot accept more connections. A browser retries
- * automatically. */
+/* Rejects an HTTP client because the node cannot accept more connections. The Refresh header makes
+ * a browser retry after 5 seconds. */
 static void reject_http_full(const struct new_client *client)
 {
     send_http_error(client, "503 Service Unavailable\r\nRetry-After: 5\r\nRefresh: 5",
@@ -133,14 +134,17 @@ static size_t get_fd_limit(size_t *reserved)
     return fd_limit;
 }
 
-/* Returns how many HTTP connections the limit on file descriptors allows. It subtracts the RESP
- * connections and twice the reserved descriptors. The second reserve is for the node's open files
- * and outgoing requests. */
+/* Returns how many HTTP connections can be open without running out of file descriptors. It starts
+ * from the process's limit and subtracts:
+ *   - one descriptor for each RESP connection,
+ *   - the descriptors that are kept free (`reserved`),
+ *   - the same number again for the node's open files and outgoing requests. */
 static size_t count_http_fds(const struct listener *l)
 {
     size_t reserved, fd_limit = get_fd_limit(&reserved);
     size_t others = 2 * reserved + resp_connections(l->resp);
-    /* The result is at least `reserved`, so that RESP connections cannot lock out HTTP clients. */
+    /* Allow at least `reserved` HTTP connections, however many RESP connections are open. Otherwise
+     * RESP clients could lock out all HTTP clients. */
     return fd_limit > others + reserved ? fd_limit - others : reserved;
 }
 
@@ -162,10 +166,13 @@ size_t listener_count_free_fds(int fd, size_t *reserved)
  * close an HTTP connection or the oldest connection whose protocol is still unknown. */
 static bool has_fd_for_client(struct listener *l, const struct new_client *client)
 {
-    /* The count needs any open descriptor, and that of a TLS client is not known here. */
+    /* listener_count_free_fds() needs some open descriptor to duplicate. A TLS client's descriptor
+     * is not available here, so use the listener's spare descriptor in that case. */
     int open_fd = client->tls != NULL ? l->spare_fd : client->fd;
     size_t reserved = 0, free_fds = listener_count_free_fds(open_fd, &reserved);
-    /* In this case, even closing all pending connections would not restore the reserve. */
+    /* At least `reserved` descriptors should stay free. If closing all connections whose protocol
+     * is still unknown (`pending_count`) would not free enough, close an HTTP connection or reject
+     * the client. */
     if (free_fds + l->pending_count < reserved) {
         if (l->http != NULL && http_evict(l->http)) {
             return true;
@@ -232,7 +239,8 @@ static void dispatch_to_http(struct listener *l, const struct new_client *client
         (void)close(client->fd);
         return;
     }
-    /* If TLS is enabled, the HTTP server uses tls_env(), so plain streams need a wrapper too. */
+    /* If TLS is enabled, the HTTP server accesses every stream through the TLS layer (tls_env()).
+     * An unencrypted stream must then be wrapped for that layer too. */
     if (client->tls == NULL && l->o.tls != NULL) {
         stream = tls_plain(l->o.tls, stream);
     }
@@ -264,7 +272,7 @@ static bool on_tls_first_bytes(void *arg, struct env_stream *s, struct tls_origi
 {
     struct listener *l = arg;
     struct new_client client = { .fd = -1, .tls = s, .web = from.web };
-    size_t need = 0;
+    size_t need = 0; /* An output of sniff() that is not used here. */
     enum sniff protocol = from.web ? SNIFF_HTTP : sniff(bytes, len, &need);
     if (protocol == SNIFF_MORE) {
         return false;

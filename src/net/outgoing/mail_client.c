@@ -144,13 +144,18 @@ static void free_submission(struct mail_submission *m)
     mem_free(m);
 }
 
-/* Describes in `e` why sending a message failed. A 5xx reply is a permanent failure and a 4xx reply
- * is a temporary one (RFC 5321, 4.2.1). A failed login counts as temporary, because the message
- * itself is not the cause. */
+/* Describes in `e` why sending a message failed. The error code is:
+ *   ERR_CANCELED     if the message was aborted
+ *   ERR_DENIED       for a permanent failure, which is a 5xx reply (RFC 5321, 4.2.1)
+ *   ERR_UNKNOWN      if the relay may have accepted the message
+ *   ERR_UNREACHABLE  for a temporary failure, such as a 4xx reply
+ *
+ * A failed login counts as temporary, because the message itself is not the cause. */
 static void describe_failure(const struct mail_submission *m, struct error *e)
 {
     /* `reason` is the relay's error reply, if any. The code 530 means "authentication required". */
     bool login_failed = m->result == CURLE_LOGIN_DENIED || strncmp(m->reason, "530", 3) == 0;
+    /* If the relay does not offer TLS, report libcurl's error and ignore the relay's reply. */
     bool replied = m->reason[0] != 0 && m->result != CURLE_USE_SSL_FAILED;
     int code = ERR_UNREACHABLE;
     if (atomic_load(&m->aborted)) {
@@ -294,6 +299,7 @@ static void cancel_mail(void *arg, uint64_t id)
     }
 }
 
+/* Creates the mail client, and fills `sink` with the functions that send and cancel messages. */
 int mail_client_new(uv_loop_t *loop, const struct config_mail *config, struct mail_client **out,
                     struct mail_sink *sink, struct error *e)
 {
@@ -314,6 +320,7 @@ int mail_client_new(uv_loop_t *loop, const struct config_mail *config, struct ma
 
 static void on_wakeup_closed(uv_handle_t *handle) { mem_free(handle->data); }
 
+/* Aborts all messages, waits for their threads, and frees the client. `c` may be NULL. */
 void mail_client_free(struct mail_client *c)
 {
     if (c == NULL) {

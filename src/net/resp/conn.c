@@ -2,15 +2,20 @@
  *
  * Input is parsed as soon as it arrives. Responses accumulate in conn->out and are sent in one
  * write at the end of the event loop iteration. Reading pauses while too many requests or bytes are
- * pending (invariant N3 in conn.h) and resumes when they have been sent.
+ * pending (invariant N3 in conn.h) and resumes once the connection is below those limits again.
  *
  * After a protocol error, or a request that stays incomplete for PARTIAL_MS, the client gets one
  * error and is disconnected. A client that does not read its responses is disconnected too
  * (OUT_BYTES_MAX, STALLED_MS). When a connection closes, its requests are canceled, and its
  * subscriptions and console session are freed.
  *
- *   open -> ending (parses nothing) -> all sent, lingering -> closing -> freed
- *   open -> eof (reads nothing, closes when every request has its response) */
+ * If the server closes a connection gracefully, the connection goes through these states:
+ *   ending     no more requests are parsed, but pending responses are sent
+ *   lingering  the server has sent its FIN and discards any input
+ *   closing    the stream is being closed, after which the connection is freed
+ *
+ * If the client closes its side first (`eof`), the server closes the connection once every request
+ * has its response. */
 #include "net/resp/conn.h"
 
 #include <string.h>
@@ -76,7 +81,8 @@ size_t resp_conn_unsent(const struct resp_conn *c) { return queued_in_stream(c) 
  * changes. */
 static void update_unsent_total(struct resp_conn *c)
 {
-    /* Output counts only while the stream is still busy with an earlier write. */
+    /* The total covers only clients that are behind with reading. A connection therefore adds
+     * nothing to it unless its stream still has unsent bytes from an earlier write. */
     size_t unsent = c->writing && !c->closing ? resp_conn_unsent(c) : 0;
     c->server->unsent += unsent - c->counted_unsent;
     c->counted_unsent = unsent;
@@ -167,7 +173,7 @@ static void begin_drain(struct resp_conn *c, const char *why)
     resp_conn_end(c);
 }
 
-/* Calls the drain callback once the last connection has closed. */
+/* During a graceful shutdown, calls the callback of resp_drain() if no connection is left. */
 static void drain_check(struct resp *r)
 {
     if (r->draining && r->count == 0 && r->drained != NULL) {
@@ -191,7 +197,8 @@ void resp_drain(struct resp *r, void (*cb)(void *arg), void *arg)
 }
 
 /* Updates the connections after the user accounts have been reloaded. Starts closing each
- * connection whose account was removed or changed, and returns how many there are. */
+ * connection whose account was removed or changed, and returns the number of those connections. For
+ * the other logged-in connections, updates the time window for detecting resent writes. */
 size_t resp_reload(struct resp *r)
 {
     size_t closed = 0;
@@ -216,16 +223,17 @@ static void drop_slow_client(struct resp_conn *c)
     resp_conn_kill(c);
 }
 
-/* If the unsent output of all clients together is over the limit, disconnects the client with the
- * most. Without this, many clients that each stay below their own limit could exhaust memory. The
- * search starts from `largest`, which may be any connection of the server. */
-static void drop_largest_backlog(struct resp_conn *largest)
+/* Disconnects the client with the most unsent output if the total of all clients is over the limit.
+ * Without this, many clients that each stay below their own limit could exhaust memory. `any_conn`
+ * may be any connection of the server. */
+static void drop_largest_backlog(struct resp_conn *any_conn)
 {
-    struct resp *r = largest->server;
+    struct resp *r = any_conn->server;
+    struct resp_conn *largest = any_conn;
     for (struct resp_conn *c = r->conns; c != NULL; c = c->next) {
         if (c->counted_unsent > 0) {
-            /* Send first, so that bytes that the socket accepts right now are not counted as this
-             * client's unsent output. */
+            /* Send as much as the socket accepts right now, so that those bytes do not count as
+             * this client's unsent output. */
             c->stream_ops->stream_push(c->stream);
             update_unsent_total(c);
         }
@@ -248,8 +256,9 @@ static void write_out(struct resp_conn *c)
         drop_slow_client(c);
         return;
     }
-    /* The lengths are equal if the buffer is empty, or if it holds only the array header of an EXEC
-     * or BATCH, which must wait for its first element. */
+    /* Do not write while an earlier write is in progress, or if there is nothing to send. The array
+     * header of an EXEC or BATCH response is not sent until its first element is ready.
+     * `lone_header_len` is the length of such a header, or 0 if there is none. */
     if (c->writing || c->out.len == c->lone_header_len) {
         return;
     }
@@ -260,6 +269,7 @@ static void write_out(struct resp_conn *c)
     if (c->writing) {
         /* Add 1 so that the time is never 0, which would mean that no output is waiting. */
         c->stalled_ms = uv_now(c->server->o.loop) + 1;
+        /* The pub/sub messages that were in c->out are now waiting in the stream. */
         c->pushed_sending = c->pushed_out;
     }
     c->pushed_out = 0;
@@ -285,6 +295,7 @@ static void on_flush(void *arg)
         drop_requests(c);
         return;
     }
+    /* The profiler attributes the time until stage_leave() to sending responses. */
     enum stage before = stage_enter(STAGE_ANSWER);
     resp_collect_responses(c);
     write_out(c);
@@ -327,7 +338,9 @@ void resp_conn_set_reading(struct resp_conn *c, bool on)
     }
 }
 
-/* Handles the end of the client's input. */
+/* Handles the end of the client's input. A client that has closed only its sending side still gets
+ * its responses. However, the connection is closed immediately if it has subscriptions, a console
+ * session or a request that streams output. */
 static void on_ended(void *arg)
 {
     struct resp_conn *c = arg;
@@ -336,8 +349,6 @@ static void on_ended(void *arg)
         resp_conn_kill(c);
         return;
     }
-    /* A client that has closed only its sending side still gets its responses. A console or a
-     * subscriber that does so is disconnected instead. */
     resends_record_lost(c);
     c->eof = true;
     resp_conn_set_reading(c, false);
@@ -352,10 +363,12 @@ static void on_ended(void *arg)
 static void on_data(void *arg, const uint8_t *bytes, size_t len)
 {
     struct resp_conn *c = arg;
-    if (c->linger_ms != 0) { /* The server has already sent its FIN, so the input is discarded. */
+    /* After the server has sent its FIN, input is discarded and only postpones the close. */
+    if (c->linger_ms != 0) {
         c->linger_ms = uv_now(c->server->o.loop) + CLIENT_LINGER_MS;
         return;
     }
+    /* The profiler attributes the time until stage_leave() to parsing. */
     enum stage before = stage_enter(STAGE_PARSE);
     parse_feed(c, (const char *)bytes, len);
     stage_leave(before);
@@ -383,6 +396,7 @@ static struct resp_conn *conn_new(struct resp *r)
         return NULL;
     }
     c->server = r;
+    /* `late` lets the flush run after the other deferred callbacks of the loop iteration. */
     c->flush = (struct env_defer){ .cb = on_flush, .arg = c, .late = true };
     c->id = ++r->next_id;
     c->accepted_ms = c->last_request_ms = uv_now(r->o.loop);
@@ -422,7 +436,9 @@ static bool is_stalled(struct resp_conn *c, uint64_t now)
     size_t unsent = queued_in_stream(c);
     if (c->stalled_ms != 0 && unsent < c->stalled_bytes) {
         c->stalled_bytes = unsent;
-        c->stalled_ms = now + 1; /* Never 0, which would mean that no output is waiting. */
+        /* Restart the timeout. Adding 1 avoids the value 0, which means that no output is
+         * waiting. */
+        c->stalled_ms = now + 1;
     }
     return c->stalled_ms != 0 && now >= c->stalled_ms + STALLED_MS;
 }
@@ -451,6 +467,8 @@ static bool is_partitioned(const struct resp *r)
 {
     struct cluster *c = service_cluster(r->o.service);
     struct error e;
+    /* Both checks return 0 on success. The first passes once the node has caught up after starting.
+     * The second fails if the node no longer keeps up with a leader. */
     return c != NULL && cluster_local_ready(c, &e) == 0 && cluster_check_current(c, &e) != 0;
 }
 
@@ -469,7 +487,7 @@ static void on_sweep(uv_timer_t *t)
         if (!c->closing && has_timed_out(c, now)) {
             resp_conn_kill(c);
         } else if (c->partial_ms != 0 && now >= c->partial_ms + PARTIAL_MS) {
-            parse_timed_out(c);
+            parse_timed_out(c); /* The rest of a request did not arrive in time. */
         } else if (partitioned && !c->closing && push_follows_event(c)) {
             push_free(c);
             resp_conn_end(c);
@@ -506,6 +524,7 @@ void resp_free_when_closed(struct resp *r)
     if (!r->closing || !r->sweep_closed || r->count > 0 || r->auth_jobs.first != NULL) {
         return;
     }
+    /* Free the requests that were kept for reuse. */
     while (r->spare != NULL) {
         struct resp_request *req = r->spare;
         r->spare = req->next;
@@ -529,6 +548,8 @@ static void on_sweep_closed(uv_handle_t *h)
     resp_free_when_closed(r);
 }
 
+/* Closes every connection immediately, frees the server, and then calls `cb`. The callback of an
+ * earlier resp_drain() is no longer called. */
 void resp_close(struct resp *r, void (*cb)(void *arg), void *arg)
 {
     ASSERT(!r->closing);

@@ -24,7 +24,7 @@
 
 enum request_state {
     REQUEST_DONE,     /* The response is complete. */
-    REQUEST_SERVICE,  /* The service is processing the request. */
+    REQUEST_SERVICE,  /* The request was submitted to the service and has no result yet. */
     REQUEST_AUTH,     /* A background thread is checking the password. Parsing is paused. */
     REQUEST_WAITING,  /* A console statement that is waiting for an earlier one. */
     REQUEST_RUNNING,  /* A console statement or a backup that is running. */
@@ -67,8 +67,9 @@ struct subscription {
     struct subscription *next;
     struct resp_conn *conn;
     struct watch *watch; /* Set for a channel of the form event:ID. */
-    /* Reads the changes if the channel has the form event:ID:INDEX. It is NULL for other channels.
-     * A Sentinel channel such as +switch-master has neither `watch` nor `reader`. */
+    /* For a channel of the form event:ID:INDEX, this reads the changes to that event. It is NULL
+     * for other channels. A Redis Sentinel channel such as +switch-master has neither `watch` nor
+     * `reader`. */
     struct event_reader *reader;
     /* Sequence number of the SUBSCRIBE request, whose response must precede the first push. */
     uint64_t after;
@@ -121,7 +122,7 @@ struct lost_writes {
     } list[LOST_WRITES];
     /* The number of writes ever recorded. `list` keeps only the newest ones, up to LOST_WRITES. */
     size_t count;
-    uint64_t warned_ms; /* Time of the last warning, or 0 if none. */
+    uint64_t warned_ms; /* When a resent write was last logged, or 0 if never. */
 };
 
 struct resp_conn {
@@ -166,8 +167,9 @@ struct resp_conn {
     uint64_t id, accepted_ms;
     uint64_t last_request_ms; /* Time of the last request, or accepted_ms if there was none. */
     uint64_t partial_ms;      /* Time since which a request has been incomplete, or 0. */
-    /* Time at which the client last read some of its pending output, or at which that output was
-     * written. It is 0 if no output is waiting. */
+    /* Start of the timeout for a client that has stopped reading. It is set when output begins to
+     * wait in the stream, and again whenever the client reads some of it. It is 0 if no output is
+     * waiting. */
     uint64_t stalled_ms;
     size_t stalled_bytes; /* The stream's unsent bytes at the last check for progress. */
     struct buf name;      /* The name set by CLIENT SETNAME. */
@@ -180,7 +182,9 @@ struct resp_conn {
     struct session *session;
     struct task *task;
     struct resp_request *running;
-    bool task_paused, starting; /* `starting` is true while start_statement() is running. */
+    /* `task_paused` is true while the console statement is paused because the client is not reading
+     * its output. `starting` is true while start_statement() is running. */
+    bool task_paused, starting;
     struct conn_backup *backup;
     /* Time at which the connection is closed after the server has sent its FIN, or 0 before the
      * FIN. Input is discarded until that time. */
@@ -192,7 +196,7 @@ struct resp {
     struct resp_conn *conns;
     size_t count;
     size_t unsent; /* Total output of all connections that clients have not read yet. */
-    struct resp_request *spare;
+    struct resp_request *spare; /* Released requests that are kept for reuse. */
     size_t spare_count;
     uv_timer_t sweep;
     uint64_t next_id;
@@ -206,6 +210,8 @@ struct resp {
     uint64_t started_ms, commands, commands_counted, commands_last_s;
     /* Queued password checks. The first one is running on a background thread. */
     QUEUE(struct auth_job) auth_jobs;
+    /* `closing` is set by resp_close(), and `draining` by resp_drain(). `sweep_closed` is true once
+     * libuv has closed the timer `sweep`. */
     bool closing, sweep_closed, draining;
     void (*drained)(void *arg);
     void *drain_arg;
@@ -220,7 +226,9 @@ void resp_conn_end(struct resp_conn *c);
 void resp_conn_kill(struct resp_conn *c);
 /* Schedules sending the connection's output at the end of this event loop iteration. */
 void resp_conn_schedule_flush(struct resp_conn *c);
+/* Frees a closing server if its timer, connections and password checks are all gone. */
 void resp_free_when_closed(struct resp *r);
+/* Resumes reading from the connection if `on` is true, and pauses reading otherwise. */
 void resp_conn_set_reading(struct resp_conn *c, bool on);
 /* Returns the number of unsent bytes, in c->out and in the stream together. */
 size_t resp_conn_unsent(const struct resp_conn *c);
@@ -228,6 +236,7 @@ size_t resp_conn_unsent(const struct resp_conn *c);
 /* pipeline.c */
 /* Returns an empty request that belongs to no connection yet, or NULL if out of memory. */
 struct resp_request *request_new(struct resp *r);
+/* Frees a request, or keeps its memory for reuse. */
 void request_free(struct resp *r, struct resp_request *req);
 void requests_free(struct resp *r, struct resp_request *list);
 void request_swap_args(struct resp_request *a, struct resp_request *b);
@@ -244,8 +253,9 @@ void resp_collect_responses(struct resp_conn *c);
 void parse_feed(struct resp_conn *c, const char *bytes, size_t len);
 /* Continues parsing the buffered input. */
 void parse_buffered(struct resp_conn *c);
-/* Reports that a request timed out and closes the connection. */
+/* Sends an error and closes the connection because the rest of a request did not arrive in time. */
 void parse_timed_out(struct resp_conn *c);
+/* Frees the connection's partly parsed request and its unparsed input. */
 void parse_free(struct resp_conn *c);
 bool resp_conn_can_parse(const struct resp_conn *c);
 /* Splits a line at spaces and tabs into the arguments of `req`. Single or double quotes protect
@@ -256,11 +266,13 @@ bool parse_line(struct resp_request *req, const char *p, const char *end);
 bool request_add_arg(struct resp_request *req, struct span word);
 void request_resolve_args(struct resp_request *req);
 
-/* verbs.c (the individual verbs are declared in verbs.h) */
+/* The following functions are in verbs.c. A verb is a command that the RESP server implements
+ * itself, such as PING. The individual verbs are declared in verbs.h. */
 /* Runs one parsed request, or queues it inside MULTI. */
 void verb_dispatch(struct resp_conn *c, struct resp_request *req);
 /* Completes the request with an error response. */
 void verb_error(struct resp_request *req, const struct error *e);
+/* Completes the request with the response +OK. */
 void verb_ok(struct resp_request *req);
 void verb_fail(struct resp_request *req, int code, const char *hint, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
@@ -286,6 +298,7 @@ void auth_detach(struct resp_conn *c);
 void push_free(struct resp_conn *c);
 /* Sends push messages that had to wait. Called at least once per second. */
 void push_resume(struct resp_conn *c);
+/* Returns true if the connection is subscribed to at least one event. */
 bool push_follows_event(const struct resp_conn *c);
 /* Sends `text` to all subscribers of the channel. */
 void push_publish(struct resp *r, const char *channel, struct span text);
@@ -298,8 +311,8 @@ void sentinel_sweep(struct resp *r);
 
 /* resend_detection.c */
 /* Adds a generated request ID to a write that has none, so that an automatic resend does not run
- * twice. This applies only if the user has the profile setting `resends`. `name_index` is the index
- * of the command name in req->argv. */
+ * twice. The ID is added only if the user has the profile setting `resends`. `name_index` is the
+ * index of the command name in req->argv. */
 void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t name_index);
 /* Records the pending writes of a client that has disconnected. */
 void resends_record_lost(struct resp_conn *c);
@@ -308,6 +321,7 @@ void resends_free(struct resp_conn *c);
 /* console_verbs.c */
 /* Starts the connection's next console statement, or resumes a paused one. */
 void console_pump(struct resp_conn *c);
+/* Frees the connection's console session, if it has one. */
 void console_free(struct resp_conn *c);
 /* Returns true if the connection is running something that must stop when the client disconnects: a
  * statement, a script or a node command that streams output. */
@@ -316,6 +330,7 @@ bool console_is_streaming(const struct resp_conn *c);
 /* backup_verb.c */
 /* Requests the next chunk of a running backup if the output buffer has space. */
 void backup_pump(struct resp_conn *c);
+/* Cancels the connection's backup, if one is running. */
 void backup_free(struct resp_conn *c);
 /* Appends a JSON object that describes the backup. */
 void backup_facts(struct buf *b, const struct backup_head *h, uint64_t bytes);

@@ -3,10 +3,10 @@
  * received the first response.
  *
  * If the user has `resends` in the profile, each write gets a generated ID (see
- * service/requests/resend.h). The ID tells the leader whether the write may be a resend. That is
- * the case if it arrives on a new connection before any write on that connection has completed.
- * Once a client has received a response, it is sending new requests, so later identical writes are
- * each executed.
+ * service/requests/resend.h). The ID tells the leader whether the write may be a resend. A write
+ * may be a resend if it arrives on a new connection before any write on that connection has
+ * completed. A library sends all its resends right after it reconnects. Once a write has completed,
+ * later writes therefore count as new and are executed even if they are identical.
  *
  * If the user has no `resends` setting, the repeated write is executed. The node only reports it,
  * with advice, in the log and in the output of `doctor`. */
@@ -33,6 +33,7 @@ static size_t options_end(const struct resp_request *req)
     return i;
 }
 
+/* Returns true if the request has the option `--request`, which gives it a request ID. */
 static bool has_request_id(const struct resp_request *req)
 {
     for (size_t i = 1, end = options_end(req); i < end; i++) {
@@ -43,7 +44,8 @@ static bool has_request_id(const struct resp_request *req)
     return false;
 }
 
-/* Adds the option `--request ID`. It goes before any `--`, after which it would be a value. */
+/* Adds the option `--request ID` to a request. If the request has the separator `--`, the option is
+ * inserted before it, because arguments after the separator are not parsed as options. */
 static void add_request_id(struct resp_request *req, const char *id)
 {
     size_t insert_at = options_end(req), tail_count = req->argc - insert_at;
@@ -97,7 +99,8 @@ static void warn_if_lost(struct resp_conn *c, const struct resp_request *req, ui
     for (size_t i = 0; i < l->count && i < LOST_WRITES; i++) {
         bool same = l->list[i].hash == hash && now < l->list[i].at_ms + LOST_MS;
         if (same && c->server->o.scripts != NULL) {
-            scripts_resent(c->server->o.scripts); /* Count it for the `doctor` command. */
+            /* Count the resent write, so that the `doctor` command can report it. */
+            scripts_resent(c->server->o.scripts);
         }
         if (same && (l->warned_ms == 0 || now >= l->warned_ms + WARNING_INTERVAL_MS)) {
             l->warned_ms = now;
@@ -110,18 +113,20 @@ static void warn_if_lost(struct resp_conn *c, const struct resp_request *req, ui
 }
 
 /* Adds a generated request ID to a write that has none, so that the leader can recognize an
- * automatic resend. This applies only if the user has the profile setting `resends`. For other
+ * automatic resend. The ID is added only if the user has the profile setting `resends`. For other
  * users, the function only warns if the write repeats one from a lost connection. `name_index` is
  * the position of the command name in argv. */
 void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t name_index)
 {
     struct resend_state *r = &c->resends;
     uint64_t now = uv_now(c->server->o.loop);
-    /* A client library resends right after it reconnects, before any write has completed. */
+    /* A client library resends right after it reconnects. A write can therefore be a resend only if
+     * the connection is recent and none of its writes has completed yet. */
     bool may_be_resend =
         !r->write_completed && now <= c->accepted_ms + (r->window_ms != 0 ? r->window_ms : LOST_MS);
-    /* window_ms is 0 for a user without `resends`. Such a user's write needs a check only if it may
-     * be a resend and some write was pending on a lost connection. */
+    /* window_ms is 0 for a user without the `resends` setting. Such a user gets at most a warning.
+     * No warning is possible if this write cannot be a resend, or if no connection was ever lost
+     * with a write pending. */
     if ((r->window_ms == 0 && (!may_be_resend || c->server->lost.count == 0)) ||
         !is_write(c, req, name_index) || has_request_id(req)) {
         return;
@@ -149,9 +154,11 @@ void resends_record_lost(struct resp_conn *c)
 {
     struct lost_writes *l = &c->server->lost;
     for (const struct resp_request *req = c->requests.first; req != NULL; req = req->next) {
-        /* `impl` is set while the service is processing the request. */
+        /* Select the writes that the service has not finished. The service sets `impl` only while
+         * it is processing a request. */
         if (req->state == REQUEST_SERVICE && req->request.impl != NULL && is_write(c, req, 0) &&
             !has_request_id(req)) {
+            /* `list` is a ring buffer. When it is full, the oldest entry is overwritten. */
             l->list[l->count % LOST_WRITES].hash = hash64(req->arg_bytes.data, req->arg_bytes.len);
             l->list[l->count++ % LOST_WRITES].at_ms = uv_now(c->server->o.loop);
         }

@@ -13,8 +13,8 @@
 #include "base/buf.h"
 #include "base/error.h"
 
-/* A secret of 24 random letters and digits withstands a brute-force attack at one guess per
- * nanosecond. */
+/* The minimum length of the cluster secret. A secret of 24 random letters and digits withstands a
+ * brute-force attack even at one guess per nanosecond. */
 #define AUTHORITY_SECRET_BYTES_MIN 24
 
 struct authority {

@@ -45,11 +45,13 @@ static SSL_CTX *context_new(const struct certificate *c, SSL_CTX *previous)
         return NULL;
     }
     (void)SSL_CTX_set_options(x, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
-    /* Save memory: idle connections release their buffers, and sessions are stored only in
-     * tickets. */
+    /* Save memory in two ways. Idle connections release their buffers. The server's session cache
+     * is off, so sessions are stored only in the session tickets that clients keep. */
     (void)SSL_CTX_set_mode(x, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
                                   SSL_MODE_ENABLE_PARTIAL_WRITE);
     (void)SSL_CTX_set_session_cache_mode(x, SSL_SESS_CACHE_OFF);
+    /* OpenSSL returns 1 on success. The last argument of SSL_CTX_use_cert_and_key() lets it replace
+     * a certificate that is already set. */
     bool ok = SSL_CTX_set_min_proto_version(x, TLS1_2_VERSION) == 1 &&
               SSL_CTX_set_cipher_list(x, "ECDHE+AESGCM:ECDHE+CHACHA20") == 1 &&
               SSL_CTX_use_cert_and_key(x, c->leaf, c->key, c->chain, 1) == 1;
@@ -114,7 +116,8 @@ static int64_t now_s(const struct tls *t)
     return (int64_t)(t->inner->ops->wall_ms(t->inner) / 1000);
 }
 
-/* Obtains the new certificate on a background thread. */
+/* Obtains the new certificate on a background thread. If the cluster secret has changed (r->secret
+ * is set), first derives a new CA from it, which then issues the certificate. */
 static void renewal_run(struct env_job *job)
 {
     struct renewal *r = job->arg;
@@ -155,8 +158,8 @@ static void renewal_done(struct env_job *job)
     }
 }
 
-/* Starts reloading or reissuing the certificate on a background thread. If a renewal is in
- * progress, another one follows it. */
+/* Starts reloading or reissuing the certificate on a background thread. If a renewal is already in
+ * progress, only sets `renew_again`, so that another renewal starts when that one has finished. */
 void tls_renew(struct tls *t)
 {
     t->renew_again = t->renewal != NULL;
@@ -165,7 +168,8 @@ void tls_renew(struct tls *t)
     }
     struct renewal *r = mem_zalloc(sizeof *r);
     if (r == NULL) {
-        return; /* The next on_check() tries again. */
+        /* on_check() tries again if a certificate from the cluster's CA is about to expire. */
+        return;
     }
     r->tls = t;
     r->secret = t->new_secret;
@@ -176,8 +180,9 @@ void tls_renew(struct tls *t)
     t->inner->ops->job(t->inner, &r->job);
 }
 
-/* Renews the certificate after the cluster secret has changed. If the cluster issues its own
- * certificates, its certificate authority is derived from `secret` from now on. */
+/* Handles a change of the cluster secret by renewing the certificate. If the cluster issues its own
+ * certificates, its certificate authority is derived from `secret` from now on. Otherwise the
+ * secret is ignored, and the certificate files are reloaded. */
 void tls_set_secret(struct tls *t, const char *secret)
 {
     if (t->authority != NULL) {
@@ -203,8 +208,8 @@ static void warn_if_expiring(const struct tls *t)
     }
 }
 
-/* Periodically checks when the certificate expires. If it expires soon, a certificate from the
- * cluster's CA is renewed. For a certificate from files, only a warning is logged. */
+/* Periodically checks whether the certificate expires soon. If so, renews it if the cluster's CA
+ * issued it, and only logs a warning if it was read from files. */
 static void on_check(void *arg)
 {
     struct tls *t = arg;
@@ -213,7 +218,8 @@ static void on_check(void *arg)
     } else if (now_s(t) >= t->expires_s - CERTIFICATE_RENEW_DAYS * DAY_S) {
         tls_renew(t);
     }
-    /* Check hourly for a renewal, but only daily for the warning. */
+    /* Check a certificate from the cluster's CA every hour. Check a certificate from files only
+     * once a day, because each check may log a warning. */
     t->inner->ops->timer_start(t->check, t->authority != NULL ? CHECK_MS : 24 * CHECK_MS);
 }
 
@@ -269,6 +275,8 @@ static void free_prepared(struct tls *t)
     mem_free(t);
 }
 
+/* Checks that the options yield a usable certificate that has not expired. Builds a temporary TLS
+ * state for the check and frees it again. */
 int tls_check_options(const struct tls_options *o, struct error *e)
 {
     struct certificate c = { 0 };
@@ -283,6 +291,8 @@ int tls_check_options(const struct tls_options *o, struct error *e)
     return code;
 }
 
+/* Creates the TLS state: loads or issues the certificate, and starts the timer that checks its
+ * expiry. */
 int tls_new(const struct tls_options *o, struct tls **out, struct error *e)
 {
     struct certificate c = { 0 };

@@ -1,7 +1,10 @@
-/* Rewrites the backlog files one at a time. A worker reads a file, the event loop removes erased
- * personal data from a few messages at a time, and a worker replaces the file atomically. The
- * middle step runs on the event loop because it needs the store. Records keep their offsets, so
- * readers need not know about the purge. */
+/* Removes erased personal data from the backlog files, which hold undelivered webhook messages. The
+ * files are processed one at a time:
+ *   1. A worker thread reads the file.
+ *   2. The event loop redacts a few messages at a time. Only the event loop may read the store.
+ *   3. A worker thread replaces the file atomically.
+ *
+ * Records keep their offsets, so code that reads the files need not know about the purge. */
 #define LOG_MODULE "webhooks"
 #include "net/webhooks/backlog_purge.h"
 
@@ -18,7 +21,7 @@
 
 struct backlog_purge {
     struct backlog *backlog;
-    enum { FILES_FREEZE, FILE_READ, FILE_REDACT, FILES_DONE } step;
+    enum { FILES_FREEZE, FILE_READ, FILE_REDACT, FILES_DONE } step; /* What to do next. */
     uint64_t index, retry_ms;
     uint64_t id, end; /* The ID of the current file, and the ID after the last one. */
     struct buf bytes; /* The contents of the current file. */
@@ -44,6 +47,7 @@ static void run_read(struct env_job *job)
         return;
     }
     code = env->ops->file_size(f, &size, &p->error);
+    /* Reserve one extra byte, so that the buffer is allocated even for an empty file. */
     if (code == 0 && !buf_reserve(&p->bytes, (size_t)size + 1)) {
         code = error_set(&p->error, ERR_NOMEM, "out of memory");
     }
@@ -58,17 +62,18 @@ static void run_write(struct env_job *job)
 {
     struct backlog_purge *p = job->arg;
     struct env *env = p->backlog->env;
-    char path[BACKLOG_PATH_BYTES], part[BACKLOG_PATH_BYTES];
+    char path[BACKLOG_PATH_BYTES], temp_path[BACKLOG_PATH_BYTES];
     struct env_file *f = NULL;
     backlog_path(p->backlog->dir, p->id, path);
-    (void)snprintf(part, sizeof part, "%s/purge.part", p->backlog->dir);
-    int code = env->ops->file_open(env, part, ENV_WRITE | ENV_CREATE | ENV_TRUNCATE, &f, &p->error);
+    (void)snprintf(temp_path, sizeof temp_path, "%s/purge.part", p->backlog->dir);
+    int code =
+        env->ops->file_open(env, temp_path, ENV_WRITE | ENV_CREATE | ENV_TRUNCATE, &f, &p->error);
     if (code == 0) {
         code = env->ops->file_write(f, 0, p->bytes.data, p->bytes.len, &p->error);
         code = code != 0 ? code : env->ops->file_sync(f, &p->error);
         env->ops->file_close(f);
     }
-    p->code = code != 0 ? code : env->ops->rename(env, part, path, &p->error);
+    p->code = code != 0 ? code : env->ops->rename(env, temp_path, path, &p->error);
 }
 
 /* Deletes the temporary file of an interrupted purge, and makes all renames and deletions durable,
@@ -77,9 +82,9 @@ static void run_finish(struct env_job *job)
 {
     struct backlog_purge *p = job->arg;
     struct env *env = p->backlog->env;
-    char part[BACKLOG_PATH_BYTES];
-    (void)snprintf(part, sizeof part, "%s/purge.part", p->backlog->dir);
-    (void)env->ops->remove(env, part, NULL);
+    char temp_path[BACKLOG_PATH_BYTES];
+    (void)snprintf(temp_path, sizeof temp_path, "%s/purge.part", p->backlog->dir);
+    (void)env->ops->remove(env, temp_path, NULL);
     p->code = env->ops->sync_dir(env, p->backlog->dir, &p->error);
 }
 
@@ -97,13 +102,15 @@ static void job_done(struct env_job *job)
     } else if (job->run == run_write) {
         p->id++;
     }
-    /* The purge has failed or finished, so the writer may delete files again. */
+    /* The purge has either failed (its step was just reset to FILES_FREEZE) or finished. Clearing
+     * `purging` allows old backlog files to be deleted again. */
     if (p->step == FILES_FREEZE || p->step == FILES_DONE) {
         p->backlog->purging = false;
         buf_free(&p->bytes);
     }
 }
 
+/* Runs `run` on a worker thread. job_done() is then called on the event loop. */
 static void start_job(struct backlog_purge *p, void (*run)(struct env_job *job))
 {
     p->busy = true;
@@ -121,17 +128,20 @@ static bool redact_slice(struct backlog_purge *p, const struct store *s)
         struct backlog_entry entry;
         char *record = (char *)p->bytes.data + p->at;
         size_t len = record_read(span_make(record, p->bytes.len - p->at), &entry);
-        /* A length of 0 means a damaged record. Readers skip everything after it, so overwrite the
-         * rest of the file. In an intact message, the body is at the end of the record. */
+        /* A length of 0 means that the record is damaged. Nothing after a damaged record is ever
+         * delivered, so fill the rest of the file with zeros. */
         if (len == 0) {
             len = p->bytes.len - p->at;
             memset(record, 0, len);
             p->changed = true;
-        } else if (entry.record == RECORD_MESSAGE &&
-                   message_redact(s, entry.message.index, record + len - entry.message.body.len,
-                                  entry.message.body.len, true)) {
-            record_rehash(record, len);
-            p->changed = true;
+        } else if (entry.record == RECORD_MESSAGE) {
+            size_t body_len = entry.message.body.len;
+            char *body = record + len - body_len; /* The body is at the end of the record. */
+            bool purging = true; /* Also redact the data of orders that were deleted. */
+            if (message_redact(s, entry.message.index, body, body_len, purging)) {
+                record_rehash(record, len);
+                p->changed = true;
+            }
         }
         p->at += len;
     }
@@ -152,7 +162,9 @@ bool backlog_purge_step(struct backlog_purge *p, const struct store *s, uint64_t
         p->step = FILES_FREEZE;
         p->backlog->purging = false;
     }
-    /* In the first step, the writer must stop using the files with IDs from `id` to `end` - 1. */
+    /* The first step waits until new messages are no longer appended to the existing files.
+     * backlog_freeze() then returns true, and the files to purge have the IDs from `id` to `end` -
+     * 1. */
     if (p->step == FILES_FREEZE && backlog_freeze(p->backlog, index, &p->id, &p->end)) {
         p->step = FILE_READ;
     } else if (p->step == FILE_READ) {
@@ -163,6 +175,8 @@ bool backlog_purge_step(struct backlog_purge *p, const struct store *s, uint64_t
         p->step = p->id < p->end ? FILE_REDACT : FILES_DONE;
         start_job(p, p->id < p->end ? run_read : run_finish);
     } else if (p->step == FILE_REDACT && redact_slice(p, s)) {
+        /* The whole file is redacted. If it changed, write it back, after which job_done() advances
+         * `id` to the next file. */
         p->step = FILE_READ;
         if (p->changed) {
             start_job(p, run_write);

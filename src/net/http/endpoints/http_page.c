@@ -1,7 +1,8 @@
 /* Serves the files of the web pages: HTML, style sheets and JavaScript modules. Built-in files are
  * compressed once and cached. If the profile names a folder (`web.files`), a file in that folder
- * overrides the built-in one and is read again on every request. The shop loads its script and
- * style sheets as bundles, unless the folder overrides a part of them.
+ * overrides the built-in one and is read again on every request. The shop normally loads bundles,
+ * each of which combines several scripts or style sheets in one file. If the folder overrides any
+ * file that is in a bundle, the shop loads the individual files instead.
  *
  * Security headers restrict a page to its own scripts and keep its URL from being sent to other
  * sites. Only the sites in `web.embed` may show the shop in a frame, and no site may frame the
@@ -24,25 +25,25 @@ struct cached_page_file {
 static void put_content_security_policy(struct http_exchange *x, struct span name)
 {
     const struct config_web *web = x->conn->server->o.web;
-    struct buf frames = BUF_INIT, scripts = BUF_INIT;
+    struct buf frame_ancestors = BUF_INIT, inline_script_hash = BUF_INIT;
     if (span_is(name, "shop.html")) {
-        buf_put_u8(&scripts, ' ');
-        shop_put_script_hash(&scripts);
-        buf_put_str(&frames, "'self'");
-        for (char **one = web != NULL ? web->embed : NULL; one != NULL && *one != NULL; one++) {
-            buf_printf(&frames, " %s", *one);
+        buf_put_u8(&inline_script_hash, ' ');
+        shop_put_script_hash(&inline_script_hash);
+        buf_put_str(&frame_ancestors, "'self'");
+        for (char **site = web != NULL ? web->embed : NULL; site != NULL && *site != NULL; site++) {
+            buf_printf(&frame_ancestors, " %s", *site);
         }
     } else {
-        buf_put_str(&frames, "'none'");
+        buf_put_str(&frame_ancestors, "'none'");
     }
     response_add_header(
         x, "Content-Security-Policy",
         "default-src 'none'; script-src 'self'%.*s; style-src 'self'; img-src 'self' data:; "
         "font-src 'self' data:; connect-src 'self'; form-action 'self'; base-uri 'none'; "
         "frame-ancestors %.*s",
-        SPAN_ARG(buf_span(&scripts)), SPAN_ARG(buf_span(&frames)));
-    buf_free(&scripts);
-    buf_free(&frames);
+        SPAN_ARG(buf_span(&inline_script_hash)), SPAN_ARG(buf_span(&frame_ancestors)));
+    buf_free(&inline_script_hash);
+    buf_free(&frame_ancestors);
 }
 
 static bool is_html(struct span name)
@@ -50,8 +51,9 @@ static bool is_html(struct span name)
     return name.len > 5 && memcmp(name.data + name.len - 5, ".html", 5) == 0;
 }
 
-/* Adds the security and caching headers for the file `name`. An order's URL serves as its ticket,
- * so an order page is never cached and its URL is never sent as a referrer. */
+/* Adds the security and caching headers for the file `name`. The URL of an order's page must stay
+ * private, because it serves as the buyer's ticket. Such a page therefore keeps the default of no
+ * caching, and its URL is never sent as a referrer. */
 static void put_headers(struct http_exchange *x, struct span name)
 {
     bool is_order_page = x->in.path.len > 8 && memcmp(x->in.path.data, "/orders/", 8) == 0;
@@ -74,7 +76,8 @@ static void put_root(const struct http_exchange *x, struct buf *out)
         return;
     }
     size_t depth = 0;
-    /* Go up one level for each slash after the first. At the top level, the URL is ".". */
+    /* Build a relative URL with one ".." for each slash in the request's path, not counting the
+     * leading slash. If there is no such slash, the URL is ".". */
     for (size_t i = 1; i < x->in.path.len; i++) {
         if (x->in.path.data[i] == '/') {
             buf_put_str(out, depth++ > 0 ? "/.." : "..");
@@ -94,8 +97,8 @@ void page_redirect(struct http_exchange *x)
     respond(x, 303, NULL, SPAN_EMPTY);
 }
 
-/* Copies HTML to `out`, and inserts the URL of the node's root before each attribute value that
- * starts with /page/. The links then also work behind a proxy with a path prefix. */
+/* Copies HTML to `out`, and inserts this server's base URL at the start of each attribute value
+ * that begins with /page/. These links then also work behind a proxy that adds a path prefix. */
 static void put_html(const struct http_exchange *x, struct span html, struct buf *out)
 {
     static const char link[] = "=\"/page/";
@@ -161,6 +164,8 @@ static void send_file(struct http_exchange *x, struct span name, struct span tex
  * memory runs out. */
 static struct cached_page_file *get_cached_file(struct http *h, int at)
 {
+    /* On first use, allocate the cache with one entry for each element of page_files, including the
+     * NULL element at its end. */
     if (h->page == NULL) {
         size_t count = 0;
         while (page_files[count].name != NULL) {
@@ -196,6 +201,7 @@ static void send_built_in(struct http_exchange *x, struct span name)
     int at = page_file_find(name);
     const struct cached_page_file *f = at >= 0 ? get_cached_file(x->conn->server, at) : NULL;
     if (at < 0) {
+        /* Quote at most 100 bytes of the name. */
         respond_error(x, 404, ERR_NOTFOUND, "", "the page has no file '%.*s'",
                       (int)(name.len < 100 ? name.len : 100), name.data);
     } else if (f == NULL) {
@@ -208,7 +214,8 @@ static void send_built_in(struct http_exchange *x, struct span name)
 
 /* ---- Bundles --------------------------------------------------------------------------------- */
 
-/* Sends the shop's HTML in the form that loads the bundles. */
+/* Sends the shop's built-in HTML, rewritten to load bundles (combined script and style files)
+ * instead of the individual files. */
 static void send_bundled_shop(struct http_exchange *x, struct span name)
 {
     const struct page_file *file = &page_files[page_file_find(name)];
@@ -220,9 +227,10 @@ static void send_bundled_shop(struct http_exchange *x, struct span name)
     send_html(x, name, &html);
 }
 
-/* Sends the bundle that the query "v=LANGUAGE.HASH" selects. Returns false without responding if
- * there is no such bundle, or if the client accepts no compression. The caller can then send the
- * unbundled file instead. */
+/* Sends a bundle, which is a precompressed file that combines several scripts or style sheets. The
+ * file `name` and the query "v=LANGUAGE.HASH" select the bundle. Returns false without responding
+ * if there is no such bundle, or if the client accepts neither Brotli nor gzip. The caller can then
+ * send the individual file instead. */
 static bool send_bundle(struct http_exchange *x, struct span name)
 {
     struct span query = x->in.query;
@@ -231,6 +239,7 @@ static bool send_bundle(struct http_exchange *x, struct span name)
                           ? memchr(query.data, '.', query.len)
                           : NULL;
     size_t dot_at = dot != NULL ? (size_t)(dot - query.data) : 0;
+    /* LANGUAGE is the text between the 2 bytes of "v=" and the dot. */
     const struct page_bundle *bundle =
         dot != NULL ? page_bundle_find(name, span_make(query.data + 2, dot_at - 2)) : NULL;
     bool brotli = bundle != NULL && accepts_encoding(x, "br");
@@ -262,9 +271,10 @@ static void read_file(struct http_work *w)
     }
 }
 
-/* Like read_file(), for the shop's HTML. If the `web.files` folder lacks that HTML but overrides a
- * bundled file, it returns the built-in HTML unchanged, so that the browser loads individual files
- * instead of bundles. */
+/* Reads the shop's HTML from the `web.files` folder on a background thread. If the folder has no
+ * such file, the caller normally serves HTML that loads bundles (combined script and style files).
+ * But the bundles would hide any script or style sheet that the folder overrides. In that case,
+ * this function outputs the unmodified built-in HTML, which loads the individual files. */
 static void read_shop(struct http_work *w)
 {
     read_file(w);
@@ -284,7 +294,8 @@ static void on_file_read(struct http_work *w, struct http_exchange *x)
     if (x == NULL) {
         return;
     }
-    /* `run` is read_shop if the requested file is the shop's HTML. */
+    /* If the folder lacks the file, send the built-in one. The shop's HTML needs its own function,
+     * and is recognized by its job having run read_shop(). */
     if (w->error.code == ERR_NOTFOUND && w->run == read_shop) {
         send_bundled_shop(x, name);
     } else if (w->error.code == ERR_NOTFOUND) {
@@ -304,15 +315,15 @@ void page_serve_login(struct http_exchange *x)
     struct buf html = BUF_INIT;
     put_html(x, span_make((const char *)file->bytes, file->len), &html);
     x->conn->out.failed = x->conn->out.failed || html.failed;
-    /* The login page's script later loads the plugin's page into the same document, and the
-     * document keeps this Content-Security-Policy. It must therefore be the same as the default
-     * policy for plugin routes. */
+    /* After the login, this page's script loads the requested plugin page into the same document.
+     * The document keeps the Content-Security-Policy that is set here, so this policy must equal
+     * the default policy for plugin routes. */
     response_add_header(
         x, "Content-Security-Policy",
         "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; "
         "img-src 'self' data:; font-src 'self' data:; connect-src 'self'; base-uri 'none'; "
         "frame-ancestors 'self'");
-    /* A Basic challenge would open the browser's own login dialog. */
+    /* Use the Bearer scheme, because with Basic the browser would open its own login dialog. */
     response_add_header(x, "WWW-Authenticate", "Bearer realm=\"usher\"");
     respond(x, 401, "text/html; charset=utf-8", buf_span(&html));
     buf_free(&html);
@@ -324,6 +335,7 @@ void page_serve(struct http_exchange *x, struct span name)
 {
     const struct config_web *web = x->conn->server->o.web;
     bool is_shop = span_is(name, "shop.html") && shop_is_open(x->conn->server);
+    /* A query of the form "v=LANGUAGE.HASH" requests a bundle of several files. */
     if (send_bundle(x, name)) {
         return;
     }

@@ -8,6 +8,7 @@
 #include "base/ticket_cipher.h"
 #include "sandbox/qr_code.h"
 
+/* Responds with an SVG image of a QR code that contains the ticket's URL, /t/CODE. */
 void ticket_image_serve(struct http_exchange *x, struct span code)
 {
     if (!ticket_code_valid(code)) {

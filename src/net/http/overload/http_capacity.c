@@ -1,15 +1,17 @@
-/* Measures how full the node is, and closes connections to make room for new ones.
+/* Measures how full the node is, and closes connections to make room for new ones. The load is
+ * compared with three limits.
  *
- * Connections: each open connection is in the list for its current use, oldest first. Idle
- * connections do not make the node full, because they are closed as soon as room is needed.
+ * Connections: there is one list of connections for each activity (enum conn_use), oldest first.
+ * Idle connections do not count toward the load, because they are closed as soon as room is needed.
  *
- * Requests: the larger of two counts applies. The service counts the pending commands of all
- * clients, including those that it has forwarded or received from other nodes. The number of
- * connections that wait for a response also covers plugin routes and background jobs.
+ * Requests: two numbers are checked, and the higher load level applies. The first is the number of
+ * pending commands of all clients, including commands forwarded to or from other nodes. The second
+ * is the number of HTTP connections that wait for a response, which also covers plugin routes and
+ * background jobs.
  *
- * Lag: a timer measures how late the event loop runs it. The timer runs only after a request and
- * while it is late, so an idle node does not wake up. A single long stall, such as a paused virtual
- * machine, does not make the node full. */
+ * Lag: this is the delay of the event loop, measured by how late a timer fires. A request starts
+ * the timer, and the timer repeats only while it fires late, so an idle node does not wake up. A
+ * single long stall, such as a paused virtual machine, does not make the node full. */
 #include "net/http/overload/http_overload.h"
 
 #include "base/mem.h"
@@ -23,11 +25,12 @@
  * LAG_PROBES consecutive probes were late, over a period of at least LAG_ONSET_MS. */
 #define LAG_PROBES     4
 #define LAG_ONSET_MS   2000
-/* After a lag was measured, the node counts as overloaded for this long. Rejecting new visitors
- * removes the lag at once, so without this delay they would all be admitted again immediately. */
+/* After the event loop was found to lag, the node counts as overloaded for this long. The loop
+ * recovers as soon as the node rejects new visitors. Without this period, the node would admit all
+ * visitors again immediately. */
 #define LAG_HOLD_MS    1000
-/* For this long after a lag has ended, a single late probe is enough to make the node full again.
- */
+/* For this long after the event loop has stopped lagging, a single late timer (probe) is enough to
+ * make the node count as overloaded again. */
 #define LAG_RELAPSE_MS 5000
 /* A client gets this long to send its request or to read a response before it may be evicted. */
 #define SLOW_GRACE_MS  2000
@@ -36,11 +39,11 @@ static const char *const limit_names[CAPACITY_LIMITS] = { "connections", "reques
 
 struct capacity {
     struct config_capacity max;
-    size_t descriptors; /* The maximum number of connections that the file descriptors allow. */
+    size_t descriptors; /* How many connections can be open before file descriptors run out. */
     DEQUE(struct http_conn) conns[CONN_USES];
     size_t counts[CONN_USES];
     struct env_timer *probe;
-    uint64_t probe_due_ms;  /* 0 while the timer is not running. */
+    uint64_t probe_due_ms;  /* When the timer `probe` should fire, or 0 if it is not running. */
     uint64_t late_since_ms; /* When the first of the consecutive late probes was due. */
     unsigned late_probes;   /* The number of consecutive late probes. */
     uint64_t lag_ms, lag_until_ms;
@@ -60,12 +63,14 @@ static enum conn_use use_of(const struct http_conn *c)
         return CONN_CLOSED;
     }
     if (x != NULL && (x->stream != NULL || x->route_streams)) {
-        /* A stream belongs to a guest if it was requested through the shop or without a login. */
+        /* The response is an open-ended stream. It counts as a guest's stream, which may be
+         * evicted, if it was requested through the shop or without a login. */
         return x->shop != NULL || !exchange_is_authenticated(x) ? CONN_GUEST_STREAM : CONN_KEPT;
     }
     if (x != NULL && x != c->reading) {
         return CONN_WAITING;
     }
+    /* Do not evict a connection that has buffered output or a pending login check. */
     if (c->out.len > 0 || c->login != NULL) {
         return CONN_KEPT;
     }
@@ -74,6 +79,8 @@ static enum conn_use use_of(const struct http_conn *c)
     return c->reading != NULL || c->queued > 0 || c->written == 0 ? CONN_SLOW : CONN_IDLE;
 }
 
+/* Moves a connection to the list for its current activity, such as idle or waiting for a response.
+ * A closed connection is in no list. */
 void capacity_track(struct http_conn *c)
 {
     struct capacity *cap = c->server->capacity;
@@ -100,14 +107,20 @@ static size_t connections_in_use(const struct capacity *cap)
            cap->counts[CONN_KEPT];
 }
 
+/* Returns the configured connection limit, or less if there are not enough file descriptors. */
 static size_t connections_max(const struct capacity *cap)
 {
     return cap->max.connections < cap->descriptors ? (size_t)cap->max.connections
                                                    : cap->descriptors;
 }
 
-/* Closes the oldest idle connection, or else the oldest guest stream, or else the oldest slow
- * connection if its grace period is over. Returns false if there is no such connection. */
+/* Closes one connection to make room for another. Picks the oldest connection of the first kind
+ * that has one:
+ *   1. idle connections,
+ *   2. connections that stream a response to a guest (a client that has not logged in),
+ *   3. connections whose client has been sending a request or reading a response for SLOW_GRACE_MS.
+ *
+ * Returns false if no connection qualifies. */
 bool http_evict(struct http *h)
 {
     struct capacity *cap = h->capacity;
@@ -124,7 +137,8 @@ bool http_evict(struct http *h)
 }
 
 /* Returns true if one more connection fits, either below the limit or after another connection has
- * been evicted. `descriptors` is the most connections that the file descriptors allow. */
+ * been evicted. `descriptors` is how many connections can be open before file descriptors run
+ * out. */
 bool http_make_room(struct http *h, size_t descriptors)
 {
     struct capacity *cap = h->capacity;
@@ -140,7 +154,8 @@ static void start_probe(struct http *h, uint64_t now)
     h->o.env->ops->timer_start(h->capacity->probe, PROBE_MS);
 }
 
-/* Measures how late the timer fired, and repeats the measurement for as long as it is too late. */
+/* Measures the event loop's lag from how late this timer (the probe) fired. A probe counts as late
+ * if its delay has reached the limit max.lag_ms. After a late probe, the timer is started again. */
 static void on_probe(void *arg)
 {
     struct http *h = arg;
@@ -155,7 +170,8 @@ static void on_probe(void *arg)
         cap->late_since_ms = due;
     }
     bool lasting = cap->late_probes >= LAG_PROBES && now >= cap->late_since_ms + LAG_ONSET_MS;
-    /* Record the lag if it has lasted long enough, or if it returns soon after an earlier lag. */
+    /* Count the node as overloaded if the probes have been late for long enough. A single late
+     * probe suffices if the previous overload ended less than LAG_RELAPSE_MS ago. */
     if (lasting || (cap->lag_until_ms != 0 && due < cap->lag_until_ms + LAG_RELAPSE_MS)) {
         cap->lag_ms = now - due;
         cap->lag_until_ms = now + LAG_HOLD_MS;
@@ -182,19 +198,22 @@ static void measure(struct http *h, uint64_t now, enum load_level levels[CAPACIT
     struct service_counters counters;
     service_counters(h->o.service, &counters);
     size_t max = connections_max(cap), waiting = cap->counts[CONN_WAITING];
-    /* A connection that waits for a response cannot be evicted. The limit on such connections is
-     * therefore at most a third of all connections, so that even at twice the limit (LOAD_DOUBLE),
-     * a third remains for buyers. */
+    /* Limit the connections that wait for a response to about a third of all connections, because
+     * they cannot be evicted. Buyers' requests are still accepted above this limit. Even at twice
+     * the limit (LOAD_DOUBLE), a third of the connections remains for them. */
     uint64_t waiting_max = max / 3 < cap->max.requests ? max / 3 + 1 : cap->max.requests;
-    enum load_level commands = level_of(counters.queue, cap->max.requests);
-    enum load_level responses = level_of(waiting, waiting_max);
-    /* The node is crowded once 90% of its connections are in use. */
+    enum load_level commands_level = level_of(counters.queue, cap->max.requests);
+    enum load_level waiting_level = level_of(waiting, waiting_max);
+    /* The level is LOAD_CROWDED once 90% of the allowed connections are in use. */
     levels[CAPACITY_CONNECTIONS] =
         connections_in_use(cap) >= max - max / 10 ? LOAD_CROWDED : LOAD_NORMAL;
-    levels[CAPACITY_REQUESTS] = commands > responses ? commands : responses;
+    levels[CAPACITY_REQUESTS] = commands_level > waiting_level ? commands_level : waiting_level;
+    /* The last measured lag of the event loop counts only until lag_until_ms. */
     levels[CAPACITY_LAG] = level_of(now < cap->lag_until_ms ? cap->lag_ms : 0, cap->max.lag_ms);
 }
 
+/* Returns the highest load level among the limits on connections, requests and event loop lag. Sets
+ * *limit to the limit that has this level. */
 enum load_level capacity_level(struct http *h, enum capacity_limit *limit)
 {
     enum load_level levels[CAPACITY_LIMITS];
@@ -214,10 +233,12 @@ enum load_level capacity_level(struct http *h, enum capacity_limit *limit)
 
 /* ---- Reporting ------------------------------------------------------------------------------- */
 
+/* Counts a request that was rejected because of `limit`, and logs a warning. */
 void capacity_count_rejection(struct http *h, enum capacity_limit limit)
 {
     h->capacity->rejected[limit]++;
-    if (log_allowed(&h->capacity->warning, now_ms(h), 60000)) { /* At most once per minute. */
+    /* Log the warning at most once per minute (60,000 ms). */
+    if (log_allowed(&h->capacity->warning, now_ms(h), 60000)) {
         log_warn("this node is full (`web.capacity.%s`); newcomers get the waiting page",
                  limit_names[limit]);
     }
@@ -248,6 +269,8 @@ void capacity_put_metrics(struct http *h, struct buf *b)
 
 /* ---- Creating and freeing -------------------------------------------------------------------- */
 
+/* Creates h->capacity with the configured limits or the defaults. Returns false if memory runs
+ * out. */
 bool capacity_new(struct http *h)
 {
     static const struct config_capacity defaults = { CONNECTIONS_MAX, HTTP_PENDING_MAX,

@@ -21,11 +21,13 @@
 bool shop_is_open(const struct http *h)
 {
     int state = h->o.web != NULL ? (int)h->o.web->shop.state : SHOP_UNSAID;
+    /* SHOP_UNSAID means that `web.shop` is not set. */
     return state == SHOP_OPEN || (state == SHOP_UNSAID && access_count(h->o.access) == 0);
 }
 
-/* Returns the cluster's secret for signing guest keys, or an empty span if it has none yet. A link
- * that contains a guest key lets a buyer open their orders in any browser. */
+/* Returns the cluster's secret for signing guest keys, or an empty span if there is no secret yet.
+ * A guest key identifies a buyer who has no account. A link that contains the key lets that buyer
+ * open their orders in any browser. */
 struct span shop_key_secret(const struct http_exchange *x)
 {
     struct cluster *c = service_cluster(x->conn->server->o.service);
@@ -50,13 +52,14 @@ static void put_cookie(struct http_exchange *x, const char *name, const char *va
     buf_put_str(out, is_secure ? "; Secure" : "");
     buf_put_str(out, framed ? "; SameSite=None; Partitioned" : "; SameSite=Lax");
     response_end_header(x, value_at);
+    /* A proxy must not cache a response that sets a cookie, or other clients would get it. */
     if (x->cache == CACHE_SHARED) {
         x->cache = CACHE_PRIVATE;
     }
 }
 
-/* Sets the cookie with the guest's token. If the browser had other guest tokens before, also sets
- * the cookie that lists them, separated by dots. */
+/* Sets the cookie with the guest's token. If the browser has used other guest tokens before, also
+ * sets a second cookie that holds those earlier tokens, separated by dots. */
 void shop_put_cookies(struct http_exchange *x)
 {
     const struct shop_request *visit = x->shop;
@@ -66,14 +69,16 @@ void shop_put_cookies(struct http_exchange *x)
         memcpy(token, visit->earlier[i].token, GUEST_TOKEN_DIGITS);
         token[GUEST_TOKEN_DIGITS] = i + 1 < visit->earlier_count ? '.' : 0;
     }
+    const bool framed = false; /* Only a request for the page itself reveals a frame. */
     if (visit->earlier_count > 0) {
-        put_cookie(x, EARLIER_GUESTS_COOKIE, tokens, false);
+        put_cookie(x, EARLIER_GUESTS_COOKIE, tokens, framed);
     }
-    put_cookie(x, GUEST_COOKIE, visit->guest.token, false);
+    put_cookie(x, GUEST_COOKIE, visit->guest.token, framed);
 }
 
-/* Returns the guest with this customer ID if the browser has that guest's token, either as its
- * current token or as an earlier one. Returns NULL otherwise. */
+/* Finds the guest with this customer ID among the identities in the browser's cookies. Checks the
+ * current guest first, and then the guests that the browser has used before. Returns NULL if none
+ * matches. */
 const struct guest *shop_find_guest(const struct shop_request *visit, const char *customer)
 {
     const struct guest *g = &visit->guest;
@@ -86,14 +91,17 @@ const struct guest *shop_find_guest(const struct shop_request *visit, const char
     return g;
 }
 
-/* Makes the browser act as the guest `g` from now on, by setting its cookies. The previous guest
- * moves to the front of the list of earlier guests, so that the browser can still reach that
- * guest's orders. */
+/* Makes the browser act as the guest `g` from now on, by setting its cookies. One cookie lists the
+ * guests that the browser has used before. The current guest is added to the front of that list, so
+ * that the browser can still access that guest's orders. */
 void shop_switch_guest(struct http_exchange *x, struct guest g)
 {
     struct shop_request *visit = x->shop;
     const struct guest *found = shop_find_guest(visit, g.customer);
     if (visit->had_cookie && found != &visit->guest) {
+        /* Free the first slot of the list by shifting entries back by one, which overwrites the
+         * entry at `replaced`. If `g` is in the list, its entry is overwritten. Otherwise the list
+         * grows, or loses its last entry if it is full. */
         visit->earlier_count += found == NULL && visit->earlier_count < EARLIER_GUESTS_MAX;
         size_t replaced =
             found != NULL ? (size_t)(found - visit->earlier) : visit->earlier_count - 1;
@@ -104,6 +112,8 @@ void shop_switch_guest(struct http_exchange *x, struct guest g)
     shop_put_cookies(x);
 }
 
+/* Reads the guest from the request's Cookie headers into `out`. Returns false if there is no valid
+ * guest cookie. */
 bool shop_read_guest(const struct http_exchange *x, struct guest *out)
 {
     struct span cookies;
@@ -115,6 +125,8 @@ bool shop_read_guest(const struct http_exchange *x, struct guest *out)
     return false;
 }
 
+/* Reads the guests that this browser has used before into `out`, and returns their number. Uses the
+ * first Cookie header that lists any. */
 size_t shop_read_earlier_guests(const struct http_exchange *x, struct guest out[EARLIER_GUESTS_MAX])
 {
     struct span cookies;
@@ -126,8 +138,8 @@ size_t shop_read_earlier_guests(const struct http_exchange *x, struct guest out[
     return count;
 }
 
-/* Sets the guest cookie when the shop page itself is served. Otherwise the page's first two API
- * requests could run concurrently and create two guests.
+/* Sets the guest cookie when the shop page itself is served. If that were left to the API, the
+ * page's first two API requests could run concurrently and create two guests.
  *
  * If the page is in another site's frame, the cookie is always set again, as a partitioned cookie.
  * This must happen here, because API requests do not reveal whether their page is in a frame. */
@@ -150,6 +162,8 @@ void shop_set_page_cookie(struct http_exchange *x)
 
 /* ---- Request state --------------------------------------------------------------------------- */
 
+/* Applies the configured guest limits to the table that tracks the usage of each client address, if
+ * that table exists yet. */
 void shop_update_limits(struct http *h)
 {
     const struct config_guest_limits *limits = &h->guest_limits;
@@ -170,6 +184,7 @@ void shop_update_limits(struct http *h)
 bool shop_begin(struct http_exchange *x)
 {
     struct http *h = x->conn->server;
+    /* On the first request, create the table that tracks the usage of each client address. */
     if (h->visitors == NULL) {
         h->visitors = visitors_new((uint64_t[QUOTAS_COUNT]){ 0 });
         shop_update_limits(h);
@@ -189,8 +204,8 @@ bool shop_begin(struct http_exchange *x)
     return true;
 }
 
-/* Frees the shop's state for one request (x->shop). If the request is an event stream, it stops
- * counting toward the quota of the client's address. */
+/* Frees the shop's state for one request (x->shop). If the request is an event stream, also
+ * decrements the number of open streams that is recorded for the client's address. */
 void shop_free(struct http_exchange *x)
 {
     struct shop_request *visit = x->shop;
@@ -211,7 +226,8 @@ void shop_free(struct http_exchange *x)
 
 /* ---- Running commands ------------------------------------------------------------------------ */
 
-/* Submits a guest's command with the access level that its definition grants to guests. */
+/* Submits a guest's command. It runs with the access level that the command's definition specifies
+ * for guests. */
 void shop_submit(struct http_exchange *x, exchange_result_fn on_result)
 {
     x->user.access = x->shop->command->guest->access;
@@ -230,26 +246,29 @@ void shop_read_order(struct http_exchange *x, struct span order, exchange_result
     exchange_submit(x, on_result);
 }
 
-/* Returns true if guests may pass every parameter in the URL's query. Otherwise responds with an
- * error. */
+/* Returns true if the URL's query has only parameters that `allowed` permits for guests. Otherwise
+ * responds with an error and returns false. */
 bool shop_check_query(struct http_exchange *x, const struct guest_def *allowed)
 {
-    /* A pagination cursor replaces the query, but only in the list of events, which has no
-     * customer. */
+    /* Skip the check if the query is a pagination cursor, which holds no command parameters. This
+     * exception is for the list of events, so it does not apply to commands that have a customer
+     * argument. */
     struct span query =
         allowed->customer == NULL && paging_has_cursor(x) ? SPAN_EMPTY : x->in.query;
     while (query.len > 0) {
-        const char *end = memchr(query.data, '&', query.len);
-        size_t n = end != NULL ? (size_t)(end - query.data) : query.len;
-        const char *equal = memchr(query.data, '=', n);
-        struct span name = span_make(query.data, equal != NULL ? (size_t)(equal - query.data) : n);
+        const char *ampersand = memchr(query.data, '&', query.len);
+        size_t pair_len = ampersand != NULL ? (size_t)(ampersand - query.data) : query.len;
+        const char *equal = memchr(query.data, '=', pair_len);
+        struct span name =
+            span_make(query.data, equal != NULL ? (size_t)(equal - query.data) : pair_len);
         if (!guest_may_pass(allowed, name)) {
+            /* Quote at most 60 bytes of the name. */
             respond_error(x, 400, ERR_BADARG, "", "guests cannot pass '%.*s' here",
                           (int)(name.len < 60 ? name.len : 60), name.data);
             return false;
         }
-        n += end != NULL;
-        query = span_make(query.data + n, query.len - n);
+        pair_len += ampersand != NULL; /* Also skip the "&" after this name=value pair. */
+        query = span_make(query.data + pair_len, query.len - pair_len);
     }
     return true;
 }
@@ -265,6 +284,8 @@ bool shop_args_from_query(struct http_exchange *x)
     if (!shop_check_query(x, guest)) {
         return false;
     }
+    /* An ID in the URL's path becomes the command's first positional argument. `id.len > 0` is the
+     * number of such arguments: 1 or 0. */
     if (guest->customer == NULL) {
         return args_from_query(x, visit->command_name, &id, id.len > 0);
     }

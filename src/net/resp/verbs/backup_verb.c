@@ -2,7 +2,7 @@
  * (see docs/reference/resp.md).
  *
  *   ["data", bytes] ...   the file, in chunks
- *   ["done", status, error, facts]
+ *   ["done", status, error, facts]   `facts` is a JSON object that describes the backup
  *
  * The next chunk is produced only when the client has read most of the pending output, so a slow
  * client keeps at most two chunks in memory. The backup is canceled if the client disconnects.
@@ -132,15 +132,15 @@ void backup_verb(struct resp_conn *c, struct resp_request *req)
         verb_fail(req, ERR_BUSY, "wait for it, or use another connection",
                   "a backup is already running on this connection");
     } else {
-        struct conn_backup *backup = mem_zalloc(sizeof *backup);
-        if (backup != NULL && (backup->backup = cluster_backup_new(cluster, allow_stale)) != NULL) {
-            backup->conn = c;
-            backup->request = req;
+        struct conn_backup *state = mem_zalloc(sizeof *state);
+        if (state != NULL && (state->backup = cluster_backup_new(cluster, allow_stale)) != NULL) {
+            state->conn = c;
+            state->request = req;
             req->state = REQUEST_RUNNING;
-            c->backup = backup;
+            c->backup = state;
             resp_conn_schedule_flush(c);
         } else {
-            mem_free(backup);
+            mem_free(state);
             verb_fail(req, ERR_NOMEM, "try again", "out of memory");
         }
     }

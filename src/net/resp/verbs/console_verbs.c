@@ -13,8 +13,8 @@
  *
  * LINE, RUN and COMPLETE respond with a sequence of arrays that ends with ["done", ...]. A
  * connection runs one statement at a time, and responses to later requests wait for it. A script is
- * paused while its console is not reading, and is killed with its session if the console
- * disconnects.
+ * paused while the client is not reading its output. If the client disconnects, the script is
+ * killed and the session is freed.
  *
  * A statement's request moves through the states WAITING, RUNNING and DONE. */
 #include <string.h>
@@ -25,7 +25,7 @@
 #include "net/resp/verbs.h"
 
 /* Returns how much output is waiting to be sent to the console client. */
-static size_t stream_bytes(const struct resp_conn *c)
+static size_t unsent_bytes(const struct resp_conn *c)
 {
     return resp_conn_unsent(c) + (c->running != NULL ? c->running->response.len : 0);
 }
@@ -45,8 +45,9 @@ static void on_output(void *arg, const char *kind, struct span text, struct span
     if (is_value) {
         put_bulk(b, columns);
     }
-    if (!c->task_paused && stream_bytes(c) > STREAM_BYTES_SOFT) {
+    if (!c->task_paused && unsent_bytes(c) > STREAM_BYTES_SOFT) {
         c->task_paused = true;
+        /* The task is still NULL inside start_statement(), which then pauses it afterwards. */
         if (c->task != NULL) {
             scripts_pause(c->task, true);
         }
@@ -63,7 +64,7 @@ static void sync_seen_index(struct resp_conn *c)
     *seen = c->seen_index = newest;
 }
 
-/* Sends the final "done" message of a statement, and starts the next one. */
+/* Sends the final "done" message of a console statement, and starts the next waiting statement. */
 static void on_done(void *arg, int status, const struct error *e, struct span traceback)
 {
     struct resp_conn *c = arg;
@@ -136,6 +137,7 @@ static void start_statement(struct resp_conn *c, struct resp_request *req)
     c->starting = false;
     if (c->running == req) { /* The statement may have finished already. */
         c->task = t;
+        /* on_output() may have requested a pause before c->task was set. */
         if (c->task_paused) {
             scripts_pause(t, true);
         }
@@ -146,17 +148,19 @@ static void start_statement(struct resp_conn *c, struct resp_request *req)
  * statement if none is running. */
 void console_pump(struct resp_conn *c)
 {
-    if (c->task != NULL && c->task_paused && stream_bytes(c) <= STREAM_BYTES_SOFT / 2) {
+    if (c->task != NULL && c->task_paused && unsent_bytes(c) <= STREAM_BYTES_SOFT / 2) {
         c->task_paused = false;
         scripts_pause(c->task, false);
     }
-    /* Without a session, no statement can be waiting. */
+    /* Search the connection's requests for a waiting statement. There can be none if the connection
+     * has no console session. */
     struct resp_request *req = c->session != NULL ? c->requests.first : NULL;
     /* While start_statement() is running (`starting`), no other statement may start. */
     while (c->running == NULL && !c->starting && !c->closing && req != NULL) {
         if (req->state == REQUEST_WAITING) {
             start_statement(c, req);
-            /* The statement may have finished and been freed, so start again from the head. */
+            /* If the statement has already finished, `req` may have been freed. Restart the search
+             * at the head of the queue. */
             req = c->requests.first;
         } else {
             req = req->next;
@@ -164,7 +168,8 @@ void console_pump(struct resp_conn *c)
     }
 }
 
-/* Returns true if this node runs scripts. Otherwise, fails the request. */
+/* Returns true if this node can run Lua scripts. Otherwise responds to `req` with an error and
+ * returns false. */
 static bool has_scripts(struct resp_conn *c, struct resp_request *req)
 {
     if (c->server->o.scripts == NULL) {
@@ -207,8 +212,8 @@ void console_kill(struct resp_conn *c, struct resp_request *req)
     if (c->task != NULL) {
         scripts_kill(c->task, "interrupted");
     }
-    /* USHER.KILL has no response, because responses are sent in order and it could only arrive
-     * after the statement has ended. */
+    /* USHER.KILL has no response. Responses are sent in request order, so a response could not
+     * reach the client until the interrupted statement had ended anyway. */
     resp_complete(req);
 }
 
@@ -242,14 +247,15 @@ static void on_frame(struct request *r, const char *kind, struct span text)
 static bool can_write_output(struct request *r)
 {
     const struct resp_request *req = r->arg;
-    return stream_bytes(req->conn) + req->response.len <= STREAM_BYTES_SOFT;
+    return unsent_bytes(req->conn) + req->response.len <= STREAM_BYTES_SOFT;
 }
 
-/* Implements USHER.CALL, which runs a command, and USHER.AGAIN, which repeats a command after a
- * lost connection.
+/* Implements USHER.CALL, which runs a command, and USHER.AGAIN, with which a client resends a
+ * command after a lost connection.
  *
- * A node command (one that runs on this node, outside the replicated log) is never repeated. It
- * streams its output as arrays before its response, except inside EXEC or BATCH, where each command
+ * A node command is one that runs on this node, outside the replicated log. USHER.AGAIN rejects
+ * node commands, because the first attempt may have run. A node command streams its output as
+ * arrays before its response. Inside EXEC or BATCH it does not stream, because each command there
  * must have exactly one response. */
 void console_call(struct resp_conn *c, struct resp_request *req)
 {
@@ -285,8 +291,8 @@ bool console_is_streaming(const struct resp_conn *c)
     return false;
 }
 
-/* Frees the session when the connection closes or is reset. After a reset, unfinished statements
- * fail with ERR_CANCELED. */
+/* Frees the console session when the connection closes or the client sends RESET. After RESET,
+ * unfinished statements fail with ERR_CANCELED. */
 void console_free(struct resp_conn *c)
 {
     if (c->session == NULL) {
@@ -305,7 +311,7 @@ void console_free(struct resp_conn *c)
     for (struct resp_request *req = c->requests.first; req != NULL && !c->closing;) {
         if (req->state == REQUEST_WAITING) {
             verb_fail(req, ERR_CANCELED, "", "the session has ended");
-            /* This request and later ones may have been freed, so restart the scan. */
+            /* verb_fail() may have freed this request and later ones, so restart the scan. */
             req = c->requests.first;
         } else {
             req = req->next;

@@ -5,11 +5,11 @@
  * of the requests' responses.
  *
  * EXEC runs the requests in order, and each has its own result. Without WATCH, other clients'
- * requests may run between them. If any request could not be queued, none is run (EXECABORT). That
- * includes exceeding MULTI_REQUESTS_MAX or REQUEST_BYTES_MAX.
+ * requests may run between them. If any request could not be queued, none is run (EXECABORT). This
+ * also happens if the requests exceed MULTI_REQUESTS_MAX or REQUEST_BYTES_MAX.
  *
  * WATCH asks the leader for its log index. EXEC then sends the commands that use the replicated
- * state to the leader as one transaction (service/requests/transaction.h). It returns null if a
+ * state to the leader as one transaction (service/requests/transaction.h). EXEC returns null if a
  * watched event has changed since that index. The other commands, such as PING, run afterwards on
  * this node. The connection parses nothing while WATCH or EXEC waits for the leader. If the leader
  * is too old for transactions, this node checks the events against its own state. */
@@ -67,7 +67,7 @@ void multi_discard(struct resp_conn *c, struct resp_request *req)
 }
 
 /* Implements EXEC, which runs the commands that were queued since MULTI, unless one of them could
- * not be queued. */
+ * not be queued. After WATCH, the commands run only if no watched event has changed. */
 void multi_exec(struct resp_conn *c, struct resp_request *req)
 {
     if (!c->multi.open) {
@@ -102,8 +102,8 @@ static int check_command(struct resp_conn *c, const struct resp_request *req, st
     return rc;
 }
 
-/* Checks that a request may be added to the open MULTI block. `v` is its protocol-level command, or
- * NULL. */
+/* Checks that a request may be added to the open MULTI block. If the RESP server implements the
+ * command itself (such as PING), `v` is its definition. Otherwise `v` is NULL. */
 static int check_queueable(struct resp_conn *c, const struct resp_request *req,
                            const struct resp_verb *v, struct error *e)
 {
@@ -127,15 +127,16 @@ static int check_queueable(struct resp_conn *c, const struct resp_request *req,
 }
 
 /* Adds a request to the open MULTI block and responds with QUEUED. If the request is invalid,
- * responds with an error and makes the later EXEC fail. `v` is the request's protocol-level
- * command, or NULL. */
+ * responds with an error and makes the later EXEC fail. If the RESP server implements the command
+ * itself (such as PING), `v` is its definition. Otherwise `v` is NULL. */
 void multi_queue(struct resp_conn *c, struct resp_request *req, const struct resp_verb *v)
 {
     struct multi *m = &c->multi;
     struct error e;
     struct resp_request *queued = NULL;
     if (check_queueable(c, req, v, &e) != 0 || (queued = request_new(c->server)) == NULL) {
-        /* If the check passed, it was request_new() that failed. */
+        /* check_queueable() clears `e` on success, so a code of 0 means that request_new()
+         * failed. */
         if (e.code == 0) {
             (void)error_set(&e, ERR_NOMEM, "out of memory");
         }
@@ -165,7 +166,9 @@ static const struct store *local_store(const struct resp_conn *c)
     return cluster_store(service_cluster(c->server->o.service));
 }
 
-/* Replaces the arguments of `req` with the encoded transaction and submits it. Frees `encoded`. */
+/* Replaces the arguments of `req` with the encoded transaction and submits it. `cb` gets the
+ * response. Frees `encoded`. If memory runs out, or ran out during encoding, closes the
+ * connection. */
 static void submit_transaction(struct resp_conn *c, struct resp_request *req, struct buf *encoded,
                                request_cb cb)
 {
@@ -186,16 +189,19 @@ static void submit_transaction(struct resp_conn *c, struct resp_request *req, st
 }
 
 /* Handles the leader's response to WATCH. For each newly watched event, records the current log
- * index and whether the event exists. The response is a status byte followed by one byte per event,
- * which is 1 if the event exists. If the leader is too old to support the request, this node's own
- * state is used instead. After any other error, the events count as changed, so that EXEC fails
- * even if the client ignores the error. */
+ * index and whether the event exists.
+ *
+ * If the leader's version does not support transactions, both values come from this node's own
+ * state. After any other error, the events count as changed. EXEC then fails even if the client
+ * ignores the error. */
 static void on_watched(struct request *r, const struct answer *a)
 {
     struct resp_request *req = r->arg;
     struct resp_conn *c = req->conn;
     bool old_leader = transaction_is_unsupported(a->code);
-    size_t byte_index = 1; /* Skip the status byte. */
+    /* The leader's response is a status byte followed by one byte per newly watched event, which is
+     * 1 if the event exists. Start after the status byte. */
+    size_t byte_index = 1;
     /* The newly watched (`fresh`) events are at the front of the list. */
     for (struct guard *g = c->multi.guards; g != NULL && g->fresh; g = g->next, byte_index++) {
         g->fresh = false;
@@ -222,7 +228,8 @@ static bool add_guard(struct resp_conn *c, struct span event)
     if (g == NULL) {
         return false;
     }
-    /* Until the leader responds, `known` has values that make the event count as changed. */
+    /* `known` is the event's state at the time of WATCH, which the leader has yet to report. Until
+     * then, it holds placeholder values that make the event count as changed. */
     *g = (struct guard){ .next = c->multi.guards,
                          .known = { .index = 0, .exists = true },
                          .fresh = true,
@@ -237,15 +244,15 @@ void multi_watch(struct resp_conn *c, struct resp_request *req)
 {
     struct buf encoded = BUF_INIT;
     struct span event;
-    size_t count = 0;
+    size_t watched_count = 0;
     if (c->multi.open) {
         verb_fail(req, ERR_BADARG, "send it before MULTI", "WATCH inside MULTI is not allowed");
         return;
     }
     for (const struct guard *g = c->multi.guards; g != NULL; g = g->next) {
-        count++;
+        watched_count++;
     }
-    if (count + req->argc - 1 > SUBSCRIPTIONS_MAX) {
+    if (watched_count + req->argc - 1 > SUBSCRIPTIONS_MAX) {
         verb_fail(req, ERR_LIMIT, "UNWATCH first", "at most %d events can be watched",
                   SUBSCRIPTIONS_MAX);
         return;
@@ -259,9 +266,11 @@ void multi_watch(struct resp_conn *c, struct resp_request *req)
     }
     for (size_t i = 1; i < req->argc; i++) {
         (void)push_parse_channel(req->argv[i], &event);
+        /* If memory runs out, `failed` makes submit_transaction() close the connection. */
         encoded.failed = encoded.failed || !add_guard(c, event);
     }
-    /* Ask the leader whether each newly watched event exists. The transaction has no commands. */
+    /* Send a transaction without commands, which only asks the leader whether each newly watched
+     * event exists. Those events are marked `fresh` and are at the front of the list. */
     for (const struct guard *g = c->multi.guards; g != NULL && g->fresh; g = g->next) {
         transaction_put_guard(&encoded, event_of(g), EVENT_GUARD_NONE);
     }
@@ -311,17 +320,20 @@ static void copy_results(struct resp_request *req, struct span results)
     }
 }
 
-/* Handles the leader's response to an EXEC that follows WATCH. If no watched event has changed,
- * responds with an array header and lets the commands of the MULTI block supply the elements.
- * Otherwise drops those commands and responds with null or an error. In the connection's queue,
- * those commands come after the EXEC request. */
+/* Handles the leader's response to an EXEC that follows WATCH. The commands of the MULTI block come
+ * after the EXEC request in the connection's queue.
+ *
+ * If no watched event has changed, EXEC responds with an array header, and the responses of the
+ * commands become the array's elements. Otherwise the commands are dropped, and EXEC responds with
+ * null or an error. If the leader's version does not support transactions, this node checks the
+ * watched events against its own state. */
 static void on_executed(struct request *r, const struct answer *a)
 {
     struct resp_request *req = r->arg;
     struct resp_conn *c = req->conn;
     bool old_leader = transaction_is_unsupported(a->code);
-    /* The first byte of the response is the outcome. TRANSACTION_BROKEN means that a watched event
-     * has changed, and is also used here after an error. */
+    /* The first byte of the response is the outcome of the transaction. TRANSACTION_BROKEN means
+     * that a watched event has changed. A failed request gets the same outcome. */
     int outcome = a->code == 0 && a->json.len > 0 ? a->json.data[0] : TRANSACTION_BROKEN;
     bool unchanged = old_leader ? is_unchanged_locally(c) : outcome != TRANSACTION_BROKEN;
     size_t count = 0;
@@ -334,7 +346,7 @@ static void on_executed(struct request *r, const struct answer *a)
         if (queued->part && !unchanged) {
             queued->state = REQUEST_DONE; /* Drop this queued command without a response. */
         } else if (queued->state == REQUEST_DEFERRED && c->next_part == NULL) {
-            c->next_part = queued;
+            c->next_part = queued; /* The first command that this node still has to run. */
         }
     }
     if (unchanged) {
@@ -355,6 +367,7 @@ static void encode_part(struct resp_conn *c, struct resp_request *part, struct b
     const struct resp_verb *v = verb_find(c, part);
     /* In USHER.CALL, the command name is the second argument. */
     size_t name_index = v != NULL && v->run == console_call ? 1 : 0;
+    /* Look the command up, unless the RESP server implements it itself (such as PING). */
     const struct command_def *def =
         v == NULL || name_index > 0
             ? registry_find(service_registry(c->server->o.service), part->argv[name_index])
@@ -375,13 +388,15 @@ static void exec_watched(struct resp_conn *c, struct resp_request *req)
     for (const struct guard *g = c->multi.guards; g != NULL; g = g->next) {
         transaction_put_guard(&encoded, event_of(g), g->known);
     }
+    /* Move the commands of the MULTI block to the connection's queue, after the EXEC request. They
+     * wait there for the leader's response. */
     while (c->multi.first != NULL) {
-        struct resp_request *part = c->multi.first;
-        c->multi.first = part->next;
-        request_append(c, part);
-        encode_part(c, part, &encoded);
-        part->part = true;
-        part->state = REQUEST_DEFERRED;
+        struct resp_request *queued = c->multi.first;
+        c->multi.first = queued->next;
+        request_append(c, queued);
+        encode_part(c, queued, &encoded);
+        queued->part = true;
+        queued->state = REQUEST_DEFERRED;
     }
     submit_transaction(c, req, &encoded, on_executed);
 }
