@@ -22,8 +22,9 @@
 
 /* ---- Subcommands that connect to a node ---- */
 
-/* Returns the node addresses from --at. If neither --at nor --config is given, returns those in
- * $USHER_ADDR. Returns NULL if the profile's nodes should be used. */
+/* Returns the node addresses that the user gave with --at. If neither --at nor --config is given,
+ * returns the value of $USHER_ADDR instead. Returns NULL if this yields no addresses. The caller
+ * then uses the nodes in the configuration. */
 static const char *explicit_addresses(const struct program_options *o)
 {
     const char *text = o->at;
@@ -45,6 +46,7 @@ static char **find_addresses(const struct program_options *o, struct error *e)
         if (list[0] == NULL) {
             error_set(e, ERR_BADARG, "`%s` does not contain an address", text);
         }
+        /* The configuration is loaded later, and only if a node turns out to use TLS. */
         client_tls_defer_profile(o->file, o->profile);
         return list;
     }
@@ -52,8 +54,8 @@ static char **find_addresses(const struct program_options *o, struct error *e)
     if (config_load(o->file, o->profile, &config, e) != 0) {
         return NULL;
     }
-    /* `true`: if the profile enables TLS, addresses without a scheme use it too. */
-    if (client_tls_profile(&config, true, e) != 0) {
+    /* If the configuration enables TLS, use TLS even for addresses that have no scheme. */
+    if (client_tls_profile(&config, /*always=*/true, e) != 0) {
         config_free(&config);
         return NULL;
     }
@@ -63,8 +65,9 @@ static char **find_addresses(const struct program_options *o, struct error *e)
     return list;
 }
 
-/* Returns whether the profile can be loaded. An installed profile often cannot, because only the
- * nodes have its secret in their environment. */
+/* Returns whether the selected configuration profile can be loaded. On a server, loading often
+ * fails for a client, because the profile needs a secret that is set only in the environment of the
+ * nodes. */
 static bool profile_loads(const struct program_options *o)
 {
     struct config config;
@@ -78,6 +81,8 @@ static bool profile_loads(const struct program_options *o)
 
 typedef int (*client_main)(const struct console_options *co, int argc, char **argv);
 
+/* Runs `usher console`. The caller has already consumed the optional address, so any remaining
+ * argument is an error. */
 static int run_console(const struct console_options *co, int argc, char **argv)
 {
     if (argc > 0) {
@@ -92,7 +97,7 @@ static int run_console(const struct console_options *co, int argc, char **argv)
 static int run_script(const struct console_options *co, int argc, char **argv)
 {
     bool dry_run = argc > 0 && strcmp(argv[0], "--dry-run") == 0;
-    argc -= dry_run;
+    argc -= dry_run; /* Skip the --dry-run option if it is present. */
     argv += dry_run;
     int dashes_at = 0;
     while (dashes_at < argc && strcmp(argv[dashes_at], "--") != 0) {
@@ -106,7 +111,8 @@ static int run_script(const struct console_options *co, int argc, char **argv)
     if (argc == 0) {
         return usage_error("run", "run needs a script", "");
     }
-    /* A script name may start with a dash only if it follows `--`, or is just "-". */
+    /* Reject a first argument that looks like an option. A lone "-" is allowed, and so is any
+     * script name that came directly after a leading `--` (dashes_at is then 0). */
     if (dashes_at > 0 && argv[0][0] == '-' && argv[0][1] != 0) {
         return usage_error("run", "run has no option ", argv[0]);
     }
@@ -128,19 +134,22 @@ static int run_in_cluster_or_locally(const struct console_options *co, int argc,
     return cluster_defines(co, argv[0]) ? oneshot_main(co, argc, argv) : run_local(argc, argv);
 }
 
-/* Runs `verify-draw FILE` on this machine, unless the cluster has its own command of that name. */
+/* Runs `verify-draw FILE` on this machine. If the cluster has a user-defined command named
+ * `verify-draw`, sends the command to the cluster instead. */
 static int run_draw(const struct console_options *co, int argc, char **argv)
 {
     return cluster_defines(co, argv[0]) ? oneshot_main(co, argc, argv)
                                         : draw_main(co->format, argc - 1, argv + 1);
 }
 
+/* Runs `usher plan` against a cluster. It adapts plan_main() to the client_main signature. */
 static int run_plan(const struct console_options *co, int argc, char **argv)
 {
     return plan_main(co, co->format, argc, argv);
 }
 
-/* Looks up the addresses and the password, then calls `run` and returns its exit status. */
+/* Looks up the node addresses and the user's password, and then calls the client subcommand `run`
+ * with them. Returns the exit status. */
 static int client_program(struct program_options *o, client_main run, int argc, char **argv)
 {
     struct error e;
@@ -158,9 +167,9 @@ static int client_program(struct program_options *o, client_main run, int argc, 
         return program_fail(&e);
     }
     const char *profile = o->profile;
+    /* Without --config, the configuration profile is named "default". If the user gave node
+     * addresses, `profile` stays NULL, so that the console shows the name that the node uses. */
     if (profile == NULL && explicit_addresses(o) == NULL) {
-        /* With explicit addresses, `profile` stays NULL, and the console shows the node's own
-         * profile instead of "default". */
         profile = "default";
     }
     const struct console_options co = {
@@ -203,7 +212,8 @@ static int recover_program(struct program_options *o)
     return status;
 }
 
-/* Parses the options of `usher restore` or `usher recover`, whichever `word` names, and runs it. */
+/* Parses the options of `usher restore` or `usher recover`, and runs that subcommand. `word` is
+ * "restore" or "recover". */
 static int offline_program(struct program_options *o, const char *word, int argc, char **argv)
 {
     const struct option_def defs[] = { { "--until", &o->until, NULL },
@@ -217,9 +227,10 @@ static int offline_program(struct program_options *o, const char *word, int argc
                                        { "-w", &o->format, NULL },
                                        { "--yes", NULL, &o->yes },
                                        { NULL, NULL, NULL } };
-    /* Only `restore` accepts the first three options in `defs`. */
+    /* `recover` skips the first options in `defs`: --until, --archive and --dry-run. */
+    const size_t restore_only_count = 3;
     bool restore = strcmp(word, "restore") == 0;
-    if (options_parse(o, argc, argv, restore ? defs : defs + 3) != 0) {
+    if (options_parse(o, argc, argv, restore ? defs : defs + restore_only_count) != 0) {
         return EXIT_USAGE;
     }
     return restore ? restore_program(o) : recover_program(o);
@@ -283,8 +294,9 @@ static int command_program(struct program_options *o, client_main run, const cha
     return status;
 }
 
-/* Parses the options of the subcommand `word` and runs it. If `word` is not a subcommand, it is
- * sent to the cluster as a command. */
+/* Parses the options of the subcommand `word`, runs the subcommand, and returns the exit status. If
+ * `word` is not a subcommand of this binary, sends `word` and its arguments to the cluster as a
+ * command. */
 static int run_program(struct program_options *o, const char *word, int argc, char **argv)
 {
     const struct option_def node_defs[] = { { "--id", &o->id, NULL },
@@ -303,6 +315,8 @@ static int run_program(struct program_options *o, const char *word, int argc, ch
         { "--user", &o->user, NULL }, { "--ca", &o->authority, NULL },
         { NULL, NULL, NULL }
     };
+    /* -c has no destination here, because it may be repeated. Its values are collected in
+     * o->commands. */
     const struct option_def console_defs[] = {
         { "--at", &o->at, NULL },        { "--config", &o->profile, NULL },
         { "--file", &o->file, NULL },    { "-w", &o->format, NULL },
@@ -313,11 +327,11 @@ static int run_program(struct program_options *o, const char *word, int argc, ch
         return offline_program(o, word, argc, argv);
     }
     if (strcmp(word, "node") == 0) {
-        output_optional();
+        output_optional(); /* A node must keep running even if writing to stdout fails. */
         return options_parse(o, argc, argv, node_defs) != 0 ? EXIT_USAGE : node_program(o);
     }
-    if (options_parse(o, argc, argv, strcmp(word, "console") == 0 ? console_defs : client_defs) !=
-        0) {
+    const struct option_def *defs = strcmp(word, "console") == 0 ? console_defs : client_defs;
+    if (options_parse(o, argc, argv, defs) != 0) {
         return EXIT_USAGE;
     }
     if (strcmp(word, "config") == 0 && o->argc > 0 && o->argv[0][0] != '-') {
@@ -330,18 +344,21 @@ static int run_program(struct program_options *o, const char *word, int argc, ch
     if (strcmp(word, "check") == 0) {
         return check_main(o->format, o->argc, o->argv);
     }
-    /* `usher:NAME` and `policy` always run the built-in command. For any other name, a command that
-     * the cluster defines takes precedence over the built-in one. */
+    /* A user-defined command in the cluster takes precedence over the local subcommands below.
+     * There are two exceptions: `usher policy` is always the built-in subcommand, and the prefix
+     * "usher:" selects the built-in subcommand for any name. */
     size_t qualifier_len = strlen(COMMAND_QUALIFIER);
     const char *name =
         strncmp(word, COMMAND_QUALIFIER, qualifier_len) == 0 ? word + qualifier_len : word;
     bool is_qualified = name != word;
     bool cluster_given = explicit_addresses(o) != NULL || o->profile != NULL || o->file != NULL;
     if (folder_is_command(name, o->argv[0])) {
-        /* There is no cluster to ask if none was given and the default profile does not load. */
-        return is_qualified || strcmp(name, "policy") == 0 || !(cluster_given || profile_loads(o))
-                   ? folder_main(name, o->argc, o->argv)
-                   : command_program(o, run_in_cluster_or_locally, word);
+        bool always_builtin = is_qualified || strcmp(name, "policy") == 0;
+        /* Checking for a user-defined command needs a cluster. Its addresses come from the user or
+         * from the default configuration. */
+        bool ask_cluster = !always_builtin && (cluster_given || profile_loads(o));
+        return ask_cluster ? command_program(o, run_in_cluster_or_locally, word)
+                           : folder_main(name, o->argc, o->argv);
     }
     if (strcmp(name, "plugin") == 0 && plugin_is_local(o->argc, o->argv)) {
         return !is_qualified && cluster_given ? command_program(o, run_in_cluster_or_locally, word)
@@ -393,6 +410,7 @@ static int choose_program(int argc, char **argv)
         return EXIT_USAGE;
     }
     const char *word = argv[1];
+    /* Handle `usher WORD --help`. usage_show() returns false if WORD is not a subcommand. */
     if (argc == 3 && is_help(argv[2]) && usage_show(word)) {
         return EXIT_DONE;
     }
@@ -421,8 +439,8 @@ static int choose_program(int argc, char **argv)
         output_optional();
         return demo_main(argc - 2, argv + 2);
     }
-    /* Options may precede the command name. After this call, the name is in argv[1]. The result is
-     * negative if there is no command. */
+    /* Move any options that precede the command name behind it, so that the name is in argv[1].
+     * `moved_count` is the number of moved arguments, or -1 if there is no command name. */
     int moved_count = options_move_after_command(argc, argv);
     word = argv[1];
     if (moved_count < 0) {
