@@ -1,5 +1,6 @@
-/* Drives libcurl from the event loop. libcurl reports which sockets and timeout it waits for. When
- * one of them fires, the loop calls libcurl and then collects the finished requests.
+/* Drives libcurl from the event loop. libcurl tells this module which sockets to watch and when its
+ * next timeout is. When a socket is ready or the timeout expires, the event loop calls libcurl and
+ * then collects the finished requests.
  *
  * Failures affect only their own request: a silent host causes a timeout, and an oversized response
  * aborts the transfer. libcurl resolves host names on its own threads. */
@@ -33,11 +34,14 @@ struct watched_socket {
 
 /* ---- Finishing requests ---------------------------------------------------------------------- */
 
+/* Removes a transfer from the client and from libcurl, and frees it without calling its
+ * callback. */
 static void free_transfer(struct http_transfer *t)
 {
     struct http_client *c = t->client;
     LIST_UNLINK(&c->transfers, t);
-    c->scripts -= !t->own; /* Only the requests of scripts were counted. */
+    /* Subtract 1 for a script's request. The node's own requests (t->own) were not counted. */
+    c->scripts -= !t->own;
     (void)curl_multi_remove_handle(c->multi, t->easy);
     curl_easy_cleanup(t->easy);
     curl_url_cleanup(t->url);
@@ -80,11 +84,12 @@ static void on_poll(uv_poll_t *poll, int status, int events)
     struct watched_socket *w = poll->data;
     struct http_client *c = w->client;
     if (status < 0) {
-        /* After a TCP reset, the socket may still hold a complete response, which CURL_CSELECT_ERR
-         * would discard. The socket is therefore reported as readable and writable, so that libcurl
-         * finds the error itself. libcurl may need several calls for that. libuv stops polling
-         * after an error, so polling is restarted. */
+        /* The socket has an error, such as a TCP reset, but may still hold a complete response.
+         * Passing CURL_CSELECT_ERR would make libcurl discard that response. So report the socket
+         * as readable and writable, and let libcurl find the error itself. */
         events = UV_READABLE | UV_WRITABLE;
+        /* libuv stops polling after an error. Restart the polling, because libcurl may need several
+         * calls before it finds the error. */
         (void)uv_poll_start(poll, w->events, on_poll);
     }
     int flags = ((events & UV_READABLE) != 0 ? CURL_CSELECT_IN : 0) |
@@ -135,11 +140,11 @@ static struct watched_socket *watch_new(struct http_client *c, curl_socket_t s)
 }
 
 /* Implements CURLMOPT_SOCKETFUNCTION by starting, changing or stopping the polling of a socket.
- * `known` is its existing watcher, if any. */
-static int watch_socket(CURL *easy, curl_socket_t s, int what, void *arg, void *known)
+ * `watcher` is the socket's struct watched_socket, or NULL if the socket has none yet. */
+static int watch_socket(CURL *easy, curl_socket_t s, int what, void *arg, void *watcher)
 {
     struct http_client *c = arg;
-    struct watched_socket *w = known;
+    struct watched_socket *w = watcher;
     (void)easy;
     if (what == CURL_POLL_REMOVE) {
         if (w != NULL) {
@@ -151,7 +156,7 @@ static int watch_socket(CURL *easy, curl_socket_t s, int what, void *arg, void *
     }
     w = w != NULL ? w : watch_new(c, s);
     if (w == NULL) {
-        return -1; /* This makes libcurl fail the requests. */
+        return -1; /* This makes libcurl abort all running transfers. */
     }
     /* `what` is CURL_POLL_IN, CURL_POLL_OUT or CURL_POLL_INOUT. */
     w->events =
@@ -173,9 +178,10 @@ static int check_call(const struct http_client *c, const struct http_call *call,
     return 0;
 }
 
-/* Starts a transfer. Takes ownership of `url`, even on failure. */
+/* Starts a transfer. Takes ownership of `url`, even on failure. `ca_file` is the file of trusted CA
+ * certificates for this URL, or NULL. */
 static int begin_transfer(struct http_client *c, const struct http_call *call, CURLU *url,
-                          const char *ca, struct http_transfer **out, struct error *e)
+                          const char *ca_file, struct http_transfer **out, struct error *e)
 {
     struct http_transfer *t = mem_zalloc(sizeof *t);
     if (t == NULL) {
@@ -190,9 +196,10 @@ static int begin_transfer(struct http_client *c, const struct http_call *call, C
     t->id = ++c->next_id;
     (void)snprintf(t->name, sizeof t->name, "%s %s", call->method, call->url);
     LIST_PUSH(&c->transfers, t);
-    c->scripts += !t->own; /* Count only the requests of scripts, not the node's own. */
+    /* Add 1 for a script's request. The node's own requests (t->own) are not counted. */
+    c->scripts += !t->own;
     t->easy = curl_easy_init();
-    int code = t->easy != NULL ? transfer_prepare(t, call, ca, e)
+    int code = t->easy != NULL ? transfer_prepare(t, call, ca_file, e)
                                : error_set(e, ERR_NOMEM, "out of memory");
     if (code == 0) {
         code = curl_multi_add_handle(c->multi, t->easy) == CURLM_OK
@@ -212,11 +219,11 @@ int http_client_call(struct http_client *c, const struct http_call *call, uint64
                      struct error *e)
 {
     CURLU *url = NULL;
-    const char *ca = NULL;
+    const char *ca_file = NULL;
     struct http_transfer *t = NULL;
     int code = check_call(c, call, e);
-    code = code != 0 ? code : allowed_find(c->allowed, call->url, &url, &ca, e);
-    code = code != 0 ? code : begin_transfer(c, call, url, ca, &t, e);
+    code = code != 0 ? code : allowed_find(c->allowed, call->url, &url, &ca_file, e);
+    code = code != 0 ? code : begin_transfer(c, call, url, ca_file, &t, e);
     if (t != NULL) {
         *id = t->id;
     }
@@ -257,6 +264,7 @@ int http_client_new(uv_loop_t *loop, struct env *env, const struct allowed_addre
     return 0;
 }
 
+/* Fails all open requests with ERR_CANCELED, and frees the client. `c` may be NULL. */
 void http_client_free(struct http_client *c)
 {
     if (c == NULL) {

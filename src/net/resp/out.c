@@ -9,6 +9,7 @@ static void put_head(struct buf *b, char type, int64_t v)
 {
     char text[24];
     size_t at = sizeof text;
+    /* The line is built backwards from the end of `text`. `u` is the absolute value of `v`. */
     uint64_t u = v < 0 ? 0 - (uint64_t)v : (uint64_t)v;
     text[--at] = '\n';
     text[--at] = '\r';
@@ -33,6 +34,7 @@ void put_simple(struct buf *b, const char *text)
 /* Appends a RESP error. Control characters become '?', so that they cannot break the framing. */
 void put_error(struct buf *b, const struct error *e)
 {
+    /* The extra 64 bytes are for the name of the error code and the separators. */
     char line[ERROR_MESSAGE_BYTES + ERROR_HINT_BYTES + 64];
     size_t n = error_format(e, line, sizeof line);
     for (size_t i = 0; i < n; i++) {
@@ -68,7 +70,7 @@ void put_map(struct buf *b, bool resp3, size_t pairs)
     put_head(b, resp3 ? '%' : '*', (int64_t)(resp3 ? pairs : pairs * 2));
 }
 
-/* Appends the header of a push message with `n` elements, which is an array in RESP2. */
+/* Appends the header of a push message with `n` elements. RESP2 uses an array instead. */
 void put_push(struct buf *b, bool resp3, size_t n) { put_head(b, resp3 ? '>' : '*', (int64_t)n); }
 
 /* Appends the header of a set with `n` elements, which is an array in RESP2. */

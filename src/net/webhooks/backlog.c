@@ -6,10 +6,10 @@
  * backlog.
  *
  * Invariants:
- * - The messages of every log entry up to the index `kept` are in the files, or are recorded there
- *   as a gap.
- * - `tail` holds either all or none of the messages of the log entries from tail_from + 1 to
- *   `reached`. */
+ * - `kept` is a log index. For every log entry up to `kept`, the files either contain its messages
+ *   or record that they were lost.
+ * - `reached` is the index of the last processed log entry. Of the messages that belong to the
+ *   entries `tail_from` + 1 through `reached`, `tail` holds either all or none. */
 #define LOG_MODULE "webhooks"
 #include "net/webhooks/backlog.h"
 
@@ -23,6 +23,7 @@
 #include "base/text.h"
 #include "net/webhooks/backlog_files.h"
 
+#define NO_TIME         0 /* The time in a progress (REACH) record that carries no time. */
 #define REMOVED_AT_ONCE 16
 #define FILES_MAX       ((size_t)(BACKLOG_BYTES_MAX / BACKLOG_FILE_BYTES) + 2)
 
@@ -33,8 +34,8 @@ struct backlog_writer {
     /* True if messages were lost since the last successful write. The next write must then record
      * the gap. */
     bool lost;
-    /* True if the records that wait to be written exceed their size limit. They are then all
-     * discarded once the current log entry has been processed. */
+    /* True if the buffer of unwritten records, `tail`, has exceeded its size limit or run out of
+     * memory. The whole buffer is discarded once the current log entry has been processed. */
     bool overflowing;
     bool mid_entry; /* True between a log entry's first message and backlog_finish_entry(). */
     bool failing;   /* A write error has been logged. */
@@ -48,7 +49,8 @@ struct backlog_writer {
     uint64_t tail_from, kept, batch_reached;
     /* For each kind of message, how many were added to the backlog before the records in `tail`. */
     uint64_t tail_totals[MESSAGE_KINDS];
-    /* The log index in the most recent progress record (RECORD_REACH) that was buffered. */
+    /* The log index in the last progress record (RECORD_REACH) that was appended to `tail` by
+     * backlog_finish_entry() or backlog_tick(). */
     uint64_t last_reach_index;
     uint64_t oldest, next_id; /* The lowest file ID that may exist, and the next file's ID. */
     /* The file that the running job appends to, with its size before that write. */
@@ -86,7 +88,9 @@ static int sync_full_file(struct backlog *b)
 }
 
 /* Appends the batch of records to the current backlog file, and syncs the file if w->sync is set.
- * After a failed write, the file is truncated to its previous length. */
+ * After a failed write, the file is truncated to its previous length. If the previous file still
+ * needs a sync (w->full_id), that sync comes first. If the directory needs a sync, it is synced
+ * after the current file. */
 static int write_batch(struct backlog *b)
 {
     struct backlog_writer *w = b->writer;
@@ -100,9 +104,9 @@ static int write_batch(struct backlog *b)
     if (w->batch.len > 0) {
         uint64_t at = w->file.bytes;
         code = ops->file_write(f, at, w->head, w->head_len, &w->error);
-        code = code != 0
-                   ? code
-                   : ops->file_write(f, at + w->head_len, w->batch.data, w->batch.len, &w->error);
+        if (code == 0) {
+            code = ops->file_write(f, at + w->head_len, w->batch.data, w->batch.len, &w->error);
+        }
         if (code != 0) {
             (void)backlog_file_cut(b->env, f, at, NULL);
         }
@@ -156,17 +160,20 @@ static void job_done(struct env_job *job)
     log_write_state(w);
     if (w->code == 0) {
         if (wrote) {
-            /* The job wrote to the newest file. That file is still in the list, because only older
-             * files can be dropped while a job runs. */
+            /* The file that the job wrote to is still the last one in the list. No file is added
+             * while a job runs, and the newest file is never dropped. */
             newest(b)->bytes = w->file.bytes + w->head_len + w->batch.len;
             w->kept = w->batch_reached;
         }
-        /* A job that synced has made both the file and the directory durable. */
+        /* After a sync, neither the file nor the directory needs another one. A write without a
+         * sync leaves the file unsynced. */
         w->unsynced = !w->sync && (wrote || w->unsynced);
         w->dir_needs_sync = w->dir_needs_sync && !w->sync;
     } else if (wrote) {
         w->lost = true;
     }
+    /* Empty the buffer. Its memory is freed if it has grown beyond a quarter of the file size
+     * limit. */
     buf_recycle(&w->batch, BACKLOG_FILE_BYTES / 4);
     if (wrote && w->code == 0) {
         b->grown(b->arg);
@@ -185,12 +192,14 @@ static void drop_oldest(struct backlog *b)
 }
 
 /* Chooses the backlog file for the next batch of records. Starts a new file if there is none, or if
- * the newest file is full or closed. Also prepares a HEAD record for a new file, or to record a
- * gap after lost messages. */
+ * the newest file is full or must not be extended (b->closed). Prepares a header record in w->head
+ * if the file is new or if lost messages must be recorded. */
 static void choose_file(struct backlog *b)
 {
     struct backlog_writer *w = b->writer;
-    /* An `unknown` lower than `from` records that the messages in between were lost. */
+    /* `from` and `unknown` are log indices. The batch holds the messages of the entries after
+     * `from`. The messages of the entries `unknown` + 1 through `from` are lost, so the two indices
+     * are equal if nothing was lost. */
     struct backlog_file head = { .from = w->tail_from,
                                  .unknown = w->lost ? w->kept : w->tail_from };
     memcpy(head.totals, w->tail_totals, sizeof head.totals);
@@ -208,6 +217,8 @@ static void choose_file(struct backlog *b)
         b->closed = false;
     }
     if (needs_new_file || w->lost) {
+        /* Encode the record directly into the array w->head. The assertion checks that it
+         * fitted. */
         struct buf head_buf = { w->head, 0, sizeof w->head, false };
         record_put_head(&head_buf, &head);
         ASSERT(head_buf.data == w->head);
@@ -216,8 +227,9 @@ static void choose_file(struct backlog *b)
     w->file = *newest(b);
 }
 
-/* Starts a job that writes the buffered records and deletes old files. It also syncs the file if
- * `sync` is true. Does nothing if a job is already running or there is no work. */
+/* Starts a background job that writes the buffered records and deletes the backlog files that are
+ * no longer needed. If `sync` is true, the job also syncs the newest file. Does nothing if a job is
+ * already running or there is no work. */
 static void next_job(struct backlog *b, bool sync)
 {
     struct backlog_writer *w = b->writer;
@@ -226,11 +238,14 @@ static void next_job(struct backlog *b, bool sync)
     }
     buf_clear(&w->batch);
     if (w->tail.len > 0) {
+        /* Swap the two buffers: the job takes the waiting records, and `tail` becomes empty. */
         struct buf empty = w->batch;
         choose_file(b);
         w->batch = w->tail;
         w->tail = empty;
-        w->lost = false; /* job_done() sets `lost` again if this write fails. */
+        /* This write records any earlier loss of messages. If it fails, job_done() sets `lost`
+         * again. */
+        w->lost = false;
         w->batch_reached = b->reached;
         w->tail_from = b->reached;
         memcpy(w->tail_totals, b->totals, sizeof b->totals);
@@ -238,8 +253,9 @@ static void next_job(struct backlog *b, bool sync)
         w->file = *newest(b);
     }
     w->sync = sync && b->count > 0;
-    /* Delete the files before the oldest one in the list, a few at a time. Delete nothing while a
-     * purge is rewriting files. */
+    /* The job deletes the files that were dropped from b->files, at most REMOVED_AT_ONCE of them.
+     * Their IDs run from w->oldest to w->remove_end - 1. It deletes nothing while a purge is
+     * rewriting files to remove personal data. */
     w->remove_end = b->count > 0 && !b->purging ? b->files[0].id : w->oldest;
     if (w->remove_end > w->oldest + REMOVED_AT_ONCE) {
         w->remove_end = w->oldest + REMOVED_AT_ONCE;
@@ -258,16 +274,18 @@ bool backlog_needs_entry(const struct backlog *b, uint64_t index) { return index
 /* Returns the last log index that the webhook backlog has processed. */
 uint64_t backlog_last_index(const struct backlog *b) { return b->reached; }
 
-/* Buffers one webhook message of the current log entry, to be written to disk later. While the
- * buffer exceeds its limit, messages are only counted, and are later recorded as lost. */
+/* Buffers one webhook message of the current log entry, to be written to disk later. If the buffer
+ * has overflowed, the message is discarded and is later recorded as lost. The message is counted in
+ * b->totals in either case. */
 void backlog_put(struct backlog *b, const struct change_message *m)
 {
     struct backlog_writer *w = b->writer;
     if (!w->overflowing) {
         if (!w->mid_entry) {
-            /* Store the time of this log entry's messages in a progress (REACH) record in front of
-             * them. Older versions must still read the file. They ignore extra bytes in a REACH
-             * record, but would take extra bytes in a MESSAGE record as part of the message. */
+            /* Before a log entry's first message, add a progress (REACH) record with the time of
+             * the entry's messages. The time cannot go in the MESSAGE records, because older
+             * versions of Usher would read the extra bytes as part of the message. They ignore
+             * extra bytes in a REACH record. */
             record_put_reach(&w->tail, b->reached, m->time_ms);
         }
         record_put_message(&w->tail, m);
@@ -277,8 +295,8 @@ void backlog_put(struct backlog *b, const struct change_message *m)
     b->totals[m->kind]++;
 }
 
-/* Records that all messages up to log entry `index` have been added, and starts writing the new
- * messages to disk. */
+/* Marks log entry `index` as processed, after all its messages have been added. If the entry added
+ * any records, starts writing them to disk. */
 void backlog_finish_entry(struct backlog *b, uint64_t index)
 {
     struct backlog_writer *w = b->writer;
@@ -288,7 +306,8 @@ void backlog_finish_entry(struct backlog *b, uint64_t index)
     if (!has_records) {
         return;
     }
-    /* The buffer exceeded its limit, so discard it. The next write records the gap. */
+    /* If the buffer of unwritten records has overflowed, discard it. The next write records that
+     * its messages were lost. */
     if (w->overflowing) {
         buf_free(&w->tail);
         w->overflowing = false;
@@ -296,61 +315,71 @@ void backlog_finish_entry(struct backlog *b, uint64_t index)
         w->tail_from = index;
         memcpy(w->tail_totals, b->totals, sizeof b->totals);
     }
-    record_put_reach(&w->tail, index, 0);
+    record_put_reach(&w->tail, index, NO_TIME);
     w->last_reach_index = index;
     next_job(b, false);
 }
 
-/* Records a gap in the backlog: the messages up to log entry `index` that have not been added yet
- * are lost. */
+/* Advances the backlog to log entry `index`, and records that the messages of the skipped entries
+ * are lost. Does nothing if the backlog has already reached `index`. */
 void backlog_skip(struct backlog *b, uint64_t index)
 {
     if (index <= b->reached) {
         return;
     }
+    /* This header record marks the messages of the entries `unknown` + 1 through `from` as lost. */
     struct backlog_file gap = { .from = index, .unknown = b->reached };
     memcpy(gap.totals, b->totals, sizeof gap.totals);
     record_put_head(&b->writer->tail, &gap);
-    b->writer->mid_entry = true; /* Makes backlog_finish_entry() write the new record. */
+    /* backlog_finish_entry() starts a write only if `mid_entry` is set. */
+    b->writer->mid_entry = true;
     backlog_finish_entry(b, index);
 }
 
-/* Drops each old file whose messages all belong to log entries up to `index`. */
+/* Drops each backlog file that has no message from a log entry later than `index`. The newest file
+ * is always kept. */
 void backlog_drop(struct backlog *b, uint64_t index)
 {
-    /* A file ends where the next one starts. The newest file is always kept. */
+    /* files[1].from is the last log index that the oldest file, files[0], covers. */
     while (b->count > 1 && b->files[1].from <= index) {
         drop_oldest(b);
     }
 }
 
-/* Records the newest log index in the backlog file and syncs that file. Called once per second. */
+/* Appends the index of the last processed log entry to the backlog, if that index has changed. Also
+ * syncs data that was written earlier. Called once per second. */
 void backlog_tick(struct backlog *b)
 {
     struct backlog_writer *w = b->writer;
     if (b->reached > w->last_reach_index) {
-        record_put_reach(&w->tail, b->reached, 0);
+        record_put_reach(&w->tail, b->reached, NO_TIME);
         w->last_reach_index = b->reached;
     }
     next_job(b, w->unsynced); /* Sync only if something was written since the last sync. */
 }
 
-/* Prepares the removal of erased personal data by making the writer stop using the backlog files
- * that hold the messages up to log entry `index`. Returns true once the files with IDs from *first
- * to *end - 1 may be rewritten. Until then, call it again with the same pointers. */
+/* Makes the writer stop using the backlog files that hold the messages of the log entries up to
+ * `index`. This allows a purge to rewrite those files without the erased personal data.
+ *
+ * Call it repeatedly with the same pointers until it returns true. The files with IDs from *first
+ * to *end - 1 may then be rewritten. */
 bool backlog_freeze(struct backlog *b, uint64_t index, uint64_t *first, uint64_t *end)
 {
     struct backlog_writer *w = b->writer;
     if (!b->purging) {
-        /* Wait until all messages up to `index` have been passed to a write job. */
+        /* Wait until log entry `index` has been processed, and no message of that entry or an
+         * earlier one is still waiting in `tail`. */
         if (b->reached < index || (w->tail.len > 0 && w->tail_from < index)) {
             return false;
         }
+        /* `purging` stops the deletion of files, and `closed` makes the next write start a new
+         * file. */
         b->purging = b->closed = true;
         *end = w->next_id;
     }
     *first = w->oldest;
-    /* A running job is harmless if it deletes nothing and writes only to a newer file. */
+    /* The files may be rewritten if no job is running. They may also be rewritten if the running
+     * job deletes nothing and writes to a file whose ID is at least *end. */
     return !w->busy || (w->remove_end == w->oldest && w->file.id >= *end);
 }
 
@@ -371,6 +400,7 @@ static void collect_file_id(void *arg, const char *name)
     }
 }
 
+/* Compares two int64_t file IDs for qsort(), in ascending order. */
 static int by_id(const void *a, const void *b)
 {
     int64_t x, y;
@@ -379,8 +409,9 @@ static int by_id(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
-/* Builds the list of backlog files from the file IDs in `ids`. A file whose initial HEAD record is
- * damaged is skipped, and its messages count as lost. */
+/* Builds the list of backlog files from `ids`, an array of int64_t file IDs. Also restores the last
+ * processed log index (b->reached) and the message counts (b->totals) from the files. If a file's
+ * first record, its header, is damaged, the file is skipped and its messages count as lost. */
 static int read_files(struct backlog *b, struct buf *ids, struct error *e)
 {
     struct backlog_writer *w = b->writer;
@@ -414,8 +445,8 @@ static int read_files(struct backlog *b, struct buf *ids, struct error *e)
 }
 
 /* Creates the backlog directory at startup, or reads its existing files. `applied` is the index of
- * the last log entry that the node has applied. If the files end before that entry, the messages in
- * between are recorded as lost. */
+ * the last log entry that the node has applied. If the files cover the log only up to an earlier
+ * entry, the messages of the missing entries are recorded as lost. */
 static int open_files(struct backlog *b, uint64_t applied, struct error *e)
 {
     struct backlog_writer *w = b->writer;
@@ -429,9 +460,12 @@ static int open_files(struct backlog *b, uint64_t applied, struct error *e)
         return code;
     }
     bool no_files = b->count == 0;
+    /* A new backlog starts at the applied entry. Nothing is waiting to be written yet, so all of
+     * the writer's log indices start at b->reached. */
     b->reached = no_files ? applied : b->reached;
     w->kept = w->last_reach_index = w->tail_from = b->reached;
-    /* The previous process may have been killed before it synced. */
+    /* The previous process may have been killed before it synced the newest file and the directory,
+     * so both need a sync. */
     w->unsynced = w->dir_needs_sync = !no_files;
     memcpy(w->tail_totals, b->totals, sizeof b->totals);
     backlog_skip(b, applied);

@@ -4,11 +4,13 @@
 
 #include "store/store.h"
 
-/* Removes erased personal data from `body`, the webhook message of log entry `index`. Data is
- * overwritten if the message's customer, its order or an email address in it was erased at or after
- * that entry. If `purging` is true, data is also overwritten if the order has been deleted or no
- * longer has personal data, for example because the retention period has ended. The body keeps its
- * length and remains valid JSON. Returns whether the body changed. */
+/* Overwrites the personal data in `body`, a webhook message of log entry `index`, in these cases:
+ * - The message's customer, its order or an email address in the message was erased by that log
+ *   entry or a later one.
+ * - `purging` is true, and the order has been deleted or no longer has personal data, for example
+ *   because the retention period has ended.
+ *
+ * The body keeps its length and remains valid JSON. Returns whether the body changed. */
 bool message_redact(const struct store *s, uint64_t index, char *body, size_t len, bool purging);
 
 #endif

@@ -4,7 +4,8 @@
 
 #include "base/buf.h"
 
-/* Appends "v1,BASE64" for each secret, separated by spaces. `secrets` is a NULL-terminated list of
+/* Signs a webhook message with each secret, and appends the signatures to `out`. Each signature has
+ * the form "v1,BASE64", and spaces separate them. `secrets` is a NULL-terminated list of
  * "whsec_BASE64" strings. Returns false if a secret is invalid or memory runs out. */
 bool webhook_sign(char *const *secrets, const char *id, uint64_t seconds, struct span body,
                   struct buf *out);

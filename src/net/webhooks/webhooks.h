@@ -1,9 +1,11 @@
 /* Manages all webhooks of a profile.
  *
- * Only the leader sends. It periodically saves each receiver's progress in the replicated state,
- * under the key `webhooks/NAME`. A new leader resumes from there, so the latest messages may be
- * delivered twice with the same ID. A new webhook receives the changes that happen after the nodes
- * have started with it in their profile. */
+ * Only the Raft leader sends messages. The leader periodically saves each receiver's progress in
+ * the replicated state, under the key `webhooks/NAME`. A new leader resumes from the saved
+ * progress, so the latest messages may be delivered twice with the same ID.
+ *
+ * A webhook that is added to the profile receives no past changes. Its messages begin when the
+ * nodes start with the new profile. */
 #ifndef USHER_NET_WEBHOOKS_H
 #define USHER_NET_WEBHOOKS_H
 
@@ -18,7 +20,7 @@ struct webhooks_options {
     /* The profile's webhook settings. Everything that these options point to must outlive the
      * struct webhooks. */
     const struct config_outgoing *config;
-    const char *venue_zone; /* The venue's time zone, as in policy_options. */
+    const char *venue_zone; /* The time zone for events that do not specify one, or NULL. */
     struct http_client *client;
     struct service *service;
     struct cluster *cluster;
@@ -26,7 +28,8 @@ struct webhooks_options {
 };
 /* Opens the backlog and starts the webhooks. It blocks, so call it before the event loop runs. */
 int webhooks_new(const struct webhooks_options *o, struct webhooks **out, struct error *e);
-/* Stops sending, so that the cluster can be closed. Worker jobs may still complete afterwards. */
+/* Stops sending webhook messages, so that the cluster can be closed. Background jobs that read or
+ * write the backlog files may still complete afterwards. */
 void webhooks_stop(struct webhooks *w);
 void webhooks_free(struct webhooks *w);
 /* These pass the service's notifications (struct service_events) to the webhooks: a committed log
@@ -34,11 +37,13 @@ void webhooks_free(struct webhooks *w);
 void webhooks_committed(struct webhooks *w, uint64_t index, struct span entry);
 void webhooks_role(struct webhooks *w, int role);
 void webhooks_restored(struct webhooks *w, const struct store *store);
-/* Advances the removal of erased data from the backlog, and returns true when it is complete. */
+/* Does one step of removing erased personal data from the webhook backlog files. `index` is the log
+ * entry that requested the removal. Returns true when the removal is complete. */
 bool webhooks_purge(struct webhooks *w, uint64_t index);
 /* Appends a JSON array with one object for each webhook. Besides "webhook" and "url", each object
- * has the members "here" and "noted". "here" is the live delivery state if this node is sending,
- * and "noted" is the stored checkpoint. Either may be null. */
+ * has the members "here" and "noted". "here" is the current delivery state if this node is the
+ * sender. "noted" is the delivery progress that was last saved in the replicated state. Either may
+ * be null. */
 void webhooks_json(const struct webhooks *w, struct buf *out);
 /* Appends the delivery metrics in the Prometheus text format. */
 void webhooks_metrics(const struct webhooks *w, struct buf *out);

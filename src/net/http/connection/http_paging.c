@@ -2,13 +2,14 @@
  * state.
  *
  * The store keeps no old versions of the state. When the first page is served, the following pages
- * are therefore read immediately, one after the other. The event loop reads no socket in between,
- * so nothing can be committed. These pages are cached for a while, and are sent when the client
- * requests them.
+ * are therefore read immediately, one after the other. The event loop reads no socket between these
+ * reads, so no log entry can be committed and the state cannot change. The pages are cached for a
+ * while, and are sent when the client requests them.
  *
  * A cursor contains the log index of the first page, the log index of the previous page and the ID
  * after which the list continues. A node that has not cached the pages can therefore continue from
- * its own state. If that state is newer than the first page, the response says so in a header. */
+ * its own state. If that state has changed since the first page was read, the response has the
+ * header Usher-Changed-Since. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -18,9 +19,9 @@
 #include "base/text.h"
 #include "net/http/connection/http_conn.h"
 
-/* `events` is the only command whose HTTP responses get pagination cursors, because the other lists
- * that have a URL are always short. The pages of `events` can be cached for all users, because the
- * list is the same for every user who may read it. */
+/* `events` is the only command whose HTTP responses get pagination cursors, because all other lists
+ * that are served over HTTP GET are short. The pages of `events` can be cached for all users,
+ * because the list is the same for every user who may read it. */
 #define LIST_COMMAND "events"
 
 struct list_cursor {
@@ -37,8 +38,8 @@ struct cached_page {
     struct list_cursor cursor; /* The cursor that requests this page. */
     unsigned number;           /* Page number, starting at 1. */
     uint64_t until_ms;
-    struct buf json; /* Empty if the page could not be read or has not been read yet. */
-    struct buf facts;
+    struct buf json;  /* Empty if the page could not be read or has not been read yet. */
+    struct buf facts; /* The metadata of the response, which facts_read() decodes. */
     struct span args[4];
     struct request request; /* In use by the service while `submitted` is true. */
     bool submitted;
@@ -67,9 +68,11 @@ static bool read_hex(const char *text, size_t digits, uint64_t *out)
 
 #define CURSOR_NAME     "cursor="
 #define CURSOR_NAME_LEN (sizeof CURSOR_NAME - 1)
+#define INDEX_DIGITS    16 /* The number of hexadecimal digits of a log index in a cursor. */
 /* The offset of the ID in the query. It follows two log indices of 16 hexadecimal digits each. */
-#define CURSOR_ID_AT    (CURSOR_NAME_LEN + 32)
+#define CURSOR_ID_AT    (CURSOR_NAME_LEN + 2 * INDEX_DIGITS)
 
+/* Returns true if the query string starts with "cursor=". */
 bool paging_has_cursor(const struct http_exchange *x)
 {
     return x->in.query.len >= CURSOR_NAME_LEN &&
@@ -87,8 +90,8 @@ static bool read_cursor(const struct http_exchange *x, struct list_cursor *c)
         return false;
     }
     c->after_len = (q.len - CURSOR_ID_AT) / 2;
-    bool ok = read_hex(q.data + CURSOR_NAME_LEN, 16, &c->first_index) &&
-              read_hex(q.data + CURSOR_NAME_LEN + 16, 16, &c->index);
+    bool ok = read_hex(q.data + CURSOR_NAME_LEN, INDEX_DIGITS, &c->first_index) &&
+              read_hex(q.data + CURSOR_NAME_LEN + INDEX_DIGITS, INDEX_DIGITS, &c->index);
     for (size_t i = 0; ok && i < c->after_len; i++) {
         uint64_t byte;
         ok = read_hex(q.data + CURSOR_ID_AT + 2 * i, 2, &byte);
@@ -97,8 +100,9 @@ static bool read_cursor(const struct http_exchange *x, struct list_cursor *c)
     return ok && text_is_id(after_of(c));
 }
 
-/* Decodes the pagination cursor in the URL, and appends the command options that continue the list
- * there. Returns false after responding with an error. */
+/* Decodes the pagination cursor in the URL, and appends the options that select the cursor's page
+ * to x->args. If the cursor is invalid or `command` does not support cursors, responds with an
+ * error and returns false. */
 bool paging_put_args(struct http_exchange *x, const char *command)
 {
     struct list_cursor c;
@@ -116,9 +120,9 @@ bool paging_put_args(struct http_exchange *x, const char *command)
     return true;
 }
 
-/* Prepares the cursor for the next page of a list, by storing the ID after which that page starts.
- * The response `a` carries the command that reads the next page, "events --after ID", and the ID is
- * taken from there. Returns false if `a` carries no such command. */
+/* Sets c->after to the ID after which the next page of a list starts. If there is a next page, the
+ * metadata of the response `a` contains the command that reads it, "events --after ID". Returns
+ * false if there is no such command. */
 static bool read_continuation(const struct answer *a, struct list_cursor *c)
 {
     static const char prefix[] = LIST_COMMAND " --after ";
@@ -135,7 +139,8 @@ static bool read_continuation(const struct answer *a, struct list_cursor *c)
 
 /* ---- Prefetched pages ------------------------------------------------------------------------ */
 
-/* Returns the cached page for a cursor, or NULL. */
+/* Returns the cached page with the same log index and starting ID as the cursor, or NULL.
+ * `first_index` is not compared, because it does not affect a page's contents. */
 static struct cached_page *find_page(const struct http *h, const struct list_cursor *c)
 {
     struct cached_page *p = h->cached_pages;
@@ -146,10 +151,13 @@ static struct cached_page *find_page(const struct http *h, const struct list_cur
     return p;
 }
 
-/* Frees prefetched pages that have expired or exceed the memory limit. */
+/* Frees the prefetched pages that have expired. The list runs from the newest page to the oldest.
+ * Once the total size of the pages visited exceeds HTTP_PAGES_BYTES, all remaining pages are freed
+ * too. */
 void paging_drop(struct http *h, uint64_t now_ms)
 {
     size_t bytes = 0;
+    /* `at` points to the link that leads to `p`, so that `p` can be unlinked. */
     for (struct cached_page **at = &h->cached_pages, *p; (p = *at) != NULL;) {
         bytes += sizeof *p + p->json.cap;
         if (now_ms < p->until_ms && bytes <= HTTP_PAGES_BYTES) {
@@ -168,8 +176,8 @@ void paging_drop(struct http *h, uint64_t now_ms)
 
 static void prefetch_page(struct http *h, const struct list_cursor *c, unsigned number);
 
-/* Caches a prefetched page if the state has not changed since the first page, and prefetches the
- * next one. */
+/* Receives a prefetched page. If the read succeeded and the state has not changed, caches the page
+ * and prefetches the next one, up to page number HTTP_PAGES_MAX. */
 static void on_page(struct request *r, const struct answer *a)
 {
     struct cached_page *p = r->arg;
@@ -199,6 +207,7 @@ static void prefetch_page(struct http *h, const struct list_cursor *c, unsigned 
         .cursor = *c,
         .number = number,
         .until_ms = h->o.env->ops->mono_ms(h->o.env) + HTTP_PAGES_MS,
+        /* The last argument points to the page's own copy of the ID, which outlives `c`. */
         .args = { span_of(LIST_COMMAND), span_of("--local"), span_of("--after"),
                   span_make(p->cursor.after, c->after_len) },
         .request = { .argv = p->args,
@@ -218,12 +227,14 @@ static void prefetch_list(struct http *h, const struct list_cursor *c)
     uint64_t now = h->o.env->ops->mono_ms(h->o.env);
     for (struct cached_page *p = h->cached_pages; p != NULL; p = p->older) {
         if (p->cursor.index == c->index) {
-            /* Another client is reading this list, so keep its pages longer. */
+            /* The page is from the same state of the list, so the current client will need it too.
+             * Postpone its expiry. */
             p->until_ms = now + HTTP_PAGES_MS;
         }
     }
     paging_drop(h, now);
-    prefetch_page(h, c, 2); /* 2 is the page number. */
+    enum { SECOND_PAGE = 2 };
+    prefetch_page(h, c, SECOND_PAGE);
 }
 
 /* ---- Responses ------------------------------------------------------------------------------- */
@@ -233,8 +244,8 @@ static void prefetch_list(struct http *h, const struct list_cursor *c)
 struct answer paging_cached_result(const struct http_exchange *x, const struct answer *a)
 {
     struct list_cursor c;
-    /* NOTFOUND means that the event named in the cursor was removed after the page was cached. The
-     * cached page is still valid. */
+    /* The command fails with NOTFOUND if the event whose ID is in the cursor has been removed. A
+     * cached page can still be used then, because it shows the state before the removal. */
     bool may_use_cache = a->code == 0 || a->code == ERR_NOTFOUND;
     const struct cached_page *p =
         may_use_cache && read_cursor(x, &c) ? find_page(x->conn->server, &c) : NULL;
@@ -247,17 +258,18 @@ struct answer paging_cached_result(const struct http_exchange *x, const struct a
                             .facts = buf_span(&p->facts) };
 }
 
-/* Returns true if the query has the parameter `after`, which means that the client selects each
- * page itself instead of following the server's links. Pages that are read in advance can be
- * reached only through those links, so reading them for such a client would be wasted. */
-static bool pages_with_after(struct span query)
+/* Returns true if the query contains "after=". A client that uses the parameter `after` selects
+ * each page itself, and does not follow the Link header. Prefetching is useless for such a client,
+ * because only the URL in the Link header leads to a prefetched page. */
+static bool has_after_parameter(struct span query)
 {
     return query.len > 0 && memmem(query.data, query.len, "after=", strlen("after=")) != NULL;
 }
 
-/* Adds a Link header with the cursor for the next page of a list, if there is a next page. When it
- * serves the first page, it also starts reading the later pages into the cache. Adds
- * Usher-Changed-Since if the state has changed since the first page. */
+/* Adds a Link header with the cursor for the next page of a list, if there is a next page. Adds the
+ * header Usher-Changed-Since if the state has changed since the first page was read. If `a` is the
+ * first page, also starts reading the later pages into the cache, unless the query has the
+ * parameter `after`. */
 void paging_put_headers(struct http_exchange *x, const struct answer *a)
 {
     uint64_t index = a->index;
@@ -278,7 +290,7 @@ void paging_put_headers(struct http_exchange *x, const struct answer *a)
     response_add_header(
         x, "Link", "<%.*s%.*s?" CURSOR_NAME "%016" PRIx64 "%016" PRIx64 "%s>; rel=\"next\"",
         SPAN_ARG(proxy_prefix(x)), SPAN_ARG(x->in.path), c.first_index, c.index, id);
-    if (is_first_page && !pages_with_after(x->in.query)) {
+    if (is_first_page && !has_after_parameter(x->in.query)) {
         prefetch_list(x->conn->server, &c);
     }
 }
@@ -294,7 +306,8 @@ struct span without_index(const struct answer *a)
 }
 
 /* Responds to a read with the JSON text in `shown`, or with 304 if the client already has that
- * text. The ETag is a hash of the text's first `tagged_len` bytes. */
+ * text. The ETag is a hash of the text's first `tagged_len` bytes. `a` is the command's result,
+ * from which the pagination headers are derived. */
 void respond_read(struct http_exchange *x, struct span shown, size_t tagged_len,
                   const struct answer *a)
 {
@@ -308,15 +321,14 @@ void respond_read(struct http_exchange *x, struct span shown, size_t tagged_len,
 }
 
 /* Sends the result of a read command, or the page of a list that was cached for the request's
- * cursor. The ETag does not cover the final "index" member of the JSON, which changes with every
- * log entry. */
+ * cursor. The JSON ends with the member "index". The ETag excludes that member, because its value
+ * changes with every log entry. */
 void on_read_result(struct http_exchange *x, const struct answer *a)
 {
     struct answer page = paging_cached_result(x, a);
-    a = &page;
-    if (a->code != 0) {
-        respond_problem(x, 0, a->error, a->fields);
+    if (page.code != 0) {
+        respond_problem(x, 0, page.error, page.fields);
     } else {
-        respond_read(x, a->json, without_index(a).len, a);
+        respond_read(x, page.json, without_index(&page).len, &page);
     }
 }

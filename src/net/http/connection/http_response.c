@@ -69,7 +69,8 @@ static const char *date_now(struct http *h)
         time_t t = (time_t)s;
         struct tm tm;
         (void)gmtime_r(&t, &tm);
-        /* Each `%` operation only shows the compiler that the number fits in the buffer. */
+        /* Each day and month name has 3 letters. `% 100` and `% 10000` do not change the numbers.
+         * They prove to the compiler that the text fits in the buffer. */
         (void)snprintf(h->date, sizeof h->date, "%.3s, %02u %.3s %04u %02u:%02u:%02u GMT",
                        days + 3 * tm.tm_wday, (unsigned)tm.tm_mday % 100, months + 3 * tm.tm_mon,
                        (unsigned)(tm.tm_year + 1900) % 10000, (unsigned)tm.tm_hour % 100,
@@ -79,9 +80,13 @@ static const char *date_now(struct http *h)
     return h->date;
 }
 
+/* Appends "NAME: " to the extra response headers, and returns the offset at which the value starts.
+ * The caller appends the value and then passes the offset to response_end_header(). */
 size_t response_begin_header(struct http_exchange *x, const char *name)
 {
-    enum { USUAL_BYTES = 400 }; /* Enough for a cookie and the rate limits. */
+    /* The initial size of the header buffer. It is enough for a cookie and the rate limit
+     * headers. */
+    enum { USUAL_BYTES = 400 };
     x->has_retry_after = x->has_retry_after || strcmp(name, "Retry-After") == 0;
     (void)buf_reserve(&x->headers, x->headers.len == 0 ? USUAL_BYTES : 0);
     buf_put_str(&x->headers, name);
@@ -89,6 +94,8 @@ size_t response_begin_header(struct http_exchange *x, const char *name)
     return x->headers.len;
 }
 
+/* Ends the header whose value starts at offset `value_at` of x->headers. Control characters in the
+ * value are replaced with spaces. */
 void response_end_header(struct http_exchange *x, size_t value_at)
 {
     uint8_t *text = x->headers.data;
@@ -122,8 +129,9 @@ static void put_headers(struct buf *b, struct http_exchange *x)
 static bool is_last_response(const struct http_exchange *x)
 {
     const struct http_conn *c = x->conn;
-    /* It closes if no later request is pending, and the server is ending the connection, the client
-     * asked to close it, or this request's body has not been read. */
+    /* The connection stays open while a later request is pending. Otherwise it closes in three
+     * cases: the server is ending the connection, the client asked to close it, or this request's
+     * body has not been read. */
     return x->next == NULL && (c->ending || x->in.last || (c->reading == x && x->in.has_body));
 }
 
@@ -138,7 +146,8 @@ static const char *cache_control(const struct http_exchange *x, int status)
     return rules[status < 400 ? x->cache : CACHE_NONE];
 }
 
-/* Appends the status line and the standard headers, without the last line break. */
+/* Appends the status line and the standard headers, without the last line break. `type` is the
+ * content type, or NULL to omit that header. */
 static void put_status(struct buf *b, struct http_exchange *x, int status, const char *type)
 {
     /* The header is built in pieces, because printf would dominate the cost. */
@@ -164,6 +173,7 @@ void respond(struct http_exchange *x, int status, const char *type, struct span 
 {
     struct buf *b = exchange_out(x);
     put_status(b, x, status, type);
+    /* 204 (No Content) and 304 (Not Modified) have no body, and get no Content-Length. */
     if (status != 204 && status != 304) {
         buf_put_str(b, "\r\nContent-Length: ");
         json_put_int(b, (int64_t)body.len);
@@ -193,7 +203,8 @@ void respond_stream(struct http_exchange *x, const char *type)
     buf_put_str(b, "X-Content-Type-Options: nosniff\r\nConnection: close\r\n\r\n");
 }
 
-/* Writes the headers of a response whose body follows in parts, through respond_chunk(). */
+/* Writes the headers of a response whose body follows in parts, through respond_chunk(). A HEAD
+ * request gets no body, so its exchange is finished immediately. */
 void respond_chunked(struct http_exchange *x, int status, const char *type)
 {
     struct buf *b = exchange_out(x);
@@ -242,6 +253,8 @@ void response_add_etag(struct http_exchange *x, uint64_t hash, char tag[ETAG_BYT
     response_add_header(x, "ETag", "W/%s", tag);
 }
 
+/* Responds with 304 and returns true if an If-None-Match header is "*" or contains the ETag `tag`.
+ * Otherwise sends nothing and returns false. */
 bool respond_if_not_modified(struct http_exchange *x, const char *tag)
 {
     struct span list;
@@ -334,6 +347,8 @@ void respond_problem(struct http_exchange *x, int status, const struct error *e,
 {
     struct buf b = BUF_INIT;
     status = status != 0 ? status : error_http(e->code);
+    /* Too Many Requests and Service Unavailable are temporary. By default, tell the client to retry
+     * after one second. */
     if ((status == 429 || status == 503) && !x->has_retry_after) {
         response_add_header(x, "Retry-After", "1");
     }
@@ -368,6 +383,7 @@ void respond_error(struct http_exchange *x, int status, int code, const char *hi
 /* 15 selects the largest window, and adding 16 selects the gzip header. */
 #define GZIP_WINDOW (15 + 16)
 
+/* Compresses `text` with gzip and appends the result to `out`. Sets out->failed on error. */
 void gzip_put(struct buf *out, struct span text)
 {
     z_stream z = { .next_in = (Bytef *)(uintptr_t)text.data, .avail_in = (uInt)text.len };

@@ -37,6 +37,7 @@ static struct batch_part *part_at(const struct batch_job *j, size_t i)
     return (struct batch_part *)(void *)j->parts.data + i;
 }
 
+/* Frees the exchange's batch, if it has one, and cancels the commands that are still running. */
 void http_batch_free(struct http_exchange *x)
 {
     struct batch_job *j = x->batch;
@@ -110,8 +111,9 @@ static void on_service_result(struct request *r, const struct answer *a)
 static void submit_all(struct batch_job *j)
 {
     struct http_conn *c = j->exchange->conn;
-    /* Count one extra command, so that the batch cannot complete inside this loop. The call of
-     * part_done() after the loop removes the extra count. */
+    /* A command may finish during service_submit(), and the last one to finish may free `j`. The
+     * extra 1 prevents that inside the loop. The part_done() call after the loop subtracts the
+     * 1. */
     j->remaining = j->count + 1;
     for (size_t i = 0; i < j->count; i++) {
         struct batch_part *p = part_at(j, i);
@@ -169,7 +171,9 @@ static int read_members(struct json_scan *s, struct part_text *t, struct error *
             buf_put(to, s->text.data, s->text.len);
         } else if (!is_arguments || token != JSON_OBJECT ||
                    !json_skip(s, token, from, &t->arguments)) {
-            break; /* The only other valid member is "arguments", whose text json_skip() stores. */
+            /* The member is unknown, or its value is invalid. A valid "arguments" object does not
+             * get here: json_skip() has stored its JSON text in t->arguments. */
+            break;
         }
     }
     if (s->error.code != 0) {
@@ -181,8 +185,9 @@ static int read_members(struct json_scan *s, struct part_text *t, struct error *
                      "\"key\": string}");
 }
 
-/* Adds one request to the batch. If the request has no idempotency key, one is derived from
- * `batch_key`. Invalid arguments fail only this request, not the whole batch. */
+/* Adds one command to the batch. If the command has no idempotency key and `batch_key` is not
+ * empty, its key becomes "BATCH_KEY.N", where N is its position, starting at 1. Invalid arguments
+ * fail only this command, not the whole batch. */
 static void add_part(struct batch_job *j, struct part_text *t, struct span batch_key)
 {
     struct registry *registry = service_registry(j->exchange->conn->server->o.service);
@@ -192,7 +197,8 @@ static void add_part(struct batch_job *j, struct part_text *t, struct span batch
         buf_printf(&t->key, "%.*s.%zu", SPAN_ARG(batch_key), j->count + 1);
     }
     arg_list_add(&p.args, buf_span(&t->command));
-    /* `def` is NULL for an unknown command, which the service reports later. */
+    /* `def` is NULL if the command is unknown. Such a command is still submitted, and the service
+     * rejects it. */
     if (def != NULL) {
         (void)named_arguments_json(def, t->arguments, buf_span(&t->key), &p.args, &p.error);
     }
@@ -229,7 +235,8 @@ static int read_list(struct batch_job *j, struct span json, struct span key, str
     }
     if (rc == 0 && (token != JSON_LIST_END || json_next(&s) != JSON_DONE)) {
         (void)error_set(e, ERR_BADARG, "a batch must be a JSON list of requests");
-        /* A JSON syntax error is more specific, so it takes precedence. */
+        /* If the JSON has a syntax error, report that error instead of the general message
+         * above. */
         *e = s.error.code != 0 ? s.error : *e;
         rc = e->code;
     }

@@ -1,4 +1,5 @@
-/* The routes that serve an event's seats in the compact format. */
+/* The routes that serve an event's seat map, a compact encoding of the status of all its seats (see
+ * "Compact seat maps" in docs/reference/http.md). */
 #ifndef USHER_NET_HTTP_MAP_H
 #define USHER_NET_HTTP_MAP_H
 
@@ -7,11 +8,12 @@
 /* http_map.c */
 /* Responds with the event's seat map. */
 void http_map_serve(struct http_exchange *x, struct span event);
-/* Returns true if x->user may run `seats`. Otherwise responds with an error and returns false. */
+/* Returns true if x->user may run the command `seats`. Otherwise responds with an error and returns
+ * false. */
 bool http_map_check_access(struct http_exchange *x);
-/* Checks that an event exists by submitting the command `event`. That command waits until this node
- * has reached `min_index`, and asks the leader if this node does not have the event. The parameter
- * `event` must not point into x->args. */
+/* Checks that the event with the ID `event` exists, by submitting the command named "event". The
+ * command waits until this node has applied the log up to `min_index`. If this node does not have
+ * the event, the command asks the leader. The ID must not point into x->args. */
 void http_map_look_up(struct http_exchange *x, struct span event, uint64_t min_index,
                       exchange_result_fn on_result);
 

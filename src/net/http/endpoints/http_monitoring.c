@@ -55,6 +55,8 @@ void monitoring_ready(struct http_exchange *x)
             put_reason(&reasons, st.waiting);
         } else if (cluster_local_ready(c, &e) != 0 ||
                    (st.leader[0] != 0 && cluster_check_current(c, &e) != 0)) {
+            /* The node cannot serve reads yet, or it knows a leader but is not keeping up with
+             * it. */
             put_reason(&reasons, e.message);
         } else if (st.leader[0] == 0) {
             put_reason(&reasons, "no leader: a majority of voters is not responding");
@@ -102,15 +104,16 @@ static void put_label(struct buf *b, struct span s)
 /* Appends the seat counts by status, for at most METRICS_EVENTS_MAX open events. */
 static void put_seats(struct buf *b, const struct store *s)
 {
-    unsigned left = METRICS_EVENTS_MAX;
+    unsigned events_left = METRICS_EVENTS_MAX;
     put_head(b, "usher_seats", "gauge", "Seats of open events, by status.");
-    for (const struct event *ev = NULL; left > 0 && (ev = store_event_next(s, ev)) != NULL;) {
+    for (const struct event *ev = NULL;
+         events_left > 0 && (ev = store_event_next(s, ev)) != NULL;) {
         for (int status = 0; ev->open && status < SEAT_STATUS_COUNT; status++) {
             buf_put_str(b, "usher_seats{event=\"");
             put_label(b, ev->id);
             buf_printf(b, "\",state=\"%s\"} %u\n", seat_status_name(status), ev->counts[status]);
         }
-        left -= ev->open; /* Only an open event counts toward the limit. */
+        events_left -= ev->open ? 1 : 0;
     }
 }
 
@@ -119,8 +122,9 @@ static void put_refunds(struct buf *b, const struct store *s, uint64_t now_ms)
 {
     uint64_t count = 0, oldest_ms = now_ms;
     struct ledger_entry entry;
+    /* Each iteration visits the newest ledger entry of one order that is owed a refund. */
     for (uint32_t serial = 0; (serial = ledger_next_owing(s, serial)) != 0; count++) {
-        if (count == 0) { /* The first entry is the oldest. */
+        if (count == 0) { /* Ledger entries are visited from the oldest to the newest. */
             ledger_read(s, serial, &entry);
             oldest_ms = entry.recorded_ms < now_ms ? entry.recorded_ms : now_ms;
         }
@@ -288,6 +292,7 @@ void monitoring_metrics(struct http_exchange *x)
     put_clients(&b, h);
     capacity_put_metrics(x->conn->server, &b);
     put_process(&b);
+    /* If memory ran out, fail the connection instead of sending incomplete metrics. */
     x->conn->out.failed = x->conn->out.failed || b.failed;
     respond(x, 200, "text/plain; version=0.0.4; charset=utf-8", buf_span(&b));
     buf_free(&b);

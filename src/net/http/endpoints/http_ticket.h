@@ -4,7 +4,7 @@
 
 #include "net/http/connection/http_conn.h"
 
-/* Completes the exchange with the QR code for a ticket's code, or with NOTFOUND. */
+/* Responds with a QR image that encodes the ticket code `code`, or with the error NOTFOUND. */
 void ticket_image_serve(struct http_exchange *x, struct span code);
 
 #endif

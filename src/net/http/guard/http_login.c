@@ -2,13 +2,14 @@
  *
  * A password that the profile gives as plain text is checked immediately. Hashed passwords are
  * checked on a background thread, one at a time, so that a flood of logins neither blocks the event
- * loop nor takes threads away from disk I/O. The connection is not read during the check, and it is
- * closed after AUTH_FAILURES_MAX failures. Failures are also logged, and throttled by client
- * address (login_throttle.h).
+ * loop nor takes threads away from disk I/O. The server does not read from a connection while its
+ * password is being checked. The server closes a connection after AUTH_FAILURES_MAX failed logins.
+ * Failures are also logged, and throttled by client address (login_throttle.h).
  *
  * API keys are stored under their hash (lua/commands/key.lua). A node rejects a revoked key as soon
- * as it has applied the revocation. Before a node rejects an unknown key, it catches up with the
- * leader, because the key may be new. If it cannot, it responds with 503. */
+ * as it has applied the revocation. An unknown key may have just been created, so the node catches
+ * up with the leader and looks again before rejecting the key. A node that cannot catch up responds
+ * with 503. */
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <stdio.h>
@@ -24,7 +25,8 @@
 #define LOG_MODULE "http"
 #include "base/log.h"
 
-/* Limits log lines for failed logins, so that many addresses together cannot fill the disk. */
+/* The maximum number of failed logins that are logged per second, for all clients together. Without
+ * it, logins from many IP addresses could fill the disk. */
 #define LOGGED_PER_SECOND 50
 #define KEY_PREFIX        "\1key:"
 
@@ -72,8 +74,8 @@ static unsigned seconds_blocked(const struct http_conn *c)
     return throttle_wait(c->server->throttle, &c->attempt, now_ms(c->server));
 }
 
-/* Logs a failed login. The user name is left out, because people type passwords into that field by
- * mistake. */
+/* Logs a failed login, unless LOGGED_PER_SECOND have already been logged in this second. The user
+ * name is left out, because people type passwords into that field by mistake. */
 static void log_failure(const struct http_conn *c)
 {
     struct http *h = c->server;
@@ -89,7 +91,8 @@ static void log_failure(const struct http_conn *c)
     }
 }
 
-/* Rejects credentials that are wrong, or that were not checked because the client is throttled. */
+/* Rejects credentials that are wrong, or that were not checked because the client is throttled.
+ * After AUTH_FAILURES_MAX rejections, marks the connection to be closed. */
 static void reject_login(struct http_exchange *x)
 {
     struct http_conn *c = x->conn;
@@ -101,6 +104,8 @@ static void reject_login(struct http_exchange *x)
                       "too many failed logins from this address; try again in %u s", wait);
         return;
     }
+    /* throttle_failure() returns false if the client repeats the same wrong API key. Such a
+     * repetition is not logged. */
     if (throttle_failure(c->server->throttle, &c->attempt, now_ms(c->server))) {
         log_failure(c);
     }
@@ -127,7 +132,8 @@ static void resume_request(struct http_conn *c, const struct policy_user *user,
     static const struct error stopping = { .code = ERR_NOTREADY,
                                            .message = "this node is stopping; nothing was done" };
     struct http_exchange *x = c->reading;
-    /* After a rejection, close the connection if a body is unread or the client asked for that. */
+    /* If the request is rejected, the connection must close in two cases: the request has a body,
+     * which has not been read, or the client asked to close the connection. */
     bool must_close = x->in.has_body || x->in.last;
     c->login = NULL;
     /* A node that is stopping rejects the request, whatever the result of the check. */
@@ -140,7 +146,7 @@ static void resume_request(struct http_conn *c, const struct policy_user *user,
         exchange_rejected(c, must_close);
     } else {
         accept_login(x, user);
-        c->head_start_ms = 0;
+        c->head_start_ms = 0; /* Stops the timeout for receiving the request headers. */
     }
     http_conn_schedule_flush(c);
 }
@@ -154,8 +160,8 @@ static void job_run(struct env_job *work)
     access_attempt_run(&j->attempt, non_null_span(&j->password));
 }
 
-/* Dequeues and frees a password check, and resumes its request. `user` is NULL if the login
- * failed. */
+/* Removes the password check `j` from the front of the queue and frees it. Then resumes the HTTP
+ * request that was waiting, if its connection is still open. `user` is NULL if the login failed. */
 static void job_finish(struct login_job *j, const struct policy_user *user)
 {
     struct http *h = j->server;
@@ -177,13 +183,14 @@ static void job_done(struct env_job *work)
     struct policy_user user;
     enum access_result result =
         access_attempt_end(h->o.access, &j->attempt, non_null_span(&j->password), &user);
-    /* ACCESS_SLOW means that a reload changed the account during the check. The job then stays
-     * first in the queue and runs again. */
+    /* The result is ACCESS_SLOW if a configuration reload changed the account during the check. The
+     * password must then be checked again, so the job stays at the front of the queue. */
     if (result != ACCESS_SLOW) {
         job_finish(j, result == ACCESS_GRANTED ? &user : NULL);
     }
     start_next_job(h);
-    h->o.env->ops->defer(h->o.env, &h->end); /* A shutdown may be waiting for this job. */
+    /* Schedule the check of whether a shutdown can complete. It may be waiting for this job. */
+    h->o.env->ops->defer(h->o.env, &h->end);
 }
 
 /* Starts the next queued password check. A job whose password has been cached in the meantime
@@ -208,7 +215,8 @@ static void start_next_job(struct http *h)
 }
 
 /* Queues a background password check, which takes ownership of the `name` and `password` buffers.
- * Responds with an error if the queue is full. */
+ * Responds with an error if the queue is full or memory runs out. The caller then keeps the
+ * buffers. */
 static void job_start(struct http_exchange *x, struct buf *name, struct buf *password)
 {
     struct http *h = x->conn->server;
@@ -258,6 +266,8 @@ static bool read_basic(struct span text, struct buf *name, struct buf *password)
 {
     struct buf plain = BUF_INIT;
     bool ok = false;
+    /* Base64 comes in groups of 4 characters. The length limit is a generous bound for an encoded
+     * user name and password. */
     if (text.len > 0 && text.len <= 4 * PASSWORD_BYTES_MAX && text.len % 4 == 0 &&
         buf_reserve(&plain, text.len)) {
         int decoded_len =
@@ -292,7 +302,7 @@ static bool check_basic(struct http_exchange *x, struct span text)
         return false;
     }
     if (read_basic(text, &name, &password)) {
-        /* The lowest bit is set because a hash of 0 would mean that there is no user name. */
+        /* `attempt.user` is 0 if there is no user name, so `| 1` keeps the hash from being 0. */
         x->conn->attempt.user = hash64(non_null_span(&name).data, name.len) | 1;
         if (seconds_blocked(x->conn) == 0) {
             result =
@@ -301,7 +311,7 @@ static bool check_basic(struct http_exchange *x, struct span text)
     }
     if (result == ACCESS_GRANTED) {
         accept_login(x, &user);
-    } else if (result == ACCESS_SLOW) {
+    } else if (result == ACCESS_SLOW) { /* The password must be hashed on a background thread. */
         job_start(x, &name, &password);
     } else {
         reject_login(x);
@@ -332,6 +342,8 @@ static bool read_key_value(struct http_exchange *x, struct span value)
             int n = snprintf(x->key_name, sizeof x->key_name, "key:%.*s", SPAN_ARG(s.text));
             name_len = n > 0 && n < (int)sizeof x->key_name ? (size_t)n : 0;
         } else if (is_access) {
+            /* A key with access "metrics" may read /metrics, and otherwise has only public
+             * access. */
             x->metrics_only = span_is(s.text, "metrics");
             access = x->metrics_only ? ACCESS_PUBLIC : access_parse(s.text);
         } else if (is_role) {
@@ -342,13 +354,13 @@ static bool read_key_value(struct http_exchange *x, struct span value)
     x->user = (struct policy_user){ .name = span_make(x->key_name, name_len),
                                     .access = access,
                                     .staff_role = staff_role };
-    /* A negative value means that the member was missing or invalid. STAFF_NONE is not a role that
-     * a user can have. */
+    /* `access` is negative if it was missing or invalid. `staff_role` is optional, and is negative
+     * only if it was invalid. STAFF_NONE is a valid role name, but no user may have that role. */
     return name_len > 0 && access >= 0 && staff_role >= 0 && staff_role != STAFF_NONE;
 }
 
-/* Looks up an API key in the local store and makes its owner the request's user. Returns false if
- * the key is not found. */
+/* Looks up an API key in the local store and makes its owner the request's user. If the key is not
+ * found or its record is invalid, makes the user anonymous and returns false. */
 static bool find_key(struct http_exchange *x, struct span store_key)
 {
     const struct http_options *o = &x->conn->server->o;
@@ -388,15 +400,18 @@ static bool check_bearer(struct http_exchange *x, struct span key)
 {
     struct service *s = x->conn->server->o.service;
     struct cluster *c = service_cluster(s);
+    /* The key's record is stored under KEY_PREFIX followed by the key's SHA-256 hash in
+     * hexadecimal. */
     char store_key[sizeof KEY_PREFIX + SHA256_HEX_BYTES] = KEY_PREFIX;
     struct error e;
     hash_sha256_hex(key.data, key.len, store_key + sizeof KEY_PREFIX - 1);
-    /* The lowest bit is set because a hash of 0 would mean that there is no API key. */
+    /* `attempt.key` is 0 if there is no API key, so `| 1` keeps the hash from being 0. */
     x->conn->attempt.key = hash64(key.data, key.len) | 1;
     bool up_to_date = service_check_current(s, &e) == 0;
     bool store_readable = up_to_date || (c != NULL && cluster_local_ready(c, &e) == 0);
-    /* Trust the local store only if it includes every admin command that this node has responded
-     * to, because one of them may have revoked the key. */
+    /* This node may have confirmed an admin command, such as a key revocation, to a client before
+     * applying that command itself. So use the local store only if it has applied all such
+     * commands. */
     if (store_readable && store_index(cluster_store(c)) >= service_admin_index(s) &&
         find_key(x, span_of(store_key))) {
         x->conn->failures = 0;
@@ -445,8 +460,9 @@ static bool begin_attempt(struct http_exchange *x)
     return h->throttle != NULL;
 }
 
-/* Authenticates a request by its Authorization header, if it has one. Returns false if an error was
- * sent, or if the check continues in the background and resumes the request later. */
+/* Authenticates a request by its Authorization header. Returns true if the credentials are accepted
+ * or there is no such header. Returns false if an error was sent, or if a background check will
+ * resume the request later. */
 bool login_check(struct http_exchange *x)
 {
     struct span value = http_request_field(&x->in, "authorization", 0);

@@ -7,8 +7,8 @@
  *
  * Invariants:
  *   1. A request has one Content-Length, one "chunked" transfer coding, or no body.
- *   2. A request's spans point to constants or into its head, which no longer grows once they
- *      are set. */
+ *   2. A request's spans point to constants or into the buffer `head`. Nothing is appended to
+ *      `head` after the spans have been set, so they stay valid. */
 #include "net/http/reading/http_reader.h"
 
 #include <string.h>
@@ -44,8 +44,9 @@ enum byte_class {
     HIGH4(x), HIGH4(x + 4), HIGH4(x + 8), HIGH4(x + 12), HIGH4(x + 16), HIGH4(x + 20),             \
         HIGH4(x + 24), HIGH4(x + 28)
 
-/* RFC 3986 does not allow | ^ ` { } and the backslash in a target, but browsers follow the WHATWG
- * URL standard and send them unencoded. They cannot affect the framing of a request. */
+/* The class of each byte. The characters | ^ ` { } and the backslash are accepted in a request
+ * target, although RFC 3986 forbids them, because browsers send them unencoded (WHATWG URL
+ * standard). These characters cannot affect where a request ends. */
 static const uint8_t classes[256] = {
     ['\r'] = C_CR,   ['\n'] = C_LF,  [' '] = C_SP,   ['\t'] = C_TAB,    [':'] = C_COLON,
     [';'] = C_SEMI,  HEX4('0'),      HEX4('4'),      ['8'] = C_HEX,     ['9'] = C_HEX,
@@ -88,7 +89,7 @@ enum reader_state {
     S_SIZE_LF,
     S_DATA_CR,
     S_DATA_LF,
-    S_TABLE_END, /* The states after this one have no row in the transition table. */
+    S_TABLE_END, /* The number of rows in the transition table. The states below have no row. */
     S_BODY,
     S_CHUNK,
     S_DONE,
@@ -217,6 +218,7 @@ static bool check_version(struct http_reader *r, struct span version)
     if (q->version_1_0 || span_is(version, "HTTP/1.1")) {
         return true;
     }
+    /* Text of the form "HTTP/???" is an unsupported version (505). Other text is malformed. */
     bool other_version =
         version.len == sizeof "HTTP/1.1" - 1 && memcmp(version.data, "HTTP/", 5) == 0;
     (void)fail(r, other_version ? 505 : 400,
@@ -350,8 +352,9 @@ static bool read_length(struct span text, uint64_t *out)
     return true;
 }
 
-/* Returns true if a tab follows the header value. That is valid HTTP, but some parsers treat the
- * tab as part of the value. */
+/* Returns true if the whitespace after a header value contains a tab. That is valid HTTP, but some
+ * parsers treat the tab as part of the value. `value` must point into the request's head, where a
+ * CR ends the line and thus stops the scan. */
 static bool is_followed_by_tab(struct span value)
 {
     const char *p = value.data + value.len;
@@ -381,6 +384,8 @@ static bool parse_framing(struct http_reader *r)
                (q->version_1_0 || !text_ieq(coding, span_of("chunked")) ||
                 is_followed_by_tab(coding) ||
                 http_request_field(q, "transfer-encoding", 1).data != NULL)) {
+        /* The request uses HTTP/1.0, the value is not exactly "chunked", or the header occurs
+         * twice. */
         problem = "Transfer-Encoding must be a single `chunked`, and requires HTTP/1.1";
     }
     if (problem != NULL) {
@@ -456,15 +461,17 @@ static bool on_transition(struct http_reader *r, uint8_t next, uint16_t at)
     bool is_header = !r->trailers;
     switch (next) {
     case S_METHOD: r->method = at; break;
+    /* The byte is the space after the method. */
     case S_TARGET_FIRST: r->method_len = (uint16_t)(at - r->method); break;
     case S_TARGET: r->target = at; break;
-    case S_VERSION:
+    case S_VERSION: /* The byte is the space after the URL. */
         r->target_len = (uint16_t)(at - r->target);
         r->version = (uint16_t)(at + 1);
         break;
+    /* The byte is the CR that ends the request line. */
     case S_LINE_LF: r->version_len = (uint16_t)(at - r->version); break;
     case S_NAME: return field_begin(r, at);
-    case S_BLANK:
+    case S_BLANK: /* The byte is the colon after a header name. */
         if (is_header) {
             f->name_len = (uint16_t)(at - f->name);
         }
@@ -474,7 +481,7 @@ static bool on_transition(struct http_reader *r, uint8_t next, uint16_t at)
             f->value = at;
         }
         break;
-    case S_FIELD_LF:
+    case S_FIELD_LF: /* The byte is the CR that ends a header line. */
         if (is_header && r->state == S_VALUE) {
             f->value_len = (uint16_t)(at - f->value);
         }
@@ -499,7 +506,7 @@ static enum http_step read_head(struct http_reader *r, const uint8_t *p, size_t 
                                           : fail(r, 431, "the headers are too long");
         }
         if (next != state) {
-            r->state = state;
+            r->state = state; /* on_transition() reads the previous state from r->state. */
             if (next == S_FAILED) {
                 return fail(r, 400, reasons[state]);
             }

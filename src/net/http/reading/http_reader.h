@@ -61,8 +61,9 @@ struct http_reader {
 
 /* Starts parsing a new request into `request`, which is cleared but keeps its buffers. */
 void http_reader_begin(struct http_reader *r, struct http_request *request);
-/* Parses up to `len` bytes and sets *used to the number consumed. `len` may be 0 after
- * HTTP_HEAD. */
+/* Parses up to `len` bytes and sets *used to the number consumed. After HTTP_HEAD, call it again
+ * even if no input is left (`len` is 0), because a request without a body completes in that
+ * call. */
 enum http_step http_reader_feed(struct http_reader *r, const void *bytes, size_t len, size_t *used);
 /* Returns true if no byte of the next request has arrived yet. */
 bool http_reader_idle(const struct http_reader *r);

@@ -1,6 +1,7 @@
-/* Enforces the quotas for the guests of one IP address (see net/page/visitors.h). Seats are counted
- * provisionally before the command runs, so that concurrent requests cannot all pass the check. The
- * count is corrected when the result is known. */
+/* Enforces the quotas for shop guests (see net/page/visitors.h). All guests with the same IP
+ * address share one set of quotas. Seats are counted provisionally before the command runs, so that
+ * concurrent requests cannot all pass the check. The count is corrected when the result is
+ * known. */
 #include <stdio.h>
 #include <string.h>
 
@@ -8,21 +9,23 @@
 #include "base/text.h"
 #include "net/http/shop/http_shop.h"
 
-/* How long a guest's waiting list entry counts toward the quota of held seats per IP address. */
+/* When a guest joins a waiting list, the requested seats count as held by the guest's IP address
+ * for this long. */
 #define WAITING_LIST_MS 3600000
-/* How long the seats of a request count toward the quotas if the client disconnects before the
- * response. */
+/* The seats that a request asks for count toward the quotas until its result is known. If the
+ * client disconnects before that, they stop counting after this time. */
 #define HOLD_MS         600000
 #define COUNT_MAX       (1 << 24) /* More seats than any limit can allow. */
 
+/* Returns the time of the monotonic clock. */
 static uint64_t now_ms(const struct http_exchange *x)
 {
     struct env *env = x->conn->server->o.env;
     return env->ops->mono_ms(env);
 }
 
-/* Adds the RateLimit headers for the guest's address. `from` and `to` are the first and the last
- * enum visitor_quota to include. */
+/* Adds the RateLimit headers for the guest's address. The headers describe the quotas `from`
+ * through `to`, inclusive. Both are values of enum visitor_quota. */
 void shop_add_limit_headers(struct http_exchange *x, int from, int to)
 {
     struct visitors *visitors = x->conn->server->visitors;
@@ -57,8 +60,9 @@ bool shop_check_quota(struct http_exchange *x, int quota, unsigned count, const 
         what);
 }
 
-/* Counts each `code` argument, such as a discount code, toward the number of codes that one address
- * may try. Returns false after responding with an error if there are too many. */
+/* Counts the values of the argument named "code", such as discount codes, toward the quota of codes
+ * that one IP address may try. If the quota is exceeded, responds with an error and returns
+ * false. */
 bool shop_count_codes(struct http_exchange *x, const struct call *call)
 {
     unsigned wait = 0;
@@ -87,11 +91,14 @@ static int64_t tickets_of(struct span arg)
 {
     const char *equal = arg.len > 0 ? memchr(arg.data, '=', arg.len) : NULL;
     int64_t n = 0;
-    return equal != NULL && text_int64(span_make(arg.data, (size_t)(equal - arg.data)), &n) ? n : 0;
+    bool is_valid =
+        equal != NULL && text_int64(span_make(arg.data, (size_t)(equal - arg.data)), &n);
+    return is_valid ? n : 0;
 }
 
-/* Adds the number of seats in one seat argument to *sum. A range is rejected, because it could
- * cover the whole venue. */
+/* Adds the number of seats in one seat argument to *sum. A single seat counts as 1, and a standing
+ * area with a count, such as FLOOR*3, adds that count. A range of seats, which has an end in
+ * `seat.to`, is rejected because it could cover the whole venue. */
 static int count_seats(struct span text, int64_t *sum, struct error *e)
 {
     struct buf scratch = BUF_INIT;
@@ -107,7 +114,9 @@ static int count_seats(struct span text, int64_t *sum, struct error *e)
     return rc;
 }
 
-/* Counts the seats and standing places that the call asks for, up to COUNT_MAX. */
+/* Counts the seats and standing places that the call asks for, up to COUNT_MAX. If the argument
+ * "events" has a comma-separated list of events, the count is multiplied by the number of
+ * events. */
 static int count_places(const struct call *call, unsigned *places, struct error *e)
 {
     int64_t sum = 0, events = 1;
@@ -130,20 +139,22 @@ static int count_places(const struct call *call, unsigned *places, struct error 
     return rc;
 }
 
-/* Counts a held order toward the quotas until it expires. A booked or ended order no longer
- * counts. */
+/* Updates how an order counts toward the hold quotas of the guest's address. The seats of a held
+ * order count until the hold expires. An order in any other state stops counting. */
 static void count_order(struct http_exchange *x, const struct shown_order *order)
 {
     struct http *h = x->conn->server;
     uint64_t now = now_ms(x), wall = h->o.env->ops->wall_ms(h->o.env);
-    uint64_t left = order->held && order->expires_at > wall ? order->expires_at - wall : 0;
+    /* `expires_at` is wall-clock time, but the quotas use the monotonic clock. */
+    uint64_t left_ms = order->held && order->expires_at > wall ? order->expires_at - wall : 0;
     visitors_set_hold(h->visitors, x->shop->address, span_of(order->order),
-                      left > 0 ? order->seats : 0, now + left, now);
+                      left_ms > 0 ? order->seats : 0, now + left_ms, now);
 }
 
 /* Stops counting the seats of the hold `name` toward the quota of the guest's address. */
 static void release_hold(struct http_exchange *x, const char *name)
 {
+    /* Setting a hold to 0 seats removes it. Its end time, also 0, does not matter. */
     visitors_set_hold(x->conn->server->visitors, x->shop->address, span_of(name), 0, 0, now_ms(x));
 }
 
@@ -170,25 +181,28 @@ bool shop_reserve_quota(struct http_exchange *x, const struct call *call)
     /* If the request changes the seats of an existing hold, only the additional seats count. */
     unsigned held_before = visit->current_order.held ? visit->current_order.seats : 0;
     unsigned additional = visit->places > held_before ? visit->places - held_before : 0;
-    if (!shop_check_quota(x, QUOTA_HOLDS, held_before == 0, "too many active holds") ||
+    unsigned new_holds = held_before == 0 ? 1 : 0;
+    if (!shop_check_quota(x, QUOTA_HOLDS, new_holds, "too many active holds") ||
         !shop_check_quota(x, QUOTA_SEATS, additional, "too many seats would be held") ||
         !shop_check_booking_quota(x, visit->places)) {
         return false;
     }
+    /* Count the seats as a provisional hold with a unique name. shop_settle_quota() removes it. */
     (void)snprintf(visit->hold, sizeof visit->hold, "%llu", (unsigned long long)++h->shop_holds);
     visitors_set_hold(h->visitors, visit->address, span_of(visit->hold), additional,
                       now_ms(x) + HOLD_MS, now_ms(x));
     return true;
 }
 
-/* Updates the quotas of the guest's address after a command has finished. The seats that
- * shop_reserve_quota() counted in advance are replaced by those of the resulting order or waiting
+/* Updates the quotas of the guest's address after a command has finished. Removes the provisional
+ * count that shop_reserve_quota() added. Then counts the seats of the resulting order or waiting
  * list entry. `order` is NULL if the command returned no order, and `granted` is true if the
  * command succeeded. */
 void shop_settle_quota(struct http_exchange *x, const struct shown_order *order, bool granted)
 {
     struct shop_request *visit = x->shop;
     release_hold(x, visit->hold);
+    /* If this command has just booked the order, count its seats toward the booking quota. */
     if (order != NULL && order->booked && !visit->current_order.booked &&
         visit->command->guest->books) {
         visitors_count(x->conn->server->visitors, visit->address, QUOTA_BOOKED, order->seats,
@@ -197,6 +211,8 @@ void shop_settle_quota(struct http_exchange *x, const struct shown_order *order,
     if (order != NULL) {
         count_order(x, order);
     } else if (granted && visit->command->guest->waiting_list) {
+        /* Count the waiting list entry as a hold. Its name is derived from the customer and the
+         * event, so that joining the same list again replaces the earlier count. */
         char entry_name[24];
         uint64_t hash =
             hash64_seed(visit->guest.customer, strlen(visit->guest.customer), visit->event_hash);
@@ -206,8 +222,9 @@ void shop_settle_quota(struct http_exchange *x, const struct shown_order *order,
     }
 }
 
-/* If the command can change which seats the guest has, sets the user's `guest_share`, from which
- * the leader learns the guest's network and its seat limit. */
+/* Sets x->user.guest_share if the setting `web.guests` is in use and the command can change the
+ * guest's seats. The leader uses that string to limit the seats that one IPv4 address or IPv6 /64
+ * prefix can take. */
 void shop_attach_share(struct http_exchange *x)
 {
     const struct config_guest_limits *limits = &x->conn->server->guest_limits;
@@ -217,6 +234,8 @@ void shop_attach_share(struct http_exchange *x)
     if (limits->share > 0 && visit->command->read == READ_NONE &&
         (guest->reserves || guest->books || guest->order != NULL) &&
         visitors_hash_network(shop_key_secret(x), visit->address, &network)) {
+        /* The string has three numbers: a hash of the address or prefix, the limit in millionths of
+         * the event's capacity, and the lowest value that the limit can have, in seats. */
         (void)snprintf(visit->share, sizeof visit->share, "%016llx %.0f %llu",
                        (unsigned long long)network, limits->share * 1e6,
                        (unsigned long long)limits->share_seats);

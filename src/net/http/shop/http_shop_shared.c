@@ -1,6 +1,7 @@
-/* Reuses the responses of guest reads that are the same for everyone (`guest.shared`), such as the
- * document that all waiting visitors poll. Lua then runs about once a second for each URL, however
- * many visitors there are. */
+/* Caches the responses of the shop's read commands that return the same result to every guest
+ * (`guest.shared`). An example is the status document that all visitors poll while they wait. The
+ * command's Lua code then runs about once a second for each URL, however many visitors there
+ * are. */
 #include "base/hash.h"
 #include "base/mem.h"
 #include "net/http/shop/http_shop.h"
@@ -36,7 +37,8 @@ static void respond_shared(struct http_exchange *x, struct span json)
     respond_json(x, json);
 }
 
-/* Sends the result of the read, and keeps it for the following requests unless it is an error. */
+/* Sends the result of a read command. A successful result is also cached for REUSE_MS, unless it is
+ * too large. */
 static void on_result(struct http_exchange *x, const struct answer *a)
 {
     if (a->code != 0) {
@@ -44,7 +46,7 @@ static void on_result(struct http_exchange *x, const struct answer *a)
         return;
     }
     struct shared_response *slot = find_slot(x);
-    const struct buf *target = &x->shop->body;
+    const struct buf *target = &x->shop->body; /* The cache key, written by find_slot(). */
     if (!target->failed && target->len + a->json.len <= BYTES_MAX) {
         buf_clear(&slot->target);
         buf_clear(&slot->json);
@@ -56,6 +58,8 @@ static void on_result(struct http_exchange *x, const struct answer *a)
     respond_shared(x, a->json);
 }
 
+/* Serves a read command whose response is the same for every guest. Sends the cached response if it
+ * has not expired, and otherwise runs the command. */
 void shop_read_shared(struct http_exchange *x)
 {
     struct http *h = x->conn->server;
@@ -67,6 +71,7 @@ void shop_read_shared(struct http_exchange *x)
         return;
     }
     const struct shared_response *slot = find_slot(x);
+    /* find_slot() has written this request's cache key to x->shop->body. */
     if (slot->expires_ms > now_ms(h) && !x->shop->body.failed &&
         span_eq(buf_span(&slot->target), buf_span(&x->shop->body))) {
         respond_shared(x, buf_span(&slot->json));
