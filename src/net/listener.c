@@ -11,9 +11,10 @@
  * connections.
  *
  * Failure handling:
- * - When file descriptors run low, idle HTTP connections, guests' streams and pending connections
- *   are closed, oldest first. If there are none, new clients get an error. Peers are still
- *   accepted. The remaining descriptors are reserved for the log and snapshots.
+ * - Some file descriptors are reserved for the log and snapshots. When the other descriptors run
+ *   out, the listener closes idle HTTP connections, shop visitors' event streams and pending
+ *   connections, oldest first. If there is nothing to close, new clients get an error, but other
+ *   nodes can still connect.
  * - When no descriptor is left, the listener closes its spare descriptor, then accepts and closes
  *   the connection. Otherwise the listening socket would report that connection forever.
  * - When there are too many connections, or a remote client connects to a loopback-only node, the
@@ -74,7 +75,8 @@ static void on_pending_closed(uv_handle_t *h)
 }
 
 /* Ends protocol detection for a new connection. Once libuv has released the descriptor, the
- * connection is passed to the server for `protocol`. With SNIFF_MORE, it is closed instead. */
+ * connection is passed to the server for `protocol`. To close the connection instead, pass
+ * SNIFF_MORE, which means that the protocol is still unknown. */
 void listener_finish_detection(struct pending_conn *conn, enum sniff protocol)
 {
     struct listener *l = conn->l;
@@ -99,8 +101,8 @@ static void on_readable(uv_poll_t *h, int status, int events)
     if (n < 0 && (errno == EAGAIN || errno == EINTR) && status == 0) {
         return;
     }
-    if (n <= 0) { /* An error or the end of input. SNIFF_MORE closes the connection. */
-        listener_finish_detection(conn, SNIFF_MORE);
+    if (n <= 0) { /* The socket has failed, or the client has closed its side. */
+        listener_finish_detection(conn, SNIFF_MORE); /* Closes the connection. */
         return;
     }
     enum sniff protocol = sniff(bytes, (size_t)n, &need);
@@ -111,8 +113,10 @@ static void on_readable(uv_poll_t *h, int status, int events)
     }
     if (protocol == SNIFF_MORE) {
         int min_bytes = (int)need;
-        /* SO_RCVLOWAT delays the next callback until `need` bytes have arrived. If it cannot be
-         * set, or the client has closed its side, polling would spin, so assume RESP. */
+        /* The peeked bytes stay in the socket, so they would trigger this callback again
+         * immediately. SO_RCVLOWAT prevents that until `need` bytes have arrived. Waiting is
+         * impossible if the client has closed its side or the option cannot be set. In that case,
+         * treat the connection as RESP. */
         bool ended = (events & UV_DISCONNECT) != 0;
         if (ended ||
             setsockopt(conn->fd, SOL_SOCKET, SO_RCVLOWAT, &min_bytes, sizeof min_bytes) != 0) {
@@ -136,11 +140,12 @@ static bool listener_is_loopback(const struct sockaddr_storage *a)
     }
     const struct sockaddr_in6 *in6 = (const void *)a;
     const struct in6_addr *ip = &in6->sin6_addr;
+    /* In an IPv4-mapped address, the IPv4 address starts at byte 12. */
     return a->ss_family == AF_INET6 &&
            (IN6_IS_ADDR_LOOPBACK(ip) || (IN6_IS_ADDR_V4MAPPED(ip) && ip->s6_addr[12] == 127));
 }
 
-/* Converts a socket address to a client address, in which IPv4 is mapped to IPv6. */
+/* Converts a socket address to a struct http_peer, which stores every address in IPv6 form. */
 static struct http_peer peer_of(const struct sockaddr_storage *a)
 {
     /* An IPv4 address is stored as ::ffff:a.b.c.d, in the last 4 of the 16 bytes. */
@@ -154,14 +159,16 @@ static struct http_peer peer_of(const struct sockaddr_storage *a)
     return peer;
 }
 
-/* Closes the oldest pending connection (one whose protocol is still unknown) if there are too many
- * of them or file descriptors are running low. Returns false if a connection had to be closed but
- * there was none. */
+/* Makes room for a new connection if file descriptors are running low, or if too many connections
+ * are pending (their protocol is still unknown). It usually closes the oldest pending connection,
+ * but may instead close an established HTTP connection or abort the setup of a TLS connection.
+ * Returns false if room was needed but there was nothing to close. */
 static bool evict_pending_if_needed(struct listener *l, bool low_on_fds)
 {
     const struct pending_conn *oldest = l->pending.first;
-    /* A connection that has only just arrived may be a buyer's. So if no older one is pending,
-     * first try to free a descriptor by closing an HTTP connection. */
+    /* If all pending connections have only just arrived, they may belong to real customers who are
+     * about to send a request. In that case, or if none is pending, try to free a descriptor by
+     * closing an established HTTP connection. */
     if (low_on_fds && l->pending_count < SILENT_MAX && l->http != NULL &&
         (oldest == NULL || uv_now(l->o.loop) < oldest->since_ms + JUST_ARRIVED_MS) &&
         http_evict(l->http)) {
@@ -172,7 +179,7 @@ static bool evict_pending_if_needed(struct listener *l, bool low_on_fds)
     }
     if (low_on_fds || l->pending_count >= SILENT_MAX) {
         if (l->pending.first == NULL) {
-            /* Nothing is pending here, so close a TLS connection that is still being set up. */
+            /* The pending list is empty, so close a TLS connection that is still being set up. */
             return l->o.tls != NULL && tls_drop_oldest(l->o.tls);
         }
         listener_finish_detection(l->pending.first, SNIFF_MORE); /* Closes the connection. */
@@ -249,14 +256,16 @@ static void enable_keepalive(int fd)
     (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
 }
 
-/* Starts protocol detection for a new connection, or rejects it. Returns false if the caller should
- * stop accepting until the next event loop iteration, when closed descriptors are available
- * again. */
+/* Starts protocol detection for a new connection, or rejects the connection. Returns false if the
+ * caller should stop accepting until the next event loop iteration. That happens when another
+ * connection was closed to free a descriptor, because libuv releases the descriptor later. */
 static bool accept_one(struct listener *l, int fd, const struct sockaddr_storage *from, bool web)
 {
     static const char local_only[] =
         "this node accepts only local connections; add `users` and a `secret` to its profile";
     size_t reserved = 0, free_fds = listener_count_free_fds(fd, &reserved);
+    /* `reserved` descriptors are kept from clients. This connection may come from another node, so
+     * it may use the first half of that reserve. */
     bool low_on_fds = free_fds < reserved / 2;
     if (l->o.loopback_only && !listener_is_loopback(from)) {
         /* Warn at most once every 10 seconds. */
@@ -326,8 +335,8 @@ static int bind_one(struct listener *l, const struct addrinfo *ai, bool web)
     if (ai->ai_family == AF_INET6) {
         (void)setsockopt(s->fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on);
     }
-    int rc =
-        bind(s->fd, ai->ai_addr, ai->ai_addrlen) != 0 || listen(s->fd, BACKLOG) != 0 ? errno : 0;
+    bool failed = bind(s->fd, ai->ai_addr, ai->ai_addrlen) != 0 || listen(s->fd, BACKLOG) != 0;
+    int rc = failed ? errno : 0;
     if (rc == 0) {
         int uv_error = uv_poll_init(l->o.loop, &s->poll, s->fd);
         rc = uv_error != 0 ? -uv_error : 0; /* libuv returns negated errno values. */
@@ -357,8 +366,9 @@ static int resolve_host(const char *host, const char *port, struct addrinfo **li
 {
     struct addrinfo hints = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE };
     const char *fallback = address_fallback(host);
-    /* `fallback` is a numeric address for localhost, on a machine without /etc/hosts. */
     int rc = getaddrinfo(strcmp(host, "*") == 0 ? NULL : host, port, &hints, list);
+    /* A machine without /etc/hosts cannot resolve localhost, so retry with its numeric address.
+     * `fallback` is NULL if the host is not localhost. */
     return rc != 0 && fallback != NULL ? getaddrinfo(fallback, port, &hints, list) : rc;
 }
 
@@ -368,7 +378,8 @@ static int resolve_host(const char *host, const char *port, struct addrinfo **li
 static bool resolves_only_to_loopback(const char *host, const struct addrinfo *list)
 {
     struct in6_addr literal;
-    /* Exclude numeric addresses, and localhost, for which address_fallback() is not NULL. */
+    /* Return false for a numeric address and for localhost. address_fallback() recognizes
+     * localhost: it returns NULL for other names. */
     if (inet_pton(AF_INET, host, &literal) == 1 || inet_pton(AF_INET6, host, &literal) == 1 ||
         address_fallback(host) != NULL) {
         return false;
@@ -384,7 +395,8 @@ static bool resolves_only_to_loopback(const char *host, const struct addrinfo *l
 }
 
 /* Listens on every IP address that the host in `address` resolves to. `web` is true for the HTTP
- * port. An address of an IP version that this machine lacks is skipped. */
+ * port. An address is skipped if this machine lacks its IP version, but at least one address must
+ * work. */
 static int listener_bind(struct listener *l, const char *address, bool web, struct error *e)
 {
     char host[ADDRESS_BYTES_MAX + 1], port[ADDRESS_PORT_BYTES];
@@ -398,6 +410,8 @@ static int listener_bind(struct listener *l, const char *address, bool web, stru
     if (rc != 0) {
         return error_set(e, ERR_BADARG, "cannot listen on %s: %s", address, gai_strerror(rc));
     }
+    /* Other nodes must be able to reach the main port. If the host name resolves only to loopback
+     * addresses, listen on all of this machine's addresses instead. */
     if (!web && !l->o.loopback_only && resolves_only_to_loopback(host, list)) {
         struct addrinfo *all_addresses = NULL;
         log_info("%s resolves to a loopback address on this machine; listening on all addresses so "
@@ -413,6 +427,7 @@ static int listener_bind(struct listener *l, const char *address, bool web, stru
          ai = ai->ai_next) {
         int error = bind_one(l, ai, web);
         last_error = error != 0 ? error : last_error;
+        /* An unsupported IP version is not fatal. Any other error ends the loop. */
         rc = error != 0 && !is_unsupported_family(error) ? error : 0;
     }
     freeaddrinfo(list);
@@ -430,7 +445,7 @@ static int listener_bind(struct listener *l, const char *address, bool web, stru
 
 /* ---- Startup and shutdown -------------------------------------------------------------------- */
 
-static void on_closed(uv_handle_t *h)
+static void on_sweep_timer_closed(uv_handle_t *h)
 {
     struct listener *l = h->data;
     l->handles--;
@@ -507,7 +522,7 @@ void listener_close(struct listener *l, void (*cb)(void *arg), void *arg)
     l->cb = cb;
     l->arg = arg;
     listener_stop_accepting(l);
-    uv_close((uv_handle_t *)&l->sweep, on_closed);
+    uv_close((uv_handle_t *)&l->sweep, on_sweep_timer_closed);
     if (l->resp != NULL) {
         resp_close(l->resp, on_resp_closed, l);
     } else {

@@ -27,8 +27,8 @@ struct listener_options {
     const char *const *web_names, *const *web_origins;
     const char *const *peer_web_addresses; /* The HTTP addresses of the other nodes. */
     const struct config_web *web;          /* See struct http_options. */
-    /* Rejects connections from other machines. It is set if the profile has neither users nor a
-     * secret. */
+    /* Rejects connections from other machines. This option is true if the profile has neither users
+     * nor a secret. */
     bool loopback_only;
     struct service *service;
     struct scripts *scripts;
@@ -46,7 +46,7 @@ struct listener_options {
 int listener_start(const struct listener_options *o, struct listener **out, struct error *e);
 void listener_set_cluster(struct listener *l, struct cluster *c);
 /* Applies new limits for shop guests after a reload, and closes each connection whose account was
- * removed or changed. Returns the number of these connections. */
+ * removed or changed. Returns the number of connections that it closed. */
 size_t listener_reload(struct listener *l, const struct config_guest_limits *limits);
 /* Stops accepting connections. Established connections stay open. */
 void listener_stop_accepting(struct listener *l);

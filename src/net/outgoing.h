@@ -15,8 +15,8 @@ struct outgoing;
 /* Validates the addresses, secrets and CA files of a profile. Returns 0, or ERR_BADARG with a
  * message that names the invalid setting. */
 int outgoing_check(const struct config_outgoing *config, struct error *e);
-/* Everything that the options point to must outlive the struct outgoing. Scripts can send requests
- * as soon as outgoing_new() returns. */
+/* The options of outgoing_new(). Everything that they point to must stay valid until
+ * outgoing_free(). Scripts can send HTTP requests as soon as outgoing_new() returns. */
 struct outgoing_options {
     uv_loop_t *loop;
     struct env *env;
@@ -27,10 +27,10 @@ struct outgoing_options {
     const char *venue_zone; /* The venue's time zone, as in policy_options. */
 };
 int outgoing_new(const struct outgoing_options *o, struct outgoing **out, struct error *e);
-/* Starts the webhooks. This call blocks, so make it before the event loop runs. */
+/* Starts the webhooks. This function blocks, so call it before the event loop runs. */
 int outgoing_attach(struct outgoing *o, struct cluster *cluster, struct error *e);
-/* Removes erased data from the webhook files, for the purge at log index `index`. Call it
- * repeatedly until it returns true. */
+/* Does one step of removing erased personal data from the stored webhook messages. `index` is the
+ * log entry that requested the removal. Call this function repeatedly until it returns true. */
 bool outgoing_purge(struct outgoing *o, uint64_t index);
 /* Stops the webhooks. Call it before the cluster is closed. */
 void outgoing_stop(struct outgoing *o);

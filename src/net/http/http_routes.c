@@ -25,7 +25,8 @@ struct route {
     const char *method, *path;
     route_fn run;
     const char *command; /* For run_read and run_report: the command to run. */
-    /* For run_read: converts the command's result. If NULL, it is sent unchanged. */
+    /* For run_read: a callback that converts the command's result. If the callback is NULL, the
+     * result is sent unchanged. */
     exchange_result_fn on_result;
     const char *file;                         /* For run_page: the file to serve. */
     void (*handler)(struct http_exchange *x); /* For run_plain: the handler. */
@@ -37,11 +38,11 @@ struct route {
 /* Sends a command's result as JSON, or its error as problem details. */
 static void on_command_result(struct http_exchange *x, const struct answer *a)
 {
-    bool has_key = http_request_field(&x->in, "idempotency-key", 0).data != NULL;
+    bool has_idempotency_key = http_request_field(&x->in, "idempotency-key", 0).data != NULL;
     if (a->code == 0) {
         respond_json(x, a->json);
     } else {
-        respond_problem(x, problem_status(a->error, has_key), a->error, a->fields);
+        respond_problem(x, problem_status(a->error, has_idempotency_key), a->error, a->fields);
     }
 }
 
@@ -196,8 +197,8 @@ static void run(struct http_exchange *x, const struct route *r,
     }
 }
 
-/* Responds to a request that matches no route. The response is 404 for an unknown path, and
- * otherwise lists the methods that the path supports. */
+/* Responds to a request that matches no route. If the path is unknown, the status is 404. If the
+ * path exists for other methods, the response lists those methods. */
 static void respond_unmatched(struct http_exchange *x)
 {
     struct span parts[PATH_WILDCARDS_MAX];
@@ -211,6 +212,8 @@ static void respond_unmatched(struct http_exchange *x)
     respond_no_route(x, has_get, has_post);
 }
 
+/* Runs the first route that matches the request's path and method. Rejects the request if its API
+ * key may only read /metrics and it asks for another path. */
 void route_dispatch(struct http_exchange *x)
 {
     if (x->metrics_only && !span_is(x->in.path, "/metrics")) {

@@ -14,8 +14,9 @@ struct mail_client;
  * must outlive the client. Returns 0 or ERR_NOMEM. */
 int mail_client_new(uv_loop_t *loop, const struct config_mail *config, struct mail_client **out,
                     struct mail_sink *sink, struct error *e);
-/* Aborts all open messages with ERR_CANCELED and frees `c`, which may be NULL. Aborting blocks for
- * up to a second. The event loop must then run once more to close the handle. */
+/* Aborts all unfinished mail deliveries with ERR_CANCELED, and frees `c`, which may be NULL.
+ * Aborting blocks for up to a second. The event loop must then run once more to close the
+ * handle. */
 void mail_client_free(struct mail_client *c);
 
 #endif

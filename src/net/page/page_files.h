@@ -17,8 +17,8 @@ struct page_file {
 
 extern const struct page_file page_files[]; /* The last element has a NULL name. */
 
-/* A file of the shop together with everything that it imports, minified and compressed at
- * build time. The shop's script has one bundle for each language. */
+/* A bundle combines one of the web shop's files with all the files that it imports. Bundles are
+ * minified and compressed at build time. The shop's script has one bundle for each language. */
 struct page_bundle {
     const char *name;     /* The file that the bundle replaces, such as "shop/main.js". */
     const char *language; /* Empty if the bundle is the same for all languages. */
@@ -32,8 +32,9 @@ extern const unsigned char page_preload_script[];
 
 /* Returns the bundle of a file for a language, or NULL if there is none. */
 const struct page_bundle *page_bundle_find(struct span name, struct span language);
-/* Returns true if `folder` may override a file that is part of a bundle, which is the case if it
- * contains `shop` or `shared`. This call blocks, so run it on a background thread. */
+/* Returns true if `folder` contains an entry named `shop` or `shared`. Such a folder may override
+ * files that are part of the built-in bundles. Also returns true if the folder exists but cannot be
+ * listed. This call blocks, so run it on a background thread. */
 bool page_bundles_overridden(struct env *env, const char *folder);
 /* Returns the index of a file in page_files, or -1 if it is not built in. */
 int page_file_find(struct span name);

@@ -141,9 +141,10 @@ const struct resp_verb *verb_at(size_t i)
 
 /* Returns true if the request should run a registered command instead of the protocol-level command
  * `v` of the same name. There are two such cases:
- * - `watch ID` is a console command, whereas `WATCH event:ID` is the Redis command.
- * - A user-defined command keeps its name if Usher later added a protocol-level command with that
- *   name (VERB_YIELDS). */
+ * - `v` has the flag VERB_EVENTS, and the first argument does not have the form event:ID. For
+ *   example, `watch ID` is a console command, whereas `WATCH event:ID` is the Redis command.
+ * - `v` has the flag VERB_YIELDS, and a user-defined command has the same name. The flag lets Usher
+ *   add protocol-level commands without hiding existing user-defined ones. */
 static bool prefers_registered_command(const struct resp_conn *c, const struct resp_request *req,
                                        const struct resp_verb *v)
 {
@@ -159,8 +160,8 @@ static bool prefers_registered_command(const struct resp_conn *c, const struct r
 const struct resp_verb *verb_named(struct span name)
 {
     for (size_t i = 0; name.len > 0 && i < sizeof verbs / sizeof verbs[0]; i++) {
-        /* This function runs for every booking, so it first compares only the first letter, which
-         * rules out most entries. The mask 0x5f converts a letter to upper case. */
+        /* This lookup is on the hot path of requests, so compare the first letter before the whole
+         * name. Masking with 0x5f converts a letter to upper case. */
         if ((name.data[0] & 0x5f) == verbs[i].name[0] && text_ieq(name, span_of(verbs[i].name))) {
             return &verbs[i];
         }
@@ -168,8 +169,9 @@ const struct resp_verb *verb_named(struct span name)
     return NULL;
 }
 
-/* Finds a protocol-level command by name, or returns NULL. The last name that was not found is
- * cached, because clients usually repeat the same command and the table is long. */
+/* Finds a protocol-level command by name, or returns NULL. It remembers the last name that was not
+ * in the table. Clients usually repeat the same command, so this avoids most searches of the long
+ * table. */
 static const struct resp_verb *find_verb_cached(struct resp *r, struct span name)
 {
     if (span_eq(name, span_make(r->last_non_verb, r->last_non_verb_len))) {
@@ -217,7 +219,7 @@ int verb_check(const struct resp_conn *c, const struct resp_verb *v, const struc
     if (req->argc < v->argc_min || (v->argc_max != 0 && req->argc > v->argc_max)) {
         char name[32];
         size_t n = 0;
-        /* Copy the name in lower case. Setting the bit 0x20 converts a letter. */
+        /* Copy the name in lower case. Setting the bit 0x20 makes a letter lower case. */
         for (; v->name[n] != 0 && n + 1 < sizeof name; n++) {
             name[n] = (char)(v->name[n] == '.' ? '.' : v->name[n] | 0x20);
         }
@@ -237,6 +239,8 @@ static void on_response(struct request *r, const struct answer *a)
     struct resp_request *req = r->arg;
     struct buf *b = resp_output(req);
     if (req->write) {
+        /* From now on, writes on this connection are treated as new, and never as repeats of writes
+         * that the client sent before it reconnected. */
         req->conn->resends.write_completed = true;
     }
     if (a->code == 0) {

@@ -1,13 +1,14 @@
 /* The backlog: undelivered webhook messages, stored in files in the node's data directory.
  *
- * Every node writes the messages of each entry that it applies. Any node can therefore continue
+ * Every node writes the messages of each log entry that it applies. Any node can therefore continue
  * where the last leader stopped, however long a receiver was down. Messages are removed once all
  * receivers have accepted them. If the backlog exceeds BACKLOG_BYTES_MAX, the oldest messages are
  * dropped, and receivers that had not received them get a `missed` message.
  *
  * The event loop never waits for the disk: worker jobs do the writing and the reading
- * (backlog_read.h). After a crash, replaying the log restores the messages that the files lack.
- * Entries that are covered by a snapshot but missing from the files become a gap. */
+ * (backlog_read.h). After a crash, replaying the log restores the messages that the files lack. Log
+ * entries that a snapshot has replaced cannot be replayed. If the files lack their messages, the
+ * backlog records those messages as lost. */
 #ifndef USHER_NET_BACKLOG_H
 #define USHER_NET_BACKLOG_H
 
@@ -30,8 +31,8 @@ void backlog_free(struct backlog *b);
 bool backlog_needs_entry(const struct backlog *b, uint64_t index);
 void backlog_put(struct backlog *b, const struct change_message *m);
 void backlog_finish_entry(struct backlog *b, uint64_t index);
-/* Records that messages were lost: all those up to log entry `index` that have not been added
- * yet. */
+/* Skips ahead to log entry `index`. If the backlog has not processed all log entries up to `index`,
+ * it records the messages of the unprocessed entries as lost. */
 void backlog_skip(struct backlog *b, uint64_t index);
 /* Removes the files that hold only messages up to log entry `index`. All receivers must have
  * accepted those messages. */

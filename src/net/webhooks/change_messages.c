@@ -2,9 +2,9 @@
  * each seat of an order that changed, and passes the order as it was after the change. Consecutive
  * callbacks for the same version of an order become one message.
  *
- * A leader's store may already contain a few entries after the committed one. Messages show orders
- * as they were at the committed entry, but use the current event IDs and seat labels, as all live
- * updates do. */
+ * A leader's store may already contain the changes of a few later, uncommitted log entries. A
+ * message still shows each order as it was at the committed entry. Event IDs and seat labels,
+ * however, come from the store's current state. Other live updates to clients do the same. */
 #include "net/webhooks/change_messages.h"
 
 #include <string.h>
@@ -40,7 +40,7 @@ int message_kind_parse(struct span word)
 }
 
 /* Appends the start of a webhook's JSON body: the type, the timestamp and the key "data". The
- * caller appends the value of "data". */
+ * caller appends the value of "data" and the closing brace. */
 static void put_head(struct buf *b, const char *type, uint64_t time_ms)
 {
     time_t seconds = (time_t)(time_ms / 1000);
@@ -52,11 +52,11 @@ static void put_head(struct buf *b, const char *type, uint64_t time_ms)
         (unsigned)(time_ms % 1000));
 }
 
-/* The seats of one order that one effect changed. */
+/* The seat changes that one operation made to one order. They become one webhook message. */
 struct order_change {
-    const struct order *order; /* NULL before the first change */
-    uint32_t event;            /* The event's number, or 0 for several events. */
-    bool same_seats;           /* The order's seats did not change. */
+    const struct order *order; /* NULL if no change has been collected. */
+    uint32_t event;   /* The numeric ID of the seats' event, or 0 if they are in several events. */
+    bool same_seats;  /* The order's seats did not change. */
     struct buf freed; /* The released seats and standing places, as comma-separated JSON objects. */
 };
 
@@ -68,8 +68,10 @@ struct message_builder {
     uint32_t number;
     /* The range of ledger entries, such as payments and refunds, that this log entry adds. */
     uint32_t ledger_first, ledger_count;
-    struct buf removed; /* The length-prefixed IDs of removed events, whose messages come last. */
-    struct buf offers;  /* The length-prefixed IDs of the holds that a waiting list offered. */
+    /* The length-prefixed IDs of removed events. Their messages are emitted after all other
+     * messages of the log entry. */
+    struct buf removed;
+    struct buf offers; /* The length-prefixed IDs of the holds that a waiting list offered. */
     /* The check-ins as length-prefixed JSON objects. Their messages are emitted after the order
      * messages. */
     struct buf check_ins;
@@ -135,12 +137,14 @@ static bool is_offer(const struct message_builder *t, const struct order *o)
     return false;
 }
 
-/* Returns the kind of message for an order that `effect` has changed. */
+/* Returns the kind of webhook message for a changed order. `effect` is the type of the state change
+ * in the log (enum effect_kind), and `o` is the order after the change. */
 static int kind_of(const struct message_builder *t, int effect, const struct order *o)
 {
     switch (effect) {
     case EFFECT_TAKE:
         if (o->status == ORDER_HELD) {
+            /* MESSAGE_SERVED reports a hold that the waiting list has offered to a customer. */
             return is_offer(t, o) ? MESSAGE_SERVED : MESSAGE_HELD;
         }
         return MESSAGE_BOOKED;
@@ -149,23 +153,25 @@ static int kind_of(const struct message_builder *t, int effect, const struct ord
         if (o->status == ORDER_EXPIRED) {
             return MESSAGE_EXPIRED;
         }
-        /* This effect may free only some of the seats, and the order then stays held or booked.
-         * Freeing held seats is a release, and freeing booked seats is a cancellation. */
+        /* Freeing held seats is a release, and freeing booked seats is a cancellation. If only some
+         * of the seats were freed, the order's status is still held or booked. */
         return o->status == ORDER_HELD || o->status == ORDER_RELEASED ? MESSAGE_RELEASED
                                                                       : MESSAGE_CANCELLED;
-    default: return MESSAGE_MOVED;
+    default: return MESSAGE_MOVED; /* Seats were moved or swapped, or the order was split. */
     }
 }
 
-/* Builds the body of an order message in t->body. If the order is still held or booked, the body
- * also lists the seats that were released from it, except in an order.moved message. */
+/* Builds the body of a webhook message about an order, in t->body. If some seats were released but
+ * the order is still held or booked, the body lists those seats under "freed". An order.moved
+ * message never has that list. */
 static void write_order(struct message_builder *t, int kind, const struct order *o)
 {
     struct buf *b = &t->body, *freed = &t->change.freed;
     buf_clear(b);
     put_head(b, types[kind], t->time_ms);
-    /* The last argument is the newest ledger entry that exists after this log entry. */
-    render_order_as_of(b, t->store, o, t->index, t->ledger_first + t->ledger_count - 1);
+    /* Show the amounts paid and owed as of this log entry, ignoring any later ledger entries. */
+    uint32_t last_ledger_entry = t->ledger_first + t->ledger_count - 1;
+    render_order_as_of(b, t->store, o, t->index, last_ledger_entry); /* Leaves the object open. */
     if (order_live(o) && kind != MESSAGE_MOVED && freed->len > 0) {
         buf_put_str(b, ",\"freed\":[");
         buf_put(b, freed->data, freed->len);
@@ -182,7 +188,9 @@ static void flush_order_message(struct message_builder *t)
 {
     const struct order *o = t->change.order;
     t->change.order = NULL;
-    /* acts_find_cause() may replace `o` with an amended copy. ACT_STEP means "no message". */
+    /* Find the type of the state change that produced this version of the order. ACT_STEP marks an
+     * intermediate step, which gets no message. If the same transaction went on to change the
+     * order's metadata, price or fields, `o` is replaced by a copy with those changes. */
     int effect = o != NULL ? acts_find_cause(&t->acts, t->change.same_seats, &o) : ACT_STEP;
     if (effect == ACT_STEP) {
         return;
@@ -192,7 +200,7 @@ static void flush_order_message(struct message_builder *t)
         write_order(t, kind, o);
         emit_message(t, kind, t->change.event);
     }
-    t->number++; /* A message uses up a number even if no webhook subscribes to it. */
+    t->number++; /* Advance the message sequence number, even if no webhook wanted this message. */
 }
 
 /* Appends a released seat or standing place to a comma-separated list of JSON objects. */
@@ -218,8 +226,8 @@ static void put_freed(struct buf *b, const struct change *c)
     buf_put_u8(b, '}');
 }
 
-/* Collects one seat change. A change to a different order first completes the previous order's
- * message. */
+/* Adds one seat change to t->change, which collects the changes of one order. If the change belongs
+ * to a different order, the message for the previous order is emitted first. */
 static void on_change(void *arg, const struct change *c)
 {
     struct message_builder *t = arg;
@@ -227,9 +235,10 @@ static void on_change(void *arg, const struct change *c)
     uint32_t event = c->event != NULL ? c->event->number : 0;
     if (c->order != pending->order) {
         flush_order_message(t);
-        pending->order =
-            c->order; /* The order is NULL if the change blocked or unblocked a seat. */
+        /* c->order is NULL if the change blocked or unblocked a seat. */
+        pending->order = c->order;
         pending->event = event;
+        /* A count of 0 means that only the order's details changed, such as its price. */
         pending->same_seats = c->count == 0;
         buf_clear(&pending->freed);
     }
@@ -243,9 +252,9 @@ static void on_change(void *arg, const struct change *c)
 
 /* ---- Payments and refunds -------------------------------------------------------------------- */
 
-/* Emits a webhook message for the ledger entry `serial` if it is a payment or refund. A backdated
- * payment gets no message, because it is not new: it comes from an import, or from an order that an
- * older version of Usher created. */
+/* Emits a webhook message for the ledger entry with the serial number `serial`, if that entry is a
+ * payment or refund. A backdated payment gets no message, because it is not new: it comes from an
+ * import, or from an order that an older version of Usher created. */
 static void emit_ledger_entry(struct message_builder *t, uint32_t serial)
 {
     struct ledger_entry entry;
@@ -254,23 +263,26 @@ static void emit_ledger_entry(struct message_builder *t, uint32_t serial)
                : entry.kind == LEDGER_REFUND_OWED ? MESSAGE_REFUND_OWED
                : entry.kind == LEDGER_REFUND      ? MESSAGE_REFUND
                                                   : -1;
-    /* An entry is backdated if its time differs from the time at which it was recorded. */
+    /* Skip a backdated entry, whose payment time (`time_ms`) differs from the time at which it was
+     * written to the ledger (`recorded_ms`). */
     if (kind >= 0 && is_wanted(t, kind) && entry.time_ms == entry.recorded_ms) {
         const struct event *ev = store_event(t->store, entry.event);
         buf_clear(&t->body);
         put_head(&t->body, types[kind], t->time_ms);
         render_ledger_entry(&t->body, t->store, serial);
         buf_put_u8(&t->body, '}');
+        /* The event number is 0 if the event no longer exists. */
         emit_message(t, kind, ev != NULL ? ev->number : 0);
     }
-    t->number++; /* Every ledger entry uses up a message number, even without a message. */
+    t->number++; /* Advance the message sequence number, even if no message was emitted. */
 }
 
 /* ---- Events ---------------------------------------------------------------------------------- */
 
-/* Emits an event.changed message for an event that was created, changed or removed. A removed event
- * has no event number any more, so its message carries the event number 0. A message with event
- * number 0 is delivered only after all earlier messages. */
+/* Emits an event.changed message for an event that was created, changed or removed. Each message is
+ * tagged with its event's numeric ID, which determines the delivery order. A removed event has no
+ * such ID, so its message is tagged with 0. That tag makes the message wait until all earlier
+ * messages have been delivered. */
 static void emit_event(struct message_builder *t, struct span id)
 {
     const struct event *ev = store_event(t->store, id);
@@ -289,7 +301,7 @@ static void emit_event(struct message_builder *t, struct span id)
         buf_put_u8(&t->body, '}');
         emit_message(t, MESSAGE_EVENT, ev != NULL ? ev->number : 0);
     }
-    t->number++; /* A message uses up a number even if no webhook subscribes to it. */
+    t->number++; /* Advance the message sequence number, even if no webhook wanted this message. */
 }
 
 /* Emits a ticket.admitted message. `data` is the JSON that lua/commands/admission.lua has written
@@ -304,14 +316,15 @@ static void emit_check_in(struct message_builder *t, struct span data)
         put_head(&t->body, types[MESSAGE_ADMITTED], t->time_ms);
         buf_put(&t->body, data.data, data.len);
         buf_put_u8(&t->body, '}');
+        /* The event number is 0 if the event no longer exists. */
         emit_message(t, MESSAGE_ADMITTED, ev != NULL ? ev->number : 0);
     }
-    t->number++; /* A message uses up a number even if no webhook subscribes to it. */
+    t->number++; /* Advance the message sequence number, even if no webhook wanted this message. */
 }
 
-/* Decodes one transaction's effects. Emits a message for each created or changed event immediately.
- * Removed events, waiting list offers, check-ins and effects on orders are recorded in `t`, and
- * their messages are emitted later. */
+/* Decodes one transaction's effects, which are the state changes recorded in the log. It emits a
+ * message immediately for each created or changed event. It records removed events, waiting list
+ * offers, check-ins and changes to orders in `t`, for messages that are emitted later. */
 static void read_effects(struct message_builder *t, struct span effects, struct buf *scratch)
 {
     struct reader r;
@@ -340,8 +353,8 @@ static void read_effects(struct message_builder *t, struct span effects, struct 
 }
 
 /* Builds the webhook messages of a committed log entry and passes each to `cb`, in this order:
- * changed events, orders, check-ins, payments and refunds, removed events. Returns false if memory
- * ran out. */
+ * changed events, orders, check-ins, payments and refunds, removed events. `kinds` is a bit mask of
+ * the message kinds to build. Returns false if memory ran out. */
 bool change_messages(struct store *s, uint64_t index, struct span entry, unsigned kinds,
                      const char *venue_zone, void (*cb)(void *arg, const struct change_message *m),
                      void *arg)
@@ -387,9 +400,10 @@ bool change_messages(struct store *s, uint64_t index, struct span entry, unsigne
     return !t.failed;
 }
 
-/* Appends the webhook message which reports that the messages between the log entries `after` and
- * `index` were lost. It lists the events that have changed since `after`. Returns false if no event
- * has changed. */
+/* Appends a `missed` webhook message. It tells the receiver that the messages of the log entries
+ * later than `after`, up to `index`, were lost. The message lists the events that have changed
+ * since log entry `after`. Returns false if there is no such event, but still appends the
+ * message. */
 bool message_put_missed(struct buf *b, const struct store *s, uint64_t after, uint64_t index)
 {
     size_t changed = 0;

@@ -75,8 +75,9 @@ static void field_time(struct buf *b, const char *key, uint64_t ms)
     }
 }
 
-/* Returns the log index that a checkpoint records as delivered. Once the receiver has stopped the
- * webhook with HTTP 410 (x->ended), the index stays at its last saved value. */
+/* Returns the value for a new checkpoint's `index`: the log index up to which all messages have
+ * been delivered. If the receiver has stopped the webhook with HTTP 410 (x->ended), it returns the
+ * previous checkpoint's value instead. */
 static uint64_t delivered_index(const struct tracked_webhook *x, const struct webhook_state *s)
 {
     return x->ended ? x->checkpoint_index : s->delivered;
@@ -91,6 +92,7 @@ void checkpoint_put(struct buf *b, const struct tracked_webhook *x, const struct
     json_field_string(b, "state", span_of(state_name(x, s)));
     json_field_int(b, "waiting", (int64_t)s->waiting);
     field_time(b, "since", s->since_ms);
+    /* `last` is the HTTP status or the error of the most recent delivery attempt. */
     if (s->last_ms != 0) {
         json_field_string(b, "last", span_of(s->last));
         field_time(b, "last_at", s->last_ms);
@@ -100,11 +102,11 @@ void checkpoint_put(struct buf *b, const struct tracked_webhook *x, const struct
     buf_put_u8(b, '}');
 }
 
-/* Returns a number that grows whenever the webhook reads or delivers a message. */
+/* Returns a counter that grows whenever a message is read from the backlog or delivered. */
 static uint64_t progress(const struct webhook_state *s) { return s->sent + s->messages; }
 
 /* Handles the result of saving a checkpoint. On success, remembers the saved values. A failure is
- * logged, unless the previous attempt failed too. */
+ * logged, unless the save was canceled or the previous save failed too. */
 static void on_saved(struct request *r, const struct answer *a)
 {
     struct tracked_webhook *x = r->arg;
@@ -163,7 +165,8 @@ static bool should_save(const struct tracked_webhook *x, const struct webhook_st
         s->failing != x->checkpoint_failing) {
         return true;
     }
-    /* The index has advanced because of messages, not only because of log entries without any. */
+    /* If messages have been processed since the last checkpoint, save at the short interval.
+     * `index` alone does not show that, because log entries without messages also advance it. */
     if (index != x->checkpoint_index && progress(s) != x->checkpoint_progress) {
         return age_ms >= WEBHOOK_SAVE_MS;
     }
@@ -173,8 +176,8 @@ static bool should_save(const struct tracked_webhook *x, const struct webhook_st
         bool lacks_next = x->saved.next_ms == 0 && s->next_ms != 0;
         return lacks_next || age_ms >= WEBHOOK_TELL_MS;
     }
-    /* The webhook is idle. Save only if the log has new entries besides the one that stored the
-     * last checkpoint. */
+    /* The webhook is idle. Saving a checkpoint itself adds a log entry, so save again only if
+     * `index` has moved past the entry of the last save. */
     return index > x->checkpoint_entry && age_ms >= WEBHOOK_IDLE_SAVE_MS;
 }
 
@@ -186,8 +189,8 @@ void checkpoint_save_if_stale(struct tracked_webhook *x, const struct webhook_st
     }
 }
 
-/* Records the current progress and time when this node starts sending, as the baseline for the next
- * checkpoint. */
+/* Records the webhook's message counters and the current time. Call it when this node starts
+ * sending. should_save() compares against these values to decide when a checkpoint is due. */
 void checkpoint_begin(struct tracked_webhook *x)
 {
     struct webhook_state s;

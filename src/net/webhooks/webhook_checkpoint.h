@@ -9,8 +9,8 @@
 #define WEBHOOK_KEY_BYTES_MAX 80
 
 struct webhook_checkpoint {
-    /* `index` is the log index up to which all messages were delivered. `ended_ms` is the time at
-     * which the receiver stopped the webhook with HTTP 410, or 0. */
+    /* All messages up to the log entry `index` have been delivered. `ended_ms` is the time at which
+     * the receiver stopped the webhook by responding with HTTP 410, or 0 if it has not. */
     uint64_t index, ended_ms;
 };
 
@@ -23,14 +23,16 @@ struct tracked_webhook {
     /* `ended_ms` is the time at which the receiver stopped the webhook by responding with HTTP 410.
      * `retried` is the time of the last `webhooks --retry` that has been handled. */
     uint64_t ended_ms, retried;
-    /* These fields describe the newest committed checkpoint. `checkpoint_failing` and
-     * `checkpoint_ended` are the webhook status that it recorded. `checkpoint_index` is the log
-     * index that it recorded as delivered, and `checkpoint_entry` is the log entry that stored
-     * it. */
+    /* These fields describe the newest committed checkpoint:
+     * - `checkpoint_failing` and `checkpoint_ended` are the webhook's saved status.
+     * - `checkpoint_index` is the log index up to which messages had been delivered.
+     * - `checkpoint_entry` is the index of the log entry that contains the checkpoint.
+     * - `checkpoint_progress` is the count of messages read plus messages delivered.
+     * `checkpoint_ms` is the monotonic time at which the last save ended or sending began. */
     bool has_checkpoint, checkpoint_failing, checkpoint_ended;
     uint64_t checkpoint_index, checkpoint_entry, checkpoint_progress, checkpoint_ms;
-    /* `saving` is true while a checkpoint is being saved, and `saved` is the state that it records.
-     * `failed` is true if the last attempt to save one failed. */
+    /* `saving` is true while a checkpoint is being saved. `failed` is true if the last save failed.
+     * `saved` is the webhook state in the current or last save. */
     bool saving, failed;
     struct webhook_state saved;
     uint64_t saved_index;

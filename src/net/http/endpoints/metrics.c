@@ -40,14 +40,16 @@ struct metrics {
     struct histogram_ns commits;
     size_t count;
     struct command_metric *last; /* Caches the most recently counted command. */
-    struct command_metric commands[METRICS_COMMANDS_MAX * 2]; /* At most half full. */
+    /* A hash table with linear probing, keyed by command name. It is never more than half full. */
+    struct command_metric commands[METRICS_COMMANDS_MAX * 2];
 };
 
 struct metrics *metrics_new(void) { return mem_zalloc(sizeof(struct metrics)); }
 void metrics_free(struct metrics *m) { mem_free(m); }
 
-/* Returns the table entry for a command, and adds the entry if needed. An unknown command is
- * counted as "other", and so is a new command when the table is full. */
+/* Returns the hash table entry for a command, and adds the entry if needed. Returns the shared
+ * entry "other" if the name is empty (an unknown command) or too long, or if the name is new and
+ * the table is full. */
 static struct command_metric *find(struct metrics *m, const char *name)
 {
     size_t mask = METRICS_COMMANDS_MAX * 2 - 1, len = strlen(name);
@@ -60,7 +62,7 @@ static struct command_metric *find(struct metrics *m, const char *name)
         i = (i + 1) & mask;
     }
     if (m->commands[i].name[0] == 0) {
-        /* The last free entry is reserved for "other", which an empty name selects. */
+        /* The last free entry is reserved for "other". Looking up "" returns that entry. */
         if (m->count >= METRICS_COMMANDS_MAX - 1 && strcmp(name, "other") != 0) {
             return find(m, "");
         }
@@ -90,7 +92,7 @@ static void on_request_completed(void *arg, const char *command, int code, uint6
     if (c == NULL || strcmp(c->name, command) != 0) {
         c = m->last = find(m, command);
     }
-    /* Element 0 counts the successful requests. */
+    /* Element 0 counts the successful requests, and also any code that is out of range. */
     c->outcomes[code > 0 && code < ERR_COUNT_ ? code : 0]++;
     observe(&c->took, took_ns);
 }
@@ -126,7 +128,8 @@ static void write_outcomes(const struct command_metric *c, struct buf *out)
         const char *name = code == 0 ? "OK" : error_wire(code);
         uint64_t count = c->outcomes[code];
         bool first_with_name = true;
-        /* Add up all codes with this name. Only the lowest of them writes the total. */
+        /* Add the counts of all other error codes that have the same public name. To print the
+         * total only once, print it for the lowest of these codes. */
         for (int other = 1; code > 0 && other < ERR_COUNT_; other++) {
             bool same_name = other != code && strcmp(error_wire(other), name) == 0;
             first_with_name = first_with_name && !(same_name && other < code);
@@ -172,7 +175,7 @@ void metrics_write(const struct metrics *m, struct buf *out)
     }
     buf_put_str(out, "# HELP usher_requests_total Completed requests, by command and outcome.\n"
                      "# TYPE usher_requests_total counter\n");
-    /* The hash table has twice as many slots as commands. Unused slots write nothing. */
+    /* Visit every slot of the hash table. write_outcomes() writes nothing for an unused slot. */
     for (size_t i = 0; i < METRICS_COMMANDS_MAX * 2; i++) {
         write_outcomes(&m->commands[i], out);
     }

@@ -26,13 +26,15 @@ struct login_throttle;
  * cannot choose addresses that evict each other's entries. The caller frees the result with
  * mem_free(). */
 struct login_throttle *throttle_new(uint64_t seed);
-/* Returns the seconds until the attempt may be checked, or 0 if it may be checked now. */
+/* Returns how many seconds the client must wait before its credentials are checked, or 0 if it does
+ * not have to wait. */
 unsigned throttle_wait(struct login_throttle *t, const struct login_attempt *a, uint64_t now_ms);
 /* Counts a failed login, and returns whether it was counted. Consecutive attempts with the same API
  * key count only once, because a program that repeats a revoked key is not guessing. */
 bool throttle_failure(struct login_throttle *t, const struct login_attempt *a, uint64_t now_ms);
-/* Records a correct password, which gives this user a separate failure counter at this address.
- * Existing counts are not reset. */
+/* Records a successful login. From then on, this user's failures at this address are counted
+ * separately, so other people at the same address cannot lock the user out. Existing failure counts
+ * are not reset. */
 void throttle_success(struct login_throttle *t, const struct login_attempt *a, uint64_t now_ms);
 
 #endif

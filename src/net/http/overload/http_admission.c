@@ -1,7 +1,7 @@
 /* Decides which requests an overloaded node rejects, before any command or plugin runs for them.
  *
- * Staff, buyers and the routes of payment providers are always served. Every other request has a
- * load level from which it is rejected, which depends on its path.
+ * Staff, buyers and the routes of payment providers are always served. Any other request is
+ * rejected once the node's load reaches a threshold. The threshold depends on the request's path.
  *
  * A buyer is a guest who has a hold, a recent booking or a waiting room pass. The node looks that
  * up in its own store under the customer ID from the guest's cookie. Every node therefore
@@ -17,7 +17,7 @@
 #include "store/order_fields.h"
 
 /* The prefix of the keys that hold the expiry times of waiting room passes. The customer ID follows
- * it. */
+ * the prefix. The byte \1 marks a key as internal to Usher. */
 #define PASS_PREFIX "\1room-pass:"
 /* A level above every load level, for requests that are never rejected. */
 #define NEVER       (LOAD_DOUBLE + 1)
@@ -39,7 +39,7 @@ static const struct gate {
     { "/orders/*/", .level = LOAD_CROWDED, .page = true, .names_order = true },
     { "/t/*", .level = LOAD_DOUBLE, .page = true },
     { "/t/**", .level = LOAD_DOUBLE },
-    /* These two are served from memory, which costs no more than rejecting them. */
+    /* These two paths are served from memory, so serving them is as cheap as rejecting them. */
     { "/shop/waiting-room", .level = NEVER },
     { "/shop/settings", .level = NEVER },
     /* A buyer who comes from an embedded shop has no cookie on this site yet, and needs this
@@ -66,8 +66,9 @@ static const struct gate {
     { "/v1/**", .level = LOAD_FULL },
 };
 
-/* Returns the row for the request's path, or NULL. Stores the text of its first wildcard in *id.
- * /shop/usher:NAME has the same row as /shop/NAME. */
+/* Returns the first element of `gates` whose pattern matches the request's path, or NULL. Stores
+ * the text that matched the pattern's first wildcard in *id. A path of the form /shop/usher:NAME is
+ * rewritten to /shop/NAME before matching, and *id is then empty. */
 static const struct gate *find_gate(const struct http_exchange *x, struct span *id)
 {
     static const char qualified[] = "/shop/" COMMAND_QUALIFIER;
@@ -81,7 +82,8 @@ static const struct gate *find_gate(const struct http_exchange *x, struct span *
     for (size_t i = 0; i < sizeof gates / sizeof gates[0]; i++) {
         struct span parts[PATH_WILDCARDS_MAX] = { SPAN_EMPTY, SPAN_EMPTY };
         if (path_matches(gates[i].path, path, parts)) {
-            /* After a rewrite, parts[0] points into the local array `plain`, so omit it. */
+            /* If the path was rewritten, parts[0] points into the local array `plain` and must not
+             * be returned to the caller. */
             *id = path.data != plain ? parts[0] : SPAN_EMPTY;
             return &gates[i];
         }
@@ -89,6 +91,8 @@ static const struct gate *find_gate(const struct http_exchange *x, struct span *
     return NULL;
 }
 
+/* Returns true if the request is for a route that has `priority` set. Even an overloaded node
+ * serves such a route to everyone. */
 static bool is_priority_route(const struct http_exchange *x)
 {
     return x->route != NULL && route_call_terms(x->route)->priority;
@@ -116,6 +120,7 @@ static bool check_order(void *arg, const struct order *o)
 /* Returns true if the guest has a waiting room pass that has not expired. */
 static bool has_pass(const struct store *store, const struct guest *g, uint64_t now_ms)
 {
+    /* The key is PASS_PREFIX followed by the customer ID. Its value is the pass's expiry time. */
     char key[sizeof PASS_PREFIX + GUEST_CUSTOMER_BYTES] = PASS_PREFIX;
     struct span value;
     int64_t until_ms;
@@ -142,7 +147,8 @@ static const struct store *store_of(const struct http_exchange *x)
 }
 
 /* Returns true if the request's cookies identify a guest who has a hold, a recent booking or a
- * waiting room pass. The guest identities that the browser used earlier count too. */
+ * waiting room pass. Besides the current guest, it checks the guests that this browser was
+ * identified as earlier. */
 static bool is_from_buyer(const struct http_exchange *x)
 {
     const struct store *store = store_of(x);
@@ -172,9 +178,10 @@ static bool is_live_order(const struct http_exchange *x, struct span id)
 
 /* ---- The decision ---------------------------------------------------------------------------- */
 
-/* Responds with the waiting page if a browser is loading a page, and otherwise with BUSY. The retry
- * delay is random, so that the rejected visitors do not all return at once. */
-static void reject_newcomer(struct http_exchange *x, bool page)
+/* Rejects a request because the node is overloaded. A browser that is loading a page gets an HTML
+ * waiting page that reloads itself. Other clients get a BUSY error. The retry delay is random, so
+ * that the rejected visitors do not all return at once. */
+static void reject_newcomer(struct http_exchange *x, bool is_page_path)
 {
     static const struct error full = { .code = ERR_BUSY,
                                        .message = "this node is full; nothing was done",
@@ -182,18 +189,21 @@ static void reject_newcomer(struct http_exchange *x, bool page)
     struct env *env = x->conn->server->o.env;
     unsigned random = (unsigned)hash_mix(x->conn->id, env->ops->mono_ns(env));
     unsigned seconds = WAITING_PAGE_S_MIN + random % (WAITING_PAGE_S_MAX - WAITING_PAGE_S_MIN + 1);
-    page = page || span_is(http_request_field(&x->in, "sec-fetch-mode", 0), "navigate");
+    bool wants_page =
+        is_page_path || span_is(http_request_field(&x->in, "sec-fetch-mode", 0), "navigate");
     if (x->route != NULL) {
-        route_call_count(x->route, 429);
+        route_call_count(x->route, 429); /* Count the HTTP 429 in the route's metrics. */
     }
     response_add_header(x, "Retry-After", "%u", seconds);
-    if (page && method_matches(x, "GET")) {
+    if (wants_page && method_matches(x, "GET")) {
         waiting_page_serve(x, seconds);
     } else {
         respond_problem(x, 0, &full, span_of("\"full\":true"));
     }
 }
 
+/* Returns true if the node's load allows it to serve the request. Otherwise it sends a rejection
+ * and returns false. */
 bool admission_allows(struct http_exchange *x)
 {
     struct http *h = x->conn->server;
@@ -204,9 +214,12 @@ bool admission_allows(struct http_exchange *x)
     }
     int level = (int)capacity_level(h, &limit);
     const struct gate *gate = level != LOAD_NORMAL ? find_gate(x, &id) : NULL;
-    /* Allow the request if its path is not restricted at this load level, if it names a live order,
-     * or if it comes from a buyer. Also allow a POST to a page: it is a return from a payment
-     * provider, which browsers send without the guest's cookie, and it is only redirected. */
+    /* Allow the request in any of these cases:
+     * - Its path is not restricted at this load level.
+     * - It is a POST (or any method but GET) to a page. A browser that returns from a payment
+     *   provider sends such a request without the guest's cookie, and just gets a redirect.
+     * - Its path contains the ID of a held or booked order.
+     * - It comes from a buyer. */
     if (gate == NULL || level < gate->level || (gate->page && !method_matches(x, "GET")) ||
         (gate->names_order && is_live_order(x, id)) || is_from_buyer(x)) {
         return true;
@@ -216,10 +229,12 @@ bool admission_allows(struct http_exchange *x)
     return false;
 }
 
+/* Returns by how much this request may exceed a plugin's limit on concurrent requests. */
 unsigned admission_plugin_reserve(const struct http_exchange *x)
 {
-    /* Logged-in users and buyers get the whole reserve. Other callers get half of it on a priority
-     * route, because anyone can call such a route. */
+    /* Logged-in users and buyers may exceed the plugin's request limit by PLUGIN_REQUESTS_RESERVE.
+     * Other callers may exceed it only on a route with `priority`. They get half as much, because
+     * anyone can call such a route. */
     if (exchange_is_authenticated(x) || is_from_buyer(x)) {
         return PLUGIN_REQUESTS_RESERVE;
     }

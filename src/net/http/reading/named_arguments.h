@@ -11,8 +11,8 @@
  * Empty text counts as an empty object. `request` is a separately supplied request ID, or empty.
  *
  * Any option may be given, including `request`, `dry_run`, `min_index`, `local` and `linearizable`.
- * In names, - and _ are equivalent. On ERR_BADARG, the message names the invalid member. Missing
- * arguments are reported later, by the command parser. */
+ * In names, - and _ are equivalent. On ERR_BADARG, the error message names the invalid JSON key.
+ * Missing arguments are reported later, by the command parser. */
 int named_arguments_json(const struct command_def *def, struct span json, struct span request,
                          struct arg_list *out, struct error *e);
 /* Like named_arguments_json(), but for a query such as "after=7&full". `positionals` holds the

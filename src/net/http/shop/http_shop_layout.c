@@ -30,7 +30,9 @@ struct layout_source {
      * `arrange-chart`. It may be empty. */
     struct span levels;
     struct span chart; /* The encoded chart. */
-    bool compact;      /* Whether the request is for the compact form. */
+    /* True if the client wants the compact JSON form, which combines consecutive similar seats into
+     * one element. */
+    bool compact;
 };
 
 /* Returns the data from which an event's seat map layout is built: the encoded chart, and the
@@ -47,19 +49,22 @@ static struct layout_source source_of_event(const struct store *s, const struct 
     return source;
 }
 
-/* Returns the input of a background job that builds a seat map layout. w->in holds the JSON for the
- * arrangement of sections, a zero byte, a byte that is 1 for the compact form, and then the encoded
- * chart. */
+/* Decodes the input of a background job that builds a seat map layout. w->in holds, in order:
+ * - the JSON that describes the arrangement of the sections (`levels`), ended by a zero byte
+ * - one byte with the flag `compact`
+ * - the encoded chart */
 static struct layout_source source_of_work(const struct http_work *w)
 {
     struct span in = buf_span(&w->in);
-    size_t len = strnlen(in.data, in.len);
-    if (len + 2 > in.len) {
+    size_t levels_len = strnlen(in.data, in.len);
+    size_t chart_offset = levels_len + 2; /* Skips the zero byte and the flag. */
+    if (chart_offset > in.len) {
         return (struct layout_source){ SPAN_EMPTY, SPAN_EMPTY, false };
     }
-    return (struct layout_source){ span_make(in.data, len),
-                                   span_make(in.data + len + 2, in.len - len - 2),
-                                   in.data[len + 1] != 0 };
+    return (struct layout_source){ .levels = span_make(in.data, levels_len),
+                                   .chart =
+                                       span_make(in.data + chart_offset, in.len - chart_offset),
+                                   .compact = in.data[levels_len + 1] != 0 };
 }
 
 /* Converts the source in w->in to layout JSON and compresses it, on a background thread. */
@@ -90,7 +95,8 @@ static struct cached_layout *find_layout(struct http *h, uint64_t hash)
     return NULL;
 }
 
-/* Moves a compressed layout into the cache, evicting the least recently used one. */
+/* Moves a compressed layout into the cache, evicting the least recently used one. Does nothing if
+ * the layout is already cached, or if the cache cannot be allocated. */
 static void cache_layout(struct http *h, uint64_t hash, struct buf *compressed)
 {
     if (h->layouts == NULL) {
@@ -119,9 +125,11 @@ void shop_layouts_free(struct http *h)
     mem_free(h->layouts);
 }
 
-/* Returns the cache key and ETag of a layout. */
+/* Returns a hash of everything that determines a layout. It serves as the cache key and the
+ * ETag. */
 static uint64_t hash_of(struct layout_source source)
 {
+    /* The seed has the format version in its low 32 bits, and the flag `compact` in bit 32. */
     uint64_t hash = hash64_seed(source.chart.data, source.chart.len,
                                 LAYOUT_FORMAT_VERSION + ((uint64_t)source.compact << 32));
     return source.levels.len > 0 ? hash64_seed(source.levels.data, source.levels.len, hash) : hash;
@@ -162,8 +170,8 @@ static void on_event_result(struct http_exchange *x, const struct answer *a)
         return;
     }
     if (c == NULL || store_index(cluster_store(c)) < a->index) {
-        /* The response came from the leader, and this node has not applied its log index yet.
-         * Submit the read again, which waits until this node has caught up. */
+        /* The leader answered the read, and this node's state is still older than that answer.
+         * Submit the read again. The new read waits until this node has caught up. */
         exchange_submit(x, on_event_result);
         return;
     }
@@ -188,6 +196,7 @@ static void on_event_result(struct http_exchange *x, const struct answer *a)
     }
     struct http_work *w = http_work_new(x, build_layout, on_layout_built);
     if (w != NULL) {
+        /* Copy the source into the job, in the format that source_of_work() decodes. */
         buf_put(&w->in, source.levels.data, source.levels.len);
         buf_put_u8(&w->in, 0);
         buf_put_u8(&w->in, source.compact);
@@ -201,7 +210,7 @@ static void on_event_result(struct http_exchange *x, const struct answer *a)
 void shop_layout(struct http_exchange *x)
 {
     arg_list_add(&x->args, span_of("event"));
-    arg_list_add(&x->args, span_of("--"));
+    arg_list_add(&x->args, span_of("--")); /* Ends the options, in case the ID looks like one. */
     arg_list_add(&x->args, buf_span(&x->shop->path_id));
     exchange_submit(x, on_event_result);
 }

@@ -57,7 +57,7 @@ static size_t command_count(const struct registry *r)
 static int64_t arity(const struct command_def *def)
 {
     int64_t required = 1;
-    /* A command that declares no arguments is not reported with an exact number either. */
+    /* A command that declares no arguments is reported as variadic: its arity is a minimum. */
     bool variadic = def->args_count == 0;
     for (size_t i = 0; i < def->args_count; i++) {
         const struct arg_def *a = &def->args[i];
@@ -71,9 +71,9 @@ static int64_t arity(const struct command_def *def)
     return variadic ? -required : required;
 }
 
-/* Writes one COMMAND entry with the ten fields of Redis 7. `arg_count` is the command's arity (see
- * arity()). */
-static void put_entry(struct resp_conn *c, struct buf *b, const char *name, int64_t arg_count,
+/* Writes one COMMAND entry with the ten fields of Redis 7. `redis_arity` is the number of arguments
+ * including the command name. A value of -N means at least N. */
+static void put_entry(struct resp_conn *c, struct buf *b, const char *name, int64_t redis_arity,
                       bool read_only)
 {
     char lower[ID_BYTES_MAX + 1];
@@ -84,14 +84,14 @@ static void put_entry(struct resp_conn *c, struct buf *b, const char *name, int6
     }
     put_array(b, 10);
     put_bulk(b, span_make(lower, len));
-    put_int(b, arg_count);
-    put_set(b, c->resp3, 1);
+    put_int(b, redis_arity);
+    put_set(b, c->resp3, 1); /* The flags. */
     put_simple(b, read_only ? "readonly" : "write");
     /* First key, last key and key step are 0, because commands have no keys to route by. */
     put_int(b, 0);
     put_int(b, 0);
     put_int(b, 0);
-    put_set(b, c->resp3, 1);
+    put_set(b, c->resp3, 1); /* The ACL categories. */
     put_simple(b, read_only ? "@read" : "@write");
     /* The last three fields (tips, key specifications and subcommands) are empty. */
     put_array(b, 0);
@@ -104,7 +104,7 @@ static void put_entry(struct resp_conn *c, struct buf *b, const char *name, int6
 static void put_verb(struct resp_conn *c, struct buf *b, const struct resp_verb *v)
 {
     int64_t n = (int64_t)v->argc_min;
-    put_entry(c, b, v->name, v->argc_min == v->argc_max ? n : -n, true);
+    put_entry(c, b, v->name, v->argc_min == v->argc_max ? n : -n, true); /* Always read-only. */
 }
 
 /* Appends the COMMAND entry of a registered command. */
@@ -122,7 +122,8 @@ static void command_list(struct resp_conn *c, struct resp_request *req, bool nam
     put_array(b, command_count(r));
     for (size_t i = 0; verb_at(i) != NULL; i++) {
         const struct resp_verb *v = verb_at(i);
-        /* A name that is also a registered command is listed by the second loop. */
+        /* Skip unlisted commands. Also skip a name that a registered command has too, because the
+         * loop over the registry below lists it. */
         if (!is_listed(v) || registry_find(r, span_of(v->name)) != NULL) {
             continue;
         }
@@ -195,6 +196,7 @@ static void command_docs(struct resp_conn *c, struct resp_request *req)
         resp_complete(req);
         return;
     }
+    /* The map starts with its size and omits unknown commands, so count the known ones first. */
     for (size_t i = 2; i < req->argc; i++) {
         known += registry_find(r, req->argv[i]) != NULL;
     }

@@ -1,8 +1,8 @@
 /* Implements AUTH and HELLO. A password that the profile gives as plain text is checked
  * immediately. Hashed passwords are checked on a background thread, one at a time, so that a flood
- * of logins neither blocks the event loop nor takes threads away from disk I/O. A connection parses
- * nothing while its password is being checked, and it is closed after AUTH_FAILURES_MAX wrong
- * passwords. */
+ * of logins neither blocks the event loop nor takes threads away from disk I/O. While a
+ * connection's password is being checked, the server does not parse its further requests. The
+ * connection is closed after AUTH_FAILURES_MAX wrong passwords. */
 #include <openssl/crypto.h>
 #include <string.h>
 
@@ -71,6 +71,7 @@ static void put_hello(struct resp_conn *c, struct resp_request *req)
 static void apply_hello(struct resp_conn *c, const struct login *l)
 {
     c->resp3 = l->resp3;
+    /* `label` is the client name from the SETNAME option, if there was one. */
     if (l->label.data != NULL) {
         buf_clear(&c->name);
         buf_put(&c->name, l->label.data, l->label.len);
@@ -83,6 +84,8 @@ static void accept_login(struct resp_conn *c, const struct login *l, const struc
 {
     c->user = *user;
     c->authenticated = true;
+    /* The account sets the time within which a repeated write counts as a retry of the first
+     * one. */
     c->resends.window_ms = access_resends_ms(c->server->o.access, user->name);
     c->failures = 0;
     if (l->hello) {
@@ -141,17 +144,17 @@ static void job_done(uv_work_t *w, int status)
     (void)status;
     enum access_result result =
         access_attempt_end(r->o.access, &j->attempt, non_null_span(&j->password), &user);
-    /* ACCESS_SLOW means that a reload changed the account during the check. The job then stays
-     * first in the queue and runs again. */
+    /* ACCESS_SLOW here means that a configuration reload changed the account during the check. The
+     * job then stays at the head of the queue, and the password is checked again. */
     if (result != ACCESS_SLOW) {
         job_finish(j, result == ACCESS_GRANTED ? &user : NULL);
     }
     start_next_job(r);
-    resp_free_when_closed(r);
+    resp_free_when_closed(r); /* A closing server may have been waiting for this job. */
 }
 
-/* Starts the next queued password check. A job whose password has been cached in the meantime
- * completes immediately. */
+/* Starts the next queued password check. Checks that need no hashing are completed immediately, for
+ * example if the same password was verified and cached while the job was waiting. */
 static void start_next_job(struct resp *r)
 {
     while (r->auth_jobs.first != NULL) {
@@ -305,5 +308,5 @@ void auth_reset(struct resp_conn *c)
 {
     c->user = access_anonymous(c->server->o.access);
     c->authenticated = false;
-    c->resends.window_ms = 0;
+    c->resends.window_ms = 0; /* Turns off the detection of retried writes. */
 }

@@ -21,6 +21,7 @@ static void put_field(struct buf *b, const char *name, uint64_t v)
     buf_printf(b, "%s:%" PRIu64 "\r\n", name, v);
 }
 
+/* Returns the port number of this node's address, or 0 if the address is invalid. */
 static unsigned port_of(struct cluster *cluster)
 {
     char host[ADDRESS_BYTES_MAX + 1], port[ADDRESS_PORT_BYTES];
@@ -48,8 +49,8 @@ static void put_server(struct resp_conn *c, struct buf *b)
     put_field(b, "uptime_in_days", up_s / (24 * 60 * 60));
 }
 
-/* Appends the fields of INFO's clients section. A client with pending requests counts as
- * blocked. */
+/* Appends the fields of INFO's clients section. Each client with pending requests counts as
+ * blocked, except for the client that sent this INFO. */
 static void put_clients(struct resp_conn *c, struct buf *b)
 {
     size_t waiting = 0;
@@ -69,8 +70,8 @@ static void put_memory(struct resp_conn *c, struct buf *b)
     put_field(b, "used_memory_rss", bytes);
 }
 
-/* Writes INFO's `loading` field, which is 1 while this node is starting. Client libraries wait
- * until it is 0. */
+/* Writes INFO's `loading` field. It is 1 if the cluster module has started, but this node has not
+ * yet caught up enough to serve reads. Client libraries wait until the field is 0. */
 static void put_persistence(struct resp_conn *c, struct buf *b)
 {
     struct error e;
@@ -81,7 +82,7 @@ static void put_persistence(struct resp_conn *c, struct buf *b)
 static void put_stats(struct resp_conn *c, struct buf *b)
 {
     const struct resp *r = c->server;
-    put_field(b, "total_connections_received", r->next_id);
+    put_field(b, "total_connections_received", r->next_id); /* IDs count the connections. */
     put_field(b, "total_commands_processed", r->commands);
     put_field(b, "instantaneous_ops_per_sec", r->commands_last_s);
 }
@@ -152,6 +153,7 @@ static void put_replication(struct resp_conn *c, struct buf *b)
 static void put_stages(struct resp_conn *c, struct buf *b)
 {
     enum { MEASURED_MS = 5 * 60 * 1000 }; /* The new measurement stops after this time. */
+    /* The names of the stages and waits, in the same order as the arrays of struct stage_report. */
     static const char *const stages[] = {
 #define X(name, text) text,
         STAGES(X)
@@ -237,10 +239,12 @@ void info_verb(struct resp_conn *c, struct resp_request *req)
     bool has_cluster = service_cluster(c->server->o.service) != NULL;
     for (size_t i = 0; i < sizeof sections / sizeof sections[0]; i++) {
         section_fn put = sections[i].put;
-        /* The section cannot be shown if the user lacks access, or if it needs the cluster module,
-         * which has not started yet. */
+        /* Omit the section if the user lacks access, or if the section needs the cluster module and
+         * that module has not started yet. The replication section is shortened to its `role` line
+         * instead of being omitted. */
         if (c->user.access < sections[i].access || (sections[i].cluster && !has_cluster)) {
-            put = put == put_replication ? put_role : NULL;
+            bool is_replication = put == put_replication;
+            put = is_replication ? put_role : NULL;
         }
         if (put != NULL && is_requested(req, sections[i].name)) {
             buf_printf(&text, "%s# %s\r\n", text.len > 0 ? "\r\n" : "", sections[i].title);

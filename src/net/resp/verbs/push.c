@@ -6,7 +6,8 @@
  * a partly sent array.
  *
  * The channel event:ID:INDEX resumes after that log index (see service/watching/event_reader.h). No
- * change is missed or delivered twice, and a slow client gets the newest state.
+ * change is missed or delivered twice. A client that falls too far behind gets the event's current
+ * state in place of the individual changes.
  *
  * A subscriber without an index is disconnected if it has more than PUSH_BYTES_MAX of unread
  * messages, or if the node installs a snapshot and so skips changes. It must then reconnect and
@@ -26,9 +27,9 @@
 /* Returns true if a push message can be written directly instead of being queued behind pending
  * responses. That is always possible if no response is pending. With RESP3, the message may also
  * overtake pending responses if all of these conditions hold:
- * - The response to the SUBSCRIBE has been written.
- * - The array response of an EXEC or BATCH is not partly written.
- * - No earlier push message is still queued. */
+ * - The response to the SUBSCRIBE has been written (`collected` has reached `after`).
+ * - The array response of an EXEC or BATCH is not partly written (`part` is false).
+ * - No earlier push message is still queued (`pushed_queued` is 0). */
 static bool can_bypass_queue(const struct subscription *s)
 {
     const struct resp_conn *c = s->conn;
@@ -46,7 +47,8 @@ static void put_change(struct resp_conn *c, struct buf *b, const char *channel, 
 }
 
 /* Sends a message to a subscriber. It is written directly to the output if possible. Otherwise it
- * is queued after the pending responses, as a request that is already complete. */
+ * is queued after the pending responses, as a request that is already complete. If that request
+ * cannot be allocated, the subscriber is disconnected. */
 static void push(struct subscription *s, struct span json)
 {
     struct resp_conn *c = s->conn;
@@ -97,8 +99,8 @@ static size_t unsent_push_bytes(const struct resp_conn *c)
     return c->pushed_queued + c->pushed_out + c->pushed_sending;
 }
 
-/* Pushes the available updates to a subscriber of event:ID:INDEX, until none is left or too much
- * output is unsent. */
+/* Pushes the available updates to a subscriber of the channel event:ID:INDEX. It stops when no
+ * update is left, or when the connection has too many unsent bytes. */
 static void on_reader_update(void *arg)
 {
     struct subscription *s = arg;
@@ -118,7 +120,7 @@ static void on_reader_update(void *arg)
         push(s, item.json);
         resp_conn_schedule_flush(c);
     }
-    c->pushes_blocked = true;
+    c->pushes_blocked = true; /* push_resume() continues once the output has drained. */
 }
 
 /* Sends the updates that had to wait, for example because the client was not reading. Only
@@ -140,7 +142,8 @@ void push_resume(struct resp_conn *c)
 bool push_follows_event(const struct resp_conn *c)
 {
     const struct subscription *s = c->subs;
-    /* Skip the Sentinel subscriptions, which have neither a watch nor a reader. */
+    /* Skip the Sentinel subscriptions. Only a subscription to an event has `watch` or `reader`
+     * set. */
     while (s != NULL && s->watch == NULL && s->reader == NULL) {
         s = s->next;
     }
@@ -148,7 +151,7 @@ bool push_follows_event(const struct resp_conn *c)
 }
 
 /* Returns the address of the list link that points to the subscription for `channel`. If there is
- * no such subscription, the link itself is NULL. */
+ * no such subscription, it returns the address of the NULL link that ends the list. */
 static struct subscription **find_subscription(struct resp_conn *c, struct span channel)
 {
     struct subscription **at = &c->subs;
@@ -158,6 +161,7 @@ static struct subscription **find_subscription(struct resp_conn *c, struct span 
     return at;
 }
 
+/* Sends `text` to every connection that is subscribed to `channel`. */
 void push_publish(struct resp *r, const char *channel, struct span text)
 {
     for (struct resp_conn *c = r->conns; c != NULL; c = c->next) {
@@ -222,8 +226,9 @@ static bool parse_resume_channel(struct span channel, struct span *event, uint64
            push_parse_channel(span_make(channel.data, prefix_len), event);
 }
 
-/* Returns true for a Sentinel channel such as `+switch-master`. Clients may subscribe to any name
- * that starts with + or -. See push_publish(). */
+/* Returns true if `channel` is a valid name for a Redis Sentinel channel, such as `+switch-master`.
+ * Such a name starts with + or -, is not too long, and contains no zero byte. Messages on these
+ * channels are sent by push_publish(). */
 static bool is_sentinel_channel(struct span channel)
 {
     return channel.len > 1 && channel.len <= ID_BYTES_MAX &&
@@ -262,7 +267,9 @@ static bool subscribe_one(struct resp_conn *c, struct span channel)
     }
     ASSERT(channel.len < sizeof s->channel);
     s->conn = c;
-    s->after = c->appended; /* The sequence number of this SUBSCRIBE request. */
+    /* Record how many requests the connection has queued, including this SUBSCRIBE. No message may
+     * be pushed ahead of their responses. */
+    s->after = c->appended;
     memcpy(s->channel, channel.data, channel.len);
     if (push_parse_channel(channel, &event)) {
         s->watch = service_watch(c->server->o.service, event, on_change, s);
@@ -270,7 +277,8 @@ static bool subscribe_one(struct resp_conn *c, struct span channel)
         s->reader = event_reader_open(c->server->o.service, event, resume_index, &c->user,
                                       on_reader_update, s);
     }
-    /* An event channel needs a watch or a reader, so creating it must have failed. */
+    /* For an event channel, the code above sets `watch` or `reader`. If both are NULL, then
+     * service_watch() or event_reader_open() has failed. */
     if (s->watch == NULL && s->reader == NULL && !is_sentinel_channel(channel)) {
         mem_free(s);
         return false;
@@ -317,12 +325,14 @@ void push_unsubscribe(struct resp_conn *c, struct resp_request *req)
     if (req->argc == 1) {
         bool any = c->subs != NULL;
         while (c->subs != NULL) {
+            /* Copy the name, because removing the subscription frees it. */
             char channel[sizeof c->subs->channel];
             memcpy(channel, c->subs->channel, sizeof channel);
             remove_subscription(c, &c->subs);
             put_confirmation(c, req, "unsubscribe", span_of(channel));
         }
         if (!any) {
+            /* As in Redis, send one confirmation whose channel is null. */
             put_confirmation(c, req, "unsubscribe", (struct span){ NULL, 0 });
         }
     }
