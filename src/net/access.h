@@ -2,14 +2,14 @@
  * docs/guides/configure.md).
  *
  * config.lua gives a password either as plain text (usually from an environment variable) or as
- * `pbkdf2-sha256$ITERATIONS$SALT_HEX$HASH_HEX`. Plain text is not kept. It is replaced at load time
- * by an HMAC under a per-process key, so a check takes a microsecond and a flood of AUTH requests
- * cannot block the event loop. PBKDF2 hashes are checked on a background thread, one at a time.
- * After a successful check, the password is cached as an HMAC too.
+ * `pbkdf2-sha256$ITERATIONS$SALT_HEX$HASH_HEX`. A plain-text password is replaced at load time by
+ * its HMAC, computed with a per-process key. Checking an HMAC takes a microsecond, so a flood of
+ * AUTH requests cannot block the event loop. PBKDF2 hashes are checked on a background thread, one
+ * at a time. After a successful check, the password is cached as an HMAC too.
  *
- * A user may have two passwords while one replaces the other. Each pair of a user and a password is
- * an account. Accounts that a reload removes are retired instead of freed, because requests and
- * background checks may still point to them.
+ * During a password change, a user may have two passwords. Each pair of a user and a password is an
+ * account. An account that a reload removes is "retired": it accepts no logins. Retired accounts
+ * stay in memory, because requests and background checks may still point to them.
  *
  * If the profile has no users, every client has admin access (see listener_options.loopback_only).
  * If it has users, an unauthenticated client has only `public` access. */
@@ -44,8 +44,9 @@ int access_add(struct access *a, const char *name, const char *password, int lev
 /* Gives an existing user another password, with the same rights. Returns the errors of
  * access_add(). */
 int access_add_password(struct access *a, const char *name, const char *password, struct error *e);
-/* Creates an empty set of accounts with the same HMAC key as `a`, to be filled and then passed to
- * access_replace(). Returns NULL if out of memory. */
+/* Creates an empty set of accounts, to be filled and then passed to access_replace(). The new set
+ * uses the same HMAC key as `a`, so that their password digests can be compared. Returns NULL if
+ * out of memory. */
 struct access *access_new_like(const struct access *a);
 /* Replaces the accounts of `a` with those of `next`, and frees `next`. An old account stays valid
  * if `next` has one with the same name, password and rights. Otherwise it is retired: it accepts no
@@ -54,13 +55,13 @@ void access_replace(struct access *a, struct access *next);
 /* Returns true if `user` logged in with an account that has since been removed or changed by a
  * reload. */
 bool access_is_retired(const struct access *a, const struct policy_user *user);
-/* Sets the resend window of an existing user. If the user repeats a write on a new connection
- * within `ms`, both writes are treated as the same request (see service/requests/resend.h). The
- * default, 0, disables resend detection. */
+/* Sets how long an existing user's repeated writes are detected as resends. If the user repeats a
+ * write on a new connection within `ms` milliseconds, both writes are treated as the same request
+ * (see service/requests/resend.h). The default, 0, disables resend detection. */
 void access_set_resends(struct access *a, const char *name, uint64_t ms);
 uint64_t access_resends_ms(const struct access *a, struct span name);
-/* Gives a user a staff role (enum staff_role) in place of their access level. STAFF_UNSET changes
- * nothing. */
+/* Gives a user a staff role (enum staff_role). The user's access level is lowered to `public`, so
+ * all further rights come from the role. Does nothing if `role` is STAFF_UNSET. */
 void access_set_staff_role(struct access *a, const char *name, int role);
 /* Returns the number of users, or 0 if `a` is NULL. */
 size_t access_count(const struct access *a);
@@ -79,9 +80,9 @@ enum access_result access_check(const struct access *a, struct span name, struct
  * may happen while it runs. */
 struct access_attempt {
     struct account *candidates[SECRETS_MAX], *matched;
-    /* A failed check always computes the same number of hashes, `hashes`, so that its duration does
-     * not reveal the user. If the user has fewer passwords, dummy hashes make up the difference.
-     * `iterations` is the PBKDF2 iteration count of those dummy hashes. */
+    /* `hashes` is the number of hashes that a failed password check computes. It is the same for
+     * every user name, so that the check's duration reveals nothing about the user. If the user has
+     * fewer passwords than that, dummy hashes are computed with `iterations` PBKDF2 iterations. */
     unsigned hashes, iterations;
 };
 /* Prepares `t` for checking a password of the user `name`. Call it on the event loop. */

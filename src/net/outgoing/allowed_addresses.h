@@ -16,8 +16,9 @@ struct allowed_addresses;
 /* Returns an empty allowlist, or NULL if memory runs out. */
 struct allowed_addresses *allowed_new(void);
 void allowed_free(struct allowed_addresses *a);
-/* Adds an address. `ca` is a file with the only CA to trust for it, or NULL for the system's CAs.
- * Returns ERR_BADARG if the URL is invalid. */
+/* Adds `url` to the allowlist. `ca` names a file with the only certificate authority (CA) to trust
+ * for that URL. If `ca` is NULL, the system's CAs are trusted. Returns ERR_BADARG if the URL is
+ * invalid. */
 int allowed_add(struct allowed_addresses *a, const char *url, const char *ca, struct error *e);
 /* Looks up a URL. On success, *out is the parsed URL, which the caller frees with
  * curl_url_cleanup(), and *ca is the CA file or NULL. Returns ERR_BADARG if the URL is invalid, and

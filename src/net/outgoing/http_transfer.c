@@ -12,7 +12,8 @@
 
 /* ---- The response ---------------------------------------------------------------------------- */
 
-/* Collects response body bytes for libcurl. Returning 0 aborts a response that is too large. */
+/* Collects response body bytes for libcurl. Returns 0, which aborts the transfer, if the body is
+ * too large or memory runs out. */
 static size_t on_body(char *data, size_t size, size_t count, void *arg)
 {
     struct http_transfer *t = arg;
@@ -25,7 +26,8 @@ static size_t on_body(char *data, size_t size, size_t count, void *arg)
 }
 
 /* Receives one response header line from libcurl, and stores it with its name in lower case. A
- * status line clears the stored headers, because those belonged to an interim (1xx) response. */
+ * status line clears the stored headers, because those belonged to an interim (1xx) response.
+ * Returns 0, which aborts the transfer, if the headers are too large or memory runs out. */
 static size_t on_header(char *data, size_t size, size_t count, void *arg)
 {
     struct http_transfer *t = arg;
@@ -34,9 +36,11 @@ static size_t on_header(char *data, size_t size, size_t count, void *arg)
     while (line.len > 0 && strchr("\r\n ", line.data[line.len - 1]) != NULL) {
         line.len--;
     }
-    t->head_ended = line.len == 0;
+    t->head_ended = line.len == 0; /* An empty line ends the headers. */
     const char *colon = memchr(line.data, ':', line.len);
-    if (line.len > 5 && memcmp(line.data, "HTTP/", 5) == 0) {
+    size_t prefix_len = strlen("HTTP/");
+    bool is_status_line = line.len > prefix_len && memcmp(line.data, "HTTP/", prefix_len) == 0;
+    if (is_status_line) {
         buf_clear(&t->head);
         return len;
     }
@@ -64,18 +68,21 @@ static size_t on_header(char *data, size_t size, size_t count, void *arg)
 /* Returns true if `s` is an HTTP token, as required for methods and header names. */
 static bool is_token(struct span s)
 {
-    static const char others[] = "!#$%&'*+-.^_`|~";
+    static const char symbols[] = "!#$%&'*+-.^_`|~";
     for (size_t i = 0; i < s.len; i++) {
         char c = s.data[i];
-        bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-        if (!plain && (c == 0 || strchr(others, c) == NULL)) {
+        bool is_alphanumeric =
+            (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+        /* NUL needs its own test, because strchr() would find the terminator of `symbols`. */
+        if (!is_alphanumeric && (c == 0 || strchr(symbols, c) == NULL)) {
             return false;
         }
     }
     return s.len > 0;
 }
 
-/* Validates a header. Only libcurl may set the headers that control framing and routing. */
+/* Validates a "Name: value" header. The name must be an HTTP token, and the text must have no line
+ * break. The headers in `reserved` are rejected, because only libcurl may set them. */
 static int check_header(const char *text, struct error *e)
 {
     static const char *const reserved[] = { "host",       "content-length", "transfer-encoding",
@@ -116,7 +123,8 @@ static int add_given_header(struct http_transfer *t, const char *text, struct er
     if (code != 0) {
         return code;
     }
-    bool has_value = text[name_len + 1 + strspn(text + name_len + 1, " \t")] != 0;
+    const char *after_colon = text + name_len + 1;
+    bool has_value = after_colon[strspn(after_colon, " \t")] != 0; /* Blanks do not count. */
     if (has_value) {
         return add_header(t, text, e);
     }
@@ -146,9 +154,10 @@ static int add_headers(struct http_transfer *t, const struct http_call *call, st
     return code != 0 || has_content_type ? code : add_header(t, "Content-Type:", e);
 }
 
-/* Trusts only the CA file `ca`, or the system's CAs if `ca` is NULL. The system's CAs are loaded on
- * demand from their directory, because parsing the bundle file blocks the event loop for about 10
- * ms per connection. */
+/* Turns on certificate verification, and selects the trusted certificate authorities (CAs): those
+ * in the file `ca`, or the system's if `ca` is NULL. If possible, the system's CAs are loaded
+ * individually from their directory when needed. Parsing the single file that bundles them all
+ * would block the event loop for about 10 ms per connection. */
 static void set_trust(CURL *easy, const char *ca)
 {
     (void)curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 1L);
@@ -157,7 +166,8 @@ static void set_trust(CURL *easy, const char *ca)
         (void)curl_easy_setopt(easy, CURLOPT_CAINFO, ca);
         (void)curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
     } else if (curl_version_info(CURLVERSION_NOW)->capath != NULL) {
-        /* A CA directory exists, so turn off the bundle file. */
+        /* libcurl has a default directory of CA certificates. Use only that directory, and not the
+         * file that bundles all CAs, which is slow to parse. */
         (void)curl_easy_setopt(easy, CURLOPT_CAINFO, NULL);
     }
 }
@@ -185,8 +195,9 @@ static void set_body(CURL *easy, const struct http_call *call)
     (void)curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, call->method);
 }
 
-/* Returns whether any part of the request was written to a connection. Nothing is written if
- * libcurl reuses a connection that the host has already reset. */
+/* Returns whether any part of the request was written to a connection. Being connected does not
+ * imply this: if libcurl reuses a connection that the host has already reset, nothing is
+ * written. */
 static bool was_sent(const struct http_transfer *t)
 {
     long bytes = 0;
@@ -246,6 +257,8 @@ static void set_options(struct http_transfer *t, const struct http_call *call, c
 /* Validates a request's method, timeout and body size. */
 static int check_call(const struct http_call *call, struct error *e)
 {
+    /* A method is a token of at most 20 characters. CONNECT, which opens a tunnel, is not
+     * allowed. */
     if (!is_token(span_of(call->method)) || strlen(call->method) > 20 ||
         strcmp(call->method, "CONNECT") == 0) {
         return error_set(e, ERR_BADARG, "`%s` is not a valid method", call->method);
@@ -276,17 +289,20 @@ int transfer_prepare(struct http_transfer *t, const struct http_call *call, cons
 
 /* ---- The result ------------------------------------------------------------------------------ */
 
-/* Returns the value of a response header, or NULL if it is absent. The value is valid until the
- * next call. */
+/* Returns the value of a response header, or NULL if it is absent. The next call of this function
+ * invalidates the returned string. */
 static const char *header_value(CURL *easy, const char *name)
 {
     struct curl_header *h = NULL;
-    /* 0 selects the first header with this name, and -1 the most recent request. */
+    /* The argument 0 selects the first header with this name. The argument -1 selects the response
+     * to the handle's most recent request. */
     return curl_easy_header(easy, name, 0, CURLH_HEADER, -1, &h) == CURLHE_OK ? h->value : NULL;
 }
 
-/* Reads Retry-After (RFC 9110, 10.2.3), which is a number of seconds or a date. A date is compared
- * with the response's own Date header if it has one, because the two clocks may differ. */
+/* Returns the delay in milliseconds that the response's Retry-After header requests, or 0 if there
+ * is none. The header holds a number of seconds or a date (RFC 9110, 10.2.3). For a date, the
+ * current time is taken from the response's Date header if possible, because the server's clock may
+ * differ from this node's. */
 static uint64_t retry_after_ms(CURL *easy)
 {
     const char *value = header_value(easy, "Retry-After");
@@ -312,10 +328,13 @@ static bool is_complete(const struct http_transfer *t, CURLcode rc, int status)
 {
     curl_off_t length = -1;
     (void)curl_easy_getinfo(t->easy, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
-    /* After a send error, all headers and the whole announced body must have arrived. Status 204
-     * has no body. */
-    return rc == CURLE_OK || (rc == CURLE_SEND_ERROR && status != 0 && t->head_ended &&
-                              (status == 204 || length == (curl_off_t)t->body.len));
+    if (rc != CURLE_SEND_ERROR) {
+        return rc == CURLE_OK;
+    }
+    /* Despite the send error, the response is complete if all its headers have arrived and the body
+     * is as long as its Content-Length. A 204 response has no body. */
+    bool has_all_headers = status != 0 && t->head_ended;
+    return has_all_headers && (status == 204 || length == (curl_off_t)t->body.len);
 }
 
 /* Fills `out` with the response of a finished transfer, or with its error. The error is
@@ -340,6 +359,7 @@ void transfer_result(struct http_transfer *t, CURLcode rc, struct http_reply *ou
                        "the response exceeds %d bytes of body or %d bytes of headers",
                        OUTGOING_ANSWER_BYTES_MAX, OUTGOING_HEAD_BYTES_MAX);
     } else if (t->resend_rejected) {
+        /* The connection died, and before_sending() kept libcurl from resending the request. */
         (void)snprintf(t->why, sizeof t->why, "the connection closed before a response arrived");
     }
     out->reason = t->why[0] != 0 ? t->why : curl_easy_strerror(rc);

@@ -18,9 +18,9 @@
 #define GUEST_COOKIE       "usher_guest"
 #define GUEST_TOKEN_DIGITS GUEST_KEY_BYTES
 
-/* A browser gets a different guest token when it opens a buyer's link, or when it leaves an
- * embedded shop to pay. This cookie lists the browser's earlier tokens, separated by dots, so that
- * the orders placed under them stay accessible. */
+/* This cookie lists a browser's previous guest tokens, separated by dots, so that the orders placed
+ * with those tokens stay accessible. A browser's token is replaced when it opens a link that
+ * identifies a buyer, or when it leaves a shop embedded in another site in order to pay. */
 #define EARLIER_GUESTS_COOKIE "usher_earlier"
 #define EARLIER_GUESTS_MAX    4
 
@@ -32,11 +32,12 @@ struct guest {
 void guest_new(struct env *env, struct guest *out);
 /* Fills `out` from a token. Returns false if the token is malformed. */
 bool guest_read(struct span secret, struct span token, struct guest *out);
-/* Reads the guest from the value of a Cookie header. Returns false if it has no valid guest
- * cookie. */
+/* Reads the guest from the value of a Cookie header. Returns false if the header contains no valid
+ * guest cookie. */
 bool guest_of_cookies(struct span secret, struct span cookies, struct guest *out);
-/* Reads the guest tokens that this browser had before its current one (EARLIER_GUESTS_COOKIE) from
- * the value of a Cookie header. Stores one guest per token in `out`, and returns their number. */
+/* Reads a browser's previous guest tokens from the cookie EARLIER_GUESTS_COOKIE. `cookies` is the
+ * value of a Cookie header. Stores one guest per token in `out`, and returns the number of
+ * guests. */
 size_t guest_earlier_of_cookies(struct span secret, struct span cookies,
                                 struct guest out[EARLIER_GUESTS_MAX]);
 

@@ -1,5 +1,6 @@
-/* Extracts order details for the shop and filters an order for display. Anyone other than the buyer
- * sees only an allowlist of fields, so a new field is hidden by default. */
+/* Reads an order's details for the shop, and writes the order's JSON for display. The buyer sees
+ * all fields. Everyone else sees only the fields on an allowlist, so a new field is hidden by
+ * default. */
 #include "net/page/shown_order.h"
 
 #include <string.h>
@@ -15,8 +16,9 @@ static void copy_id(char out[ID_BYTES_MAX + 1], struct span text)
     out[n] = 0;
 }
 
-/* Fills `out` with the order's ID, customer, status, expiry and seat count, which the service
- * attaches to a command's response. Returns false if the response is not an order. */
+/* Fills `out` with an order's ID, customer, status, expiry and seat count. The service attaches
+ * these values to a command's response, in a->facts. Returns false if the response does not
+ * describe an order. */
 bool shown_order_read(const struct answer *a, struct shown_order *out)
 {
     struct answer_facts facts = facts_read(a->facts);
@@ -33,6 +35,7 @@ bool shown_order_read(const struct answer *a, struct shown_order *out)
 void shown_order_put_own(struct buf *out, struct span json)
 {
     buf_put_str(out, "{\"mine\":true");
+    /* Copy the members of `json` without its two braces, unless the object is empty. */
     if (json.len > 2) {
         buf_put_u8(out, ',');
         buf_put(out, json.data + 1, json.len - 2);
@@ -40,8 +43,8 @@ void shown_order_put_own(struct buf *out, struct span json)
     buf_put_u8(out, '}');
 }
 
-/* Appends an order's JSON object with only the members named in `fields`, a NULL-terminated
- * list. */
+/* Appends a copy of an order's JSON object that has only the members listed in the NULL-terminated
+ * array `fields`. If `fields` is NULL, appends an empty object. */
 void shown_order_put_public(struct buf *out, struct span json, char *const *fields)
 {
     struct json_scan s;
@@ -53,6 +56,7 @@ void shown_order_put_public(struct buf *out, struct span json, char *const *fiel
         while (*name != NULL && !span_is(s.text, *name)) {
             name++;
         }
+        /* Move past the member's value, and store the value's JSON text in `raw`. */
         struct span raw;
         const char *from = s.p;
         ok = json_skip(&s, json_next(&s), from, &raw);

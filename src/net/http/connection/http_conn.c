@@ -1,14 +1,14 @@
 /* Manages HTTP connections: reading, writing, flow control and closing.
  *
- * Input is parsed as soon as it arrives, up to the flow control limits. The rest waits in conn->in,
- * and the stream is paused until responses have been sent. Responses accumulate in conn->out and
- * are sent in one write at the end of the event loop iteration.
+ * Input is parsed as soon as it arrives, up to the flow control limits. Input beyond those limits
+ * waits in conn->in, and reading is paused until responses have been sent. Responses accumulate in
+ * conn->out and are sent in one write at the end of the event loop iteration.
  *
  * A malformed request gets an error response, after which the connection ends. Further input is
  * discarded until the client closes, because closing immediately would send a TCP reset and the
  * client could lose responses. A sweep once per second disconnects clients that send or read too
- * slowly. If the unsent output of all clients exceeds its limit, the client with the most is
- * disconnected.
+ * slowly. If the total unsent output of all clients exceeds a limit, the client with the most
+ * unsent output is disconnected.
  *
  *   open -> ending (starts no new request) -> finished (FIN sent, input is discarded)
  *        -> closing -> freed */
@@ -41,14 +41,16 @@ void http_conn_kill(struct http_conn *c)
 /* ---- Reading ---------------------------------------------------------------------------- */
 
 /* Returns true if the connection is open and within its flow control limits, so another request may
- * be parsed. */
+ * be parsed. The limits apply to the number of pending requests, their total size (`bytes`) and the
+ * unsent output. */
 static bool can_start_request(const struct http_conn *c)
 {
     return !c->closing && !c->ending && c->exchanges < HTTP_PIPELINE_MAX &&
            c->bytes < PIPELINE_BYTES_MAX && c->out.len + c->queued < OUT_BYTES_SOFT;
 }
 
-/* Rejects the request that is being read and ends the connection after that response. */
+/* Rejects the request that is being read, and ends the connection after the error response. If
+ * `status` is 0, the HTTP status is derived from the error `code`. */
 static void reject_and_close(struct http_conn *c, int status, int code, const char *reason)
 {
     struct http_exchange *x = c->reading;
@@ -71,9 +73,9 @@ static void reject_malformed(struct http_conn *c)
     reject_and_close(c, status, status == 503 ? ERR_NOMEM : code, c->reader.reason);
 }
 
-/* Returns false after rejecting a request that names an https URL but arrived unencrypted (RFC
- * 9110, 7.4). Returns true for any other request. A request that a trusted gateway received over
- * TLS counts as encrypted. */
+/* Checks that a request for an https URL arrived encrypted (RFC 9110, 7.4). If it did not, responds
+ * with an error and returns false. Returns true in all other cases. A request that a trusted
+ * gateway received over TLS counts as encrypted. */
 static bool check_scheme(struct http_exchange *x)
 {
     if (!x->in.https || proxy_secure(x)) {
@@ -90,8 +92,9 @@ static bool check_scheme(struct http_exchange *x)
 static void on_head_complete(struct http_conn *c)
 {
     struct http_exchange *x = c->reading;
-    /* If the request is rejected, its body is never read, so no later request could be parsed.
-     * `last` means that the client has asked to close the connection. */
+    /* Decide whether rejecting this request must also close the connection. It must if the request
+     * has a body, because the unread body would be mistaken for the next request. It also must if
+     * the client has asked to close the connection (`last`). */
     bool must_close = x->in.has_body || x->in.last;
     exchange_queue(x);
     if (!check_scheme(x) || !guard_accepts(x)) {
@@ -101,16 +104,17 @@ static void on_head_complete(struct http_conn *c)
         }
         return;
     }
-    c->head_start_ms = 0;
+    c->head_start_ms = 0; /* Stop the timeout for receiving the headers. */
 }
 
-/* Passes a fully received request to its plugin route or to the built-in routes, unless the node is
- * too full for it. */
+/* Passes a fully received request to its plugin route or to the built-in routes. An overloaded node
+ * may reject the request instead. */
 static void on_request_complete(struct http_conn *c)
 {
     struct http_exchange *x = c->reading;
     c->reading = NULL;
     c->request_start_ms = 0;
+    /* `last` means that the client has asked to close the connection after this request. */
     c->ending = c->ending || x->in.last;
     if (!admission_allows(x)) {
         return;
@@ -136,16 +140,17 @@ static bool begin_request(struct http_conn *c)
     return true;
 }
 
-/* Returns true if the requests in progress use too much memory to continue reading this one. For a
- * small request, the limit is a quarter higher, so that large requests cannot crowd out the small
- * ones that ticket buyers send. */
+/* Returns true if all requests on the server together use so much memory that the request being
+ * read on `c` must be rejected. If that request is small, the limit is 25% higher, so that large
+ * requests cannot crowd out the small ones that ticket buyers send. */
 static bool exceeds_memory(const struct http_conn *c)
 {
     size_t reserve = c->reading->held <= HTTP_HEAD_BYTES_MAX ? HTTP_HELD_BYTES_MAX / 4 : 0;
     return c->server->held > HTTP_HELD_BYTES_MAX + reserve;
 }
 
-/* Parses input up to the flow control limits and returns the number of bytes consumed. */
+/* Parses input up to the flow control limits and returns the number of bytes consumed. Parsing also
+ * stops while a password is being checked (`login`). */
 static size_t parse_input(struct http_conn *c, const uint8_t *bytes, size_t len)
 {
     size_t at = 0, used;
@@ -161,6 +166,7 @@ static size_t parse_input(struct http_conn *c, const uint8_t *bytes, size_t len)
         if (step == HTTP_INVALID) {
             reject_malformed(c);
         } else if (exceeds_memory(c)) {
+            /* Status 0 means that the HTTP status is derived from the error code. */
             reject_and_close(c, 0, ERR_BUSY, "this node is processing too many large requests");
         } else if (step == HTTP_HEAD) {
             on_head_complete(c);
@@ -182,7 +188,8 @@ static void pause_stream(struct http_conn *c, bool paused)
     }
 }
 
-/* Parses the buffered input, then resumes reading from the socket. */
+/* Parses as much of the buffered input as possible. Once no buffered input is left, resumes reading
+ * from the socket. */
 static void resume_reading(struct http_conn *c)
 {
     if (c->ending) {
@@ -213,6 +220,7 @@ static void on_data(void *arg, const uint8_t *bytes, size_t len)
         pause_stream(c, true);
         http_conn_schedule_flush(c);
     }
+    /* `failed` means that there was no memory to buffer the input. */
     if (c->in.failed) {
         http_conn_kill(c);
     }
@@ -233,6 +241,7 @@ static void on_ended(void *arg)
 static void update_queued_total(struct http_conn *c)
 {
     size_t queued = c->closing ? 0 : c->server->o.env->ops->stream_queued(c->stream);
+    /* If the count has shrunk, the unsigned difference wraps around, so the sum is still right. */
     c->server->queued += queued - c->queued;
     c->queued = queued;
 }
@@ -245,18 +254,19 @@ static void drop_slow_client(struct http_conn *c)
 }
 
 /* Disconnects the client with the most unsent output. Without this, many clients that each stay
- * below their own limit could exhaust memory. The search starts from `largest`, which may be any
- * connection of the server. */
-static void drop_largest_backlog(struct http_conn *largest)
+ * below their own limit could exhaust memory. `any` is an arbitrary connection of the server. */
+static void drop_largest_backlog(struct http_conn *any)
 {
-    for (struct http_conn *c = largest->server->conns; c != NULL; c = c->next) {
+    struct http_conn *largest = any;
+    for (struct http_conn *c = any->server->conns; c != NULL; c = c->next) {
         largest = c->queued > largest->queued ? c : largest;
     }
     drop_slow_client(largest);
 }
 
-/* Writes the buffered responses to the socket, and disconnects a slow client if too much output is
- * queued. */
+/* Writes the buffered responses to the socket. Closes the connection if its output buffer ran out
+ * of memory, or if it has too much unsent output. If all connections together have too much unsent
+ * output, closes the one that has the most. */
 static void write_out(struct http_conn *c)
 {
     if (c->out.failed) {
@@ -275,9 +285,9 @@ static void write_out(struct http_conn *c)
     }
 }
 
-/* Starts closing a connection whose responses have all been written, by sending a FIN. If the
- * client has already closed its side, no FIN is sent, and the connection closes as soon as no
- * output is queued. */
+/* Starts closing a connection that has no more responses to produce. Normally this closes only the
+ * server's side, by sending a TCP FIN. If the client has already closed its side (`eof`), the
+ * connection is closed completely, but only once all queued output has been sent. */
 static void finish_stream(struct http_conn *c)
 {
     if (c->eof && c->queued == 0) {
@@ -296,10 +306,12 @@ static void on_flush(void *arg)
 {
     struct http_conn *c = arg;
     exchanges_collect(c);
+    /* Reading stays paused while a password is being checked (`login`). */
     if (c->login == NULL) {
         resume_reading(c);
     }
-    /* The client has closed its side in the middle of a request. */
+    /* Reject an incomplete request if the client has closed its side (`eof`) and no buffered input
+     * is left. Wait if the request's password is still being checked (`login`). */
     if (!c->closing && c->eof && c->in.len == 0 && c->reading != NULL && c->login == NULL) {
         reject_and_close(c, 400, ERR_BADARG, "the request is incomplete");
     }
@@ -312,7 +324,8 @@ static void on_flush(void *arg)
     } else if (c->pipeline.first != NULL) {
         plugin_resume_stream(c->pipeline.first);
     }
-    /* The connection is idle. After the FIN (`finished`), its timeout is no longer restarted. */
+    /* If no request is in progress, restart the idle timeout, unless this server has already closed
+     * its side (`finished`). Start closing if no further request will follow. */
     if (!c->closing && c->pipeline.first == NULL && c->reading == NULL) {
         c->idle_ms = c->finished ? c->idle_ms : now_ms(c->server);
         if (c->ending || (c->eof && c->in.len == 0)) {
@@ -370,6 +383,8 @@ static const struct env_stream_events events = {
     .ended = on_ended,
 };
 
+/* Creates an HTTP connection for an accepted stream, and starts reading. If memory runs out, closes
+ * the stream. */
 void http_accept(struct http *h, struct env_stream *stream, const struct http_peer *peer)
 {
     struct http_conn *c = mem_zalloc(sizeof *c);
@@ -380,6 +395,7 @@ void http_accept(struct http *h, struct env_stream *stream, const struct http_pe
     c->server = h;
     c->stream = stream;
     c->peer = *peer;
+    /* `late` runs on_flush() after the event loop iteration's other deferred callbacks. */
     c->flush = (struct env_defer){ .cb = on_flush, .arg = c, .late = true };
     c->id = ++h->next_id;
     c->idle_ms = c->sent_ms = now_ms(h);
@@ -414,19 +430,23 @@ static bool is_stalled(struct http_conn *c, uint64_t now)
 void http_conn_sweep(struct http_conn *c, uint64_t now)
 {
     bool idle = c->pipeline.first == NULL && c->reading == NULL;
-    /* A whole request must arrive within PARTIAL_MS, and its headers within HTTP_HEAD_MS. */
-    bool request_timed_out = c->request_start_ms != 0 && now >= c->request_start_ms + PARTIAL_MS;
-    request_timed_out = request_timed_out || (c->request_start_ms != 0 && c->head_start_ms != 0 &&
-                                              now >= c->head_start_ms + HTTP_HEAD_MS);
+    /* A whole request must arrive within PARTIAL_MS, and its headers within HTTP_HEAD_MS. A start
+     * time of 0 means that the corresponding timeout is not running. */
+    bool headers_timed_out = c->head_start_ms != 0 && now >= c->head_start_ms + HTTP_HEAD_MS;
+    bool request_timed_out =
+        c->request_start_ms != 0 && (now >= c->request_start_ms + PARTIAL_MS || headers_timed_out);
     bool has_open_stream =
         is_streaming(c) || (c->pipeline.first != NULL && c->pipeline.first->route_streams);
     /* `eof` means that the client has closed its side of the connection. */
     bool abandoned = has_open_stream && c->eof;
-    /* An idle connection may stay open for HTTP_IDLE_MS, or for HTTP_END_MS after the FIN. */
+    /* An idle connection may stay open for HTTP_IDLE_MS. Once this server has closed its side
+     * (`finished`), the limit is HTTP_END_MS. */
     if (is_stalled(c, now) || abandoned ||
         (idle && now >= c->idle_ms + (c->finished ? HTTP_END_MS : HTTP_IDLE_MS))) {
         http_conn_kill(c);
     } else if (request_timed_out && c->reading != NULL && c->login == NULL) {
+        /* While `login` is set, the delay is the server's own password check, so only a request
+         * without `login` times out. */
         reject_and_close(c, 408, ERR_BADARG, "the request took too long to arrive");
     } else if (is_streaming(c)) {
         http_stream_tick(c->pipeline.last, now);
@@ -437,11 +457,13 @@ void http_conn_sweep(struct http_conn *c, uint64_t now)
  * closes the connection after the remaining responses. */
 void http_conn_stop(struct http_conn *c)
 {
-    /* A request whose password is being checked (`login`) is not rejected here. */
+    /* Reject a partly read request, unless its password is being checked (`login`). Status 0 means
+     * that the HTTP status is derived from the error code. */
     if (c->reading != NULL && c->login == NULL) {
         reject_and_close(c, 0, ERR_NOTREADY, "this node is stopping; nothing was done");
     }
     c->ending = true;
+    /* End an event stream normally. The loop below cuts off the responses that plugins stream. */
     if (is_streaming(c)) {
         http_stream_end(c->pipeline.last);
     }

@@ -17,6 +17,8 @@ void http_conn_schedule_flush(struct http_conn *c)
     }
 }
 
+/* Returns an exchange (one HTTP request and its response) for the connection's next request. Reuses
+ * one from the server's pool if possible. Returns NULL if memory runs out. */
 struct http_exchange *exchange_new(struct http_conn *c)
 {
     struct http *h = c->server;
@@ -47,8 +49,9 @@ static void destroy(struct http_exchange *x)
     mem_free(x);
 }
 
-/* Sets the number of bytes that are accounted to this exchange, and adjusts the memory totals of
- * its connection and the server. */
+/* Records that this exchange now uses `bytes` of memory, and updates the totals of its connection
+ * and the server. If the usage has shrunk, the unsigned difference wraps around, so adding it still
+ * gives the right total. */
 static void set_held_bytes(struct http_exchange *x, size_t bytes)
 {
     x->conn->bytes += bytes - x->held;
@@ -56,6 +59,8 @@ static void set_held_bytes(struct http_exchange *x, size_t bytes)
     x->held = bytes;
 }
 
+/* Counts the headers and body received so far toward the memory totals of the connection and the
+ * server. */
 void exchange_update_size(struct http_exchange *x)
 {
     set_held_bytes(x, x->in.head.len + x->in.body.len);
@@ -105,8 +110,8 @@ void exchange_queue(struct http_exchange *x)
     c->exchanges++;
 }
 
-/* Stops reading a request that was rejected as soon as its headers had arrived. If `must_close` is
- * true, the connection ends after the response. */
+/* Stops reading the current request, which was rejected on the basis of its headers alone. If
+ * `must_close` is true, the connection ends after the response. */
 void exchange_rejected(struct http_conn *c, bool must_close)
 {
     c->reading = NULL;
@@ -146,6 +151,7 @@ void exchanges_collect(struct http_conn *c)
 {
     while (c->pipeline.first != NULL) {
         struct http_exchange *x = c->pipeline.first;
+        /* `failed` means that a buffer ran out of memory. The connection is then closed later. */
         c->out.failed = c->out.failed || x->response.failed;
         buf_put(&c->out, x->response.data, x->response.len);
         buf_clear(&x->response);
@@ -202,7 +208,7 @@ void exchange_submit(struct http_exchange *x, exchange_result_fn on_result)
  * closes. */
 
 /* Runs a handler's work function on a background thread. */
-static void run(struct env_job *job)
+static void run_work(struct env_job *job)
 {
     struct http_work *w = job->arg;
     w->run(w);
@@ -233,10 +239,11 @@ struct http_work *http_work_new(struct http_exchange *x, http_work_fn work, http
 {
     struct http_work *w = mem_zalloc(sizeof *w);
     if (w == NULL) {
+        /* Status 0 means that the HTTP status is derived from the error code. */
         respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");
         return NULL;
     }
-    w->job = (struct env_job){ .run = run, .done = on_work_done, .arg = w };
+    w->job = (struct env_job){ .run = run_work, .done = on_work_done, .arg = w };
     w->server = x->conn->server;
     w->exchange = x;
     w->run = work;

@@ -1,9 +1,9 @@
 /* Serves the routes of plugins under /x/NAME/ (docs/guides/plugin-routes.md).
  *
- * The route is chosen as soon as the request's headers have arrived, because it decides whether a
- * login is needed and how large the body may be. A streamed response uses chunked transfer
- * encoding. If the plugin fails, the stream ends without the last chunk, so the client can tell
- * that it is incomplete. */
+ * The route is chosen as soon as the request's headers have arrived, because the route's settings
+ * decide whether a login is needed and how large the body may be. A streamed response uses chunked
+ * transfer encoding. If the plugin fails, the stream ends without the last chunk, so the client can
+ * tell that the response is incomplete. */
 #include <string.h>
 
 #include "base/hash.h"
@@ -38,8 +38,8 @@ struct route_rates {
 };
 
 /* Returns the rate counter for `key`, creating it if needed. If all RATE_WAYS slots for the key are
- * in use, the counter with the lowest count is replaced. Requests from many other addresses
- * therefore cannot reset the counter of a busy address. */
+ * in use, the counter with the lowest count is replaced. A client that has sent many requests
+ * therefore cannot evict its own counter by sending a few requests from many other addresses. */
 static struct rate_counter *find_counter(struct route_rates *rates, uint64_t key, uint64_t now_ms)
 {
     struct rate_counter *lowest = NULL;
@@ -62,6 +62,7 @@ static unsigned count_request(struct http_exchange *x, const struct route_terms 
 {
     struct http *h = x->conn->server;
     uint8_t address[16];
+    /* Create the table of counters on first use, zeroed and with a random hash seed. */
     if (h->route_rates == NULL) {
         h->route_rates = memset(mem_must_alloc(sizeof *h->route_rates), 0, sizeof *h->route_rates);
         h->o.env->ops->random(h->o.env, &h->route_rates->seed, sizeof h->route_rates->seed);
@@ -102,7 +103,8 @@ static struct span split_path(const struct http_exchange *x, struct span *name)
 }
 
 /* Responds to a request that matches no plugin route. `allow` lists the methods that the request's
- * path supports, and is empty if the path is unknown. */
+ * path supports, and is empty if the path is unknown. Error messages quote only the start of a long
+ * path or method. */
 static void respond_unrouted(struct http_exchange *x, const char *allow)
 {
     if (allow[0] == 0) {
@@ -145,7 +147,8 @@ const struct route_terms *plugin_find_route(struct http_exchange *x)
         return NULL;
     }
     if (cluster == NULL || cluster_local_ready(cluster, NULL) != 0) {
-        code = ERR_NOTREADY; /* The node may not have the current version of the plugin. */
+        /* This node is not ready to serve reads, so its copy of the plugin might be outdated. */
+        code = ERR_NOTREADY;
     } else if (h->o.scripts != NULL) {
         code = route_call_new(h->o.scripts, name, x->in.method, path, &x->route, allow);
     }
@@ -229,6 +232,8 @@ static void on_fail(void *arg, int status)
     }
 }
 
+/* Lets a plugin route continue its streamed response, if the client has read enough of the earlier
+ * output. */
 void plugin_resume_stream(struct http_exchange *x)
 {
     if (x->route_streams && client_keeps_up(x)) {
@@ -279,13 +284,15 @@ static void put_cookies(struct buf *out, struct span list)
 static bool is_basic_from_browser(const struct http_exchange *x, struct span value)
 {
     /* Only browsers send the header Sec-Fetch-Site. */
-    return http_request_field(&x->in, "sec-fetch-site", 0).data != NULL && value.len > 6 &&
-           text_ieq(span_make(value.data, 6), span_of("Basic "));
+    bool from_browser = http_request_field(&x->in, "sec-fetch-site", 0).data != NULL;
+    size_t prefix_len = strlen("Basic ");
+    return from_browser && value.len > prefix_len &&
+           text_ieq(span_make(value.data, prefix_len), span_of("Basic "));
 }
 
 /* Appends the request's headers as "name:value" lines for a plugin. Guest cookies and staff
- * credentials are left out. `logged_in` is true if the node used the Authorization header to
- * authenticate the request. */
+ * credentials are left out. Names are converted to lower case. `used_for_login` is true if the node
+ * used the Authorization header to authenticate the request. */
 static void put_request_headers(const struct http_exchange *x, bool used_for_login, struct buf *out)
 {
     const char *head = (const char *)x->in.head.data;
@@ -299,6 +306,7 @@ static void put_request_headers(const struct http_exchange *x, bool used_for_log
         }
         bool is_staff_login = text_ieq(name, span_of("authorization")) &&
                               (used_for_login || is_basic_from_browser(x, value));
+        /* The 2 extra bytes are for the colon and the newline. */
         if (is_staff_login || !buf_reserve(out, name.len + value.len + 2)) {
             continue;
         }
@@ -321,12 +329,15 @@ static bool check_user(struct http_exchange *x, const struct route_terms *terms)
     }
     bool is_page_load = span_is(http_request_field(&x->in, "sec-fetch-mode", 0), "navigate");
     struct span accept = http_request_field(&x->in, "accept", 0);
-    is_page_load = is_page_load || (accept.len >= 9 && memcmp(accept.data, "text/html", 9) == 0);
-    route_call_count(x->route, 401);
+    size_t html_len = strlen("text/html");
+    is_page_load =
+        is_page_load || (accept.len >= html_len && memcmp(accept.data, "text/html", html_len) == 0);
+    route_call_count(x->route, 401); /* The route's metrics count every such rejection as 401. */
     /* A browser that opens the page without having logged in gets the login page. */
     if (x->user.name.len == 0 && is_page_load && span_is(x->in.method, "GET")) {
         page_serve_login(x);
     } else {
+        /* Status 0 means that the HTTP status is derived from the error code. */
         respond_error(x, 0, x->user.name.len > 0 ? ERR_NOPERM : ERR_NOAUTH, "",
                       "this route needs access `%s`", access_name(terms->access));
     }
@@ -361,7 +372,7 @@ void plugin_serve(struct http_exchange *x)
     }
     uint8_t address[16];
     char address_text[INET6_ADDRSTRLEN];
-    struct span name;
+    struct span unused_name;
     struct buf *text = &x->conn->server->route_text;
     buf_clear(text);
     proxy_client(x, address);
@@ -377,7 +388,7 @@ void plugin_serve(struct http_exchange *x)
     }
     const struct route_request request = {
         .method = x->in.method,
-        .path = split_path(x, &name),
+        .path = split_path(x, &unused_name),
         .query = x->in.query,
         .body = buf_span(&x->in.body),
         .headers = span_make((const char *)text->data, headers_len),
@@ -385,6 +396,7 @@ void plugin_serve(struct http_exchange *x)
         .address = span_of(address_text),
         .user = needs_login ? &x->user : NULL,
         .guest = terms->guest ? x->shop->guest.customer : NULL,
+        /* If the plugin is at its limit of concurrent requests, some callers get extra slots. */
         .reserve = route_call_needs_reserve(x->route) ? admission_plugin_reserve(x) : 0,
     };
     route_call_run(x->route, &request, &output, x);

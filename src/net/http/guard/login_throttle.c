@@ -32,16 +32,19 @@ struct login_throttle *throttle_new(uint64_t seed)
     return t;
 }
 
-/* Returns the ID of the failure counter for a user at an IPv4 address or in an IPv6 /64 network. If
- * `user` is 0, returns the ID of the network's shared counter. */
+/* Returns the ID of the failure counter for a user at a client address. All IPv6 addresses in one
+ * /64 count as the same address. `user` is a hash of the user name, or 0 for the counter that all
+ * users at the address share. */
 static uint64_t id_of(const struct login_throttle *t, const uint8_t address[16], uint64_t user)
 {
-    /* An IPv4 address needs all 16 bytes. The first 8 bytes of an IPv6 address are its /64. */
+    /* An IPv4 address is stored in IPv6 form, so hash all 16 bytes. For an IPv6 address, hash only
+     * the first 8 bytes, which are its /64 prefix. */
     return hash64_seed(address, ip_is_v4(address) ? 16 : 8, t->seed ^ user);
 }
 
 /* Returns the unexpired entry with this ID. If there is none, creates one if `add` is true, and
- * otherwise returns NULL. */
+ * otherwise returns NULL. An ID can be stored only in one set of WAYS slots. A new entry replaces
+ * the entry in that set that expires first. */
 static struct counter *find(struct login_throttle *t, uint64_t id, bool add, uint64_t now_ms)
 {
     struct counter *set = t->sets[id % (AUTH_COUNTERS_MAX / WAYS)], *victim = set;
@@ -58,9 +61,10 @@ static struct counter *find(struct login_throttle *t, uint64_t id, bool add, uin
     return victim;
 }
 
-/* Returns the failure counter for a login attempt. That is the user's own counter for this network
- * if it exists, and otherwise the network's shared counter. If neither exists, creates the shared
- * counter if `add` is true, and returns NULL if `add` is false. */
+/* Returns the failure counter for a login attempt. A user who has recently logged in from the same
+ * client address has a separate counter. All other attempts from that address share one counter. If
+ * the shared counter is needed but missing, it is created if `add` is true. Otherwise the result is
+ * NULL. */
 static struct counter *counter_of(struct login_throttle *t, const struct login_attempt *a, bool add,
                                   uint64_t now_ms)
 {
@@ -88,6 +92,7 @@ bool throttle_failure(struct login_throttle *t, const struct login_attempt *a, u
         c->resets_ms = now_ms + AUTH_GUESSES_MS;
         c->failures = 0;
     }
+    /* a->key is a hash of the API key, or 0 if the login used no API key. */
     if (a->key != 0 && a->key == c->last_key) {
         return false;
     }
@@ -96,9 +101,12 @@ bool throttle_failure(struct login_throttle *t, const struct login_attempt *a, u
     return true;
 }
 
-/* Records a successful login. For AUTH_KNOWN_MS, this user then has a separate failure counter at
- * this address, so that other people's failed logins cannot lock the user out. */
+/* Records a successful login. For the next AUTH_KNOWN_MS, this user's failed logins from the same
+ * client address are counted separately. Failed logins by other people who share that address
+ * therefore cannot lock the user out. */
 void throttle_success(struct login_throttle *t, const struct login_attempt *a, uint64_t now_ms)
 {
-    find(t, id_of(t, a->address, a->user), true, now_ms)->expires_ms = now_ms + AUTH_KNOWN_MS;
+    /* `true` creates the counter if it does not exist. */
+    struct counter *own = find(t, id_of(t, a->address, a->user), true, now_ms);
+    own->expires_ms = now_ms + AUTH_KNOWN_MS;
 }

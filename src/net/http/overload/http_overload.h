@@ -9,7 +9,8 @@
 
 #include "net/http/connection/http_conn.h"
 
-/* The limits of `web.capacity`. */
+/* The limits that the setting `web.capacity` defines: on connections, on pending requests and on
+ * the event loop's lag. CAPACITY_LIMITS is the number of limits. */
 enum capacity_limit { CAPACITY_CONNECTIONS, CAPACITY_REQUESTS, CAPACITY_LAG, CAPACITY_LIMITS };
 
 /* How full the node is. Each level rejects more kinds of requests than the one before. */
@@ -17,16 +18,16 @@ enum load_level {
     LOAD_NORMAL,
     LOAD_CROWDED, /* Most connections are in use, but short requests can still be served. */
     LOAD_FULL,    /* The pending requests or the event loop's lag have reached their limit. */
-    LOAD_DOUBLE   /* The pending requests or the lag have reached twice their limit. */
+    LOAD_DOUBLE   /* The pending requests or the event loop's lag are at twice their limit. */
 };
 
 /* http_capacity.c */
 /* Creates h->capacity. Returns false if memory runs out. */
 bool capacity_new(struct http *h);
-/* Frees h->capacity and its timer. No connection may be left. */
+/* Frees h->capacity and its timer. All connections must have been closed first. */
 void capacity_free(struct http *h);
-/* Records what the connection is used for now. Call it when the connection has opened, has read or
- * written, or is closing. */
+/* Records the connection's current activity, such as being idle or waiting for a response. Call
+ * this function when the connection has opened, has read or written, or is closing. */
 void capacity_track(struct http_conn *c);
 /* Returns the node's current load level. Unless that is LOAD_NORMAL, it sets *limit to the limit
  * that has been reached. */
@@ -37,11 +38,12 @@ void capacity_count_rejection(struct http *h, enum capacity_limit limit);
 void capacity_put_metrics(struct http *h, struct buf *b);
 
 /* http_admission.c */
-/* Returns true if the node's load allows it to serve this fully received request. Otherwise it
- * responds with the waiting page or with BUSY, which may free `x`, and returns false. */
+/* Returns true if this fully received request may be served at the node's current load. Otherwise
+ * responds with the waiting page or a BUSY error, and returns false. Responding may free `x`. */
 bool admission_allows(struct http_exchange *x);
-/* For a request to a plugin's route, returns by how much the limit on concurrent requests
- * (PLUGIN_REQUESTS_MAX) is raised. Buyers, staff and routes with `priority` get a higher limit. */
+/* A plugin normally serves at most PLUGIN_REQUESTS_MAX requests at once. Returns the number of
+ * extra slots that this request may use. Only requests from buyers or logged-in users, and requests
+ * to routes marked `priority`, get extra slots. */
 unsigned admission_plugin_reserve(const struct http_exchange *x);
 
 /* http_waiting_page.c */

@@ -1,6 +1,7 @@
-/* Writes the page that newcomers get from an overloaded node. The page is one small response: it
- * loads no file, and it reloads itself even without JavaScript. Browsers do not refresh a URL that
- * has a fragment, so a script does that.
+/* Writes the waiting page that an overloaded node shows to visitors who are not yet buying. The
+ * page is one small response: it loads no file, and a meta refresh tag reloads it even without
+ * JavaScript. That tag does not reload a URL that has a #fragment, so a script reloads the page in
+ * that case.
  *
  * Its status is 429 and not 503, because proxies treat a 503 as a failure of the node, and would
  * then stop sending it the requests of buyers too. */
@@ -69,7 +70,8 @@ void waiting_page_serve(struct http_exchange *x, unsigned seconds)
                words->language, seconds, words->title);
     put_escaped(&b, web != NULL && web->shop.name != NULL ? web->shop.name : "");
     buf_printf(&b, "</p><h1>%s</h1><p>%s</p></main>\n", words->title, words->text);
-    /* The refresh in the meta tag does not reload a URL that has a fragment, so a script does. */
+    /* The meta refresh tag does not reload a URL that has a #fragment. Add a script that reloads
+     * the page in that case. */
     buf_printf(&b,
                "<script>if(location.href.includes('#'))setTimeout(()=>location.reload(),%u)"
                "</script></html>\n",
@@ -77,6 +79,8 @@ void waiting_page_serve(struct http_exchange *x, unsigned seconds)
     response_add_header(x, "Content-Security-Policy",
                         "default-src 'none'; style-src 'unsafe-inline'; "
                         "script-src 'unsafe-inline'; img-src data:");
+    /* If memory ran out while building the page, mark the output as failed. The connection is then
+     * closed instead of sending an incomplete page. */
     x->conn->out.failed = x->conn->out.failed || b.failed;
     respond(x, 429, "text/html; charset=utf-8", buf_span(&b));
     buf_free(&b);
