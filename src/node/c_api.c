@@ -1,8 +1,8 @@
 /* Implements the public C API (include/usher/usher.h) on top of node/node.h.
  *
- * usher_start() calls node_start() and then runs the event loop on a new thread, or leaves that to
- * the caller's usher_turn(). usher_call() queues a call and wakes the loop, which passes it to
- * service_submit(). usher_stop() shuts the node down as SIGTERM does and frees it.
+ * usher_start() starts the node. The event loop then runs on a new thread, or the host program runs
+ * it by calling usher_turn(). usher_call() queues a command and wakes the loop, which passes the
+ * command to service_submit(). usher_stop() shuts the node down as SIGTERM does and frees it.
  *
  * A node goes through the states NEW, RUNNING, ENDING (it accepts no calls) and ENDED. usher_stop()
  * works in each of them.
@@ -58,8 +58,8 @@ struct usher_node {
     enum usher_mode mode;
     struct hook_listener *listeners;
     struct node *node;
-    /* The highest log index in any response so far. It ensures that the host program reads its own
-     * writes. */
+    /* The highest log index in any response so far. Later reads never return a state older than
+     * this index, so the host program reads its own writes. */
     uint64_t seen_index;
     uv_async_t wake;
     pthread_t thread;
@@ -98,7 +98,8 @@ static bool tap_wants(void *arg, const char *hook)
     return false;
 }
 
-/* Passes a hook's event to each listener that the embedding program has registered for it. */
+/* Passes an event to each listener that the embedding program has registered for `hook`. If memory
+ * runs out, the event is dropped. */
 static void tap_event(void *arg, const char *hook, struct span json)
 {
     struct usher_node *u = arg;
@@ -123,12 +124,12 @@ int usher_on(struct usher_node *u, const char *hook, usher_hook callback, void *
         return -1;
     }
     /* Append the listener, so that listeners are called in the order of their registration. */
-    struct hook_listener *l = mem_must_alloc(sizeof *l), **at = &u->listeners;
-    while (*at != NULL) {
-        at = &(*at)->next;
+    struct hook_listener *l = mem_must_alloc(sizeof *l), **tail = &u->listeners;
+    while (*tail != NULL) {
+        tail = &(*tail)->next;
     }
-    *l = (struct hook_listener){ NULL, *name, callback, arg };
-    *at = l;
+    *l = (struct hook_listener){ .hook = *name, .callback = callback, .arg = arg };
+    *tail = l;
     return 0;
 }
 
@@ -142,7 +143,8 @@ static void queued_call_free(struct queued_call *call)
 }
 
 /* Passes a call's JSON result or error text to its callback, and frees the call. The callback's
- * second argument is 1 for a result and 0 for an error. */
+ * second argument is 1 for a result and 0 for an error. If there is no memory to copy the result,
+ * the callback gets an empty result. */
 static void complete_call(struct queued_call *call, const struct answer *a)
 {
     char line[USHER_ERROR_BYTES];
@@ -185,12 +187,12 @@ static void on_wake(uv_async_t *handle)
     }
 }
 
-/* Creates a call with admin access from a copy of the arguments. Returns NULL if memory runs
- * out. */
+/* Creates a call for the command in `words`, which are copied. The command will run with admin
+ * access. Returns NULL if memory runs out. */
 static struct queued_call *call_new(struct usher_node *u, size_t count, const char *const *words)
 {
     struct queued_call *call = mem_zalloc(sizeof *call);
-    size_t bytes = 1;
+    size_t bytes = 1; /* One spare byte keeps the allocation from being empty. */
     for (size_t i = 0; i < count; i++) {
         bytes += strlen(words[i]);
     }
@@ -225,17 +227,17 @@ static int submit_call(struct usher_node *u, struct queued_call *call, usher_ans
     call->callback = callback;
     call->arg = arg;
     lock_calls(u);
-    bool runs = u->lifecycle == NODE_RUNNING && !u->stop;
-    if (runs) {
+    bool is_running = u->lifecycle == NODE_RUNNING && !u->stop;
+    if (is_running) {
         QUEUE_PUSH(&u->calls, call, next);
         /* The lock keeps the node from closing this handle during the call. */
         (void)uv_async_send(&u->wake);
     }
     unlock_calls(u);
-    if (!runs) {
+    if (!is_running) {
         queued_call_free(call);
     }
-    return runs ? 0 : -1;
+    return is_running ? 0 : -1;
 }
 
 /* Submits a command, given as `count` words, whose response goes to `callback`. Returns -1 if the
@@ -278,12 +280,15 @@ static void wait_briefly(struct usher_node *u)
  * 0 if the read succeeded, and otherwise -1. */
 int usher_ready(struct usher_node *u, int timeout_ms)
 {
+    /* This command is the read. Only its success matters, and its result is ignored. */
     static const char *const words[] = { "events", "--linearizable" };
+    /* uv_hrtime() returns nanoseconds, and `deadline` is in milliseconds. */
     uint64_t deadline = uv_hrtime() / 1000000 + (uint64_t)(timeout_ms > 0 ? timeout_ms : 0);
     struct ready_wait w;
     do {
         atomic_init(&w.state, CHECK_PENDING);
-        struct queued_call *call = u != NULL ? call_new(u, 2, words) : NULL;
+        struct queued_call *call =
+            u != NULL ? call_new(u, sizeof words / sizeof *words, words) : NULL;
         if (call == NULL) {
             return -1;
         }
@@ -291,8 +296,8 @@ int usher_ready(struct usher_node *u, int timeout_ms)
         if (submit_call(u, call, on_ready_response, &w) != 0) {
             return -1;
         }
-        /* The callback always runs and writes to `w`, so wait for the callback even after the
-         * deadline. */
+        /* Wait for on_ready_response() even after the deadline. It is always called, and it writes
+         * to the local variable `w`, which must still exist then. */
         while (atomic_load(&w.state) == CHECK_PENDING) {
             wait_briefly(u);
         }
@@ -314,14 +319,15 @@ static void usher_free(struct usher_node *u)
     mem_free(u);
 }
 
-/* Sets the data directory to `data`, or by default to DATA/PROFILE/ADDRESS. Returns false if the
- * path is too long. */
-static bool choose_dir(struct usher_node *u, const char *data, const char *address)
+/* Stores the node's data directory in u->dir. This is `given_dir` unless that is NULL. The default
+ * is ROOT/PROFILE/ADDRESS, where ROOT is the profile's `data` setting or "data". Returns false if
+ * the path is too long. */
+static bool choose_dir(struct usher_node *u, const char *given_dir, const char *address)
 {
     const char *root = u->config.data != NULL ? u->config.data : "data";
     int n;
-    if (data != NULL) {
-        n = snprintf(u->dir, sizeof u->dir, "%s", data);
+    if (given_dir != NULL) {
+        n = snprintf(u->dir, sizeof u->dir, "%s", given_dir);
     } else {
         n = snprintf(u->dir, sizeof u->dir, "%s/%s/%s", root, u->config.profile, address);
     }
@@ -422,8 +428,8 @@ static int start_thread(struct usher_node *u)
     return rc;
 }
 
-/* Starts the node. On failure, it returns -1, writes a message to `error` and frees `u`, unless the
- * error is that the node was already started. */
+/* Starts the node. On failure, returns -1 and writes a message to `error`. A failure also frees
+ * `u`, except when the node had already been started. */
 int usher_start(struct usher_node *u, char *error, size_t error_size)
 {
     struct error e = { 0 };
@@ -451,22 +457,23 @@ int usher_start(struct usher_node *u, char *error, size_t error_size)
     return 0;
 }
 
-/* Returns the file descriptor that the host program polls in mode USHER_CALLER, and otherwise
- * -1. */
+/* Returns the event loop's file descriptor, for the host program to poll. Returns -1 if the node is
+ * not running or is not in USHER_CALLER mode. */
 int usher_fd(struct usher_node *u)
 {
     return u->node != NULL && u->mode == USHER_CALLER ? uv_backend_fd(node_loop(u->node)) : -1;
 }
 
-/* Returns how long the host program may poll before it must call usher_turn() in mode
- * USHER_CALLER. */
+/* Returns how many milliseconds the host program may wait in poll() before it must call
+ * usher_turn(). Returns 0 if the node is not running or is not in USHER_CALLER mode. */
 int usher_timeout_ms(struct usher_node *u)
 {
     return u->node != NULL && u->mode == USHER_CALLER ? uv_backend_timeout(node_loop(u->node)) : 0;
 }
 
-/* Runs one iteration of the event loop without blocking, in mode USHER_CALLER. Returns 1 while the
- * node is running, and otherwise 0. */
+/* Runs one iteration of the event loop without blocking. Returns 1 if the node is still running,
+ * and otherwise 0. Unless the host program drives the loop (USHER_CALLER mode), does nothing and
+ * returns 0. */
 int usher_turn(struct usher_node *u)
 {
     if (u->mode != USHER_CALLER || u->node == NULL) {
@@ -484,9 +491,9 @@ int usher_turn(struct usher_node *u)
 int usher_running(struct usher_node *u)
 {
     lock_calls(u);
-    int runs = u->lifecycle == NODE_RUNNING || u->lifecycle == NODE_ENDING;
+    int is_running = u->lifecycle == NODE_RUNNING || u->lifecycle == NODE_ENDING;
     unlock_calls(u);
-    return runs;
+    return is_running;
 }
 
 /* Returns the message of the error that stopped the node, if any. The node owns the string. */

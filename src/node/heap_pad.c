@@ -4,9 +4,10 @@
  * time. The heap therefore grows in large steps, and a background thread faults the new pages in
  * before the event loop needs them.
  *
- * The same padding is kept when memory is freed. Sending a large venue's seats to many clients
- * allocates and frees megabytes in one event loop iteration. Without the padding, that memory would
- * come from the kernel each time. */
+ * When memory is freed, malloc() also keeps HEAP_PAD_BYTES of free heap instead of returning it to
+ * the kernel. Sending a large venue's seats to many clients allocates and frees megabytes in one
+ * event loop iteration. Without this reserve, those megabytes would have to be requested from the
+ * kernel each time. */
 #include "node/heap_pad.h"
 
 #include <malloc.h>
@@ -17,8 +18,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-/* Bytes prefaulted per madvise() call. The value is small because the event loop cannot map memory
- * during the call. It must be a multiple of every page size. */
+/* Bytes prefaulted per madvise() call. This size is small because the event loop cannot map memory
+ * during the call. The size must be a multiple of every page size. */
 #define STEP_BYTES  ((ptrdiff_t)128 * 1024)
 /* Pause between two madvise() calls that prefault heap pages. It is short enough to stay ahead of
  * the event loop's allocations, and long enough not to occupy a core. */
@@ -30,12 +31,13 @@
 #define SLOW_US     250000
 
 /* Makes the kernel map the memory pages between `from` and `to`. Their contents do not change, so
- * this is safe even if the event loop already uses them. It stops early if the heap has shrunk, or
- * on Linux before 5.14. */
+ * this is safe even if the event loop already uses them. The function returns early if madvise()
+ * fails, which happens if the heap has shrunk or Linux is older than 5.14. */
 static void prefault_pages(char *from, const char *to)
 {
-    /* Start at the next multiple of STEP_BYTES. */
-    char *at = from + (-(uintptr_t)from & (STEP_BYTES - 1));
+    /* Round `from` up to a multiple of STEP_BYTES, which is a power of two. */
+    uintptr_t bytes_to_boundary = -(uintptr_t)from & (STEP_BYTES - 1);
+    char *at = from + bytes_to_boundary;
     while (to - at >= STEP_BYTES && madvise(at, STEP_BYTES, MADV_POPULATE_WRITE) == 0) {
         at += STEP_BYTES;
         (void)usleep(STEP_US);
@@ -47,6 +49,8 @@ static void prefault_pages(char *from, const char *to)
 static void *watch_heap(void *first_end)
 {
     char *previous_end = first_end;
+    /* Poll more often for a while after the heap has grown. Each iteration decrements
+     * quick_polls_left until it reaches 0. */
     for (unsigned quick_polls_left = 0;; quick_polls_left -= quick_polls_left > 0) {
         (void)usleep(quick_polls_left > 0 ? QUICK_US : SLOW_US);
         char *end = sbrk(0);
@@ -69,7 +73,9 @@ void heap_pad_start(void)
     /* Serve even large blocks from the prefaulted heap instead of from separate mappings. */
     (void)mallopt(M_MMAP_THRESHOLD, HEAP_PAD_BYTES / 2);
     pthread_t thread;
-    sigset_t all, before; /* Only the event loop's thread may receive signals. */
+    /* Block all signals while creating the thread, which inherits the signal mask. Only the event
+     * loop's thread may receive signals. */
+    sigset_t all, before;
     (void)sigfillset(&all);
     (void)pthread_sigmask(SIG_SETMASK, &all, &before);
     if (pthread_create(&thread, NULL, watch_heap, sbrk(0)) == 0) {

@@ -1,8 +1,8 @@
 /* Collects facts about this process for the vitals, which are the health reports that nodes
  * exchange.
  *
- * The number of open file descriptors is estimated from the lowest free descriptor. That costs two
- * system calls, and is exact unless a lower descriptor has been closed. */
+ * The number of open file descriptors is estimated from the lowest free descriptor. The estimate
+ * costs two system calls. It is too low if closed descriptors have left gaps in the numbering. */
 #include "node/machine.h"
 
 #include <fcntl.h>
@@ -49,8 +49,8 @@ void machine_vitals(const struct machine *m, struct cluster_vitals *v)
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0) {
         v->files_max = limit.rlim_cur;
     }
-    /* open() returns the lowest free descriptor, which estimates how many are in use. If it failed,
-     * no descriptor is free. */
+    /* open() returns the lowest free descriptor, so `fd` estimates the number of descriptors in
+     * use. If open() failed, assume that all are in use. */
     v->files = fd >= 0 ? (uint64_t)fd : v->files_max;
     if (fd >= 0) {
         (void)close(fd);

@@ -11,8 +11,8 @@
  * 5. Wait for the remaining background jobs, and free everything.
  *
  * A fatal error, such as a disk failure, causes the same shutdown without the leadership transfer.
- * A second signal or the STOP_MS deadline ends the process immediately, which loses no acknowledged
- * write. */
+ * A second signal or the STOP_MS deadline ends the process immediately. Even then, no acknowledged
+ * write is lost. */
 #define LOG_MODULE "node"
 #include "node/node.h"
 
@@ -71,6 +71,7 @@ struct node {
 
 /* ---- Stopping ------------------------------------------------------------------------- */
 
+/* Marks the shutdown as ended, and makes uv_run() return. */
 static void end_loop(struct node *n)
 {
     n->ended = true;
@@ -95,8 +96,8 @@ static void cluster_stopped(void *arg)
     env_uv_when_idle(n->env, jobs_ended, n);
 }
 
-/* Continues the shutdown once the scripts have halted: stops the purge, the webhooks and the
- * cluster. */
+/* Continues the shutdown once the scripts have halted: stops the purging of erased personal data,
+ * the webhooks and the cluster. */
 static void scripts_halted(void *arg)
 {
     struct node *n = arg;
@@ -193,8 +194,12 @@ static void begin_stop(struct node *n)
  * unless the signal was sent because the node's terminal was closed. */
 static bool is_reload_signal(const struct node *n, int number)
 {
+    if (number != SIGHUP) {
+        return false;
+    }
     /* The terminal was closed if standard input was a terminal at startup and no longer is. */
-    return number == SIGHUP && !(n->had_terminal && isatty(STDIN_FILENO) != 1);
+    bool terminal_closed = n->had_terminal && isatty(STDIN_FILENO) != 1;
+    return !terminal_closed;
 }
 
 /* Describes, for the log, the signal that stops the node. */
@@ -207,8 +212,8 @@ static const char *signal_text(int number)
     }
 }
 
-/* Reloads the profile, the scripts and the certificate on a reload signal, and stops the node on
- * any other. */
+/* Handles a signal. A reload signal (normally SIGHUP) reloads the profile, the scripts and the
+ * certificate. Any other signal stops the node. */
 static void on_signal(uv_signal_t *handle, int number)
 {
     struct node *n = handle->data;
@@ -229,8 +234,9 @@ static void on_signal(uv_signal_t *handle, int number)
     begin_stop(n);
 }
 
-/* Starts the shutdown after the first fatal error that requires the process to exit
- * (`stop_process`). The cluster has already logged the error. */
+/* Handles a fatal error, which the cluster has already logged. If `stop_process` is true, the
+ * process must exit, so this records the error and starts the shutdown. Only the first such error
+ * is recorded. */
 static void on_fatal(void *arg, const struct error *e, bool stop_process)
 {
     struct node *n = arg;
@@ -252,15 +258,16 @@ static const struct service_events node_events = { .role = on_role, .fatal = on_
 
 /* ---- Script hooks ---------------------------------------------------------------------------- */
 
-/* These callbacks pass the service's events to the scripts' hooks, because the script module may
- * not depend on the service module. */
+/* The fire_*_hook() callbacks pass the service's events to the scripts' hooks. They are in this
+ * file because the script module must not depend on the service module. */
 
 static void fire_role_hook(void *arg, int role, const char *leader, uint64_t term)
 {
     scripts_role(arg, role, leader, term);
 }
 
-/* Updates the plugins after a committed entry, and passes the entry to the scripts' hooks. */
+/* Updates the plugins after a committed entry, and passes the entry to the scripts' hooks. `mine`
+ * is true if this node proposed the entry. */
 static void fire_committed_hook(void *arg, uint64_t index, uint64_t term, struct span entry,
                                 bool mine)
 {
@@ -302,7 +309,8 @@ static const struct service_events script_events = {
 /* ---- Reloading ------------------------------------------------------------------------------- */
 
 /* Applies the secrets, users and limits of a reloaded profile. All steps that can fail come first,
- * so an error changes nothing. */
+ * so an error changes nothing. Connections whose account was removed or changed are closed, and
+ * *closed is set to their number. */
 static int apply_profile(void *arg, const struct config *next, size_t *closed, struct error *e)
 {
     struct node *n = arg;
@@ -320,7 +328,8 @@ static int apply_profile(void *arg, const struct config *next, size_t *closed, s
         access_free(users);
         return code;
     }
-    /* If the first secret differs from the running profile's, so does the CA derived from it. */
+    /* The cluster's TLS certificate authority is derived from the first secret, so tell the TLS
+     * module if the reload changes that secret. */
     if (n->tls != NULL &&
         !span_is(config_secret(next, 0), config_secret(scripts_profile(n->scripts), 0).data)) {
         tls_set_secret(n->tls, next->secrets[0]);
@@ -507,9 +516,11 @@ static void fill_vitals(void *arg, struct cluster_vitals *v)
     machine_vitals(&n->machine, v);
     service_vitals(n->service, v);
     purge_vitals(n->purge, v);
+    /* Each flag stands for a problem that the plugins have on this node. */
     v->policy_state |= scripts_plugin_flags(n->scripts);
     v->scripts_hash = scripts_hash(n->scripts);
     const struct config *profile = scripts_profile(n->scripts);
+    /* `alike_hash` covers the settings that must be the same on all nodes. */
     v->profile_hash = profile->alike_hash;
     v->users_hash = profile->users_hash;
     v->limits_hash = profile->limits_hash;
@@ -580,7 +591,8 @@ static int start_cluster(struct node *n, struct error *e)
     scripts_begin(n->scripts);
     scripts_update_plugins(n->scripts);
     listener_set_cluster(n->listener, n->cluster);
-    /* These errors go to n->failed, which node_run() returns after the shutdown. */
+    /* If one of the next two calls fails, this function still returns 0. The error is stored in
+     * n->failed, and node_run() returns it after the shutdown. */
     if (outgoing_attach(n->outgoing, n->cluster, &n->failed) != 0 ||
         start_purge(n, &n->failed) != 0) {
         log_error("%s", n->failed.message);
@@ -599,7 +611,8 @@ static void close_handle(uv_handle_t *handle, void *arg)
     }
 }
 
-/* Clears the node's pointer to the listener, which has closed after a failed start. */
+/* Clears n->listener once the listener has closed. Used for the cleanup after the node has failed
+ * to start. */
 static void forget_listener(void *arg)
 {
     struct node *n = arg;
@@ -616,14 +629,16 @@ static void close_node_handle(uv_handle_t *handle, void *arg)
     }
 }
 
-/* Runs the event loop after a failed start until all started work is done. A journal that is
- * closing, for example, has background jobs that still need the I/O environment. There are no peer
- * connections yet that could keep the loop running forever. */
+/* Cleans up after the node has failed to start. Closes the node's handles, and runs the event loop
+ * until the pending work is done. For example, a journal that is being closed has background jobs
+ * that still need the I/O environment. The loop is certain to end, because no connections to other
+ * nodes exist yet. */
 static void finish_jobs(struct node *n)
 {
     if (n->listener != NULL) {
         listener_close(n->listener, forget_listener, n);
     } else if (n->tls != NULL) {
+        /* listener_close() would also close the TLS state. Without a listener, do it here. */
         tls_close(n->tls, ignore_close, NULL);
     }
     if (n->loop_ready) {
@@ -672,8 +687,8 @@ static void node_free(struct node *n, bool clean)
     mem_free(n);
 }
 
-/* Logs that the node accepts only local clients because the profile has no secret, no users, or
- * neither. */
+/* Logs that the node accepts only local clients, and names what the profile lacks: a secret, users,
+ * or both. */
 static void log_local_only(const struct config *config)
 {
     bool has_users = config->users_count > 0;
@@ -718,7 +733,7 @@ int node_start(const struct node_options *o, struct node **out, struct error *e)
     code = code != 0 ? code : start_cluster(n, e);
     if (code != 0) {
         finish_jobs(n);
-        node_free(n, true);
+        node_free(n, true); /* `true` means that no background job is still running. */
         return code;
     }
     log_info("usher %s serves on %s, profile %s, data in %s", o->version, o->address,

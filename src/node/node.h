@@ -1,5 +1,6 @@
-/* A complete node: the event loop, env, store, policy, scripts, service, cluster and listener.
- * `usher node` and the C API (node/c_api.c) use it. */
+/* Runs a complete node, which consists of the event loop, the I/O environment, the store, the
+ * policy, the scripts, the service, the cluster and the listener. `usher node` and the C API
+ * (node/c_api.c) use this module. */
 #ifndef USHER_NODE_H
 #define USHER_NODE_H
 
@@ -16,12 +17,13 @@ struct node_options {
     const char *dir;             /* The data directory. */
     const char *version;
     bool found;    /* Create a new cluster once a majority of the nodes is up (--found). */
-    bool embedded; /* If true, signals and resource limits are left alone. */
-    const struct script_tap *tap; /* Receives the hook events. May be NULL. */
+    bool embedded; /* If true, the node handles no signals and changes no resource limits. */
+    /* Callbacks that pass the events of script hooks to an embedding program. May be NULL. */
+    const struct script_tap *tap;
 };
 
-/* Binds the address, opens the data directory and restores the state. On failure, nothing has been
- * changed and the error says what to do. */
+/* Starts a node: listens on o->address, opens the data directory and restores the stored state. A
+ * failed start changes nothing, and `e` then tells the operator how to fix the problem. */
 int node_start(const struct node_options *o, struct node **out, struct error *e);
 /* Runs the node until it stops. Returns 0 after SIGINT or SIGTERM, and the error code after a fatal
  * error. Frees the node in both cases. After a signal, it first transfers leadership and finishes

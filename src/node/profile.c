@@ -28,8 +28,10 @@ int profile_access(const struct config *config, const struct access *running, st
         const struct config_user *user = &config->users[i];
         int code = access_add(a, user->name, user->passwords[0], user->access,
                               (const char *const *)user->roles, e);
+        /* If access_add() failed, the next two calls are harmless, because `a` is freed below. */
         access_set_staff_role(a, user->name, user->staff_role);
         access_set_resends(a, user->name, user->resends_ms);
+        /* A user has a second password while the password is being changed. */
         if (code == 0 && user->passwords[1] != NULL) {
             code = access_add_password(a, user->name, user->passwords[1], e);
         }
@@ -79,7 +81,7 @@ static void put_address(char out[ADDRESS_BYTES_MAX + 8], const char *host, unsig
 
 /* Returns the HTTP addresses of the other nodes as a NULL-terminated array. All nodes use the same
  * profile, so this node can compute their addresses. `first_port` is the HTTP port of the first
- * node on each host. */
+ * node on each host. Returns NULL if memory runs out. */
 static char **peer_http_addresses(const struct config *config, const char *address,
                                   unsigned first_port)
 {
@@ -98,12 +100,13 @@ static char **peer_http_addresses(const struct config *config, const char *addre
     return all;
 }
 
-/* Computes this node's HTTP address, those of its peers, and the host names that it accepts. Nodes
- * on the same host use consecutive ports. */
+/* Fills `out` with this node's HTTP address, the HTTP addresses of its peers, and the names that
+ * this node accepts in a Host header. Nodes on the same host use consecutive ports, starting at the
+ * port of `web.listen`. If HTTP is off, `out` stays empty. */
 int profile_web(const struct config *config, const char *address, struct profile_web *out,
                 struct error *e)
 {
-    unsigned port, unused_port;
+    unsigned first_port, unused_port;
     size_t web_names_count = 0, count = 0;
     memset(out, 0, sizeof *out);
     if (config->web.listen == NULL) {
@@ -112,15 +115,15 @@ int profile_web(const struct config *config, const char *address, struct profile
     while (config->web.names[web_names_count] != NULL) {
         web_names_count++;
     }
-    char *host = host_of(config->web.listen, &port);
+    char *host = host_of(config->web.listen, &first_port);
     /* The 2 extra elements are for the host of `web.listen` and the terminating NULL. */
     out->names = mem_zalloc((web_names_count + config->nodes_count + 2) * sizeof *out->names);
     if (out->names == NULL) {
         mem_free(host);
         return error_set(e, ERR_NOMEM, "out of memory");
     }
-    out->others = peer_http_addresses(config, address, port);
-    port += earlier_nodes_on_host(config, address);
+    out->others = peer_http_addresses(config, address, first_port);
+    unsigned port = first_port + earlier_nodes_on_host(config, address);
     put_address(out->address, host, port);
     out->names[count++] = host;
     for (char **node = config->nodes; *node != NULL; node++) {
@@ -134,12 +137,13 @@ int profile_web(const struct config *config, const char *address, struct profile
                                      config->file, config->profile, port);
 }
 
-static void free_strings(char **all)
+/* Frees a NULL-terminated array and its strings. `strings` may be NULL. */
+static void free_strings(char **strings)
 {
-    for (char **one = all; one != NULL && *one != NULL; one++) {
-        mem_free(*one);
+    for (char **string = strings; string != NULL && *string != NULL; string++) {
+        mem_free(*string);
     }
-    mem_free(all);
+    mem_free(strings);
 }
 
 /* Frees the string lists of the profile's web settings. */
@@ -228,8 +232,8 @@ int profile_tls(const struct config *config, struct env *env, struct tls **out, 
 /* Checks that the profile's policy loads, using a temporary VM. */
 static int check_policy(const struct config *config, struct error *e)
 {
-    /* The random seed here and the policy version below are arbitrary, because this VM handles no
-     * requests. */
+    /* The random seed here and the policy version (1) passed to policy_load() are arbitrary,
+     * because this VM handles no requests. */
     struct policy_options o = { .seed = { 1, 2 }, .lua_dir = config->lua };
     struct buf bundle = BUF_INIT;
     struct registry *r = NULL;

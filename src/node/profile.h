@@ -27,18 +27,18 @@ struct profile_web {
     char **others; /* The peers' "host:port"; NULL-terminated. */
 };
 /* Computes the HTTP addresses for the node at `address`. Nodes on the same machine share the
- * profile's `web.listen`, so they use consecutive ports starting from that one. Call
+ * profile's `web.listen`, so they use consecutive ports, starting at the port in that setting. Call
  * profile_web_free() even after an error. */
 int profile_web(const struct config *config, const char *address, struct profile_web *out,
                 struct error *e);
 void profile_web_free(struct profile_web *web);
 
-/* Returns ERR_BADARG if the cluster issues its own TLS certificates and one of its secrets is too
- * short to derive a certificate authority from. Otherwise returns 0. */
+/* Returns ERR_BADARG if the cluster issues its own TLS certificates and a cluster secret is too
+ * short. The certificate authority is derived from the secret. Otherwise returns 0. */
 int profile_check_secrets(const struct config *config, struct error *e);
 /* Creates the TLS context for clients, or sets *out to NULL if the profile does not enable TLS. A
- * generated certificate covers the hosts of all nodes and the names in `web`. An error names the
- * configuration key. */
+ * generated certificate covers the hosts of all nodes and the host names in the settings
+ * `web.names` and `web.listen`. An error names the configuration key. */
 int profile_tls(const struct config *config, struct env *env, struct tls **out, struct error *e);
 
 #endif

@@ -1,9 +1,12 @@
-/* A purge removes erased personal data from a node's files. To request one, lua/engine/erasures.lua
- * stores the current log index under a key of the replicated state. Each node compares that index
- * with the one in its file `purged`. If the request is newer, the node purges the log, the recorded
- * rejections and the webhook backlog, and only then updates the file. A node that was down or
- * crashed midway therefore catches up without a message from another node. Failures are logged and
- * retried. */
+/* A purge removes erased personal data from a node's files.
+ *
+ * To request a purge, lua/engine/erasures.lua stores the current log index under a key of the
+ * replicated state. Each node keeps the index of its last completed purge in the file `purged`. If
+ * the requested index is higher, the node deletes its old log entries, snapshots and records of
+ * rejected requests, and removes the erased data from its webhook files.
+ *
+ * The node updates the file `purged` last. A node that was down, or that crashed during a purge,
+ * therefore catches up without a message from another node. Failures are logged and retried. */
 #define LOG_MODULE "purge"
 #include "node/purge.h"
 
@@ -27,14 +30,14 @@ struct purge {
     struct purge_options o;
     struct env_timer *timer;
     bool stopped;
-    /* The log index of the last completed purge of erased personal data, and the number of files
-     * that this purge left in place. */
+    /* `purged` is the log index of the last completed purge (removal of erased personal data).
+     * `kept_files` is the number of files, such as backups, that the purge left in place. */
     uint64_t purged, kept_files;
     /* The members below belong to the background job while that job is running. */
     struct env_job job;
     uint64_t index;     /* The index of the log entry that requested the running purge. */
     const char *folder; /* The folder that is being listed. */
-    uint64_t found;
+    uint64_t found;     /* The number of files that the running purge leaves in place. */
     struct buf listing; /* A JSON list of the paths that the purge leaves in place. */
     int code;
     struct error error;
@@ -72,17 +75,19 @@ static void visit_folder(struct purge *p, const char *parent, const char *name, 
     (void)snprintf(folder, sizeof folder, "%s/%s", parent, name);
     p->folder = folder;
     int code = p->code == 0 ? env->ops->list_dir(env, folder, visit, p, &p->error) : p->code;
-    /* `visit` stores its own errors in p->code. After deleting files, sync the folder. */
+    /* If `visit` deleted files, sync the folder to make the deletions durable. Skip the sync if
+     * list_dir() failed (`code`) or `visit` failed (p->code). */
     if (code == 0 && p->code == 0 && visit == remove_from_folder) {
         code = env->ops->sync_dir(env, folder, &p->error);
     }
-    /* Keep the first error. */
+    /* Store `code` in p->code, unless that already holds an error or the folder is just missing. */
     p->code = p->code != 0 || code == ERR_NOTFOUND ? p->code : code;
     p->folder = NULL;
 }
 
-/* Records the completed purge in the file `purged`. The file needs no sync, because if it is lost,
- * the purge simply runs again. */
+/* Records the completed purge in the file `purged`, as two numbers: its log index and the number of
+ * files that it left in place. The file needs no sync, because if it is lost, the purge simply runs
+ * again. */
 static int write_outcome(struct purge *p)
 {
     const struct env_ops *ops = p->o.env->ops;
@@ -98,9 +103,10 @@ static int write_outcome(struct purge *p)
     return code;
 }
 
-/* Finishes a purge of erased personal data, and records that it is complete. Also lists the files
- * that the purge leaves in place, for the operator to check: backups, the log archive and files
- * written by scripts. */
+/* Runs the last step of a purge of erased personal data, and records on disk that the purge is
+ * complete. A purge does not touch backups, the log archive or files written by scripts. These
+ * files are listed in p->listing and counted in p->found, so that the operator can check them. Any
+ * error is stored in p->code. */
 static void run_finish(struct env_job *job)
 {
     struct purge *p = job->arg;
@@ -124,8 +130,9 @@ static void run_finish(struct env_job *job)
 
 /* ---- On the event loop ----------------------------------------------------------------------- */
 
-/* Handles the end of a purge's last background job: records and logs the outcome, and schedules the
- * next check for a requested purge, or a retry. */
+/* Runs on the event loop after the last step of a purge, and logs the outcome. After a success,
+ * records the purge's log index and the number of files left in place (p->found). Then restarts the
+ * timer, to check for the next purge request or to retry a failed purge. */
 static void on_finished(struct env_job *job)
 {
     struct purge *p = job->arg;
@@ -155,8 +162,9 @@ static uint64_t requested_index(const struct purge *p)
     return found && text_int64(value, &index) && index > 0 ? (uint64_t)index : 0;
 }
 
-/* Does the next step of the requested purge of erased personal data, unless this node has completed
- * that purge. */
+/* Checks for a new request to purge erased personal data, and advances that purge by one step. The
+ * cluster, the service and the webhooks each purge their own files. Their *_purge() functions must
+ * be called repeatedly, and return true when they are done. */
 static void on_timer(void *arg)
 {
     struct purge *p = arg;
@@ -165,7 +173,7 @@ static void on_timer(void *arg)
         p->o.env->ops->timer_start(p->timer, IDLE_MS);
     } else if (cluster_purge(p->o.cluster, index) && service_purge(p->o.service, index) &&
                outgoing_purge(p->o.outgoing, index)) {
-        /* Each of these calls does one step, and returns true once its own files are purged. */
+        /* The cluster, the service and the webhooks are done. Finish in a background job. */
         p->index = index;
         p->job = (struct env_job){ .run = run_finish, .done = on_finished, .arg = p };
         p->o.env->ops->job(p->o.env, &p->job);
@@ -174,8 +182,9 @@ static void on_timer(void *arg)
     }
 }
 
-/* Reads the log index of the last completed purge from the file `purged`. If that file is missing
- * or incomplete, the purge is repeated. */
+/* Reads two numbers from the file `purged`: the log index of the last completed purge, and the
+ * number of files that it left in place. If the file is missing or incomplete, p->purged becomes 0,
+ * so the purge is repeated. */
 static void read_outcome(struct purge *p)
 {
     const struct env_ops *ops = p->o.env->ops;

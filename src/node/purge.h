@@ -1,4 +1,5 @@
-/* Carries out purges on this node, which remove erased personal data from its files. */
+/* Removes personal data from this node's files after that data has been erased from the replicated
+ * state. This removal is called a purge. */
 #ifndef USHER_NODE_PURGE_H
 #define USHER_NODE_PURGE_H
 
