@@ -7,7 +7,7 @@
 const SVG = "http://www.w3.org/2000/svg";
 
 /** Sets attributes on an element. Names that start with "on" add event listeners. The values undefined, null and false
- * are skipped, and true sets an empty attribute.
+ * are skipped, and true sets an empty attribute. The name "value" sets the DOM property instead of the attribute.
  * @param {Element} element @param {Record<string, any>} attributes */
 function setAttributes(element, attributes) {
     for (const [name, value] of Object.entries(attributes)) {

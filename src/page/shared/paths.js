@@ -11,9 +11,10 @@ export const publicPath = (path) => ROOT + path;
 /** Returns the URL of the QR image for a ticket's admission code. @param {string} code */
 export const ticketImage = (code) => publicPath(`/t/${encodeURIComponent(code)}/qr.svg`);
 
-/** Converts a path in the browser to the path on the node. It removes any trailing slash, and the prefix ROOT under
- * which a proxy publishes the pages.
+/** Converts a path in the browser to the path on the node. It removes the reverse proxy's prefix (ROOT), if present,
+ * and a trailing slash.
  * @param {string} [path] */
 export function nodePath(path = location.pathname) {
-    return (`${path}/`.startsWith(`${ROOT}/`) ? path.slice(ROOT.length) : path).replace(/\/$/, "");
+    const hasPrefix = `${path}/`.startsWith(`${ROOT}/`);
+    return (hasPrefix ? path.slice(ROOT.length) : path).replace(/\/$/, "");
 }

@@ -53,8 +53,9 @@ async function loadSettings() {
     return json ? JSON.parse(json) : request("GET", "/shop/settings").catch(() => ({ name: null }));
 }
 
-/** Returns a function that loads the messages for a language code from `folder`. If the messages of the page's language
- * are bundled with this script, the function returns those instead.
+/** Returns a function that takes a language code and imports that language's messages from `folder`. If this script
+ * already contains the messages for the page's language, the function imports nothing and returns those messages,
+ * whatever the code.
  * @param {string} folder */
 const wordsIn = (folder) => async (/** @type {string} */ code) => {
     const bundled = bundledWords[language()];

@@ -1,6 +1,6 @@
-/* Staff login. If the profile has no users, requests from the node's own machine have admin access and need no login. Otherwise
- * every request carries a username and password, or an API key. The login lasts until the tab is closed, or until 5 a.m. on a
- * device in check-in mode. */
+/* Staff login. If the server's configuration defines no users, requests from the server's own machine have admin access
+ * and need no login. Otherwise every request carries a username and password, or an API key. The login lasts until the
+ * tab is closed, or until 5 a.m. on a device that checks tickets at the door. */
 import { request, setLogin } from "../shared/api.js";
 import { h } from "../shared/dom.js";
 import { publicPath } from "../shared/paths.js";
@@ -76,8 +76,8 @@ export const storedLogin = () => tabStore.getItem(LOGIN_KEY) ?? loadCheckInSessi
  * @param {string} key */
 export const loginLink = (key) => `${location.origin}${publicPath("/staff")}#key=${key}`;
 
-/** If the page was opened with a login link, makes its key the login of this tab and removes it from the address bar.
- * Returns whether there was a key. */
+/** Logs this tab in with the API key in the URL's fragment (#key=...), and removes the key from the address bar.
+ * Returns whether the URL had a key. */
 export function adoptLinkedKey() {
     const key = /^#key=(usher_[\w-]+)$/.exec(location.hash)?.[1];
     if (!key) return false;
@@ -98,7 +98,8 @@ export async function currentUser() {
             return user;
         }
     }
-    // There is no valid login. A node without users grants access to requests from its own machine.
+    // There is no valid login, so try without one. A server that has no users configured accepts such requests from
+    // its own machine.
     const user = await request("POST", "/v1/whoami", {});
     return isStaff(user) ? user : null;
 }

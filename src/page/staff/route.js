@@ -38,7 +38,9 @@ function submit(event) {
 /** Returns whether a URL belongs to a plugin's routes on this node. @param {URL} url */
 const isPluginUrl = (url) => url.origin === location.origin && url.pathname.startsWith(publicPath("/x/"));
 
-/** Requests a plugin's URL with the staff login's Authorization header, and displays the response.
+/** Requests a plugin's URL with the staff login's Authorization header, and displays the response. HTML replaces the
+ * page, plain text and JSON are shown as text, and attachments and other types are downloaded. If the login is missing
+ * or invalid, the login form is shown.
  * @param {string} url @param {RequestInit} [init] */
 async function open(url, init) {
     const login = storedLogin();
@@ -55,10 +57,10 @@ async function open(url, init) {
         // Unlike innerHTML, document.write() runs the scripts in the plugin's page.
         document.write(html);
         document.close();
-        // document.open() removed all listeners. The page's forms must also be sent with the login.
+        // Restore the listener that adds the staff login to form submissions. document.open() has removed it.
         return window.addEventListener("submit", submit);
     }
-    if (response.status === 204) return undefined;
+    if (response.status === 204) return undefined; // "No Content" leaves the page as it is.
     if (!/^text\/plain|json/.test(type)) return download(response);
     const text = document.createElement("pre");
     text.textContent = await response.text();

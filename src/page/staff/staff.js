@@ -16,7 +16,8 @@ import { NAV_LINKS, routeOf } from "./routes.js";
 /** @typedef {import("./login.js").User} User */
 /** The argument of a view's open() function. `params` holds the path segments that the route captured.
  * @typedef {{ params: string[], query: URLSearchParams, user: User, venue: string }} Context */
-/** An open view. `close` stops its timers and streams. While `unsaved` returns true, leaving the view needs a confirmation.
+/** An open view. `close` stops its timers and streams. While `unsaved` returns true, leaving the view needs a
+ * confirmation. If `wide` is true, the view uses the full width of the window.
  * @typedef {{ title: string, element: HTMLElement, close?: () => void, unsaved?: () => boolean, wide?: boolean }} View */
 
 const t = useWords("common");
@@ -27,9 +28,11 @@ let generation = 0;
 /** The history entry of the current view, which is restored if the user decides to stay in that view. */
 let shown = { address: location.href, state: history.state };
 
-/** Returns the navigation links to the views that the user may open. Element 2 of a route is the command that the user
- * must be allowed to run. */
-const permittedLinks = () => NAV_LINKS.filter(([path]) => can(routeOf(path)?.[2] ?? ""));
+/** Returns the navigation links to the views that the user may open. */
+const permittedLinks = () => NAV_LINKS.filter(([path]) => {
+    const [, , requiredCommand] = routeOf(path) ?? [];
+    return can(requiredCommand ?? "");
+});
 
 /** Returns a view that consists of a message and a link to the start page. @param {string} title @param {Node} [content] */
 function messageView(title, content = h("h1", null, title)) {
@@ -60,6 +63,7 @@ function topBar(user, venue) {
     const links = permittedLinks().map(([href, key]) => h("a", { href: publicPath(href) }, t(key)));
     const nav = h("nav", { "aria-label": t("box-office") }, links);
     void addPluginLinks(nav);
+    // The user name is empty if no login is needed. For an API key, it is "key:NAME".
     const logOutButton = user.name
         && h("button", { class: "quiet", onclick: logOut }, t("log-out", { name: user.name.replace(/^key:/, "") }));
     const connectionWarning = h("p", { class: "trouble", role: "status", hidden: true }, t("connection-lost"));
@@ -97,9 +101,9 @@ async function openCurrentView(user, venue) {
     return module[opener]({ params, query: new URLSearchParams(location.search), user, venue });
 }
 
-/** Returns whether the browser's URL differs from the current view's URL in the fragment only. It returns false if the
- * two are identical. */
-const isSameView = () => location.href !== shown.address && location.href.split("#")[0] === shown.address.split("#")[0];
+/** Returns true if the browser's URL has a different #fragment than the current view's URL, but is otherwise equal. */
+const isFragmentChange = () =>
+    location.href !== shown.address && location.href.split("#")[0] === shown.address.split("#")[0];
 
 /** Returns whether the current view may be replaced. If it has unsaved changes, the user is asked to confirm. The
  * browser's URL has already changed at this point, so the old URL is restored while the dialog is open. */
@@ -119,7 +123,8 @@ async function mayLeave() {
  * moved. */
 async function show(user, venue, first) {
     if (!await mayLeave()) return;
-    const started = ++generation;
+    const ownGeneration = ++generation;
+    // A user who may not open the start page is sent to the first view that they may open.
     const home = permittedLinks()[0]?.[0];
     if (nodePath() === "/staff" && home && home !== "/staff") history.replaceState(null, "", publicPath(home));
     highlightNavLink();
@@ -131,7 +136,7 @@ async function show(user, venue, first) {
     } catch (error) {
         view = messageView(t("error"), errorBox(error));
     }
-    if (started !== generation) {
+    if (ownGeneration !== generation) { // A later call has started in the meantime.
         view.close?.();
         return;
     }
@@ -179,7 +184,9 @@ async function start() {
     document.addEventListener("click", handleLinkClick);
     // A link to a fragment, such as the skip link, also fires popstate, but the view must not be replaced in that case.
     // The page's own navigation fires a synthetic popstate event (isTrusted is false), which always replaces the view.
-    window.addEventListener("popstate", (event) => (event.isTrusted && isSameView()) || show(user, venue, false));
+    window.addEventListener("popstate", (event) => {
+        if (!(event.isTrusted && isFragmentChange())) void show(user, venue, false);
+    });
     window.addEventListener("beforeunload", (event) => { if (current?.unsaved?.()) event.preventDefault(); });
     await show(user, venue, true);
 }

@@ -41,7 +41,7 @@ function categoriesByPrice(layout, prices) {
     return [...used].sort((a, b) => (priceOf(prices, b) ?? 0) - (priceOf(prices, a) ?? 0));
 }
 
-/** Tracks which seats of an event are taken and how many places are left, as updates arrive. */
+/** Tracks which seats of an event are taken and how many tickets are left, as updates arrive. */
 class Availability {
     /** @type {Map<string, string>} */
     taken = new Map();
@@ -202,7 +202,8 @@ class EventPage {
         parent.append(this.notice.element);
     }
 
-    /** Adds places to the selection. Resolves to true if those places are now held. @param {Place[]} places */
+    /** Adds seats or standing tickets to the basket. Resolves to true if all of them are now held.
+     * @param {Place[]} places */
     async addPlaces(places) {
         if (!this.notice.element.isConnected) this.#moveNotice(this.mapBox);
         const selection = this.basket.selection();
@@ -238,7 +239,8 @@ class EventPage {
         }, forPresale));
     }
 
-    /** Applies the buyer's codes to the basket. During a presale, the codes are checked even if the basket is empty. */
+    /** Applies the buyer's presale and discount codes to the basket. During a presale, the codes are checked even if
+     * the basket is empty. */
     async applyCodes() {
         if (!this.sale.isPresale() || this.basket.selection().length > 0) return this.basket.applyCodes();
         await checkPresaleCodes(this.id);
@@ -265,7 +267,8 @@ class EventPage {
         this.panel.focus();
     }
 
-    /** Reports that the hold has expired, and offers to hold the same places again. @param {Place[]} places */
+    /** Tells the buyer that their hold has expired, and offers to hold the same seats or standing tickets again.
+     * @param {Place[]} places */
     #showExpired(places) {
         const note = this.#expiredNote;
         fill(note, h("p", null, translate("hold-ended")), h("button", { type: "button", class: "primary", onclick: () => {
@@ -300,8 +303,8 @@ class EventPage {
         if (!basket.isPending()) this.#reportOrder(labels);
     }
 
-    /** Reports the held order to screen readers and to the embedding site, and makes the buyer's private link point to
-     * that order.
+    /** Reports the basket's order to screen readers and to the site that embeds the shop. Also updates the link with
+     * which the buyer can open the order on another device.
      * @param {string[]} labels The selected seats. */
     #reportOrder(labels) {
         const order = this.basket.order();
@@ -321,6 +324,8 @@ class EventPage {
     }
 
     /** Announces that another customer took a seat, if that seat is in the row that has the keyboard focus.
+     * Nothing is announced if the buyer may have caused the change: the seat is in the basket, or the basket is being
+     * updated.
      * @param {string} label */
     #announceTaken(label) {
         if (this.basket.isPending() || this.basket.selection().some((place) => place.seat === label)) return;
@@ -341,7 +346,7 @@ class EventPage {
         }, 400);
     }
 
-    /** Shows changes from the event's stream. @param {Change[]} changes */
+    /** Updates the page with the changes in availability that the server has pushed. @param {Change[]} changes */
     applyChanges(changes) {
         /** @type {Record<string, string>} */
         const states = {};
@@ -380,14 +385,15 @@ async function fetchHolds(id) {
  * @param {EventPage} page */
 function refreshWhenVisible({ id, basket }) {
     document.addEventListener("visibilitychange", async () => {
-        const before = basket.order(), holds = !document.hidden && await fetchHolds(id).catch(() => null);
+        const orderBeforeFetch = basket.order();
+        const holds = !document.hidden && await fetchHolds(id).catch(() => null);
         // Ignore the response if the buyer has changed the basket in the meantime.
-        if (holds && !basket.isPending() && basket.order() === before) basket.adopt(holds.basket);
+        if (holds && !basket.isPending() && basket.order() === orderBeforeFetch) basket.adopt(holds.basket);
     });
 }
 
-/** Reloads the page if a request is rejected because the event has been given a waiting room in the meantime. A buyer
- * with a hold stays on the page.
+/** Handles a waiting room that is added to the event while this page is open. When the waiting room rejects a request
+ * for seats, the page reloads and so shows that room. It does not reload if the buyer has seats on hold.
  * @param {string} path The event's path. @param {Basket} basket */
 function reloadForWaitingRoom(path, basket) {
     onQueueRejection(async () => {
@@ -404,7 +410,7 @@ export async function showEvent(main, settings, id) {
     let event = await request("GET", path);
     const title = [titleOf(event), settings.name].filter(Boolean).join(" · ");
     document.title = title;
-    // waitForTurn() resolves to a function that shows the visitor's remaining time on the event's page.
+    // `addPass` is a function that adds a countdown to the page, showing how long the visitor may select seats.
     const addPass = event.waiting_room && await (await import("../room/room.js")).waitForTurn(main, settings, event);
     if (addPass) event = await request("GET", path); // The counts have changed during the wait.
     const loadingLayout = fetchLayout(path);
@@ -419,9 +425,12 @@ export async function showEvent(main, settings, id) {
     follow(path, seats.index, { changed: (changes) => page.applyChanges(changes), replaced: (all) => page.replaceSeats(all),
         removed: () => location.reload() }, seats.decoder);
     const production = performance?.production;
-    // Add a note for each hold that is being paid for, and for each hold at another date of this production.
-    const notes = await Promise.all([...holds?.beingPaid.map(pendingNote) ?? [], ...holds?.elsewhere.map((order) =>
-        production ? otherDateNote(order, production, (places) => page.addPlaces(places)) : null) ?? []]);
+    // Show a note for each of the buyer's holds that is not in the basket: those with a payment in progress, and those
+    // at other performances of this production.
+    const paymentNotes = holds?.beingPaid.map(pendingNote) ?? [];
+    const otherDateNotes = holds?.elsewhere.map((order) =>
+        production ? otherDateNote(order, production, (places) => page.addPlaces(places)) : null) ?? [];
+    const notes = await Promise.all([...paymentNotes, ...otherDateNotes]);
     page.notes.append(...notes.flatMap((note) => note ?? []));
     fill(main, page.element);
     page.basket.adopt(holds?.basket ?? null);

@@ -14,13 +14,15 @@ import { categoryName, priceOf, productionPath, timeOf, titleOf } from "../what.
 function dateChoice(production, current) {
     async function open() {
         const body = h("div", { class: "date-dialog-body" });
-        const dialog = h("dialog", { class: "date-dialog", "aria-labelledby": "date-dialog", onclose: () => dialog.remove(),
-            // A click on the backdrop has the dialog itself as its target.
-            onclick: (/** @type {Event} */ click) => { if (click.target === dialog) dialog.close(); } },
-        h("div", { class: "date-dialog-head" }, h("h2", { id: "date-dialog" }, translate("choose-date")),
-            h("button", { type: "button", class: "quiet", "aria-label": translate("close"), onclick: () => dialog.close() },
-                "×")),
-        body);
+        const head = h("div", { class: "date-dialog-head" }, h("h2", { id: "date-dialog" }, translate("choose-date")),
+            h("button", { type: "button", class: "quiet", "aria-label": translate("close"),
+                onclick: () => dialog.close() }, "×"));
+        /** Closes the dialog after a click on its backdrop. Such a click has the dialog itself as its target.
+         * @param {Event} click */
+        function closeOnBackdrop(click) { if (click.target === dialog) dialog.close(); }
+        /** @type {HTMLDialogElement} */
+        const dialog = h("dialog", { class: "date-dialog", "aria-labelledby": "date-dialog",
+            onclose: () => dialog.remove(), onclick: closeOnBackdrop }, head, body);
         document.body.append(dialog);
         dialog.showModal();
         fill(body, await new DateList({ production, current, heading: "h3" }).load().then((list) => list.element,
@@ -46,7 +48,7 @@ export function heading(event, performance) {
  * fees.
  * @param {Prices|undefined} prices */
 function feeNote(prices) {
-    // Find the full-price tickets (type null) whose total is higher than their base price.
+    // Find the full-price tickets (type null) that have fees. `all_in` is the price including fees.
     const withFees = prices?.prices.filter((one) => one.type === null && (one.all_in ?? one.price) > one.price) ?? [];
     if (withFees.length === 0) return null;
     const amount = (/** @type {number} */ minor) => money(minor, prices?.currency);
@@ -61,12 +63,15 @@ function feeNote(prices) {
  * it also explains the wheelchair symbol.
  * @param {ShopEvent} event @param {string[]} categories @param {boolean} accessible */
 export function legend(event, categories, accessible) {
-    return [h("ul", { class: "legend" }, categories.map((category, i) => {
+    const categoryItems = categories.map((category, i) => {
         const price = priceOf(event.prices, category);
         // The style sheet defines eight category colors, c0 to c7.
         return h("li", null, h("i", { class: `swatch c${i % 8}` }), categoryName(category),
             price ? h("strong", null, ` ${money(price, event.prices?.currency)}`) : null);
-    }), h("li", null, h("i", { class: "swatch taken" }), translate("taken")),
-    accessible && h("li", null, h("i", { class: "swatch wheelchair" }, "♿\ufe0e"), translate("accessible"))),
-    feeNote(event.prices)];
+    });
+    const takenItem = h("li", null, h("i", { class: "swatch taken" }), translate("taken"));
+    // U+FE0E makes the browser draw the symbol as text instead of as an emoji.
+    const wheelchairItem = accessible
+        && h("li", null, h("i", { class: "swatch wheelchair" }, "♿\ufe0e"), translate("accessible"));
+    return [h("ul", { class: "legend" }, categoryItems, takenItem, wheelchairItem), feeNote(event.prices)];
 }

@@ -15,6 +15,7 @@ import { errorMessage } from "./notice.js";
  * @typedef {{ count: number, category?: string, mailed?: boolean }} Criteria */
 
 const STORAGE_KEY = "usher-waits";
+const DEFAULT_SEAT_COUNT = 2;
 
 /** Returns the buyer's waiting list requests by event ID. They are kept in localStorage so that they survive a reload.
  * @returns {Record<string, Criteria>} */
@@ -35,6 +36,7 @@ function saveRequest(event, criteria) {
  * @param {string} event @param {string[]} categories @param {(order: import("../what.js").Order) => void} offered */
 export function createWaiting(event, categories, offered) {
     const element = h("section", { class: "waiting stack", "aria-labelledby": "waiting" });
+    // The form has an email field only if the server provides a route that registers the buyer's address.
     const addressRoute = featureRoute("waiting_route"), email = addressRoute ? emailField() : null;
     if (email) email.input.required = false;
 
@@ -45,7 +47,7 @@ export function createWaiting(event, categories, offered) {
             // Register the email address before joining, because seats may be offered immediately.
             if (address && addressRoute) await request("POST", addressRoute, { event, email: address, language: language() });
             const response = await requestSeats("wait", { event, count: criteria.count, category: criteria.category });
-            // `place` is the buyer's position on the list. It is absent if the buyer is not waiting.
+            // `response.place` is the buyer's position on the waiting list. It is absent if they are not on the list.
             saveRequest(event, response.place ? criteria : null);
             if (response.order) return offered(response);
             if (!response.place) return showForm();
@@ -55,7 +57,9 @@ export function createWaiting(event, categories, offered) {
             announce(translate("in-line", { place: response.place }));
         } catch (error) {
             if (!(error instanceof Problem)) throw error;
-            if (error.rule === "queue") saveRequest(event, null); // The buyer must pass the waiting room first.
+            // The rule "queue" rejects a buyer whom the event's waiting room has not admitted. Such a buyer cannot join
+            // the waiting list, so forget the saved request.
+            if (error.rule === "queue") saveRequest(event, null);
             showForm(errorMessage(error, (label) => label));
         }
     }
@@ -66,13 +70,13 @@ export function createWaiting(event, categories, offered) {
     }
     /** Shows the form for joining the list, with an optional error message. @param {string} [errorText] */
     function showForm(errorText) {
-        const count = stepper(translate("seats"), "", 2);
+        const count = stepper(translate("seats"), "", DEFAULT_SEAT_COUNT);
         const categorySelect = h("select", null, h("option", { value: "" }, translate("anywhere")),
             categories.map((category) => h("option", { value: category }, categoryName(category))));
         function submit() {
             const address = email?.read();
-            // validate() returns a truthy value if the address is invalid.
-            if (address && email?.validate()) return email.input.focus();
+            const isAddressInvalid = address && email?.validate();
+            if (isAddressInvalid) return email?.input.focus();
             return join({ count: count.value(), category: categorySelect.value || undefined, mailed: Boolean(address) }, address);
         }
         fill(element, h("h2", { id: "waiting" }, translate("sold-out")), h("p", null, translate("waiting-text")), count.element,

@@ -1,6 +1,6 @@
 /* The page of one order. It shows the checkout while the order is held, the payment's status while a payment is in
- * progress, and the ticket once the order is booked. Anyone with the URL can view the order. Changing it requires the
- * buyer's cookie, or the guest key from the buyer's private link. */
+ * progress, and the ticket once the order is booked. Anyone with the URL can view the order. Only the buyer can
+ * change it. A cookie identifies the buyer. In another browser, a secret in the URL (the "guest key") does so. */
 import { Problem, request } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { translate } from "../../shared/text.js";
@@ -50,10 +50,11 @@ async function orderList(ids) {
 
 /** Renders an order as the checkout, a pending payment, its tickets or a status message, depending on its state. */
 class OrderPage {
-    /** Whether an embedded shop opened this page only to redirect the buyer to the payment page. */
+    /** True if this page should only redirect the buyer to the payment page. A shop that is embedded in another site
+     * opens the page for that purpose. */
     isOnWayToPay = false;
-    /** True if the payment attempt that has just ended is being refunded. The page must remember this, because the node
-     * reports only the order's latest attempt, which may be a different one. */
+    /** True if the payment that the buyer has just made could not be used and is being refunded. Fetching the order
+     * again may not reveal this, because the server reports only the latest of the order's payment attempts. */
     #sawReturn = false;
 
     /** @param {HTMLElement} main @param {Settings} settings @param {string} id */
@@ -167,20 +168,23 @@ function openOrderPage(main, settings, id) {
 export async function showOrder(main, settings, id) {
     if (redirectToDoor(id)) return;
     const page = openOrderPage(main, settings, id);
-    // An embedded shop opens this URL, with the guest key as its fragment, on the way to a payment page.
+    // A shop that is embedded in another site sends the buyer here before the payment page. The URL's fragment then
+    // holds the guest key, a secret that identifies the buyer.
     page.isOnWayToPay = location.search === PAY_QUERY && location.hash !== "";
     await adoptGuestKey();
     await page.show();
     page.isOnWayToPay = false;
 }
 
-/** Renders the outcome of a payment for a buyer who returns from the provider.
+/** Renders the outcome of a payment for a buyer who returns from the payment provider's site.
  * @param {HTMLElement} main @param {Settings} settings @param {import("../payment/attempts.js").AttemptId} id */
 export async function showReturn(main, settings, id) {
     const attempt = await fetchAttempt(id).catch((error) => {
         if (!(error instanceof Problem && error.code === "NOTFOUND")) throw error;
     });
-    if (!attempt) { // A bank's app may return the buyer to another browser, which lacks the cookie.
+    if (!attempt) {
+        // A banking app may send the buyer back in a different browser. That browser lacks the cookie that identifies
+        // the buyer, so the server does not find the payment.
         fill(main, h("section", { class: "middle stack" }, h("h1", null, translate("payment-elsewhere")),
             h("p", { class: "soft" }, translate("payment-elsewhere-text")),
             h("a", { class: "button", href: publicPath("/") }, translate("all-events"))));

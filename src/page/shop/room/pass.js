@@ -10,9 +10,9 @@ import { createProof } from "./proof.js";
 
 const WARN_MS = 60000;
 
-/** Shows an admitted visitor's pass on the event's page, and announces the turn. When the pass has expired, the
- * page reloads and so returns to the waiting room. It does not reload while the buyer has a hold to pay for, or is on
- * the waiting list of a sold-out event.
+/** Tells a visitor whom the waiting room has admitted that it is their turn, and shows a countdown of the time that
+ * they have left to select seats (their "pass"). When the time is up, the page reloads and so returns to the waiting
+ * room. It does not reload while the visitor has seats on hold, or is on the waiting list of a sold-out event.
  * @param {import("./visit.js").Visit} visit
  * @param {{ notes: HTMLElement, element: HTMLElement, basket: import("../event/basket.js").Basket,
  *   availability: { free: number } }} page */
@@ -40,14 +40,17 @@ export function showPass(visit, { notes, element, basket, availability }) {
         if (!basket.order() && !basket.isPending() && !waitsForSeats()) {
             clearInterval(timer);
             location.reload();
-        } else if (basket.order() && !clock.hidden) { // Hiding the clock makes this branch run only once.
+        } else if (basket.order() && !clock.hidden) {
+            // Tell the buyer only once that the time is up. On later ticks, the clock is already hidden.
             clock.hidden = true;
             text.textContent = translate("room-pass-ended");
             announce(text.textContent, "assertive");
         }
     }
     const timer = setInterval(tick, 1000);
-    onQueueRejection(() => visit.place().catch(() => { /* The page already shows the rejection. */ }));
+    // If the server rejects a request because it is not the visitor's turn, fetch the visitor's status again. A failure
+    // of that fetch is ignored, because the page already shows an error for the rejected request.
+    onQueueRejection(() => visit.place().catch(() => {}));
     notes.prepend(note);
     element.querySelector(".side")?.append(createProof(visit).element);
     tick();

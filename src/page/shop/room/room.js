@@ -1,7 +1,8 @@
-/* The waiting room, which a visitor without a pass sees instead of an event's seat map.
+/* The waiting room, a queue that visitors see instead of an event's seat map until they are admitted to the sale.
  *
- * A waiting page holds no connection and polls only the room's status, which all visitors share. It contacts the
- * leader twice: to join, and to claim the turn. A failed request changes nothing, and the next poll tries again. */
+ * The page keeps no connection open. It polls the room's status, which is the same for all visitors. It normally sends
+ * only two requests to the cluster's leader: one to join the queue, and one to be admitted when the visitor's turn has
+ * come. If a request fails, the page tries again at the next poll. */
 import { Problem, request, serverTime, setUnreachable } from "../../shared/api.js";
 import { fill, h } from "../../shared/dom.js";
 import { publicPath } from "../../shared/paths.js";
@@ -23,7 +24,7 @@ import { Visit } from "./visit.js";
 
 const POLL_MIN_MS = 2000; // Polling faster is useless, because HTTP caches keep the room's status this long.
 const POLL_TIMEOUT_MS = 10000;
-const POLLS_PER_MS = 5; // After the opening, the polls of all visitors are spread out to about this rate.
+const POLLS_PER_MS = 5; // The target rate for the polls of all visitors together, just after the sale opens.
 
 /** Fetches the waiting room's status, which is the same for all visitors.
  * @param {string} event @param {Parameters<typeof request>[3]} [options] @returns {Promise<Room>} */
@@ -34,10 +35,12 @@ const fetchRoom = (event, options) =>
  * so that the venue can override it. */
 function loadAssets() {
     const words = loadTranslations([language()], (code) => import(publicPath(`/page/shop/room/words/${code}.js`)));
-    return Promise.all([words, new Promise((resolve) => {
-        document.head.insertBefore(h("link", { rel: "stylesheet", href: publicPath("/page/shop/room/room.css"),
-            onload: resolve, onerror: resolve }), document.querySelector("link[href*='theatre.css']"));
-    })]);
+    const stylesheet = new Promise((resolve) => {
+        const link = h("link", { rel: "stylesheet", href: publicPath("/page/shop/room/room.css"),
+            onload: resolve, onerror: resolve });
+        document.head.insertBefore(link, document.querySelector("link[href*='theatre.css']"));
+    });
+    return Promise.all([words, stylesheet]);
 }
 
 /** Returns whether the waiting room is admitting visitors. Admission continues when the event is sold out, so that
@@ -45,21 +48,24 @@ function loadAssets() {
  * @param {Room} room */
 const isCalling = (room) => (room.status === "open" || room.status === "sold_out") && !room.paused;
 
-/** Returns the time until the next poll. It is random, so that the visitors do not poll together.
+/** Returns the milliseconds until the next poll. The delay is partly random, so that the visitors do not all poll at
+ * once. It is shorter when the sale is about to open or the visitor's turn is near.
  * @param {Room} room @param {Visit} visit */
 function pollDelay(room, visit) {
     const position = visit.isWaiting() && visit.position();
     const usualMs = room.poll_ms * (0.75 + Math.random() / 2);
     if (room.status === "before" || room.status === "drawing") {
-        // Poll soon after the sale opens. The more visitors have joined, the more widely their polls are spread.
+        // Poll at a random time soon after the sale opens. The more visitors have joined, the longer the period over
+        // which their polls are spread.
         const spreadMs = POLL_MIN_MS
             + Math.random() * Math.min(room.poll_ms, room.claim_ms / 2, room.joined / POLLS_PER_MS);
         return Math.min(usualMs, Math.max(0, room.opens - serverTime()) + spreadMs);
     }
     if (!position || room.status === "closed") return usualMs;
-    // `rate` is the most positions that are called per minute.
+    // The queue positions up to `room.called` have had their turn. That number grows by at most `room.rate` per minute.
     const untilTurnMs = isCalling(room) ? (position - room.called) / Math.max(room.rate, 1) * 60000 : Infinity;
-    // Poll at least twice before the earliest possible turn, and several times while the turn can be claimed.
+    // Poll at least twice before the visitor's turn can come. The visitor then has only `claim_ms` to request
+    // admission, so also poll several times within that period.
     const soonMs = Math.max(POLL_MIN_MS, Math.min(untilTurnMs / 2, room.claim_ms / 4));
     return Math.min(usualMs, soonMs * (1 + Math.random() / 2));
 }
@@ -71,9 +77,9 @@ class Wait {
     #isBusy = false;
     #isJoining = false;
     #hasJoined = false;
-    /** True once the page has fetched the visitor's position from the leader because its verification of the draw
-     * failed. It does that only once. */
-    #hasAsked = false;
+    /** True once the page has asked the server for the visitor's queue position because the random draw of positions
+     * failed the browser's verification. The page sends that request only once. */
+    #hasRechecked = false;
     #admitted = () => {};
     #room;
     #visit;
@@ -85,7 +91,8 @@ class Wait {
         this.view = new RoomView(context, visit, () => this.#join().then(() => this.#step(false)));
     }
 
-    /** Resolves when the visitor has a pass. `show` is called with the room's element if the visitor has to wait.
+    /** Resolves when the visitor has been admitted to the sale. If the visitor has to wait, `show` is called with the
+     * waiting room's element.
      * @param {(element: HTMLElement) => void} show */
     async untilAdmitted(show) {
         const admitted = new Promise((resolve) => { this.#admitted = () => resolve(undefined); });
@@ -117,31 +124,32 @@ class Wait {
         }
     }
 
-    /** Sends the requests that the waiting room's status calls for. If nobody is waiting, it joins the room
-     * automatically. It fetches the visitor's status in three cases: it is the visitor's turn, the browser cannot
-     * compute the visitor's position, or a check of the draw has failed. */
+    /** Joins the queue automatically if nobody is waiting. Then requests the visitor's status from the server if the
+     * visitor's turn has come, if the browser cannot compute the visitor's queue position, or if the random draw of
+     * positions has failed the browser's verification. */
     async #advance() {
         const visit = this.#visit, room = this.#room;
         if (visit.status() === "absent" && isCalling(room) && room.joined <= room.called && !this.#hasJoined) await this.#join();
         await visit.observe(room);
         if (visit.isWaiting()) void rememberGuest();
-        const position = visit.position(), hasDoubt = Boolean(visit.record()?.faults.length) && !this.#hasAsked;
+        const position = visit.position();
+        const hasDoubt = Boolean(visit.record()?.faults.length) && !this.#hasRechecked;
         const isDue = visit.isWaiting() && (position ? position <= room.called : room.draw?.seed);
         if (hasDoubt || isDue) {
             await visit.place(room);
-            this.#hasAsked ||= hasDoubt;
+            this.#hasRechecked ||= hasDoubt;
         }
     }
 
-    /** Acts on the waiting room's status, for example by claiming the visitor's turn. Then it renders the page and
-     * schedules the next poll.
-     * @param {boolean} fetches Whether to poll first. @returns {Promise<void>} */
-    async #step(fetches) {
+    /** Moves the visitor through the waiting room, for example by requesting admission when their turn has come. Unless
+     * the visitor is admitted, it then schedules the next poll and renders the page.
+     * @param {boolean} shouldPoll Whether to fetch the room's status first. @returns {Promise<void>} */
+    async #step(shouldPoll) {
         const wasBusy = this.#isBusy;
         if (!wasBusy) {
             this.#isBusy = true;
             clearTimeout(this.#timer);
-            await this.#attempt(fetches);
+            await this.#attempt(shouldPoll);
             this.#isBusy = false;
         }
         if (this.#visit.status() === "admitted") return this.#admitted();
@@ -152,14 +160,15 @@ class Wait {
         return this.view.render(this.#room);
     }
 
-    /** Polls the waiting room's status if `fetches` is true, and then sends the requests that the status calls for. It
-     * also counts how many attempts have failed in a row.
-     * @param {boolean} fetches */
-    async #attempt(fetches) {
+    /** Fetches the waiting room's status if `shouldPoll` is true. Then joins the queue or requests admission, if it is
+     * time to do so. Errors are caught, and consecutive failures are counted.
+     * @param {boolean} shouldPoll */
+    async #attempt(shouldPoll) {
         try {
-            if (fetches) {
+            if (shouldPoll) {
                 const room = await fetchRoom(this.#visit.event, { retry: false, signal: AbortSignal.timeout(POLL_TIMEOUT_MS) });
-                if (room.now >= this.#room.now) this.#room = room; // A cache or another node may return an older status.
+                // Ignore a status that is older than the current one. A cache or another node may return such a status.
+                if (room.now >= this.#room.now) this.#room = room;
             }
             await this.#advance();
             this.#failures = 0;
@@ -179,31 +188,37 @@ class Wait {
 async function fetchContext(event, venue) {
     const id = event.event;
     /** @type {Promise<import("../what.js").Order[]>} */
-    const own = request("GET", "/shop/orders").catch(() => []);
-    const [performance, orders, forms] = await Promise.all([fetchPerformance(id), own, fetchForms(id)]);
+    const loadingOrders = request("GET", "/shop/orders").catch(() => []);
+    const [performance, orders, forms] = await Promise.all([fetchPerformance(id), loadingOrders, fetchForms(id)]);
     return { event, performance,
         forms: [...forms.map((form) => createForm(form, { venue, currency: event.currency })), ...slot("event", { event })],
         orders: orders.filter((order) => (isHeld(order) || order.status === "booked")
             && order.seats.some((place) => place.event === id)) };
 }
 
-/** Shows the waiting room in `main` until the visitor may see the seat map. The result is a function that adds the
- * visitor's pass to the event's page.
+/** Shows the waiting room in `main` until the visitor may see the seat map. Resolves to a function that shows, on the
+ * event's page, how long the visitor may still select seats.
  * @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {import("../what.js").ShopEvent} event
  * @returns {Promise<(page: Parameters<typeof showPass>[1]) => void>} */
 export async function waitForTurn(main, settings, event) {
     const id = event.event, visit = new Visit(id), addPass = showPass.bind(null, visit);
-    const [hasAdopted] = await Promise.all([adoptGuestKey(), loadAssets()]);
-    // The browser stores the visitor's place in the queue. Ask the server for it if it may be missing or may belong to
-    // another guest. Also ask if it has a pass, because the pass works only while the guest cookie still exists.
-    if (hasAdopted || !browserStore.isPersistent || visit.status() === "admitted") await visit.place().catch(() => {});
-    // Skip the waiting room if the visitor has a pass, or is on the waiting list of an event with no seats left.
+    const [hasSwitchedGuest] = await Promise.all([adoptGuestKey(), loadAssets()]);
+    // The browser stores the visitor's status in the queue. Fetch that status from the server again in three cases:
+    // - The URL had a guest key, which identifies a buyer. The stored status may belong to a different buyer.
+    // - The browser's storage is not persistent, so the status may have been lost.
+    // - The status is "admitted". An admission is valid only while the visitor's cookie still exists.
+    if (hasSwitchedGuest || !browserStore.isPersistent || visit.status() === "admitted") {
+        await visit.place().catch(() => {});
+    }
+    // Skip the waiting room if the visitor is already admitted, or is on the waiting list of a sold-out event.
     if (visit.status() === "admitted" || (availableCount(event) <= 0 && isOnWaitingList(id))) return addPass;
 
     const [room, context] = await Promise.all([fetchRoom(id), fetchContext(event, settings.name)]);
-    // If the sale has ended for good, there is nothing to wait for, and the event's page explains why.
     const state = context.performance?.sale.state;
-    if (state === "over" || state === "cancelled" || (state === "closed" && room.status === "open")) return () => {};
+    // The sale is "closed" while the room is "open" if only the online sale has ended.
+    const hasSaleEnded = state === "over" || state === "cancelled" || (state === "closed" && room.status === "open");
+    // After the sale has ended, skip the waiting room and show no countdown. The event's page explains the situation.
+    if (hasSaleEnded) return () => {};
     await new Wait(context, visit, room).untilAdmitted((element) => {
         fill(main, element);
         main.setAttribute("aria-busy", "false");

@@ -30,15 +30,18 @@ export function blockedPanel(desk, { seats }) {
      * @param {{ seat: string, release_at?: number }[]} houseSeats The event's house seats. */
     function draw(houseSeats) {
         const releaseTimes = new Map(houseSeats.map((one) => [one.seat, one.release_at]));
-        fill(list, seats.map((label) => h("li", null, h("strong", null, desk.nameOf(label)), releaseTimes.get(label)
-            && h("small", null, t("house-until", { time: shortTime(releaseTimes.get(label) ?? 0) })))));
+        fill(list, seats.map((label) => {
+            const releaseAt = releaseTimes.get(label);
+            return h("li", null, h("strong", null, desk.nameOf(label)),
+                releaseAt && h("small", null, t("house-until", { time: shortTime(releaseAt) })));
+        }));
         const mayRelease = attributes.production && seats.some((label) => releaseTimes.has(label))
             && can("release-house-seats");
         const releaseOnAllDates = freeSeatsWith("usher:release-house-seats");
         fill(releaseSlot,
             mayRelease ? actionButton({ id: "release-run" }, t("release-run"), errorSlot, releaseOnAllDates) : null);
     }
-    draw([]);
+    draw([]); // List the seats at once, and add their release times when those have loaded.
     void runCommand("usher:house-seats", { event }).then(draw, () => {});
     return h("div", { class: "stack" }, h("h2", null, t("blocked-seats", { count })), list, errorSlot,
         desk.hasLedger && h("button", { class: "primary large", id: "sell-blocked",
@@ -63,19 +66,27 @@ async function keptNote({ dates, skipped }) {
 export function housePanel(desk, { seats }) {
     const errorSlot = h("div"), hasProduction = desk.event.attributes.production !== undefined;
     const hours = textField("release", t("house-hours"), { type: "number", min: 0, step: "any", value: "2" },
-        (text) => Number(text) * 60 >= 1 ? "" : t("house-hours-fault"));
+        (text) => Number(text) * 60 >= 1 ? "" : t("house-hours-fault")); // The minimum is one minute.
     const allDates = h("input", { type: "checkbox", id: "all-dates", checked: true });
     const submit = h("button", { class: "primary large", id: "keep" }, t("house-keep", { count: seats.length }));
-    const form = panelForm(() => {
+    async function keepSeats() {
+        const minutes = Math.round(Number(hours.input.value) * 60);
+        const result = await runCommand("usher:keep-house-seats",
+            { event: desk.event.event, seats, release: `${minutes}m`, one_date: !allDates.checked });
+        // The response to a retried request has only the field `already`, so there are no details to show.
+        desk.set({ kind: "start", note: result.already ? null : await keptNote(result) });
+    }
+    function validateAndSubmit() {
         hours.validate();
-        return focusFault(form) || runAction(submit, errorSlot, async () => {
-            const result = await runCommand("usher:keep-house-seats", { event: desk.event.event, seats,
-                release: `${Math.round(Number(hours.input.value) * 60)}m`, one_date: !allDates.checked });
-            desk.set({ kind: "start", note: result.already ? null : await keptNote(result) });
-        });
-    }, h("h2", null, t("house-seats")), h("p", { class: "soft" }, t("house-help")),
-    h("ul", { class: "chosen" }, seats.map((label) => h("li", null, h("strong", null, desk.nameOf(label))))), hours.element,
-    hasProduction && h("label", { class: "choice" }, allDates, t("house-all-dates")), errorSlot, submit,
-    h("button", { type: "button", id: "back", onclick: () => desk.set({ kind: "sale", seats, places: new Map() }) }, t("back")));
+        return focusFault(form) || runAction(submit, errorSlot, keepSeats);
+    }
+    /** @type {HTMLFormElement} */
+    const form = panelForm(validateAndSubmit,
+        h("h2", null, t("house-seats")), h("p", { class: "soft" }, t("house-help")),
+        h("ul", { class: "chosen" }, seats.map((label) => h("li", null, h("strong", null, desk.nameOf(label))))),
+        hours.element, hasProduction && h("label", { class: "choice" }, allDates, t("house-all-dates")),
+        errorSlot, submit,
+        h("button", { type: "button", id: "back", onclick: () => desk.set({ kind: "sale", seats, places: new Map() }) },
+            t("back")));
     return form;
 }

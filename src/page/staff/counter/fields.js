@@ -63,7 +63,7 @@ export function focusFault(form) {
 export const phoneFault = (text) => !text || /^[\d +\-./()x]+$/.test(text) && /\d.*\d.*\d/.test(text) ? "" : t("phone-fault");
 
 /** Creates the fields for a customer's name, email address and phone number. Whatever is typed is stored in `details`.
- * @param {Details} details @param {() => boolean} [needsName] */
+ * @param {Details} details @param {() => boolean} [needsName] Returns whether the name is required. */
 export function contactFields(details, needsName = () => false) {
     /** @param {keyof Details} key @param {Record<string, any>} attributes
      * @param {(value: string) => string} faultOf Returns the error message for a value, or "" if it is valid. */
@@ -84,17 +84,21 @@ export const usualMethod = () => tabStore.getItem(METHOD_KEY) ?? "cash";
  * @param {string} legend @param {[value: string, label: string][]} choices @param {string} chosen
  * @param {(method: string) => void} changed */
 export function methodChoice(legend, choices, chosen, changed) {
-    return h("fieldset", { class: "methods" }, h("legend", { class: "unseen" }, legend), choices.map(([value, label]) =>
-        h("label", null, h("input", { type: "radio", name: "method", id: `method-${value}`, value, checked: value === chosen,
+    const buttons = choices.map(([value, label]) => {
+        const radio = h("input", { type: "radio", name: "method", id: `method-${value}`, value,
+            checked: value === chosen,
             onchange() {
-                // Only these two methods become the default for the next sale.
+                // Remember cash or card as the default payment method for the next sale.
                 if (value === "cash" || value === "card") tabStore.setItem(METHOD_KEY, value);
                 changed(value);
-            } }), h("span", null, label))));
+            } });
+        return h("label", null, radio, h("span", null, label));
+    });
+    return h("fieldset", { class: "methods" }, h("legend", { class: "unseen" }, legend), buttons);
 }
 
-/** Returns the usual deadline of a reservation: in three days, but at the latest half an hour before the event starts.
- * The customer always gets at least half an hour.
+/** Returns the default deadline of a reservation, as the value of a datetime-local input. The deadline is in three days
+ * or half an hour before the event starts, whichever is earlier. It is never less than half an hour from now.
  * @param {number|undefined} startsAt */
 export function usualDeadline(startsAt) {
     const now = Date.now();

@@ -23,17 +23,22 @@ const TRANSLATED_METHODS = ["cash", "card", "comp", "elsewhere"];
 function ledgerList(order) {
     const list = h("ul", { class: "small soft", id: "ledger" });
     const methodName = (method = "") => TRANSLATED_METHODS.includes(method) ? t(`ledger-${method}`) : method;
+    /** @param {LedgerEntry} entry */
+    function listItem(entry) {
+        const summary = t(`ledger-${entry.kind}`, { amount: money(entry.amount, entry.currency ?? null) });
+        const userName = entry.user?.replace(/^key:/, ""); // The user name of an API key is "key:NAME".
+        const details = [methodName(entry.method), entry.reference, userName, shortTime(entry.at)];
+        return h("li", null, summary, ", ", h("bdi", null, details.filter(Boolean).join(", ")));
+    }
     void runCommand("usher:ledger", { order: order.order }).then((/** @type {LedgerEntry[]} */ entries) => {
-        fill(list, entries.filter((entry) => SHOWN_KINDS.includes(entry.kind)).map((entry) => h("li", null,
-            t(`ledger-${entry.kind}`, { amount: money(entry.amount, entry.currency ?? null) }), ", ", h("bdi", null,
-                [methodName(entry.method), entry.reference, entry.user?.replace(/^key:/, ""), shortTime(entry.at)]
-                    .filter(Boolean).join(", ")))));
+        fill(list, entries.filter((entry) => SHOWN_KINDS.includes(entry.kind)).map(listItem));
     }, () => fill(list, h("li", null, t("ledger-failed"))));
     return list;
 }
 
-/** Returns the payment section of an order, or null if no money is involved. When staff press one of its buttons, the
- * request includes the displayed amount, so that the node never records more than staff have collected or refunded.
+/** Returns the payment section of an order. Returns null if no money is involved or the server cannot record payments.
+ * The section's buttons record a payment or a refund. They send the displayed amount, because the order may have
+ * changed since it was displayed, and the server must not record more money than has changed hands.
  * @param {Desk} desk @param {Order} order */
 export function paymentPanel(desk, order) {
     const { paid = 0, balance = 0, refund_owed: owed = 0, currency } = order, errorSlot = h("div");
@@ -41,15 +46,19 @@ export function paymentPanel(desk, order) {
     if (!desk.hasLedger || !involvesMoney) return null;
     const due = balance > 0 && (order.status === "held" || order.status === "booked");
     /** Returns a button that records that the balance was paid by `method`, such as "cash". @param {string} method */
-    const collect = (method) => actionButton({ id: `pay-${method}` }, t(`paid-${method}`), errorSlot, async () => desk.showOrder(
-        await runCommand("usher:collect", { order: order.order, amount: balance, method }),
-        t("payment-recorded", { amount: money(balance, currency) })));
-    const refund = async () => desk.showOrder(await runCommand("usher:refund", { order: order.order, amount: owed }),
-        t("refund-recorded", { amount: money(owed, currency) }));
+    const collectButton = (method) => actionButton({ id: `pay-${method}` }, t(`paid-${method}`), errorSlot,
+        async () => {
+            const updated = await runCommand("usher:collect", { order: order.order, amount: balance, method });
+            return desk.showOrder(updated, t("payment-recorded", { amount: money(balance, currency) }));
+        });
+    async function refund() {
+        const updated = await runCommand("usher:refund", { order: order.order, amount: owed });
+        return desk.showOrder(updated, t("refund-recorded", { amount: money(owed, currency) }));
+    }
     return h("div", { class: "stack section", id: "payments" },
         h("p", null, t("paid", { amount: money(paid, currency) }), " ",
             due && h("strong", null, t("balance-due", { amount: money(balance, currency) }), " "),
             owed > 0 && h("strong", null, t("refund-owed", { amount: money(owed, currency) }))),
-        due && h("div", { class: "line pair" }, collect("cash"), collect("card")),
+        due && h("div", { class: "line pair" }, collectButton("cash"), collectButton("card")),
         owed > 0 && actionButton({ id: "refund" }, t("mark-refunded"), errorSlot, refund), errorSlot, ledgerList(order));
 }

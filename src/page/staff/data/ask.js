@@ -69,12 +69,12 @@ export async function fetchTotals(event) {
     return sums;
 }
 
-/** Returns the order that holds or has booked a seat, or null if there is none. It finds the order with a dry run of
- * `cancel-seat`.
+/** Returns the order that holds or has booked a seat, or null if there is none. It simulates `cancel-seat` with a
+ * dry run, because the response of that command names the order.
  * @param {string} event @param {string} seat @returns {Promise<Order|null>} */
 export async function orderAt(event, seat) {
     const found = await dryRun("cancel-seat", { event, seat }).catch((problem) => {
-        if (problem.code === "CONFLICT") return null;
+        if (problem.code === "CONFLICT") return null; // The seat belongs to no order.
         throw problem;
     });
     return found && runCommand("order", { order: found.order });

@@ -11,7 +11,8 @@ export function localInput(when) {
 /** Returns the start of the box office's working day, which is the last midnight at the venue. Before 5 a.m., it
  * returns the midnight before that, because the previous working day has not ended yet. */
 export function startOfToday() {
-    // Go back five hours, and subtract that moment's time of day at the venue.
+    // Five hours ago, the calendar date was that of the current working day. Subtracting that moment's time of day at
+    // the venue gives the midnight at which the date began.
     const earlier = Date.now() - 5 * 3600000, wholeMinute = earlier - earlier % 60000;
     const [hours, minutes] = localInput(earlier).slice(-5).split(":").map(Number); // The text ends with "HH:MM".
     return wholeMinute - (hours * 60 + minutes) * 60000;

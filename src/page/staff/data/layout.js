@@ -9,12 +9,15 @@ import { runCommand } from "./ask.js";
  * @typedef {{ sections: { name: string, rows: { name: string, seats: ChartSeat[] }[] }[],
  *   areas: { name: string, category: string, capacity: number }[] }} Chart */
 
-/** Estimates the width of a seat as the median distance between neighbors. Charts use arbitrary units, but the map works in seat
- * widths.
+/** Estimates the width of a seat in the chart's own units, as the median distance between neighboring seats of a row.
+ * Returns 1 if there are no such distances.
  * @param {ChartSeat[][]} rows */
 function seatWidth(rows) {
-    const gaps = rows.flatMap((seats) => seats.slice(1).map((seat, i) => Math.hypot((seat.x ?? 0) - (seats[i].x ?? 0),
-        (seat.y ?? 0) - (seats[i].y ?? 0)))).filter((gap) => gap > 0).sort((a, b) => a - b);
+    /** @param {ChartSeat} a @param {ChartSeat} b */
+    const distance = (a, b) => Math.hypot((a.x ?? 0) - (b.x ?? 0), (a.y ?? 0) - (b.y ?? 0));
+    // After slice(1), seats[i] is the seat before `seat`.
+    const distances = rows.flatMap((seats) => seats.slice(1).map((seat, i) => distance(seat, seats[i])));
+    const gaps = distances.filter((gap) => gap > 0).sort((a, b) => a - b);
     return gaps[Math.floor(gaps.length / 2)] ?? 1;
 }
 
@@ -38,14 +41,15 @@ export function layoutOf(chart) {
 /** @type {Map<string, Promise<Layout>>} */
 const cache = new Map();
 
-/** Fetches the layout of a chart. The seats never change, so they are cached. The arrangement of the sections is
- * fetched each time, and is omitted if the node is too old to provide it.
+/** Fetches the layout of a seating chart. The seats never change, so they are cached. The positions of the sections on
+ * the map (`levels`) can be edited by staff, so they are fetched each time. They are omitted if that request fails, for
+ * example on an older server.
  * @param {string} chart @returns {Promise<Layout>} */
 export async function fetchLayout(chart) {
     let layout = cache.get(chart);
     if (!layout) {
         layout = runCommand("chart", { chart }).then(layoutOf);
-        layout.catch(() => cache.delete(chart));
+        layout.catch(() => cache.delete(chart)); // Do not cache a failed request.
         cache.set(chart, layout);
     }
     const { levels } = await runCommand("usher:arrangement", { chart }).catch(() => ({}));

@@ -4,8 +4,8 @@ import { runCommand } from "./ask.js";
 
 const LABELS_PER_REQUEST = 1000;
 
-/** Returns a function that gives the full name of each of these places, such as "Stalls, Row A, seat 13". For a
- * standing area, the function returns the label unchanged.
+/** Fetches the full names of the given seats, such as "Stalls, Row A, seat 13". Returns a function that converts a
+ * seat's label to its full name. That function returns any other label, such as a standing area's, unchanged.
  * @param {string} event @param {{ seat: string }[]} places @returns {Promise<(label: string) => string>} */
 export async function fetchSeatNames(event, places) {
     const labels = [...new Set(places.map((place) => place.seat))], names = new Map();

@@ -53,12 +53,14 @@ export const day = (when) => format(when, { weekday: "short", day: "numeric", mo
 /** Checks whether two moments are on the same date, in the time zone of `when`.
  * @param {Moment|number} when @param {number} other */
 function isSameDay(when, other) {
-    // Give `other` the same UTC offset as `when`, so that format() uses one time zone for both.
+    // format() uses a date's `offset` property as its time zone. Copy that property from `when` to `other`, so that
+    // both are formatted in the same zone.
     const otherInZone = Object.assign(new Date(other), { offset: typeof when === "number" ? undefined : when.offset });
     return format(when, { dateStyle: "medium" }) === format(otherInZone, { dateStyle: "medium" });
 }
 
 /** Formats a date and time, such as "Thu 24 Dec, 19:30". The year is included unless it is the current one.
+ * Returns "" for null.
  * @param {Moment|number|null} when */
 export function dateAndTime(when) {
     if (when === null) return "";
@@ -88,14 +90,17 @@ export function placeName(place) {
     return place.seat + (place.count ? ` × ${place.count}` : "") + (place.type ? ` (${place.type})` : "");
 }
 
-/** Formats a list of places and merges consecutive seat numbers into ranges: "C4–C9, D1, FLOOR × 3".
+/** Formats a list of seats and standing tickets, such as "C4–C9, D1, FLOOR × 3". Three or more consecutive seats of the
+ * same ticket type are merged into a range.
  * @param {{ seat: string, count?: number, type?: string }[]} places */
 export function placeNames(places) {
-    // A run is a sequence of consecutive seats. `number` is its last seat's number. Standing places have size 0.
+    // Group the seats into runs of consecutive seats. For C4 to C9, `first` is "C4", `last` is "C9", `prefix` is "C",
+    // `number` is 9 and `size` is 6. Standing tickets form a run of size 0, which is never extended.
     /** @type {{ first: string, last: string, prefix: string, number: number, size: number, type?: string }[]} */
     const runs = [];
     for (const place of places) {
-        const [, prefix, number] = /^(.*?)(\d+)$/.exec(place.seat) ?? [], run = runs.at(-1);
+        const [, prefix, number] = /^(.*?)(\d+)$/.exec(place.seat) ?? []; // Splits "C4" into "C" and "4".
+        const run = runs.at(-1);
         const continuesRun = !place.count && run !== undefined && run.size > 0 && prefix === run.prefix
             && Number(number) === run.number + 1 && place.type === run.type;
         if (continuesRun) Object.assign(run, { last: place.seat, number: run.number + 1, size: run.size + 1 });
@@ -106,24 +111,25 @@ export function placeNames(places) {
         if (size < 2) return first;
         const lastName = type ? `${last} (${type})` : last;
         if (size === 2) return `${first}, ${lastName}`;
-        // A range shows the ticket type only at its end. U+2060 prevents a line break at the dash.
+        // Show the ticket type only once, as in "C4–C9 (child)". U+2060 prevents a line break at the dash.
         return `${first.replace(` (${type})`, "")}\u2060–\u2060${lastName}`;
     }).join(", ");
 }
 
-/** Returns an order's places at one event, or all of its places if no event is given.
+/** Returns an order's seats and standing tickets. If `event` is given, only those for that event are returned.
  * @param {Order} order @param {string} [event] */
 export const placesOf = (order, event) => event ? order.seats.filter((place) => place.event === event) : order.seats;
 
-/** Returns the number of tickets in a list of places. @param {{ count?: number }[]} places */
+/** Counts the tickets in a list of seats and standing areas. An entry for a standing area has `count` tickets.
+ * @param {{ count?: number }[]} places */
 export const countOf = (places) => places.reduce((sum, place) => sum + (place.count ?? 1), 0);
 
 /** Returns the translated name of an order's status. @param {string} status */
 export const statusName = (status) => t(`status-${status}`);
 
-// Matches /t/CODE or /orders/ID in a scanned URL, and captures the code or ID. Any separator is accepted in place of
-// the slash, because a scanner that is set to another keyboard layout may type "-" for "/". The last match counts,
-// because the host name or the sub-path may also contain "orders".
+// Matches /t/CODE or /orders/ID in a scanned URL, and captures the code or ID. CODE must have 20 characters and end the
+// URL. Any separator is accepted in place of the slash, because a scanner that is set to another keyboard layout may
+// type "-" for "/". The leading `.*` selects the last match, because the start of the URL may also contain "orders".
 const TICKET = /^.*\b(?:orders|t(?=.[0-9a-z]{20}$))[^\p{L}\p{N}]([0-9a-z]+)/iu;
 
 /** Returns whether scanned or typed text has the form of a ticket's URL. @param {string} text */

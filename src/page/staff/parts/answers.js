@@ -19,15 +19,18 @@ function answerText(value, question, currency) {
     return localized(question?.choices?.find((choice) => choice.value === value)?.label ?? String(value));
 }
 
-/** Returns the list of an order's answers, or null if it has none. Each question is shown by its name until its label
- * has loaded.
+/** Returns a list of the buyer's answers to the venue's questions, or null if the order has no answers. The texts of
+ * the questions load in the background. Until they arrive, the list shows each question's internal name.
  * @param {Order} order @param {string} event */
 export function answerList(order, event) {
     const tickets = order.seats.flatMap((place) => Array.from({ length: place.count ?? 1 }, () => place));
-    // Element 0 has the answers for the whole order, and element i has those for ticket number i.
-    const rows = [order.answers, ...order.ticket_answers ?? []].flatMap((answers, i) => Object.entries(answers ?? {})
-        .map(([name, value]) => ({ name, value,
-            prefix: i > 0 ? `${t("ticket-of-seat", { number: i, seat: tickets[i - 1]?.seat })}: ` : "" })));
+    // answerSets[0] has the answers for the whole order, and answerSets[n] has those for the nth ticket.
+    const answerSets = [order.answers, ...order.ticket_answers ?? []];
+    /** @param {number} number */
+    const prefixOf = (number) =>
+        number > 0 ? `${t("ticket-of-seat", { number, seat: tickets[number - 1]?.seat })}: ` : "";
+    const rows = answerSets.flatMap((answers, number) =>
+        Object.entries(answers ?? {}).map(([name, value]) => ({ name, value, prefix: prefixOf(number) })));
     if (rows.length === 0) return null;
     const list = h("dl", { class: "answers" });
     const draw = (/** @type {Question[]} */ questions) => fill(list, rows.flatMap(({ name, value, prefix }) => {

@@ -5,7 +5,7 @@ import { publicPath } from "../../shared/paths.js";
  * @param {string} address @param {any} [state] Stored in the history entry, so it survives a reload. */
 export function navigate(address, state = null) {
     history.pushState(state, "", address);
-    window.dispatchEvent(new PopStateEvent("popstate"));
+    window.dispatchEvent(new PopStateEvent("popstate")); // The router in staff.js then shows the view.
 }
 
 /** Builds a URL under /staff from path segments, which are escaped. @param {...string} parts */

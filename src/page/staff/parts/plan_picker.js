@@ -13,8 +13,8 @@ import { errorBox } from "./problem.js";
 const t = useWords("plans");
 
 const PREVIEW_DELAY_MS = 400, FILE_BYTES_MAX = 15 * 1024 * 1024;
-/** The size limit for an uploaded spreadsheet. It is lower than for a text file, because base64 encoding makes a
- * spreadsheet a third larger. */
+/** The size limit for an uploaded spreadsheet. It is lower than the limit for a text file, because a spreadsheet is
+ * sent to the server in base64, which makes it a third larger. */
 const WORKBOOK_BYTES_MAX = 11 * 1024 * 1024;
 const EXAMPLE = "Stalls\nA 1-12\nB 1-14\nBalcony C: 1-8";
 
@@ -35,8 +35,9 @@ async function readText(file) {
 /** Returns whether a file is a ZIP archive (.xlsx, .ods) or an old .xls workbook. @param {File} file */
 async function isWorkbook(file) {
     const start = new Uint8Array(await file.slice(0, 4).arrayBuffer()).join();
-    // These are the first four bytes of each format, in decimal.
-    return start === "80,75,3,4" || start === "208,207,17,224";
+    // The first four bytes of a file identify its format. They are written here in decimal.
+    const isZip = start === "80,75,3,4", isXls = start === "208,207,17,224";
+    return isZip || isXls;
 }
 
 /** Returns a file as a base64 data: URL, which is how the node accepts binary files.
@@ -77,16 +78,17 @@ export function planPreview() {
             map = createSeatMap({ layout, taken: {}, categories, name: t("preview-map"),
                 canSelect: () => false, onSelect() {},
                 describe: (seat) => [seat.label, seat.row.section, seat.category].join(", ").replaceAll("_", " ") });
-            fill(element, h("p", null, h("strong", null, t("seats", { count: seats })),
+            const totals = h("p", null, h("strong", null, t("seats", { count: seats })),
                 ` ${t("in-rows", { count: layout.rows.length })}`,
                 layout.areas.length > 0 && `, ${t("areas", { count: layout.areas.length })}`,
-                categories.length > 1 && `; ${t("categories", { names: categories.join(", ") })}`),
-            notes.length > 0 && h("ul", { class: "note" }, notes.map((note) => h("li", null, note))),
-                h("div", { class: "map-place" }, map.element));
+                categories.length > 1 && `; ${t("categories", { names: categories.join(", ") })}`);
+            const noteList = notes.length > 0 && h("ul", { class: "note" }, notes.map((note) => h("li", null, note)));
+            fill(element, totals, noteList, h("div", { class: "map-place" }, map.element));
         } };
 }
 
-/** The form fields that choose an existing chart or import a new seating plan. They keep the preview up to date. */
+/** The form fields with which the user chooses a stored seating plan (a "chart") or imports a new one. A preview shows
+ * the plan, and is updated whenever a field changes. */
 export class PlanPicker {
     #text = h("textarea", { id: "plan", rows: 8, spellcheck: "false", placeholder: EXAMPLE, "aria-describedby": "plan-help" });
     #file = h("input", { type: "file", id: "file", accept: ".xlsx,.ods,.csv,.tsv,.txt,.json,text/*,application/json" });
@@ -139,8 +141,8 @@ export class PlanPicker {
         this.#importFields.hidden = true;
     }
 
-    /** Returns the chosen chart's ID. If no chart is chosen, it returns the uploaded workbook, or else the typed plan,
-     * which may be "". */
+    /** Returns the first of these that is not empty: the chosen chart's ID, the uploaded workbook as a data: URL, or
+     * the text of the typed seating plan. Returns "" if all are empty. */
     source() { return this.#chart.value || this.#workbook || this.#text.value; }
 
     /** Returns the import options as command arguments. There are none if an existing chart is selected. */
@@ -149,7 +151,8 @@ export class PlanPicker {
             sheet: this.#sheet.value.trim() || undefined, columns: this.#columns.value.trim() || undefined };
     }
 
-    /** Draws the chosen plan. The node parses a new plan in a dry run, and any error is shown instead of the map. */
+    /** Draws the seating plan in the preview. A plan that is not stored yet is sent to the server, which parses it
+     * without saving it. Any error is shown instead of the seat map. */
     async updatePreview() {
         const request = ++this.#latestRequest, chart = this.#chart.value;
         this.#importFields.hidden = chart !== "";

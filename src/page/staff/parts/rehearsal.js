@@ -4,19 +4,22 @@ import { money } from "../../shared/money.js";
 import { shortTime } from "../data/words.js";
 import { useWords } from "./assets.js";
 
-/** The totals for one kind of changed outcome. @typedef {{ count: number, seats: number, money: number }} Sum */
+/** The totals of the past requests whose outcome a new policy would change in one way, such as by rejecting them.
+ * @typedef {{ count: number, seats: number, money: number }} Sum */
 
 const t = useWords("admin");
 
-/** The report's fields that count each kind of changed outcome. Each name is also the translation key of its label. */
+/** The ways in which a new policy can change the outcome of a past request. Each name is both a field of the report and
+ * the translation key of that field's label. */
 const KINDS = ["refused_now", "granted_now", "other_seats", "other_price", "other_hold"];
 
-/** Returns the list item for one kind of difference that a new policy would make to past requests, such as rejecting
- * them. It shows the number of requests and seats and the amount of money affected.
+/** Returns a list item that summarizes the past requests whose outcome a new policy would change in the way `kind`. It
+ * shows the number of requests and of seats. For some kinds, it also shows an amount of money.
  * @param {string} kind @param {Sum} sum @param {string|null} currency */
 function difference(kind, sum, currency) {
-    let moneyKey = ""; // The message for the amount of money. Other kinds of difference show no amount.
-    if (kind.endsWith("_now")) moneyKey = "worth"; // The request would now be rejected, or now be accepted.
+    let moneyKey = ""; // The translation key of the text about the amount of money, or "" to show no amount.
+    // The kinds "refused_now" and "granted_now" show the value of the requests that would be rejected or accepted.
+    if (kind.endsWith("_now")) moneyKey = "worth";
     else if (kind === "other_price") moneyKey = sum.money > 0 ? "more-in-total" : "less-in-total";
     return h("li", null, h("strong", null, sum.count), ` ${t(kind, { count: sum.count })}: ${t("seats", { count: sum.seats })}`,
         moneyKey !== "" && sum.money !== 0 && `, ${t(moneyKey, { amount: money(Math.abs(sum.money), currency) })}`);
@@ -27,13 +30,14 @@ function difference(kind, sum, currency) {
  * @param {string} command */
 const withoutMetadata = (command) => command.replace(/--metadata (\{([^{}]|\{[^{}]*\})*\}|'[^']*'|\S+) /, "");
 
-/** Returns the table row for one past request that the new policy would have handled differently. @param {any} one */
-function example(one) {
-    // `was` is the request's real outcome, and `now` is its outcome under the new policy.
-    return h("tr", null, h("td", { class: "request" }, withoutMetadata(one.command)),
-        h("td", null, t(one.was === "granted" ? "accepted" : "rejected")),
-        h("td", null, t(one.now === "granted" ? "accepted" : "rejected"),
-            one.message && h("small", { class: "below" }, one.message)));
+/** Returns the table row for a past request that a new policy would have handled differently. `was` is the request's
+ * real outcome, and `now` is its outcome under the new policy.
+ * @param {{ command: string, was: string, now: string, message?: string }} request */
+function exampleRow({ command, was, now, message }) {
+    return h("tr", null, h("td", { class: "request" }, withoutMetadata(command)),
+        h("td", null, t(was === "granted" ? "accepted" : "rejected")),
+        h("td", null, t(now === "granted" ? "accepted" : "rejected"),
+            message && h("small", { class: "below" }, message)));
 }
 
 /** Returns the section that shows how a new policy would have handled past requests.
@@ -43,16 +47,20 @@ export function rehearsalReport(report, currency) {
     const isAllSame = differences.length === 0 && !report.policy_failed;
     const head = report.requests === 0 ? t("no-requests")
         : t(isAllSame ? "all-same" : "some-same", { count: report.requests, same: report.same });
+    /** @type {{ rule: string, count: number }[]} */
+    const rejectingRules = report.rules;
+    const ruleList = rejectingRules.flatMap(({ rule, count }, i) =>
+        [i > 0 && ", ", h("strong", null, rule), ` (${count})`]);
+    const exampleTable = report.examples.length > 0 && h("table", null,
+        h("thead", null,
+            h("tr", null, ["request", "before", "after"].map((key) => h("th", { scope: "col" }, t(key))))),
+        h("tbody", null, report.examples.map(exampleRow)));
     return h("section", { class: "report", "aria-label": t("rehearsal"), role: "status" }, h("h2", null, head),
         report.policy_failed > 0 && h("p", { class: "note bad" }, t("policy-failed", { count: report.policy_failed })),
         differences.length > 0 && h("ul", null, differences.map((kind) => difference(kind, report[kind], currency))),
-        report.rules.length > 0 && h("p", null, t("rejected-by"), " ", report.rules.flatMap((/** @type {any} */ rule,
-            /** @type {number} */ i) =>
-            [i > 0 && ", ", h("strong", null, rule.rule), ` (${rule.count})`]), "."),
-        report.examples.length > 0 && h("div", { class: "sheet", tabindex: 0, role: "group", "aria-label": t("examples") },
-            h("table", null,
-            h("thead", null, h("tr", null, ["request", "before", "after"].map((key) => h("th", { scope: "col" }, t(key))))),
-            h("tbody", null, report.examples.map(example)))),
+        rejectingRules.length > 0 && h("p", null, t("rejected-by"), " ", ruleList, "."),
+        exampleTable
+            && h("div", { class: "sheet", tabindex: 0, role: "group", "aria-label": t("examples") }, exampleTable),
         report.nodes_missing > 0 && h("p", { class: "soft small" },
             t("nodes-missing", { count: report.nodes_missing })),
         report.requests > 0 && h("p", { class: "soft small" },

@@ -34,7 +34,9 @@ function copyField(label, value) {
     return h("div", { class: "line fields" }, h("label", null, label, input), button);
 }
 
-/** Returns the card that shows a new login's secret, which cannot be shown again. @param {Login} login */
+/** Returns the card that shows a new login's secret, which cannot be shown again. The secret `key` is missing
+ * if the first response was lost and the request was retried. The card then explains what to do.
+ * @param {Login} login */
 function secretCard({ name, key }) {
     return h("section", { class: "card stack secret", tabindex: -1, "aria-labelledby": "secret-title" },
         h("h2", { id: "secret-title" }, t("created-title", { name })),
@@ -70,14 +72,18 @@ function newLoginForm(onCreated) {
             else throw error;
         }
     }
-    /** @type {HTMLFormElement} */
-    const form = h("form", { class: "card stack", onsubmit(/** @type {Event} */ event) {
+    /** @param {Event} event */
+    function submit(event) {
         event.preventDefault();
         void runAction(button, errorSlot, create);
-    } }, h("h2", null, t("new-login")), h("div", null, h("label", null, t("name"), name), fault),
-    h("fieldset", null, h("legend", null, t("role")), ROLES.map((role) => h("label", { class: "choice" },
+    }
+    const roleChoices = ROLES.map((role) => h("label", { class: "choice" },
         h("input", { type: "radio", name: "role", value: role, checked: role === ROLES[0] }),
-        h("span", null, t(`role-${role}`), h("span", { class: "help" }, t(`about-${role}`)))))), errorSlot, button);
+        h("span", null, t(`role-${role}`), h("span", { class: "help" }, t(`about-${role}`)))));
+    /** @type {HTMLFormElement} */
+    const form = h("form", { class: "card stack", onsubmit: submit },
+        h("h2", null, t("new-login")), h("div", null, h("label", null, t("name"), name), fault),
+        h("fieldset", null, h("legend", null, t("role")), roleChoices), errorSlot, button);
     return form;
 }
 
@@ -94,7 +100,8 @@ export async function open({ user }) {
             if (!await confirmDialog(t("revoke-question", { name }), t("revoke"), options)) return;
             await runAction(button, errorSlot, async () => {
                 const { created_keys: created } = await runCommand("key", { action: "revoke", name });
-                // Logins that the revoked login had created remain valid, so list them.
+                // The revoked user may have created other logins and seen their secrets. Those logins remain valid, so
+                // list them as a warning.
                 fill(noticeSlot, created && h("p", { class: "note", role: "status" },
                     t("created-logins", { name, names: created.join(", ") })));
                 await refresh();
@@ -107,11 +114,13 @@ export async function open({ user }) {
     async function refresh() {
         // A staff login is an API key that has a staff role.
         const logins = /** @type {Login[]} */ (await runCommand("key")).filter((login) => login.staff_role);
+        const rows = logins.map(({ name, staff_role: role, created }) => {
+            const isOwnLogin = user.name === `key:${name}`; // The user name of an API key is "key:NAME".
+            return tableRow(columns, [h("bdi", null, name), t(`role-${role}`), dateAndTime(created ?? null),
+                isOwnLogin ? h("span", { class: "badge" }, t("you")) : revokeButton(name)]);
+        });
         fill(list, logins.length === 0 ? h("p", { class: "card empty" }, t("no-logins"))
-            : dataTable(columns, h("tbody", null, logins.map(({ name, staff_role: role, created }) => tableRow(columns,
-                [h("bdi", null, name), t(`role-${role}`), dateAndTime(created ?? null),
-                    user.name === `key:${name}` ? h("span", { class: "badge" }, t("you")) : revokeButton(name)]))),
-            h("caption", { class: "unseen" }, t("logins"))));
+            : dataTable(columns, h("tbody", null, rows), h("caption", { class: "unseen" }, t("logins"))));
     }
     await refresh();
     const form = newLoginForm(async (login) => {

@@ -32,7 +32,8 @@ const TONES = { on_sale: "good", sold_out: "good", presale: "warn", scheduled: "
 /** Returns a badge with the state of a sale. @param {Sale} sale */
 export const saleBadge = ({ state }) => h("span", { class: `badge ${TONES[state] ?? ""}` }, t(`state-${state}`));
 
-/** Returns how many places are sold or held, such as "12 of 420 taken". @param {{ free: number, capacity: number }} places */
+/** Returns a text that says how many tickets are no longer available, such as "12 of 420 taken".
+ * @param {{ free: number, capacity: number }} counts */
 export function takenOf({ free, capacity }) {
     return t("taken-of", { taken: formatNumber(capacity - free), capacity: formatNumber(capacity) });
 }
@@ -44,15 +45,17 @@ export const formatIn = (production, when, options) => formatTime(when, staffLoc
 /** Returns the first and last date of a production as text, or a single date if they are the same day.
  * @param {Production} production */
 export function runOf(production) {
-    const days = [production.first_at, production.last_at].flatMap((when) => when === undefined ? []
-        : formatIn(production, when, { dateStyle: "medium" }).replaceAll(" ", "\u00a0"));
+    const moments = [production.first_at, production.last_at].filter((when) => when !== undefined);
+    // Non-breaking spaces keep each date on one line.
+    const days = moments.map((when) => formatIn(production, when, { dateStyle: "medium" }).replaceAll(" ", "\u00a0"));
     return [...new Set(days)].join(" – ");
 }
 
 /** Returns the range of a production's prices as text, or "" if the production has no prices.
  * @param {Production} production */
 export function pricesOf({ price_from: from, price_to: to, currency }) {
-    return [...new Set([from, to].flatMap((price) => price === undefined ? [] : money(price, currency)))].join(" – ");
+    const prices = [from, to].filter((price) => price !== undefined).map((price) => money(price, currency));
+    return [...new Set(prices)].join(" – "); // Equal prices are shown once.
 }
 
 /** Formats the value of a datetime-local input as text such as "Fri 5 Mar 2027, 19:30". @param {string} value */
@@ -79,7 +82,7 @@ export function poster(production) {
     if (production.status !== "draft") image.src = publicPath(production.picture);
     else {
         runCommand("usher:production", { id: production.production, picture_data: true })
-            .then((response) => { image.src = response.picture_data; }, () => {}); // The frame stays empty.
+            .then((response) => { image.src = response.picture_data; }, () => {}); // Errors leave the image empty.
     }
     return image;
 }

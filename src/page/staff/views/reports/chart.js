@@ -5,7 +5,7 @@ import { h } from "../../../shared/dom.js";
 /** One bar: the text under it, the text of its tooltip, and its value.
  * @typedef {{ label: string, description: string, value: number }} Bar */
 
-const STEPS_MAX = 4; // The range of the values spans at most this many steps between grid lines.
+const STEPS_MAX = 4; // The distance between grid lines is at least the range of the values divided by this number.
 const LABELS_MAX = 5; // The maximum number of labels under the bars.
 
 /** Returns the values of the grid lines in ascending order. The lines are at round numbers, one of which is zero, and
@@ -16,8 +16,9 @@ export function gridValues(values) {
     const rough = Math.max(1, (high - low) / STEPS_MAX), magnitude = 10 ** Math.floor(Math.log10(rough));
     // Round the rough step up to 1, 2, 5 or 10 times a power of ten.
     const step = ([1, 2, 5].find((factor) => factor * magnitude >= rough) ?? 10) * magnitude;
-    const first = Math.floor(low / step), last = Math.max(Math.ceil(high / step), first + 1);
-    return Array.from({ length: last - first + 1 }, (_, i) => (first + i) * step);
+    // The grid lines are at multiples of `step`. There are at least two lines.
+    const firstMultiple = Math.floor(low / step), lastMultiple = Math.max(Math.ceil(high / step), firstMultiple + 1);
+    return Array.from({ length: lastMultiple - firstMultiple + 1 }, (_, i) => (firstMultiple + i) * step);
 }
 
 /** Returns a bar chart, which screen readers treat as a single image.
@@ -30,8 +31,9 @@ export function barChart(bars, formatValue, summary) {
         // A positive bar starts at the zero line, and a negative bar ends there.
         bar.style.bottom = `${(Math.min(value, 0) - low) / range * 100}%`;
         bar.style.height = `${Math.abs(value) / range * 100}%`;
-        // Label every `labelEvery`-th bar, except one so close to the right edge that its label would stick out.
-        const isLabelled = i % labelEvery === 0 && (labelEvery === 1 || i + labelEvery / 2 <= bars.length);
+        // A label near the right edge may stick out of the chart, in which case it is left out.
+        const labelFits = labelEvery === 1 || i + labelEvery / 2 <= bars.length;
+        const isLabelled = i % labelEvery === 0 && labelFits;
         return h("div", { title: description }, bar, isLabelled && h("span", null, label));
     });
     const lines = grid.toReversed();

@@ -20,11 +20,12 @@ const t = useWords("reports");
  * @param {string} [cursor] @returns {Promise<{ rows: Refund[], after?: string }>} */
 async function readRefunds(cursor) {
     const { rows: entries, after } = await readPage("usher:ledger", { owed: true }, cursor);
-    /** @type {[import("../../data/ask.js").Order[], Awaited<ReturnType<typeof fetchEvents>>]} */
-    const [orders, events] = await Promise.all([runCommand("usher:lookup-orders", { orders: entries.map((one) => one.order) }),
-        fetchEvents(entries.map((one) => one.event))]);
-    return { after, rows: entries.map((entry) => ({ entry, order: orders.find((one) => one.order === entry.order),
-        event: events.get(entry.event) })) };
+    /** @type {Promise<import("../../data/ask.js").Order[]>} */
+    const loadingOrders = runCommand("usher:lookup-orders", { orders: entries.map((entry) => entry.order) });
+    const [orders, events] = await Promise.all([loadingOrders, fetchEvents(entries.map((entry) => entry.event))]);
+    const rows = entries.map((entry) =>
+        ({ entry, order: orders.find((one) => one.order === entry.order), event: events.get(entry.event) }));
+    return { after, rows };
 }
 
 /** Returns the report of the orders that are still owed a refund. */

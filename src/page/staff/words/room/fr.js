@@ -1,4 +1,4 @@
-/* Messages of the view that watches and controls a waiting room. */
+/* French messages of the view in which staff monitor and control an event's waiting room. */
 export default {
     "status-before": "La vente ouvre le {date}. Les visiteurs peuvent déjà s’inscrire au tirage.",
     "status-drawing": "Les positions sont en train d’être tirées au sort.",
