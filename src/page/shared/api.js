@@ -56,7 +56,8 @@ const listeners = new Set();
  * @param {(unreachable: boolean) => void} listener */
 export function onConnectionChange(listener) { listeners.add(listener); }
 
-/** Notifies the registered callbacks of whether the node is unreachable. @param {boolean} unreachable */
+/** Tells each callback registered with onConnectionChange() whether the server is unreachable.
+ * @param {boolean} unreachable */
 export function setUnreachable(unreachable) { for (const listener of listeners) listener(unreachable); }
 
 /** Returns 128 random bits in hexadecimal, for use as an idempotency key or another unique ID. */
@@ -76,10 +77,10 @@ const preloaded = Reflect.get(window, "usherPreloaded") ?? new Map();
  * its response is used instead, but only once.
  * @param {string} method @param {string} path @param {RequestInit} init @returns {Promise<Received>} */
 async function receive(method, path, init) {
-    const early = method === "GET" ? preloaded.get(path) : undefined;
+    const preloadedResponse = method === "GET" ? preloaded.get(path) : undefined;
     preloaded.delete(path);
     try {
-        const received = early && await early;
+        const received = preloadedResponse && await preloadedResponse;
         if (received) return received;
         const response = await fetch(publicPath(path), { method, ...init });
         return { response, arrived: Date.now(), text: await response.text() };
@@ -99,14 +100,16 @@ async function sendOnce(method, path, init) {
     try {
         json = text ? JSON.parse(text) : null;
     } catch { /* The body is not JSON, so it probably comes from a proxy. */ }
+    // A successful response must have a JSON body or an empty body.
     if (response.ok && (json !== null || text === "")) return json;
-    // `code` and `detail` are defaults for a response that does not come from a node. A node's JSON overrides them.
+    // An error response from a proxy lacks `code` and `detail`, so provide defaults. In an error response from Usher,
+    // the fields of `json` override these defaults.
     throw new Problem({ code: response.status >= 500 ? "NOTREADY" : "INTERNAL", detail: response.statusText, ...json,
         status: response.status });
 }
 
-/** Sends a request to the node and returns the parsed response, or throws a Problem. Temporary failures are retried for about ten
- * seconds. Every POST carries an idempotency key, so a retry never applies a change twice.
+/** Sends a request to the server and returns the parsed response, or throws a Problem. Temporary failures are retried
+ * for about ten seconds. Every POST carries an idempotency key, so a retry never applies a change twice.
  * @param {"GET"|"POST"} method
  * @param {string} path For example, "/shop/events".
  * @param {object} [body]
@@ -129,7 +132,7 @@ export async function request(method, path, body, options = {}) {
             return json;
         } catch (error) {
             const retryable = error instanceof Problem && RETRYABLE.has(error.code) && options.retry !== false;
-            // A permanent error after a retry still shows that the node is reachable again.
+            // This retry failed with a permanent error. The server did respond, though, so report it as reachable.
             if (!retryable && attempt > 0 && error instanceof Problem) setUnreachable(false);
             if (!retryable || attempt === RETRY_DELAYS_MS.length) throw error;
             setUnreachable(true);
@@ -150,6 +153,7 @@ export async function readPages(readPage, maxItems = 50000) {
     do {
         const page = await readPage(after);
         const last = page.at(-1);
+        // Extract the value of the option --after, which may be in single quotes.
         after = last?.more ? /--after '?([^\s']+)/.exec(last.next)?.[1] : undefined;
         all.push(...last?.more ? page.slice(0, -1) : page);
     } while (after && all.length < maxItems);

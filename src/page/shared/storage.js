@@ -1,8 +1,10 @@
-/* Wraps localStorage and sessionStorage. In an embedded shop, any access to these storages throws if the browser blocks
- * third-party cookies. Values are then kept in memory until the next page load. */
+/* Wraps localStorage and sessionStorage. If the shop is embedded in an iframe and the browser blocks third-party
+ * cookies, any access to these storages throws. In that case, the wrappers keep the values in memory, where they are
+ * lost at the next page load. */
 import { ROOT } from "./paths.js";
 
-/** `isPersistent` is false if the values last only until the next page load.
+/** A key-value store with the methods of localStorage. `isPersistent` is false if the values are kept in memory, and
+ * are therefore lost at the next page load.
  * @typedef {{ getItem(name: string): string|null, setItem(name: string, value: string): void,
  *   removeItem(name: string): void, isPersistent: boolean }} Store */
 

@@ -1,5 +1,6 @@
-/* The messages that are part of the shop's script, by language. The build replaces this module in each bundle
- * (src/net/page/page_bundles.cmake). The messages of any other language are imported when they are needed. */
+/* A placeholder for the translations that are bundled with the shop's script, by language. The build creates one
+ * bundle per language, and replaces this empty module with that language's translations
+ * (src/net/page/page_bundles.cmake). Translations that are not bundled are imported when they are needed. */
 
 /** @type {Record<string, import("../shared/text.js").Messages|undefined>} */
 const words = {};

@@ -4,10 +4,10 @@ import { Problem, serverTime } from "../shared/api.js";
 import { announce, h } from "../shared/dom.js";
 import { translate } from "../shared/text.js";
 
-// The page offers to extend a hold this long before it expires. For a short hold, the offer appears only in its last
-// third.
+// The page offers to extend a hold when less than this time remains, in ms. The offer never appears before the last
+// third of the hold's duration.
 const OFFER_EXTENSION_MS = 120000;
-const ANNOUNCE_AT_S = [300, 60];
+const ANNOUNCE_AT_S = [300, 60]; // Screen readers announce the countdown when this many seconds remain.
 
 /** Formats a duration as minutes and seconds, such as "9:05". @param {number} ms */
 function formatDuration(ms) {
@@ -15,9 +15,10 @@ function formatDuration(ms) {
     return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
 }
 
-/** Creates a countdown, which starts when set() is called. `on.extend` requests more time and must call set() with the new
- * expiry. `on.ended` is called when the time runs out.
- * @param {{ extend(): Promise<void>, ended(): void }} on */
+/** Creates the countdown to a hold's expiry. In the result, `element` shows the remaining time, `question` is the
+ * prompt that offers an extension, and set() starts the countdown.
+ * @param {{ extend(): Promise<void>, ended(): void }} on `extend` is called when the buyer asks for more time. It must
+ *   extend the hold and pass the new expiry to set(). `ended` is called when the time runs out. */
 export function createCountdown(on) {
     const timeLeft = h("strong", { class: "clock" });
     const element = h("p", { class: "countdown", role: "timer" }, h("span", null, translate("held-until")), " ", timeLeft);
@@ -27,11 +28,13 @@ export function createCountdown(on) {
     /** @type {ReturnType<typeof setInterval>|undefined} */
     let timer;
     let expiresAt = 0, cannotExtend = false;
-    let durationMs = 0; // The hold's full duration, as far as the page has seen it.
-    let announcedAtS = Infinity; // Only thresholds below this number of seconds are still to be announced.
+    let durationMs = 0; // The longest remaining time since the countdown started. It estimates the hold's duration.
+    // The values in ANNOUNCE_AT_S that are below this number of seconds have yet to be announced.
+    let announcedAtS = Infinity;
 
+    /** Requests more time, and tells the buyer whether the hold was extended. */
     async function extend() {
-        const before = expiresAt;
+        const oldExpiry = expiresAt;
         extendButton.disabled = true;
         try {
             await on.extend();
@@ -40,8 +43,8 @@ export function createCountdown(on) {
             if (!(error instanceof Problem)) throw error;
         }
         extendButton.disabled = false;
-        // If the expiry has hardly moved, the venue's policy did not allow an extension.
-        cannotExtend = expiresAt <= before + 1000;
+        // If the hold gained at most one second, assume that the venue's policy does not allow an extension.
+        cannotExtend = expiresAt <= oldExpiry + 1000;
         if (cannotExtend) {
             question.firstElementChild?.replaceChildren(translate("more-time-no"));
             extendButton.hidden = true;
@@ -49,6 +52,7 @@ export function createCountdown(on) {
         }
         tick();
     }
+    /** Updates the remaining time and the extension prompt, and ends the countdown when no time is left. */
     function tick() {
         const remainingMs = expiresAt - serverTime();
         timeLeft.textContent = formatDuration(remainingMs);
@@ -56,7 +60,8 @@ export function createCountdown(on) {
         if (offersExtension && question.hidden) announce(`${translate("more-time")} ${translate("more-time-yes")}`, "assertive");
         question.hidden = !offersExtension && !cannotExtend;
         element.classList.toggle("soon", remainingMs < 60000);
-        // Announce the remaining time once at each threshold, unless the extension is already on offer.
+        // Announce the remaining time to screen readers once for each value in ANNOUNCE_AT_S. Skip the announcement
+        // while the page is offering to extend the hold.
         const threshold = ANNOUNCE_AT_S.find((one) => remainingMs <= one * 1000 && announcedAtS > one);
         if (threshold && !offersExtension) announce(translate("time-left", { time: formatDuration(remainingMs) }));
         if (threshold) announcedAtS = threshold;

@@ -2,15 +2,15 @@
  * page. */
 import { request } from "../shared/api.js";
 
-/** An element of the response of `shop-features`.
+/** What one plugin adds to the shop. The command `shop-features` returns a list of these objects.
  * @typedef {{ plugin: string, payment?: { label: import("../shared/text.js").Label, at_door?: boolean }, sends_mail?: boolean,
  *   resend_route?: string, waiting_route?: string, slots?: Record<string, string> }} Feature */
 
 /** @type {Feature[]} */
 let features = [];
 
-/** Fetches what the plugins add to the shop, such as payment methods. If the request fails, as it does on an older
- * node, the shop works without these features. */
+/** Fetches what the plugins add to the shop, such as payment methods. If the request fails, for example because the
+ * server runs an older version, the shop works without these features. */
 export async function loadFeatures() {
     features = await request("GET", "/shop/usher:shop-features").catch(() => []);
 }
@@ -18,7 +18,8 @@ export async function loadFeatures() {
 /** Returns the online payment methods. */
 export const paymentMethods = () => features.flatMap(({ plugin, payment }) => payment ? [{ plugin, ...payment }] : []);
 
-/** Returns the plugin scripts that add content to a named position (slot) of the page, sorted by plugin name.
+/** Returns the plugin scripts that add content to the slot `name`. A slot is a named position on a page. The scripts
+ * keep the order in which the server lists the plugins, which is by name.
  * @param {string} name */
 export const slotModules = (name) =>
     features.flatMap(({ plugin, slots }) => slots?.[name] ? [{ plugin, file: slots[name] }] : []);

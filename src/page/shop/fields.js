@@ -44,7 +44,9 @@ function contactField(name, attributes) {
     return { input, errorSlot, validate };
 }
 
-/** Creates a standalone, labelled email field. @param {string} [address] The address to fill in. */
+/** Creates a standalone, labelled email field. Without `address`, the field is filled in with the address that the
+ * buyer typed earlier in this tab, if any.
+ * @param {string} [address] The address to fill in. */
 export function emailField(address) {
     const { input, errorSlot, validate } = contactField("email", { type: "email", autocomplete: "email", maxlength: 254,
         value: address ?? JSON.parse(tabStore.getItem(CONTACT_KEY) ?? "{}").email ?? "" });
@@ -52,7 +54,9 @@ export function emailField(address) {
         element: h("label", null, translate("contact-email"), input, errorSlot) };
 }
 
-/** Creates the name, email and consent fields, filled in with what the buyer typed earlier in this tab.
+/** Creates the name, email and consent fields, filled in with what the buyer typed earlier in this tab. In the result,
+ * `details` holds the name and email elements, `save` stores their values for this tab, and `read` returns the contact
+ * details to send to the server.
  * @param {string} consentText @param {{ name?: string, email?: string }} [known] What to fill in if they have typed nothing. */
 export function contactFields(consentText, known) {
     const saved = JSON.parse(tabStore.getItem(CONTACT_KEY) ?? "null") ?? known ?? {};
@@ -70,7 +74,8 @@ export function contactFields(consentText, known) {
     };
 }
 
-/** Moves the focus to a form's first invalid field. Returns false if it has none. @param {HTMLElement} form */
+/** Moves the focus to a form's first invalid field. Returns whether the form has an invalid field.
+ * @param {HTMLElement} form */
 export function focusInvalid(form) {
     const invalid = form.querySelector("[aria-invalid=true]");
     if (invalid instanceof HTMLElement) invalid.focus();
@@ -90,6 +95,7 @@ function amountControl({ min = 0, max = Number.MAX_SAFE_INTEGER }, value, curren
         input,
         get fault() {
             const typed = parse();
+            // If the text is not an amount, show the expected format, with 15 as an arbitrary example.
             if (typed === undefined || typed === null) return translate("amount-fault", { example: format.format(15) });
             return translate(typed < min ? "amount-low" : "amount-high", { amount: money(typed < min ? min : max, currency) });
         },
@@ -101,6 +107,7 @@ function amountControl({ min = 0, max = Number.MAX_SAFE_INTEGER }, value, curren
     /** Returns the typed amount in minor units, null if the field is empty, or undefined if it is not an amount. */
     function parse() {
         if (!input.value.trim()) return null;
+        // Accept up to 12 digits, optionally followed by a decimal point or comma and the fraction.
         const [, whole, fraction = ""] = /^(\d{1,12})(?:[.,](\d*))?$/.exec(input.value.trim()) ?? [];
         return whole && fraction.length <= digits ? Number(whole + fraction.padEnd(digits, "0")) : undefined;
     }
@@ -122,16 +129,19 @@ function createControl(question, value, currency) {
             h("option", { value: choice.value, selected: choice.value === value }, localized(choice.label))));
         return { input, read: () => input.value || null, fault: "" };
     }
+    // The remaining types are "text", "number" and "date". For a text, `max` is the maximum length.
     const input = h("input", { type, value: value ?? "", ...type === "text" ? { maxlength: max } : { min, max } });
     const day = (/** @type {string} */ date) => new Date(date).toLocaleDateString(locale(), { timeZone: "UTC" });
     return {
         input,
         get fault() {
+            // The messages for a value outside `min` and `max` assume that the value is a date.
             if (input.validity.rangeUnderflow) return translate("date-early", { date: day(min) });
             return input.validity.rangeOverflow ? translate("date-late", { date: day(max) }) : translate(`${type}-fault`);
         },
         read() {
-            // An invalid answer reads as undefined. An empty answer reads as null, even if it is required.
+            // Return undefined for an invalid answer and null for an empty field. An empty required field does not
+            // count as invalid here.
             const { valid, valueMissing, badInput } = input.validity;
             if ((!valid && !valueMissing) || badInput) return undefined;
             if (!input.value.trim()) return null;
@@ -159,8 +169,10 @@ export function questionField(question, stored, currency) {
     const errorSlot = createErrorSlot(), checkbox = question.type === "checkbox";
     const help = question.help ? h("span", { class: "soft small help", id: `${errorSlot.id}-help` }, localized(question.help))
         : null;
-    const note = [question.type === "amount" && currency, !question.required && !checkbox && translate("optional")]
-        .filter(Boolean).join(", ");
+    // The label ends with a note in parentheses, such as "(EUR, optional)".
+    const currencyNote = question.type === "amount" && currency;
+    const optionalNote = !question.required && !checkbox && translate("optional");
+    const note = [currencyNote, optionalNote].filter(Boolean).join(", ");
     const text = h("span", null, h("bdi", null, localized(question.label)), note && h("span", { class: "soft" }, ` (${note})`));
     input.name = question.name;
     input.required = question.required;

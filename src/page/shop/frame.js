@@ -17,7 +17,8 @@ export function notifyEmbedder(type, detail = {}) {
  * @param {import("./main.js").Settings} settings */
 function header(settings) {
     const name = settings.name || "Usher";
-    // A logo under /page/ is served by the node, so its path needs the proxy's prefix.
+    // Usher itself serves the files under /page/. If Usher runs behind a proxy under a path prefix, publicPath() adds
+    // that prefix. Any other logo URL is used unchanged.
     const logo = settings.logo?.startsWith("/page/") ? publicPath(settings.logo) : settings.logo;
     return h("header", { class: "site-header" },
         h("a", { class: "site-name", href: publicPath("/") },
@@ -27,36 +28,38 @@ function header(settings) {
 /** Returns the shop's footer, with the legal notice and the language menu.
  * @param {import("./main.js").Settings} settings */
 function footer(settings) {
-    const names = new Intl.DisplayNames(language(), { type: "language" });
+    const languageNames = new Intl.DisplayNames(language(), { type: "language" });
     const languages = settings.languages ?? [];
-    const choice = h("select", { "aria-label": translate("language"),
+    const languageMenu = h("select", { "aria-label": translate("language"),
         onchange: (/** @type {Event} */ event) => changeLanguage(/** @type {HTMLSelectElement} */ (event.target).value) },
     languages.map((code) => h("option", { value: code, lang: code, selected: code === language() },
-        new Intl.DisplayNames(code, { type: "language" }).of(code) ?? names.of(code) ?? code)));
-    // The legal notice (imprint) is either a URL or plain text. Without one, an empty element keeps the layout.
+        new Intl.DisplayNames(code, { type: "language" }).of(code) ?? languageNames.of(code) ?? code)));
+    // The legal notice (imprint) is either a URL or plain text.
     const legalNotice = (/** @type {string} */ imprint) =>
         /^https?:\/\//.test(imprint) ? h("a", { href: imprint }, translate("imprint")) : h("p", null, imprint);
+    // If there is no legal notice, an empty <span> takes its place, so that the language menu stays on the right.
     return h("footer", { class: "site-footer no-print" }, settings.imprint ? legalNotice(settings.imprint) : h("span"),
-        languages.length > 1 ? choice : null);
+        languages.length > 1 ? languageMenu : null);
 }
 
-/** Creates the banner that is shown while the node is unreachable. After four seconds it adds a link to another node, which has
- * the same seats and orders.
+/** Creates the banner that is shown while the server is unreachable. After four seconds, the banner also links to
+ * another server (node) of the cluster, where the buyer can continue with the same seats and orders.
  * @param {string[]} nodes The URLs of the other nodes. */
 function connectionBanner(nodes) {
-    const text = h("span"), others = h("span", { class: "line" });
-    const banner = h("div", { class: "trouble no-print", role: "status", hidden: true }, text, others);
+    const text = h("span"), linkSlot = h("span", { class: "line" });
+    const banner = h("div", { class: "trouble no-print", role: "status", hidden: true }, text, linkSlot);
     /** @type {ReturnType<typeof setTimeout>|undefined} */
     let timer;
     onConnectionChange((unreachable) => {
         if (banner.hidden === !unreachable) return; // The banner already shows this state.
         banner.hidden = !unreachable;
-        text.textContent = translate("trouble"); // The waiting room loads its own version of this message later.
+        // Translate the text each time, because the waiting room may have replaced it since the banner was created.
+        text.textContent = translate("trouble");
         clearTimeout(timer);
-        others.replaceChildren();
+        linkSlot.replaceChildren();
         if (unreachable && nodes.length > 0) {
             timer = setTimeout(() => {
-                put(others, h("a", { href: privateLink(nodes[0]) }, translate("other-node")));
+                put(linkSlot, h("a", { href: privateLink(nodes[0]) }, translate("other-node")));
             }, 4000);
         }
     });

@@ -1,7 +1,7 @@
-/* Requests the page's first data while the shop's script is still downloading. The node puts this script into the HTML,
- * and request() in shared/api.js uses the responses. The page also works if the script does not run.
+/* Requests the page's initial data while the shop's main script is still downloading. The server inlines this file
+ * into the HTML, and request() in shared/api.js uses the responses. The page also works if this file does not run.
  *
- * The paths must be exactly those that the page requests. */
+ * A preloaded response is used only if the page later requests exactly the same URL path and query. */
 
 const { root, event: linkedEvent } = document.currentScript?.dataset ?? {};
 
@@ -17,19 +17,20 @@ function preload(path) {
     return result;
 }
 
-/** Requests an event, and then the rest of its page's data. A visitor in a waiting room needs none of the rest.
+/** Preloads an event, and then the other data for the event's page, such as the seat map. If the event has a waiting
+ * room, only the event is preloaded, because a waiting visitor does not need the other data.
  * @param {string} id */
 function preloadEvent(id) {
     const path = `/shop/events/${encodeURIComponent(id)}`, query = new URLSearchParams({ event: id });
-    preload(path).then((event) => {
-        if (!event?.response.ok || JSON.parse(event.text).waiting_room) return;
+    preload(path).then((received) => {
+        if (!received?.response.ok || JSON.parse(received.text).waiting_room) return;
         [`${path}/map`, `${path}/layout?compact=true`, `/shop/usher:programme?${query}`, "/shop/orders",
             `/shop/usher:guest-forms?${query}`].forEach(preload);
-    }).catch(() => { /* The page reports a malformed response. */ });
+    }).catch(() => { /* Ignore a malformed response here. The main script reports it later. */ });
 }
 
-/** Makes the browser load its locale data and the page's font while it waits for the network. Their first use would
- * otherwise delay the first view. */
+/** Formats and measures some dummy values, so that the browser loads its locale data and the page's font while it
+ * waits for the network. Loading them later would delay the first rendering. */
 function warmUp() {
     const { language } = navigator;
     new Intl.DateTimeFormat(language, { dateStyle: "full", timeStyle: "short", timeZone: "UTC" }).format();
@@ -37,7 +38,7 @@ function warmUp() {
     new Intl.DisplayNames(language, { type: "language" }).of("en");
     const context = document.createElement("canvas").getContext("2d");
     if (!context) return;
-    for (const weight of [400, 650]) {
+    for (const weight of [400, 650]) { // The font weights of regular and bold text.
         context.font = `${weight} 16px Inter, system-ui`;
         context.measureText("Seat 1");
     }

@@ -1,9 +1,9 @@
-/* The views of the box office and the links to them. Each view is available only to users who may run the command
- * that its route names. */
+/* The routes and navigation links of the box office. Each route specifies a view and a command. Only users who are
+ * allowed to run that command can open the view. */
 
-/** The route of a view. Its four elements are the pattern of the URL path, the view's module, the command that the user
- * must be allowed to run, and the exported function that opens the view (`open` by default). The groups of the pattern
- * become the view's `params`.
+/** The route of a view. `pattern` matches the URL path, and its capture groups become the view's `params`. `module` is
+ * the view's file. `command` is the command that the user must be allowed to run. `opener` names the exported function
+ * that opens the view, and defaults to `open`.
  * @typedef {[pattern: RegExp, module: string, command: string, opener?: string]} Route */
 
 /** @type {Route[]} */
@@ -36,5 +36,6 @@ export const NAV_LINKS = [
     ["/staff/cluster", "nav-cluster"],
 ];
 
-/** Returns the route for a path on the node, or undefined. @param {string} path */
+/** Returns the route that matches a URL path, or undefined. The path must not include a proxy's path prefix.
+ * @param {string} path */
 export const routeOf = (path) => ROUTES.find(([pattern]) => pattern.test(path));

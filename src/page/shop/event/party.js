@@ -30,8 +30,10 @@ const placeOf = (seat, type) => ({ seat: seat.label, ...type && { type } });
 export function findParty(allSeats, wheelchairs, others, isFree, typeOf) {
     /** @type {{ places: Place[], companions: number }|null} */
     let best = null;
-    for (const { seats } of new Set([...allSeats].map((seat) => seat.row))) {
+    const rows = new Set([...allSeats].map((seat) => seat.row));
+    for (const { seats } of rows) {
         for (let from = 0; from < seats.length; from++) {
+            // Choose among the consecutive available seats that start at index `from`.
             const run = freeRunFrom(seats, from, isFree);
             const spaces = run.filter((seat) => seat.accessible).slice(0, wheelchairs);
             const ordinarySeats = run.filter((seat) => !seat.accessible);

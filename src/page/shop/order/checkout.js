@@ -51,7 +51,7 @@ function heading([{ event }, ...others]) {
 }
 
 /** @typedef {object} CheckoutOptions
- * @property {HTMLElement[]} forms The forms of the venue's guest commands for this order.
+ * @property {HTMLElement[]} forms The forms of the custom commands that the buyer can run on this order.
  * @property {(message?: string) => Promise<void>} reload Fetches the order and renders it again.
  * @property {(orders: string[]) => Promise<void>} booked Renders the orders after they have been booked.
  * @property {string} [message] A message to show above the button, such as the reason for a reload. */
@@ -66,8 +66,8 @@ class Checkout {
     #typingTimer = 0;
     #busy = false;
 
-    /** @param {import("../main.js").Settings} settings @param {BasketItem[]} items The order in the page's URL is
-     * first.
+    /** @param {import("../main.js").Settings} settings
+     * @param {BasketItem[]} items The orders to check out. The first one is the order whose ID is in the page's URL.
      * @param {CheckoutOptions} options */
     constructor(settings, items, { reload, booked, message }) {
         this.settings = settings;
@@ -108,8 +108,8 @@ class Checkout {
             : h("fieldset", { class: "event-questions" }, h("legend", null, titleOf(event)), questions.element);
     }
 
-    /** Returns the seats and the receipt of one order in the basket. For the first order, it also includes the field in
-     * which the buyer enters a discount code.
+    /** Returns the summary of one order in the basket: its seats and its itemized price. The summary of the first order
+     * also has the field for a discount code.
      * @param {BasketItem} item */
     #summaryOf(item) {
         const codeField = item === this.items[0] && createCodeField(async () => { await this.applyCodes(); });
@@ -189,7 +189,7 @@ class Checkout {
 
     applyCodes() { return this.#change(async () => this.items[0].setOrder(await applyCodes(this.items[0].order))); }
 
-    /** Sends the answers that have changed. Resolves to true if the node accepted them. */
+    /** Sends the answers that have changed. Resolves to true if the server accepted them. */
     #saveAnswers() {
         clearTimeout(this.#typingTimer);
         return this.#change(async () => {
@@ -269,10 +269,12 @@ export async function showCheckout(main, settings, order, event, options) {
     const others = usesProvider(settings, order) ? await fetchOtherHolds(order) : [];
     const items = await Promise.all([BasketItem.load(order, event), ...others.map((other) => BasketItem.load(other))]);
     const checkout = new Checkout(settings, items, options);
-    current = checkout; // Lets stopCheckout() stop its countdown.
+    current = checkout; // stopCheckout() needs this reference to stop the checkout's countdown.
     fill(main, h("div", { class: "checkout" }, heading(items), checkout.form, checkout.summary, options.forms));
     checkout.startCountdown();
     checkout.contact.focus();
+    // Scroll to the error note, which shows `options.message`.
     if (options.message) main.querySelector(".note.bad:not([hidden])")?.scrollIntoView({ block: "center" });
+    // Apply any discount or presale code that the buyer has entered but the server has not evaluated yet.
     if (hasPendingCode()) await checkout.applyCodes();
 }

@@ -16,17 +16,19 @@ export async function fetchQuestions(order) {
     const lists = await Promise.all(events.map((event) =>
         request("GET", `/shop/usher:questions?event=${encodeURIComponent(event)}`).catch((error) => {
             if (error.code !== "NOTFOUND") throw error;
-            return []; // During an upgrade, a proxy may send the request to an older node that lacks this command.
+            // During an upgrade, a proxy may send the request to a server whose older version lacks this command.
+            return [];
         })));
     return new Map(events.map((event, i) => [event, lists[i]]));
 }
 
-/** Returns the answers in some form fields, by question name. An invalid answer gives undefined, which is not sent. An
- * empty field gives null, which tells the node to delete the earlier answer.
+/** Reads the given form fields, and returns their answers by question name. An invalid answer becomes undefined, so it
+ * is left out of the request. An empty field becomes null, which tells the server to delete the stored answer.
  * @param {Field[]} fields */
 const answersOf = (fields) => Object.fromEntries(fields.map((field) => [field.name, field.read()]));
 
-/** Creates the fields for an order's questions. Returns null if it has none.
+/** Creates the form fields for the venue's questions about an order and about each of its tickets. Returns null if
+ * there are no such questions. `questions` maps each event's ID to that event's questions.
  * @param {Order} order @param {Map<string, Question[]>} questions */
 export function createQuestions(order, questions) {
     const orderQuestions = [...questions.values()].flat().filter((one) => one.per === "order");
@@ -34,8 +36,9 @@ export function createQuestions(order, questions) {
     const orderFields = orderQuestions
         .filter((one, i) => orderQuestions.findIndex((other) => other.name === one.name) === i)
         .map((question) => questionField(question, order.answers?.[question.name], order.currency));
-    // Each seat and each place in a standing area is one ticket, with its own fields.
-    const tickets = order.seats.flatMap((place) => Array.from({ length: place.count ?? 1 }, () => place)).map((place, i) => ({
+    // Each ticket gets its own fields. An entry for a standing area stands for `count` tickets, so repeat that entry.
+    const ticketPlaces = order.seats.flatMap((place) => Array.from({ length: place.count ?? 1 }, () => place));
+    const tickets = ticketPlaces.map((place, i) => ({
         title: translate("ticket-number", { number: i + 1, seat: [placeOf(place), place.type && typeName(place.type)]
             .filter(Boolean).join(", ") }),
         fields: (questions.get(place.event) ?? []).filter((one) => one.per === "ticket")

@@ -7,7 +7,8 @@ import { seatName } from "../../shared/seat_names.js";
 
 const LABELS_PER_REQUEST = 50; // This keeps the URL short enough for proxies.
 
-/** The names that have been fetched, by "EVENT:LABEL". @type {Map<string, import("../../shared/seat_names.js").Parts>} */
+/** The section, row and number of each seat that has been fetched. The key is "EVENT:SEAT_LABEL".
+ * @type {Map<string, import("../../shared/seat_names.js").Parts>} */
 const names = new Map();
 
 /** @param {OrderSeat} place */
@@ -16,18 +17,20 @@ const keyOf = ({ event, seat }) => `${event}:${seat}`;
 /** Fetches and caches the section, row and number of some seats. If that fails, the page shows their labels instead.
  * @param {OrderSeat[]} places */
 export async function loadSeatNames(places) {
+    // Skip the seats that are already cached, and standing areas, which are the entries with a `count`.
     const unknown = places.filter((place) => !place.count && !names.has(keyOf(place)));
     await Promise.all([...new Set(unknown.map((place) => place.event))].map(async (event) => {
-        const labels = unknown.filter((place) => place.event === event).map((place) => ["labels", place.seat]);
-        while (labels.length > 0) {
-            const query = new URLSearchParams([["event", event], ...labels.splice(0, LABELS_PER_REQUEST)]);
+        const labelParams = unknown.filter((place) => place.event === event).map((place) => ["labels", place.seat]);
+        while (labelParams.length > 0) {
+            const query = new URLSearchParams([["event", event], ...labelParams.splice(0, LABELS_PER_REQUEST)]);
             const found = await request("GET", `/shop/usher:seat-names?${query}`).catch(() => []);
             for (const parts of found) names.set(keyOf({ event, seat: parts.seat }), parts);
         }
     }));
 }
 
-/** Returns the name of one ticket's place, such as "Stalls, Row C, seat 4" or "FLOOR". @param {OrderSeat} place */
+/** Returns the name of a ticket's seat or standing area, such as "Stalls, Row C, seat 4" or "FLOOR".
+ * @param {OrderSeat} place */
 export function placeOf(place) {
     const parts = names.get(keyOf(place));
     return parts ? seatName(parts) : place.seat;
@@ -40,16 +43,18 @@ export function seatLines(order) {
     const rows = new Map();
     for (const place of order.seats) {
         const parts = names.get(keyOf(place));
-        // Group the seats by row. A place without a known row, such as a standing area, forms its own group.
+        // Group the seats by row. A standing area, or a seat whose row is unknown, forms a group of its own.
         const key = JSON.stringify(parts ? [place.event, parts.section, parts.row, parts.table] : place);
         rows.set(key, [...rows.get(key) ?? [], place]);
     }
     return [...rows.values()].map((places) => {
         const [first] = places, parts = names.get(keyOf(first));
+        // `parts` holds the seat's section, row and number. Without these, show the label of the seat or area.
         if (!parts) return first.count ? `${first.count} × ${first.seat}` : first.seat;
         return seatName({ ...parts, number: places.map((place) => names.get(keyOf(place))?.number).join(", ") }, places.length);
     });
 }
 
-/** Formats an order's places as one line. @param {{ seats: OrderSeat[] }} order */
+/** Formats an order's seats and standing areas as one line.
+ * @param {{ seats: OrderSeat[] }} order */
 export const seatsOf = (order) => seatLines(order).join("; ");

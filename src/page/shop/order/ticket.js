@@ -34,6 +34,7 @@ export function linkBox() {
  * ID. Returns true if it redirected.
  * @param {string} scanned */
 export function redirectToDoor(scanned) {
+    // The box office stores its check-in session under the key "usher-door". `until` is when the session expires.
     const atDoor = JSON.parse(browserStore.getItem("usher-door") ?? "null")?.until > Date.now();
     if (atDoor) location.replace(publicPath(`/staff/door/${encodeURIComponent(scanned)}`));
     return atDoor;
@@ -66,10 +67,12 @@ async function codesOf(settings, order) {
     if (settings.ticket_codes && order.mine) {
         return (await request("GET", `/shop/usher:tickets?order=${id}`)).tickets.map(ticketCode);
     }
-    // The viewer is not the buyer. Unless the order's ID itself works as a ticket, there is no code to show.
+    // The viewer is not the buyer, and must not see the tickets' codes. Show a note instead, unless the server accepts
+    // the order's ID as a ticket code.
     if (settings.ticket_codes && !await findTicket(order.order)) {
         return [h("div", { class: "ticket-code" }, h("p", { class: "soft" }, translate("tickets-private")))];
     }
+    // Show a single QR code that contains the order's ID.
     return [h("div", { class: "ticket-code" }, h("img", { class: "code", src: publicPath(`/shop/orders/${id}/ticket.svg`),
         width: 200, height: 200, alt: translate("code-alt", { order: order.order }) }))];
 }
@@ -107,18 +110,18 @@ export async function showTicket(main, settings, order, event, { forms, payment 
     // Anyone with the order's URL can open this page. The parts that depend on `order.mine` are for the buyer only.
     const holder = order.metadata?.name;
     const codes = await codesOf(settings, order);
+    const details = h("dl", null,
+        h("div", { class: "wide" }, h("dt", null, translate("when")), h("dd", null, timeOf(event) || "–")),
+        event.attributes.place && h("div", null, h("dt", null, translate("place")),
+            h("dd", null, event.attributes.place)),
+        h("div", { class: "wide" }, h("dt", null, translate("seats")),
+            h("dd", { class: "ticket-seats" }, seatLines(order).map((line) => h("div", null, line)))),
+        holder && h("div", null, h("dt", null, translate("contact-name")), h("dd", null, holder)),
+        h("div", null, h("dt", null, translate("order")), h("dd", null, order.order)));
     fill(main, h("div", { class: "ticket-view stack" },
         order.mine && h("div", null, h("p", { class: "done" }, translate("done")), mailNote(order)),
         h("article", { class: codes.length > 1 ? "ticket several" : "ticket" },
-            h("div", { class: "ticket-main" }, h("h1", { tabindex: -1 }, titleOf(event)),
-                h("dl", null,
-                    h("div", { class: "wide" }, h("dt", null, translate("when")), h("dd", null, timeOf(event) || "–")),
-                    event.attributes.place && h("div", null, h("dt", null, translate("place")),
-                        h("dd", null, event.attributes.place)),
-                    h("div", { class: "wide" }, h("dt", null, translate("seats")),
-                        h("dd", { class: "ticket-seats" }, seatLines(order).map((line) => h("div", null, line)))),
-                    holder && h("div", null, h("dt", null, translate("contact-name")), h("dd", null, holder)),
-                    h("div", null, h("dt", null, translate("order")), h("dd", null, order.order)))),
+            h("div", { class: "ticket-main" }, h("h1", { tabindex: -1 }, titleOf(event)), details),
             codes),
         order.mine && h("div", { class: "line no-print" }, h("button", { type: "button", class: "primary",
             onclick: () => print() }, translate("print")),

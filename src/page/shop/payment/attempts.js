@@ -15,8 +15,8 @@ import { embedded } from "../frame.js";
  *   instructions?: Instructions }} Attempt */
 /** The fields that identify a payment attempt. @typedef {Pick<Attempt, "provider"|"payment">} AttemptId */
 
-/** If an order's URL has this query string, and a guest key in its fragment, the order's page redirects straight to the
- * payment page. */
+/** The query string that makes an order's page redirect straight to the payment page. The URL's fragment must also
+ * hold the guest key, which is the secret that identifies the buyer. */
 export const PAY_QUERY = "?pay";
 
 /** Returns the path of an order's page. @param {string} id */
@@ -45,7 +45,8 @@ export async function latestAttempt(order) {
     if (paymentMethods().length === 0) return null;
     const latest = await request("GET", `/shop/usher:latest-payment?order=${encodeURIComponent(order.order)}`).catch((error) => {
         if (error.code !== "NOPERM") throw error;
-        return {}; // The order was made with a guest key that this browser no longer has.
+        // The order was placed with a guest key (a buyer's secret) that this browser no longer has. Report no attempt.
+        return {};
     });
     return paymentMethods().some((method) => method.plugin === latest.provider) ? latest : null;
 }
@@ -53,9 +54,11 @@ export async function latestAttempt(order) {
 /** Returns whether a payment for the buyer's order is in progress. @param {Order} order */
 export const isBeingPaid = async (order) => (await latestAttempt(order))?.status === "open";
 
-/** Navigates the top-level window to a payment page. An iframe's cookie is not valid outside the iframe. An embedded
- * shop therefore first opens the order's page with the buyer's guest key, and that page redirects to the payment page.
- * The payment site never sees the key.
+/** Navigates the top-level window to a payment page.
+ *
+ * A shop in an iframe needs an extra step, because the cookie that identifies the buyer is valid only inside the
+ * iframe. The shop opens the order's page at the top level, with the buyer's secret key in the URL's fragment. That
+ * page uses the key to identify the buyer, and then redirects to the payment page. The payment site never sees the key.
  * @param {string} url The payment page. @param {string} order The ID of the order to pay. */
 export async function goToPayment(url, order) {
     const key = embedded && (await request("GET", "/shop/key")).key;
@@ -71,8 +74,9 @@ export const amountDue = (orders) => orders.reduce((sum, order) => sum + (order.
 export async function pay(provider, orders, reload) {
     const attempt = await callProvider("POST", provider, "pay",
         { orders: orders.map((order) => order.order), amount: amountDue(orders) }).catch((error) => {
-        // NOTREADY means that the provider is unavailable. The rule name "provider" selects the message for that.
-        throw error instanceof Problem && error.code === "NOTREADY" ? new Problem({ ...error.json, rule: "provider" }) : error;
+        // NOTREADY means that the provider is unavailable. Set `rule` so that paymentError() shows a specific message.
+        const isProviderDown = error instanceof Problem && error.code === "NOTREADY";
+        throw isProviderDown ? new Problem({ ...error.json, rule: "provider" }) : error;
     });
     if (attempt.url) await goToPayment(attempt.url, orders[0].order); else await reload();
 }

@@ -25,7 +25,8 @@ function transferDetails(attempt, { holder, iban, bic, reference, until }) {
         value && h("div", null, h("dt", null, translate(`transfer-${name}`)), h("dd", null, value))))];
 }
 
-/** Polls a payment attempt while `element` is on the page, and calls `ended` once the attempt has finished.
+/** Polls a payment attempt while `element` is on the page, and calls `ended` once the attempt has finished. `delayMs`
+ * is the wait before the next poll. It grows by 30% with each poll, up to SLOWEST_POLL_MS.
  * @param {Attempt} attempt @param {HTMLElement} element @param {(attempt: Attempt) => void} ended */
 function follow(attempt, element, ended, delayMs = FIRST_POLL_MS) {
     setTimeout(async () => {
@@ -39,7 +40,8 @@ function follow(attempt, element, ended, delayMs = FIRST_POLL_MS) {
 
 /** Creates the card for a payment that is in progress. When the payment has finished, the callback `ended` receives the
  * attempt and a flag that is true if the buyer abandoned it.
- * @param {Attempt} attempt @param {boolean} isBooked Whether it pays the balance of an order that is already booked.
+ * @param {Attempt} attempt
+ * @param {boolean} isBooked True if the order is already booked, and this payment settles its remaining balance.
  * @param {(attempt: Attempt, abandoned?: boolean) => Promise<void>} ended */
 export function createPending(attempt, isBooked, ended) {
     const { url, instructions } = attempt, price = money(attempt.amount, attempt.currency);

@@ -1,4 +1,5 @@
-/* A list of upcoming dates with their prices and availability. It is grouped and filtered by month, and loaded page by page. */
+/* A list of upcoming performances with their prices and availability. The list is grouped by month, can be filtered
+ * by month, and is loaded page by page. */
 import { Problem } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { locale, translate } from "../../shared/text.js";
@@ -24,16 +25,18 @@ function dateBadge(date) {
 
 /** Returns the list item that links to a performance. If the list is limited to one production, the item shows the time
  * instead of the title.
- * @param {Performance} date @param {Options} options */
-function dateItem(date, { production, current }) {
-    // If the time replaces the title, it includes the weekday.
-    const time = timeOf(date, { ...production && { weekday: "long" }, hour: "numeric", minute: "2-digit" });
-    const hasPrice = !["closed", "cancelled", "over"].includes(date.sale.state);
-    return h("li", null, h("a", { class: "event", href: eventPath(date), "aria-current": date.event === current && "page" },
-        dateBadge(date),
-        h("span", { class: "event-name" }, h("strong", null, production && time ? time : titleOf(date)),
-            h("span", { class: "soft" }, [!production && time, date.attributes.place].filter(Boolean).join(" · "))),
-        h("span", { class: "event-side" }, h("span", { class: "from" }, hasPrice && priceRangeLabel(date)), saleLabel(date))));
+ * @param {Performance} performance @param {Options} options */
+function dateItem(performance, { production, current }) {
+    // In a list for one production, the start time is the item's heading, and includes the weekday.
+    const time = timeOf(performance, { ...production && { weekday: "long" }, hour: "numeric", minute: "2-digit" });
+    const hasPrice = !["closed", "cancelled", "over"].includes(performance.sale.state);
+    return h("li", null, h("a", { class: "event", href: eventPath(performance),
+        "aria-current": performance.event === current && "page" }, dateBadge(performance),
+        h("span", { class: "event-name" }, h("strong", null, production && time ? time : titleOf(performance)),
+            h("span", { class: "soft" },
+                [!production && time, performance.attributes.place].filter(Boolean).join(" · "))),
+        h("span", { class: "event-side" }, h("span", { class: "from" }, hasPrice && priceRangeLabel(performance)),
+            saleLabel(performance))));
 }
 
 /** Formats a month such as "2027-03" as "Mar 2027". @param {string} month */
@@ -66,8 +69,9 @@ export class DateList {
         return this;
     }
 
-    /** Fetches a page of dates, and returns the page's first list item. If the cursor `after` is given, the page is
-     * appended to the list. Otherwise the page replaces the list.
+    /** Fetches and shows one page of performances. If the cursor `after` is given, they are appended to the list.
+     * Otherwise they replace the list. Returns the first new list item, or undefined if there is none or a newer
+     * request has started.
      * @param {string} month A month such as "2027-03", or "" for all. @param {string} [after] */
     async #showPage(month, after) {
         const number = ++this.#requests;

@@ -1,13 +1,17 @@
-/* Recomputes a waiting room's draw in the browser. It uses the same algorithm as `usher verify-draw`, which
- * docs/reference/draw.md specifies. */
+/* Recomputes a waiting room's draw in the browser. The draw is the lottery that gives each waiting visitor a
+ * position in the queue. The algorithm is the same as in `usher verify-draw`, and is specified in
+ * docs/reference/draw.md. */
 import { request } from "../../shared/api.js";
 
-/** The published draw. `list` is the hash of the list of entries. `seed` is absent until the list is fixed.
+/** The published data of a draw, which is the lottery for the positions in a waiting room. `list` is the hash of the
+ * list of participants. The random `seed` is absent until that list is final.
  * @typedef {{ size: number, groups: { group: number, size: number }[], list: string, seed?: string }} Draw */
-/** A visitor's entry in the list of a draw. `number` is its position in the list, `slot` is its position within its
- * priority group, and `head` is the hash of the list up to this entry.
+/** A visitor's entry in the list of participants in a waiting room's lottery. `number` counts the entries of the whole
+ * list, from 1. `slot` counts only the entries of the same priority group, from 1. `head` is the hash of the list up to
+ * and including this entry.
  * @typedef {{ number: number, group: number, slot: number, head: string }} Entry */
-/** The name of a failed check of the draw. The translation key of its message is `room-fault-NAME`.
+/** The name of a check that failed while verifying a waiting room's lottery. The translation key of the error message
+ * is `room-fault-NAME`.
  * @typedef {"commitment"|"seed"|"list"|"entry"|"position"} Fault */
 
 const ROUNDS = 64; // The number of rounds of the shuffle.
@@ -27,29 +31,33 @@ export async function hexHash(...parts) {
     return Array.from(await hash(...parts), (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
-/** Returns the position that the draw gives to an entry. Returns undefined if the entry's number within its group
- * exceeds the size that the draw lists for that group.
+/** Computes the queue position that a waiting room's lottery (the draw) gives to an entry. `slot` is the entry's number
+ * within its priority group, starting at 1. Returns undefined if `slot` exceeds the group's published size.
  * @param {Draw} draw It must have a seed. @param {Entry} entry */
 export async function drawnPosition({ seed = "", size, list, groups }, { group, slot }) {
     const count = groups.find((one) => one.group === group)?.size ?? 0;
     if (slot > count) return undefined;
     const key = await hexHash(seed, size, list);
     let index = slot - 1;
-    // Shuffle the entry within its group with the swap-or-not shuffle, as docs/reference/draw.md specifies. Each round
-    // pairs `index` with another index, and one bit of a hash decides whether the two swap.
+    // Compute where the swap-or-not shuffle (docs/reference/draw.md) moves `index` within the priority group. Each
+    // round pairs `index` with another index, and one bit of a hash decides whether the two swap.
     for (let round = 1; round <= ROUNDS; round++) {
-        // The first six bytes of the hash, as a big-endian number, modulo the group's size.
+        // The round's pivot is the first six bytes of a hash, read as a big-endian number, modulo the group's size.
         const pivot = (await hash(key, group, round)).slice(0, 6).reduce((sum, byte) => sum * 256 + byte, 0) % count;
         const other = (pivot - index + count) % count, high = Math.max(index, other);
-        // Each hash supplies the bits for 256 indexes. Test the bit for `high`.
+        // The pair swaps if the bit for its higher index, `high`, is set. One hash holds the bits for 256 indexes, so
+        // `high >> 8` selects the hash, and the low 8 bits of `high` select the bit within that hash.
         const bits = await hash(key, group, round, high >> 8);
-        if (bits[(high & 255) >> 3] >> (high & 7) & 1) index = other;
+        const byteIndex = (high & 255) >> 3, bitIndex = high & 7;
+        if ((bits[byteIndex] >> bitIndex) & 1) index = other;
     }
-    // Positions count from 1, and all groups with a lower number come first.
+    // Queue positions start at 1. Groups with a lower number are ahead in the queue, so add their sizes.
     return groups.reduce((sum, one) => one.group < group ? sum + one.size : sum, index + 1);
 }
 
-/** Returns whether two publications of a draw describe the same list. @param {Draw} a @param {Draw} b */
+/** Returns whether two Draw objects describe the same list of entries, by comparing the size, the hash and the group
+ * sizes. The seed is ignored.
+ * @param {Draw} a @param {Draw} b */
 export function isSameList(a, b) {
     const keyOf = (/** @type {Draw} */ draw) => [draw.size, draw.list,
         ...draw.groups.map(({ group, size }) => `${group}=${size}`).sort()].join(" ");
@@ -64,7 +72,8 @@ export async function downloadList(event, size, progress) {
     const fetchPage = (/** @type {number} */ after) =>
         request("GET", `/shop/usher:draw?${new URLSearchParams({ event, after: String(after) })}`);
     const list = await fetchPage(0);
-    // Stop at an empty page or beyond the expected size, so that a faulty node cannot keep the loop running.
+    // Stop if a response has no entries or the list exceeds the expected size. A faulty server could otherwise keep
+    // this loop running forever.
     while (list.more && list.entries.length <= size) {
         progress(list.entries.length);
         const page = await fetchPage(list.entries.length);
@@ -77,7 +86,9 @@ export async function downloadList(event, size, progress) {
 
 /** Verifies the published list of a draw's entries, and returns the checks that fail. "list" fails if the list's hash
  * or group sizes differ from those in `draw`. "entry" fails if the visitor's `entry` is missing from the list.
- * @param {string[]} entries @param {string} commitment @param {Draw} draw @param {Entry} entry
+ * @param {string[]} entries Each entry has the form "GROUP:ID".
+ * @param {string} commitment The hash of the seed, which was published in advance.
+ * @param {Draw} draw @param {Entry} entry
  * @param {(done: number) => void} progress Called with the number of entries that have been checked.
  * @returns {Promise<Fault[]>} */
 export async function checkList(entries, commitment, draw, entry, progress) {
@@ -85,9 +96,11 @@ export async function checkList(entries, commitment, draw, entry, progress) {
     const sizes = new Map();
     let head = commitment, count = 0, isListed = false;
     for (const line of entries) {
+        // parseInt() reads the group number and stops at the colon. `slot` counts the entries of that group so far.
         const group = Number.parseInt(line, 10), slot = (sizes.get(group) ?? 0) + 1;
         sizes.set(group, slot);
-        // The hashes form a chain: each covers the previous hash and one more entry.
+        // The hashes form a chain that starts with the commitment. Each new `head` is the hash of the previous `head`
+        // and one more entry.
         head = await hexHash(head, line);
         if (++count === entry.number) isListed = head === entry.head && group === entry.group && slot === entry.slot;
         if (count % 1000 === 0) progress(count);
@@ -97,7 +110,8 @@ export async function checkList(entries, commitment, draw, entry, progress) {
     if (!isSameList(draw, { size: count, list: head, groups: [...sizes].map(([group, size]) => ({ group, size })) })) {
         faults.push("list");
     }
-    // A visitor who joined after the draw has a higher number, and is not expected in the list.
+    // If the entry's number exceeds `draw.size`, the visitor joined too late for the lottery. Such an entry is not
+    // expected in the list.
     if (entry.number <= draw.size && !isListed) faults.push("entry");
     return faults;
 }

@@ -10,15 +10,17 @@ import { formatCount } from "./format.js";
 /** Quotes an argument for a shell, if necessary. @param {string} text */
 const shellWord = (text) => /^[\w.:@/+=-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 
-/** Returns one row of a description list, labelled with the message `key`. A missing value shows as not published.
+/** Returns one row of a description list. `key` is the translation key of the label. If `value` is missing, the row
+ * shows "Not published yet".
  * @param {string} key @param {string|undefined} value */
 function term(key, value) {
     return h("div", null, h("dt", null, translate(key)),
         h("dd", null, value ? h("code", null, value) : h("span", { class: "soft" }, translate("room-not-published"))));
 }
 
-/** Creates the section "How was my position decided?", preceded by a warning if a check of the draw has failed. Call
- * update() after the visit has changed.
+/** Creates the section "How was my position decided?", in which a visitor can verify the waiting room's lottery (the
+ * draw). A warning precedes the section if a check has failed. `visit` holds what this browser has stored about the
+ * visitor and the draw. Call update() whenever that data changes.
  * @param {import("./visit.js").Visit} visit */
 export function createProof(visit) {
     const warning = h("div", { role: "alert", class: "room-warning" }), values = h("div", { class: "stack" });
@@ -28,18 +30,21 @@ export function createProof(visit) {
     const save = h("a", { download: file, hidden: true }, translate("room-save", { file }));
     const element = h("div", { class: "room-proof" }, warning, h("details", null, h("summary", null, translate("room-proof")),
         h("div", { class: "stack" }, values, button, progress, result, save)));
-    let shown = "";
+    let renderedState = ""; // The data that update() rendered last, as JSON.
 
-    /** Reports the outcome of the check of a list with `size` entries. @param {number} size */
+    /** Shows whether the list of the lottery's participants passed verification. `size` is the number of participants.
+     * @param {number} size */
     function showResult(size) {
         const hasFailed = visit.record()?.faults.length !== 0;
-        // A browser that cannot compute hashes has only downloaded the list.
+        // If the browser cannot compute hashes, the list was downloaded but not verified, so do not report success.
         let [className, key] = canHash ? ["done", "room-checked"] : ["", "room-no-check"];
         if (hasFailed) [className, key] = ["fault", "room-fault"];
         result.className = className;
         result.textContent = translate(key, { size: formatCount(size), position: formatCount(visit.position() ?? 0) });
     }
-    /** Downloads the list, checks it against the stored commitment, draw and receipt, and offers it as a file. */
+    /** Downloads the list of the lottery's participants, and offers to save it as a file. If the browser can compute
+     * hashes, this also verifies the list against the values stored earlier: the seed's hash (`commitment`), the
+     * published summary of the list (`draw`) and the visitor's own entry (`receipt`). */
     async function check() {
         const { commitment = "", draw, receipt } = visit.record() ?? {};
         if (!draw || !receipt || !progress.hidden) return; // A visible progress bar means that a check is running.
@@ -64,14 +69,16 @@ export function createProof(visit) {
         }
         update();
     }
+    /** Renders the stored values and any failed checks. Hides the section if nothing is stored. */
     function update() {
         const record = visit.record();
         element.hidden = !record;
         if (!record) return;
         const { receipt, commitment, draw, faults } = record;
         const state = JSON.stringify([receipt.token, commitment, draw, faults]);
-        if (state === shown) return; // Drawing the values again would clear the visitor's text selection.
-        shown = state;
+        // Skip rendering if nothing has changed, because replacing the elements would clear any selected text.
+        if (state === renderedState) return;
+        renderedState = state;
         fill(warning, faults.length > 0 && h("div", { class: "note bad stack" }, h("strong", null, translate("room-fault")),
             faults.map((fault) => h("p", null, translate(`room-fault-${fault}`))), h("p", null, translate("room-fault-text"))));
         fill(values, h("p", null, translate("room-proof-text")),

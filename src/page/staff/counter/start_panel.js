@@ -21,13 +21,16 @@ function salesSwitch(desk) {
     else if (attributes.production_draft) state = "draft";
     else if (status !== "open") state = "closed";
     else if (attributes.online_sale === "closed") state = "counter"; // Tickets are sold only at the box office.
-    /** Returns a button that runs a command on the event, or false if the user may not run that command.
+    /** Returns a button that runs a command on the event, or false if the user may not run that command. `id` is both
+     * the button's element ID and the translation key of its label.
      * @param {string} id @param {string} command @param {Record<string, any>} [options] */
     const button = (id, command, options) => can(command) && actionButton({ id }, t(id), errorSlot, async () => {
         await runCommand(command, { event: desk.event.event, ...options });
         await desk.refresh();
         desk.set({ kind: "start" });
     });
+    // `hasLedger` is false while the cluster still runs an older version. The button that closes only the online sales
+    // is then left out.
     return h("div", { class: "stack section" }, h("p", { role: "status" }, t(`sales-${state}`)), h("div", { class: "minor" },
         state === "open" && desk.hasLedger && button("close-online", "close-event", { online: true }),
         (state === "closed" || state === "counter") && button("reopen", "open-event"),
@@ -35,7 +38,7 @@ function salesSwitch(desk) {
 }
 
 /** Returns the panel that an event's box office view starts with. It lets staff find the best available seats, and
- * close or reopen sales.
+ * close or reopen sales. `task.note` is an optional message to show at the top.
  * @param {Desk} desk @param {{ note?: import("../../shared/dom.js").Child }} task */
 export function startPanel(desk, task) {
     const errorSlot = h("div");
@@ -45,6 +48,7 @@ export function startPanel(desk, task) {
         categories.map((name) => h("option", { value: name }, categoryName(name))));
     const button = h("button", { class: "primary", id: "find" }, t("find-seats"));
     const find = () => runAction(button, errorSlot, async () => {
+        // A dry run finds the best seats without holding them. They are then selected for a new sale.
         const order = await dryRun("best", { events: desk.event.event, customer: desk.draft.customer,
             count: Math.trunc(Number(count.value)) || 1, category: category.value || undefined });
         /** @type {import("../data/ask.js").Place[]} */

@@ -14,6 +14,7 @@ export const newCustomer = () => COUNTER + randomKey().slice(0, 10);
 /** Returns the contact details of an order, or of a row in a list of orders. A missing detail is "".
  * @param {any} order @returns {{ name: string, email: string, phone: string }} */
 export function contactOf(order) {
+    // Depending on the source, a detail is a field of the object itself, of its `contact` or of its `metadata`.
     const detail = (/** @type {string} */ key) => String(order[key] ?? order.contact?.[key] ?? order.metadata?.[key] ?? "");
     return { name: detail("name"), email: detail("email"), phone: detail("phone") };
 }
@@ -23,7 +24,8 @@ export function contactOf(order) {
 export function nameOf(order) {
     const { name, email } = contactOf(order);
     if (name || email) return name || email;
-    // IDs that Usher has generated, for an erased customer or a sale at the counter, are shown as a description.
+    // Usher generates the IDs of erased customers and of sales at the counter. Such an ID means nothing to staff, so
+    // return a description instead.
     if (order.customer.startsWith("forgotten-")) return t("erased-customer");
     return order.customer.startsWith(COUNTER) ? t("counter-sale") : order.customer;
 }

@@ -17,11 +17,12 @@ export function exists(command, values) {
     });
 }
 
-/** Returns an unused ID: `base` itself, or `base` with a numeric suffix. The suffix counts up to 8, and then grows by a
- * random factor between 2 and 3, so that a common name needs few requests.
+/** Returns an unused ID. It tries `base` first, and then `base` with the suffixes _2 to _8. After that, each try
+ * multiplies the suffix by a random factor between 2 and 3, so that even a common name needs few calls of `isUsed`.
  * @param {string} base @param {(id: string) => Promise<boolean>} isUsed */
 export async function unusedId(base, isUsed) {
-    for (let n = 1; ; n = n < 8 ? n + 1 : n * 2 + Math.floor(Math.random() * n)) {
+    const nextSuffix = (/** @type {number} */ n) => n < 8 ? n + 1 : n * 2 + Math.floor(Math.random() * n);
+    for (let n = 1; ; n = nextSuffix(n)) {
         const id = n === 1 ? base : `${base}_${n}`;
         if (!await isUsed(id)) return id;
     }

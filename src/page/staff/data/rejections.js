@@ -96,6 +96,7 @@ const HINTS = [
  * message, and captures the value of each placeholder.
  * @param {string} format */
 function patternOf(format) {
+    // A token is a placeholder (%d, %u, %lld, %llu, %s, %.*s or SEAT) or a single special character.
     const source = format.replace(/%(?:ll)?[du]|%(?:\.\*)?s|SEAT|[.*+?^$()[\]{}|\\]/g, (token) => {
         if (token.length === 1) return `\\${token}`; // Escape a character that is special in a regular expression.
         // %d and %u stand for an integer. %s and SEAT (a seat's label) stand for any text.
@@ -120,5 +121,7 @@ function lookUp(table, text) {
 /** Returns the translation of an error's message, or undefined if there is none. @param {string} message */
 export const translateMessage = (message) => lookUp(MESSAGES, message);
 
-/** Returns the translation of one part of a hint, or undefined if there is none. @param {string} part */
+/** Translates one part of the hint in a server error, or returns undefined if there is no translation. The parts of a
+ * hint are separated by "; ".
+ * @param {string} part */
 export const translateHint = (part) => lookUp(HINTS, part);

@@ -1,6 +1,6 @@
-/* Loads the translations and the stylesheet of a view on demand. A view's module declares these files at its top level,
- * and staff.js waits for them before it opens the view. Top-level `await` is avoided, because Safari fails when several
- * modules import a module that uses it. */
+/* Loads the translations and the stylesheet of a view on demand. A view's module calls useWords() and useStyles() at
+ * its top level, and staff.js waits for the requested files before it opens the view. The modules do not use
+ * top-level `await`, because Safari fails when several modules import a module that contains one. */
 import { h } from "../../shared/dom.js";
 import { publicPath } from "../../shared/paths.js";
 import { loadTranslations, translate } from "../../shared/text.js";
@@ -33,9 +33,9 @@ export function useWords(area) {
     for (const name of ["common", area]) if (!loading.has(name)) loading.set(name, loadArea(name));
     return (key, values) => {
         if (!loadedAreas.has(area)) throw new Error(`the text "${key}" was requested before words/${area}/ had loaded`);
-        for (const name of [`${area}:${key}`, `common:${key}`]) {
-            const text = translate(name, values);
-            if (text !== name) return text;
+        for (const fullKey of [`${area}:${key}`, `common:${key}`]) {
+            const text = translate(fullKey, values);
+            if (text !== fullKey) return text;
         }
         return key;
     };

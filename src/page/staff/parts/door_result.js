@@ -46,7 +46,7 @@ function resultPanel(className, heading, ...more) {
 function replacePanel(old, next) {
     old.replaceWith(next);
     next.dispatchEvent(new CustomEvent("replaced", { bubbles: true }));
-    // Skip this on a touch screen, where the focus would open the on-screen keyboard.
+    // Focus the field for the next ticket code, except on a touch screen, where that would open the on-screen keyboard.
     if (matchMedia("(hover: hover)").matches) document.getElementById("ticket")?.focus({ preventScroll: true });
 }
 
@@ -59,7 +59,8 @@ const customerLine = (order) => order && h("p", { class: "who" }, h("bdi", null,
 const seatNames = (party, places) => fetchSeatNames(party.event, places).catch(() => (/** @type {string} */ label) => label);
 
 /** Returns the panel that tells door staff to collect an order's unpaid balance. Its buttons record the payment, and
- * then replace the panel with the result of the callback `next`.
+ * then replace the panel with the result of the callback `next`. A user who may not record payments is told to send the
+ * customer to the box office instead. `text` is shown below the heading, and `details` at the bottom.
  * @param {{ order: string, balance?: number, currency?: string|null }} due @param {string} text
  * @param {() => HTMLElement|Promise<HTMLElement>} next @param {Child[]} details */
 function collectPanel({ order, balance = 0, currency }, text, next, details) {
@@ -75,8 +76,8 @@ function collectPanel({ order, balance = 0, currency }, text, next, details) {
     return panel;
 }
 
-/** Returns the result panel for people who were checked in. If their order is not fully paid, the panel first tells
- * staff to collect the amount due.
+/** Returns the result panel that tells staff to admit `count` people. If their order is not fully paid, the panel first
+ * tells staff to collect the amount due.
  * @param {Party} party @param {number} count @param {Child[]} details */
 function successPanel(party, count, details) {
     const admitPanel = () => resultPanel("go", t("admit", { count }), details);
@@ -87,19 +88,24 @@ function successPanel(party, count, details) {
  * @param {string} code @param {Party} party @param {Order|null} order */
 async function scannedPanel(code, party, order) {
     const errorSlot = h("div"), { ticket } = party, fullNameOf = await seatNames(party, ticket ? [ticket] : []);
-    return successPanel(party, 1, [customerLine(order),
-        ticket && h("p", { class: "who" }, h("strong", null, placeName({ ...ticket, seat: fullNameOf(ticket.seat) }))),
-        party.places > 1 && h("p", null, t("arrived", { admitted: party.admitted, places: party.places })),
-        h("p", null, actionButton({}, t("undo"), errorSlot, async () => {
-            await runCommand("usher:scan", { code, undo: true });
-            navigate(staffUrl("door"));
-        })), errorSlot]);
+    const seatLine = ticket
+        && h("p", { class: "who" }, h("strong", null, placeName({ ...ticket, seat: fullNameOf(ticket.seat) })));
+    // For an order with several tickets, show how many of its guests have arrived.
+    const arrivalsLine = party.places > 1
+        && h("p", null, t("arrived", { admitted: party.admitted, places: party.places }));
+    const undoButton = actionButton({}, t("undo"), errorSlot, async () => {
+        await runCommand("usher:scan", { code, undo: true });
+        navigate(staffUrl("door"));
+    });
+    return successPanel(party, 1, [customerLine(order), seatLine, arrivalsLine, h("p", null, undoButton), errorSlot]);
 }
 
-/** Returns the result panel for the check-in of a whole order. Each seat is a button that undoes or repeats its check-in.
+/** Returns the result panel for the check-in of a whole order. The panel has one button per seat, which toggles whether
+ * that seat is checked in.
  * @param {CheckInSession} session @param {Party} party @param {Order|null} order */
 async function admittedPanel(session, party, order) {
-    const errorSlot = h("div"), seats = h("ul", { class: "seats" }), nameOfSeat = await seatNames(party, party.seats);
+    const errorSlot = h("div"), seatList = h("ul", { class: "seats" });
+    const nameOfSeat = await seatNames(party, party.seats);
     /** Draws one button for each seat of the order, showing whether the seat is checked in. `status` holds the order's
      * current check-in status.
      * @param {Party} status @param {number} [focused] The position of the button that keeps the focus. */
@@ -114,11 +120,11 @@ async function admittedPanel(session, party, order) {
             fill(button, h("strong", null, name), " ", h("small", null, state));
             return button;
         });
-        fill(seats, buttons.map((button) => h("li", null, button)));
+        fill(seatList, buttons.map((button) => h("li", null, button)));
         buttons[focused]?.focus();
     }
     draw(party);
-    return successPanel(party, party.admitted, [customerLine(order), seats, errorSlot,
+    return successPanel(party, party.admitted, [customerLine(order), seatList, errorSlot,
         party.places > 1 && h("p", { class: "small" }, t("undo-help"))]);
 }
 
@@ -148,14 +154,17 @@ function rejectionPanel(error, order, ticketEvent = order?.seats[0]?.event ?? ""
         customerLine(order),
         h("p", null, h("a", { class: "button", href: withoutTicketsUrl(order.order) }, t("admit-without-tickets"))));
     // If the ticket has been used before, the error message says when and at which door.
-    const [, seat, at, door] = ADMITTED.exec(error.detail) ?? [], { text, hint } = describeError(error);
-    if (!at) return resultPanel("stop", t("failed"), h("p", { class: "who" }, text), hint && h("p", null, hint));
+    const [, seat, usedAt, door] = ADMITTED.exec(error.detail) ?? [], { text, hint } = describeError(error);
+    if (!usedAt) {
+        return resultPanel("stop", t("failed"), h("p", { class: "who" }, text), hint && h("p", null, hint));
+    }
     return resultPanel("stop", t("already"), customerLine(order), h("p", { class: "who" },
-        t(door ? "admitted-at-door" : "admitted-at", { seat, time: shortTime(Date.parse(at)), door })));
+        t(door ? "admitted-at-door" : "admitted-at", { seat, time: shortTime(Date.parse(usedAt)), door })));
 }
 
-/** Returns an idempotency key that is tied to the browser's current history entry. Reloading the page then repeats the
- * same request instead of checking the ticket in a second time. */
+/** Returns the idempotency key for a check-in, and stores it in the browser's current history entry. After a reload,
+ * the page sends the same key again. The server then repeats its first response instead of treating the request as a
+ * second check-in. */
 function visitKey() {
     const key = history.state?.admit ?? randomKey();
     history.replaceState({ admit: key }, "");
@@ -179,7 +188,8 @@ export async function checkInTicket(code, session) {
 async function admitRemainingButton(id, session, order) {
     const [party] = /** @type {Party[]} */ (await runCommand("admissions", { event: session.event, order: id }).catch(() => []));
     if (!party || party.admitted === 0 || party.admitted === party.places) return null;
-    const labels = party.seats.filter((seat) => seat.admitted < (seat.count ?? 1)).map((seat) => seat.seat), errorSlot = h("div");
+    const seatsNotCheckedIn = party.seats.filter((seat) => seat.admitted < (seat.count ?? 1));
+    const labels = seatsNotCheckedIn.map((seat) => seat.seat), errorSlot = h("div");
     const button = actionButton({ class: "large" }, t("admit-seats", { seats: labels.join(", ") }), errorSlot, async () => {
         const updatedParty = await runCommand("admit", { order: id, event: session.event, seats: remainingSeats(party),
             door: session.door || undefined });
@@ -188,18 +198,22 @@ async function admitRemainingButton(id, session, order) {
     return h("div", { class: "stack" }, button, errorSlot);
 }
 
-/** Checks in a whole order and returns the result panel. A reservation must be paid first.
+/** Checks in a whole order and returns the result panel. If the order is an unpaid reservation, the panel first asks
+ * staff to collect the payment.
  * @param {string} id @param {CheckInSession} session
  * @param {boolean} withoutTickets If true, the guests need no ticket codes. If false, the order's ID is scanned like
- *   a ticket code, which the node may reject.
+ *   a ticket code, which the server may reject.
  * @returns {Promise<HTMLElement>} */
 export async function checkInOrder(id, session, withoutTickets) {
     /** @type {Order|null} */
     const order = await runCommand("order", { order: id }).catch(() => null);
+    // Reject a reservation that has no seats at the event for which staff are checking tickets.
     if (order?.status === "held" && placesOf(order, session.event).length === 0) return wrongEventPanel(order.seats[0].event);
-    // An unpaid reservation: ask staff to collect the balance, and then check the order in.
+    // For an unpaid reservation, ask staff to collect the balance, and then check the order in. hasTicketCodes() is
+    // false on a cluster whose older version supports neither payments nor a separate code for each ticket.
     if (order?.status === "held" && order.balance && await hasTicketCodes()) {
         return collectPanel(order, t("reserved"), () => {
+            // Change the URL, so that a reload also checks the order in without ticket codes.
             history.replaceState(null, "", withoutTicketsUrl(id));
             return checkInOrder(id, session, true);
         }, [customerLine(order)]);

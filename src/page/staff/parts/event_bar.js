@@ -9,7 +9,9 @@ const t = useWords("common");
 
 /** @typedef {import("../data/ask.js").Event} Event */
 
-/** Returns an event's counts, with seats and standing places added together. @param {Event} event */
+/** Returns how many of an event's tickets are sold, held, free and blocked, and the sum of these (`all`). The numbers
+ * include both seats and standing areas.
+ * @param {Event} event */
 export function totals(event) {
     const { counts, area_counts: areas } = event;
     const sum = (/** @type {"free"|"held"|"booked"} */ key) => counts[key] + (areas?.[key] ?? 0);
@@ -17,8 +19,8 @@ export function totals(event) {
     return { ...sums, all: sums.sold + sums.held + sums.free + sums.blocked };
 }
 
-/** Creates a bar that shows what fractions of an event's places are sold, held and blocked. Call update() to refresh
- * it.
+/** Creates a bar that shows what fractions of an event's capacity are sold, held and blocked. Call update() to refresh
+ * the bar.
  * @param {Event} event */
 export function occupancyBar(event) {
     const sold = h("i", { class: "sold" }), held = h("i", { class: "held" }), blocked = h("i", { class: "blocked" });
@@ -26,10 +28,9 @@ export function occupancyBar(event) {
     /** Redraws the bar from the event's current seat counts. @param {Event} latest */
     function update(latest) {
         const { all, ...counts } = totals(latest);
-        for (const [bar, count] of /** @type {[HTMLElement, number][]} */ ([[sold, counts.sold], [held, counts.held],
-            [blocked, counts.blocked]])) {
-            bar.style.width = `${all > 0 ? count / all * 100 : 0}%`;
-        }
+        /** @type {[HTMLElement, number][]} */
+        const segments = [[sold, counts.sold], [held, counts.held], [blocked, counts.blocked]];
+        for (const [segment, count] of segments) segment.style.width = `${all > 0 ? count / all * 100 : 0}%`;
     }
     update(event);
     return { element, update };
@@ -51,8 +52,8 @@ export function countsLine(event) {
 
 const VIEWS = [["", "tab-seats"], ["list", "tab-orders"], ["waiting", "tab-waiting"]];
 
-/** Returns an event's header: its title, its start time and the tabs for its views. `currentTab` is the current tab's
- * path segment.
+/** Returns an event's header: its title, its start time, a note if it is closed, cancelled or a draft, and the tabs for
+ * its views. `currentTab` is the URL path segment of the selected tab.
  * @param {Event} event @param {string} currentTab */
 export function eventHeader(event, currentTab) {
     const views = event.waiting_room ? [...VIEWS, ["room", "tab-room"]] : VIEWS;
@@ -60,13 +61,13 @@ export function eventHeader(event, currentTab) {
         h("p", { class: "soft" }, dateAndTime(startOf(event)),
             event.status === "open" ? "" : ` · ${t(event.attributes.cancelled ? "event-cancelled" : "event-closed")}`),
     draftNote(event)),
-        h("nav", { class: "tabs no-print", "aria-label": t("this-event") }, views.map(([part, key]) => h("a", {
-            href: part ? staffUrl("events", event.event, part) : staffUrl("events", event.event),
-            "aria-current": part === currentTab ? "page" : null }, t(key)))));
+        h("nav", { class: "tabs no-print", "aria-label": t("this-event") }, views.map(([segment, labelKey]) => h("a", {
+            href: segment ? staffUrl("events", event.event, segment) : staffUrl("events", event.event),
+            "aria-current": segment === currentTab ? "page" : null }, t(labelKey)))));
 }
 
-/** Returns the header and counts for views without a seat map. The header and counts have the same layout as in the
- * event's seat map view, so that nothing moves when the user switches tabs.
+/** Returns an event's header and its seat counts, for the event's views that have no seat map. The layout is the same
+ * as in the seat map view, so that nothing moves when the user switches tabs.
  * @param {Event} event @param {string} currentTab */
 export function eventHeaderWithCounts(event, currentTab) {
     return h("div", { class: "desk-top" }, eventHeader(event, currentTab), countsLine(event).element);

@@ -11,26 +11,28 @@ const t = useWords("common");
 const SEARCH_DELAY_MS = 250;
 const EVENTS_PER_REQUEST_MAX = 1000;
 
-/** Creates the controls for a paginated list of events. In the result, `load` fetches the events and passes them to
- * `draw`. `more` is the button for the next page, and `search` is a field that filters by title.
+/** Creates the controls for a paginated list of events. The result has these fields:
+ * - `load` fetches all events to show, starting from the first page, and passes them to the callback `draw`.
+ * - `more` holds the button that shows `limit` more events.
+ * - `search` holds the input that filters the events by title.
  * @param {{ limit: number, searchLabel?: string, filter: (title: string) => Record<string, any>,
  *   draw: (events: Event[], title: string) => void }} options `filter` returns the options for the `agenda` command. */
 export function eventPages({ limit, searchLabel, filter, draw }) {
     const errorSlot = h("div"), button = h("button", { type: "button", hidden: true }, t("show-more"));
     const field = h("input", { type: "search", autocomplete: "off" });
     let wanted = limit; // The number of events to show. Each click on the button adds `limit`.
-    let generation = 0; // Counts the calls of load(), so that an outdated call can stop.
+    let generation = 0; // Counts the calls of load(). A call stops when it sees that a newer call has started.
     /** @type {ReturnType<typeof setTimeout>|undefined} */
     let timer;
 
     async function load() {
-        const started = ++generation, title = field.value.trim(), events = [];
+        const ownGeneration = ++generation, title = field.value.trim(), events = [];
         let after;
         do {
             /** @type {{ events: Event[], after?: string }} */
             const page = await runCommand("usher:agenda", { ...filter(title), after,
                 limit: Math.min(wanted - events.length, EVENTS_PER_REQUEST_MAX) });
-            if (started !== generation) return;
+            if (ownGeneration !== generation) return;
             events.push(...page.events);
             after = page.after;
         } while (after && events.length < wanted);

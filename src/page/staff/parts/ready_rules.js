@@ -20,22 +20,24 @@ export const COMMON_RULES = [
  * if the source has neither a `rules` list nor a `policy` table.
  * @param {string} source @param {string} rule */
 export function withRule(source, rule) {
-    // Search a copy in which spaces replace the Lua comments, so that its positions match those in `source`.
-    const code = source.replace(/--[^\n]*/g, (comment) => " ".repeat(comment.length));
-    const list = /(\brules\s*=\s*\{)(\s*)(\}?)/.exec(code);
-    let text = source;
+    // Search a copy of `source` without the Lua comments. Each comment is replaced by as many spaces, so an index into
+    // the copy is also valid in `source`.
+    const uncommented = source.replace(/--[^\n]*/g, (comment) => " ".repeat(comment.length));
+    // Match `rules = {`, the whitespace after it, and the closing brace if that follows directly.
+    const list = /(\brules\s*=\s*\{)(\s*)(\}?)/.exec(uncommented);
+    let edited = source;
     if (list) {
         const [, opening, spaces, closingBrace] = list; // `closingBrace` is "" unless the list is empty.
         const at = list.index + opening.length;
-        text = `${source.slice(0, at)} ${rule}${closingBrace ? " " : ", "}${source.slice(at + spaces.length)}`;
+        edited = `${source.slice(0, at)} ${rule}${closingBrace ? " " : ", "}${source.slice(at + spaces.length)}`;
     } else {
-        const policy = /\bpolicy\s*\{/.exec(code);
+        const policy = /\bpolicy\s*\{/.exec(uncommented);
         if (!policy) return null;
         const at = policy.index + policy[0].length;
-        text = `${source.slice(0, at)}\n    rules = { ${rule} },${source.slice(at)}`;
+        edited = `${source.slice(0, at)}\n    rules = { ${rule} },${source.slice(at)}`;
     }
-    // The rule uses the module `rules`, so require it if the source does not.
-    return /\blocal rules\b/.test(code) ? text : `local rules = require "usher.rules"\n\n${text}`;
+    // The inserted rule needs the Lua module `usher.rules`. Add the `require` line unless the policy already has it.
+    return /\blocal rules\b/.test(uncommented) ? edited : `local rules = require "usher.rules"\n\n${edited}`;
 }
 
 /** Returns a collapsible list of common policy rules. When the user chooses a rule, its Lua code is passed to

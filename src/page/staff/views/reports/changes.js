@@ -16,15 +16,16 @@ const t = useWords("reports");
 
 const KINDS = ["production", "date", "prices", "code", "override", "customer", "key", "policy", "plugin"];
 
-/** Translates a word from an audit entry. A word without a translation, such as a price category, is returned unchanged.
+/** Translates a word from an audit entry, using the translation key PREFIX-WORD. A word without a translation, such as
+ * a price category, is returned unchanged.
  * @param {string} prefix @param {string} word */
 function wordFor(prefix, word) {
     const text = t(`${prefix}-${word}`);
     return text === `${prefix}-${word}` ? word : text;
 }
 
-/** Returns the name of the user who made a change. An API key is labelled as a key, because it may have the same name
- * as a user in the profile.
+/** Returns the name of the user or API key that made a change. A key's name is marked as a key, because a user may have
+ * the same name. An entry without a user is attributed to the local administrator.
  * @param {AuditEntry} entry */
 const authorOf = ({ user }) => user.startsWith("key:") ? t("with-key", { name: user.slice(4) }) : user || t("local-admin");
 
@@ -33,7 +34,8 @@ const authorOf = ({ user }) => user.startsWith("key:") ? t("with-key", { name: u
  * @param {AuditEntry} entry */
 const subjectOf = ({ subject, title, starts_at: start }) => (title || subject) + (start ? `, ${dateAndTime(start)}` : "");
 
-/** Formats the value of the field `name` in an audit entry's details.
+/** Formats the value of the field `name` in an audit entry's details. The format depends on the value's type and on the
+ * field's name. For example, a number in a field that ends in "_at" is shown as a date and time.
  * @param {any} value @param {string} name @param {AuditEntry} entry @returns {string} */
 function valueText(value, name, entry) {
     if (value === undefined || value === null) return "–";
@@ -53,10 +55,12 @@ function valueText(value, name, entry) {
 function detailLines(entry) {
     return Object.entries(entry.details ?? {}).map(([name, value]) => {
         // A detail is either a change, { from, to }, or a single value.
-        const sides = typeof value === "object" && ("from" in value || "to" in value) ? [value.from, value.to] : [value];
-        if (sides.length > 1 && (sides[0] ?? null) === null) sides.shift(); // The field had no value before.
+        const isChange = typeof value === "object" && ("from" in value || "to" in value);
+        const values = isChange ? [value.from, value.to] : [value];
+        // If the field had no value before the change, show only the new value.
+        if (values.length > 1 && (values[0] ?? null) === null) values.shift();
         return t("detail", { name: wordFor("field", name),
-            value: sides.map((side) => valueText(side, name, entry)).join(" → ") });
+            value: values.map((one) => valueText(one, name, entry)).join(" → ") });
     });
 }
 

@@ -30,18 +30,21 @@ const selection = ({ from, to, production }) => ({ from, to, production: product
 function groupName(row, by) {
     if (by === "user") return userName(row.user);
     if (row[by] !== undefined) return row.title ?? row[by];
-    // The row sums up everything that has no value for this field. Fees, for example, have no ticket type or category.
+    // This row totals the sales that have no value for the grouping field `by`. Fees (`charges`), for example, have no
+    // ticket type or category.
     if (by === "type") return t(row.charges === 0 ? "no-type" : "no-type-and-charges");
     if (by === "production") return t("no-production");
+    // The rows are grouped by category. A row without tickets consists of fees only.
     return t(row.tickets === 0 ? "charges" : "no-category");
 }
 
-/** Returns the days or months of a period, such as "2026-05-01" or "2026-05".
+/** Lists every day or every month from the date `from` to the date `to`, inclusive. A day has the form "2026-05-01",
+ * and a month has the form "2026-05".
  * @param {string} from @param {string} to @param {"day"|"month"} unit */
 function periodsBetween(from, to, unit) {
-    const periods = new Set();
+    const periods = new Set(), keyLength = unit === "day" ? "YYYY-MM-DD".length : "YYYY-MM".length;
     for (let ms = Date.parse(from); ms <= Date.parse(to); ms += DAY_MS) {
-        periods.add(new Date(ms).toISOString().slice(0, unit === "day" ? 10 : 7));
+        periods.add(new Date(ms).toISOString().slice(0, keyLength));
     }
     return /** @type {string[]} */ ([...periods]);
 }
@@ -57,10 +60,11 @@ function overview(rows, periods, unit, comps) {
     const sum = (name) => rows.reduce((total, row) => total + row[name], 0);
     /** @param {string} period */
     const longName = (period) => formatDay(period, unit === "day" ? { dateStyle: "medium" } : { month: "long", year: "numeric" });
-    const totals = new Map(rows.map((row) => [row[unit], row.total]));
-    const bars = periods.map((period) => ({ value: totals.get(period) ?? 0,
+    const totalByPeriod = new Map(rows.map((row) => [row[unit], row.total]));
+    const bars = periods.map((period) => ({ value: totalByPeriod.get(period) ?? 0,
         label: formatDay(period, unit === "day" ? { day: "numeric", month: "short" } : { month: "short", year: "2-digit" }),
-        description: `${longName(period)}: ${amountText(totals.get(period) ?? 0)}` }));
+        description: `${longName(period)}: ${amountText(totalByPeriod.get(period) ?? 0)}` }));
+    // The chart's summary names the day or month with the highest sales.
     const best = rows.reduce((a, b) => b.total > a.total ? b : a);
     const summary = t("chart-summary", { total: amountText(sum("total")), best: longName(best[unit]),
         amount: amountText(best.total) });
@@ -68,13 +72,15 @@ function overview(rows, periods, unit, comps) {
     const columns = [[t(unit)], [t("tickets"), "number"], [t("total"), "number"]];
     const figures = [[t("total"), amountText(sum("total"))], [t("tickets"), formatNumber(sum("tickets"))],
         [t("ticket-prices"), amountText(sum("ticket_prices"))], [t("charges"), amountText(sum("charges"))]];
+    // The chart's data is also available as a table.
+    const tableRows = rows.map((row) =>
+        tableRow(columns, [longName(row[unit]), formatNumber(row.tickets), amountText(row.total)]));
     return h("div", { class: "stack" },
         h("dl", { class: "figures" }, figures.map(([name, value]) => h("div", null, h("dt", null, name), h("dd", null, value)))),
         compValue > 0 && h("p", { class: "soft small" }, t("comp-sales", { amount: amountText(compValue) })),
         h("section", { class: "card stack" }, h("h2", null, t(`chart-${unit}`)), barChart(bars, amountText, summary),
-            h("details", { class: "no-print" }, h("summary", null, t("chart-table")), dataTable(columns, h("tbody", null,
-                rows.map((row) => tableRow(columns, [longName(row[unit]),
-                    formatNumber(row.tickets), amountText(row.total)])))))));
+            h("details", { class: "no-print" }, h("summary", null, t("chart-table")),
+                dataTable(columns, h("tbody", null, tableRows)))));
 }
 
 /** Returns the table of sales grouped by `filters.by`, with a button for further pages.
@@ -82,19 +88,20 @@ function overview(rows, periods, unit, comps) {
 function groupTable(page, filters) {
     const { by, from, to } = filters;
     /** @type {import("../../parts/table.js").Column[]} */
+    // Each column has a heading and, optionally, the CSS classes of its cells.
     const columns = [[t(`by-${by}`)], [t("tickets"), "number"], [t("ticket-prices"), "number wide"],
         [t("charges"), "number wide"], [t("total"), "number"]];
     /** Returns the table row for one group. A production's name links to its sales per performance.
      * @param {Sales} row */
     function render(row) {
         const name = h("bdi", null, groupName(row, by));
-        const datesUrl = by === "production" && row.production
+        const byEventUrl = by === "production" && row.production
             && `${staffUrl("reports", "sales")}?${new URLSearchParams({ from, to, by: "event", production: row.production })}`;
         // A zero amount without a currency, as for a free event, is shown as a dash.
         const amounts = [row.ticket_prices, row.charges, row.total]
             .map((amount) => amount || row.currency ? money(amount, row.currency) : "–");
         const start = row.starts_at !== undefined && h("small", { class: "below" }, dateAndTime(row.starts_at));
-        return tableRow(columns, [[datesUrl ? h("a", { href: datesUrl }, name) : name, start],
+        return tableRow(columns, [[byEventUrl ? h("a", { href: byEventUrl }, name) : name, start],
             formatNumber(row.tickets), ...amounts]);
     }
     const body = h("tbody", null, page.rows.map(render));
@@ -111,6 +118,8 @@ async function load(filters) {
     const { from, to } = filters;
     if (to < from) return h("p", { class: "note bad", role: "alert" }, t("period-reversed"));
     const unit = (Date.parse(to) - Date.parse(from)) / DAY_MS < DAILY_BARS_MAX ? "day" : "month";
+    // Fetch the sales per day or month for the charts (`series`), the first page of the table (`groups`), and the value
+    // of the complimentary tickets in each currency (`comps`).
     /** @type {[Sales[], { rows: Sales[], after?: string }, any[]]} */
     const [series, groups, comps] = await Promise.all([runCommand("usher:sales", { ...selection(filters), by: unit }),
         readGroups(filters), runCommand("usher:takings", { ...selection(filters), method: "comp", by: "currency" })]);
@@ -132,10 +141,11 @@ async function exportCsv(filters) {
     // Only a report by event has a column for the start time.
     const startCells = (/** @type {Sales} */ row) => by === "event"
         ? [row.starts_at === undefined ? "" : sheetTime(row.starts_at)] : [];
-    const headings = [`by-${by}`, ...by === "event" ? ["start"] : [], "currency", "tickets", "ticket-prices", "charges", "total"];
-    download(`${t("file-sales")}-${from}-${to}.csv`, csv([headings.map((key) => t(key)),
-        ...rows.map((row) => [groupName(row, by), ...startCells(row), row.currency, row.tickets,
-            ...[row.ticket_prices, row.charges, row.total].map((amount) => decimal(amount, row.currency))])]));
+    const startHeadings = by === "event" ? ["start"] : [];
+    const headings = [`by-${by}`, ...startHeadings, "currency", "tickets", "ticket-prices", "charges", "total"];
+    const cellsOf = (/** @type {Sales} */ row) => [groupName(row, by), ...startCells(row), row.currency, row.tickets,
+        ...[row.ticket_prices, row.charges, row.total].map((amount) => decimal(amount, row.currency))];
+    download(`${t("file-sales")}-${from}-${to}.csv`, csv([headings.map((key) => t(key)), ...rows.map(cellsOf)]));
 }
 
 /** Returns the sales report with its filters, which default to the current month. @param {URLSearchParams} query */
