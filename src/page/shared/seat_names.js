@@ -1,13 +1,14 @@
 /* Builds the names of seats as they are printed on tickets, with their section, row and number. */
 import { translate } from "./text.js";
 
-/** An element of the response of `seat-names`.
+/** The parts of a seat's name, as the command `seat-names` returns them.
  * @typedef {{ section?: string, row: string, number: string, table?: string }} Parts */
 
 /** Returns a name such as "Stalls, Row C, seat 4" or "Table 2, seat 3".
- * @param {Parts} parts @param {number} [count] The number of seats that are listed in `parts.number`. */
+ * @param {Parts} parts
+ * @param {number} [count] If `parts.number` lists several seats, pass how many, so that the name says "seats". */
 export function seatName({ section, row, number, table }, count = 1) {
     const name = translate(table ? "seat-at-table" : "seat-in-row", { row, seat: number, table: table ?? "", count });
-    // Leave out the section if it is "main", the name of an unnamed section, or if it only repeats the table's name.
+    // Leave out the section if it has the same name as the table, or if it has the placeholder name "main".
     return section && section !== "main" && section !== table ? `${section}, ${name}` : name;
 }

@@ -1,22 +1,28 @@
-/* Loads and decodes the compact seat map, which identifies seats by their position in the chart. The pages identify
- * seats by label, so the decoder converts each message, either to a list of changes or to the form in which the `seats`
- * command responds. If the node is too old for the compact map, or the event no longer has the chart that the page
- * shows, the page uses `seats` instead. */
+/* Loads and decodes the compact seat map, a short encoding of the status of an event's seats. It identifies seats by
+ * their position in the seating chart, and the decoder converts these positions to the seat labels that the pages use.
+ * The result is either a list of changes, or an object like the response of the command `seats`.
+ *
+ * The page falls back to `seats` if the server is too old to provide the compact map, or if the event's chart is no
+ * longer the one that the page shows. */
 import { Problem, request } from "./api.js";
 
 /** @typedef {import("./map/house.js").Layout} Layout */
 /** The number of free places in a standing area. @typedef {{ area: string, free: number }} AreaState */
-/** The response of `seats`. `taken` has the status of each unavailable seat, by label. `index` is a log index.
+/** The response of `seats`. `taken` has the status of each unavailable seat, by label. `index` is the position in
+ * the cluster's log at which this state was read.
  * @typedef {{ taken: Record<string, string>, counts: { free: number }, areas?: AreaState[], index: number }} Seats */
 /** A message of the compact seat map. A message with `bits` or `runs` holds the status of all seats. A message with
- * `changed` holds only the changes since the previous message.
+ * `changed` holds only the changes since the previous message. All three fields are base64. `seats` is the number of
+ * seats in the chart.
  * @typedef {{ chart?: string, seats?: number, counts: { free: number }, bits?: string, runs?: string, changed?: string,
  *   areas?: AreaState[], index: number }} MapMessage */
 
 const STATUSES = ["free", "held", "booked", "blocked"];
-const SAME = 4; // The status code that marks consecutive seats as unchanged. Codes 0 to 3 are indexes in STATUSES.
+// The status code for seats that have not changed since the previous message. Codes 0 to 3 are indexes in STATUSES.
+const SAME = 4;
 
-/** Calls `visit` with the position and the status code of each seat that a message includes.
+/** Calls `visit` with the position and the status code of each seat that a message includes. Seats that the message
+ * marks as unchanged are skipped.
  * @param {MapMessage} message @param {number} count The number of seats.
  * @param {(position: number, code: number) => void} visit */
 function eachSeat({ bits, runs, changed }, count, visit) {
@@ -26,17 +32,18 @@ function eachSeat({ bits, runs, changed }, count, visit) {
         for (let i = 0; i < count; i++) visit(i, (bytes.charCodeAt(i >> 2) >> (2 * (i & 3))) & 3);
         return;
     }
-    // The bytes are varints, one for each run of seats with the same status. The lowest three bits of a varint are the
-    // status code, and the other bits are the number of seats.
-    for (let i = 0, position = 0, run = 0, shift = 0; i < bytes.length; i++) {
+    // The bytes hold variable-length integers (varints), with seven bits per byte and the lowest bits first. Each
+    // varint describes consecutive seats with the same status. Its lowest three bits are the status code, and its other
+    // bits are the number of seats.
+    for (let i = 0, position = 0, varint = 0, shift = 0; i < bytes.length; i++) {
         const byte = bytes.charCodeAt(i);
-        run |= (byte & 127) << shift;
+        varint |= (byte & 127) << shift;
         shift += 7;
         if (byte > 127) continue; // The varint continues in the next byte.
-        const code = run & 7, end = position + (run >> 3);
+        const code = varint & 7, end = position + (varint >> 3);
         while (code !== SAME && position < end) visit(position++, code);
         position = end;
-        run = shift = 0;
+        varint = shift = 0;
     }
 }
 
@@ -61,7 +68,8 @@ export class SeatDecoder {
         return changed !== undefined || (chart === this.#chart && seats === this.#labels.length);
     }
 
-    /** Applies a message. Returns the seats whose status has changed, followed by the areas that the message lists.
+    /** Applies a message. Returns one change for each seat whose status has changed, followed by one for each
+     * standing area in the message.
      * @param {MapMessage} message @returns {import("./live.js").Change[]} */
     apply(message) {
         /** @type {import("./live.js").Change[]} */
@@ -83,14 +91,15 @@ export function requestMap(url, signal) {
     });
 }
 
-/** Loads the status of an event's seats. Pass the result's `decoder` to follow().
+/** Loads the status of an event's seats. To receive live updates afterwards, pass the result's `decoder` to follow() in
+ * live.js. If the compact seat map cannot be used, this requests the plain list of seats, and there is no `decoder`.
  * @param {string} path The event's path, such as "/shop/events/1".
  * @param {string|undefined} chart The ID of the event's chart.
  * @param {Layout|Promise<Layout>} layout
  * @returns {Promise<Seats & { decoder?: SeatDecoder }>} */
 export async function loadSeats(path, chart, layout) {
-    const [map, shown] = await Promise.all([requestMap(`${path}/map`), layout]);
-    const decoder = new SeatDecoder(chart, shown);
+    const [map, loadedLayout] = await Promise.all([requestMap(`${path}/map`), layout]);
+    const decoder = new SeatDecoder(chart, loadedLayout);
     if (!map || !decoder.accepts(map)) return request("GET", `${path}/seats`);
     const taken = Object.fromEntries(decoder.apply(map).flatMap(({ seat, status }) => seat ? [[seat, status]] : []));
     return { taken, counts: map.counts, areas: map.areas, index: map.index, decoder };

@@ -3,7 +3,8 @@
 
 /** The rows of one section. @typedef {{ name: string, seats: unknown[] }[]} Rows */
 
-// The words that section names commonly contain, in the shop's languages and without accents.
+// The following patterns each match one word of a section's name, in any of the shop's languages. They recognize words
+// for left, right, other positions, and floors, as well as block numbers. Words must be lowercase and without accents.
 const LEFT = /^(left|links|link(e[rs]?)|gauche|izquierd[ao]|west|ouest|oeste|jardin)$/;
 const RIGHT = /^(right|rechts|recht(e[rs]?)|droite?|derech[ao]|east|ost|est|este|cour)$/;
 const MIDDLE = /^(cent(er|re|ral|ro)|middle|mitte|milieu|face|side|seite|cote|lateral|even|odd|(im)?pairs?|(im)?par(es)?)$/;
@@ -12,18 +13,19 @@ const BLOCK_NUMBER = /^(\d+|[a-z]|[ivx]+)$/;
 
 const LEVEL_SEATS_MAX = 80; // The greatest total width, in seats, of sections that are placed side by side.
 
-/** Splits a section's name into its `side` (-1 for left, 1 for right) and its `stem`, which is the part that
- * neighboring sections have in common. "Block 2" has the stem "block", but "Balcony 2" keeps its number, because it
- * lies behind "Balcony 1" and not beside it.
+/** Parses a section's name. `side` is -1 for left, 1 for right, and otherwise 0. `stem` is the name without position
+ * words and block numbers, so adjacent sections usually have the same stem. For example, "Block 2 left" has the stem
+ * "block". "Balcony 2" keeps its number, because it lies behind "Balcony 1" and not beside it.
  * @param {string} name */
 function parseName(name) {
     // Split the name into lowercase words and numbers, without accents.
     const words = name.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase().match(/\p{L}+|\d+/gu) ?? [];
     const rest = words.filter((word) => !LEFT.test(word) && !RIGHT.test(word) && !MIDDLE.test(word));
-    // True for a name such as "Balcony 2", whose number therefore stays in the stem.
-    const namesLevel = rest.some((word) => LEVEL.test(word));
-    return { side: Number(words.some((word) => RIGHT.test(word))) - Number(words.some((word) => LEFT.test(word))),
-        stem: rest.filter((word) => namesLevel || !BLOCK_NUMBER.test(word)).join(" ") };
+    // In a name such as "Balcony 2", the number identifies a floor and not a block, so it must be kept.
+    const keepsNumber = rest.some((word) => LEVEL.test(word));
+    const isRight = words.some((word) => RIGHT.test(word)), isLeft = words.some((word) => LEFT.test(word));
+    return { side: Number(isRight) - Number(isLeft),
+        stem: rest.filter((word) => keepsNumber || !BLOCK_NUMBER.test(word)).join(" ") };
 }
 
 /** Returns whether two sections have mostly the same row names: more than half of the smaller section's names must also
@@ -35,18 +37,21 @@ function shareRows(a, b) {
 }
 
 /** Guesses which sections lie side by side, from their names and rows. Returns a list of levels, each with its section names from
- * left to right.
+ * left to right. A section joins the previous section's level if their names are related, the level is not too wide
+ * yet, and their row names mostly match. Otherwise the section starts a new level.
  * @param {Map<string, Rows>} sections */
 function guessLevels(sections) {
     /** @type {{ name: string, rows: Rows, side: number, stem: string }[][]} */
     const levels = [];
     for (const [name, rows] of sections) {
         const section = { name, rows, ...parseName(name) }, level = levels.at(-1) ?? [];
-        // `stem` is the name without words such as "left". `side` is negative for left and positive for right.
-        const sharesStem = level.some((one) => one.stem === section.stem); // As in "Stalls left" and "Stalls right".
-        const isNamedJustRight = !section.stem && section.side > 0;
-        const followsJustLeft = level.every((one) => !one.stem && one.side < 0);
-        const isRelated = sharesStem || isNamedJustRight || followsJustLeft;
+        // Names are related if they differ only in position words or block numbers, like "Stalls left" and "Stalls
+        // right". `stem` is the name without those parts.
+        const sharesStem = level.some((one) => one.stem === section.stem);
+        // A section named simply "Right" belongs beside the previous section, and "Left" belongs beside the next one.
+        const isPlainRight = !section.stem && section.side > 0;
+        const followsPlainLeft = level.every((one) => !one.stem && one.side < 0);
+        const isRelated = sharesStem || isPlainRight || followsPlainLeft;
         const width = level.reduce((sum, one) => sum + one.rows[0].seats.length, 0);
         if (level[0] && isRelated && width < LEVEL_SEATS_MAX && shareRows(level[0].rows, rows)) level.push(section);
         else levels.push([section]);

@@ -11,12 +11,15 @@ import { translate } from "../text.js";
 
 export const UNIT = 20; // SVG units per seat width.
 const COLOR_COUNT = 8;
+const TEXT_SHIFT = 0.4; // Seat numbers and row names are moved down by this many SVG units.
+// Half the size of a drawn seat, in seat widths.
+const HALF_SELECTED = 0.46, HALF_FREE = 0.42, HALF_UNAVAILABLE = 0.25;
 const ROW_NAME_PX = 11; // The on-screen font size of row names, unless the rows are too close together for that size.
 
 /** Formats a coordinate with at most one decimal place, to keep paths short. @param {number} n */
 const rounded = (n) => String(Math.round(n * 10) / 10);
 
-/** The outlines that have been computed, by size and rotation in hundredths. @type {Map<number, string>} */
+/** A cache of seat outlines. Each key combines a seat's size and rotation. @type {Map<number, string>} */
 const shapes = new Map();
 
 /** Returns the outline of a seat with a rounded back, as SVG path commands relative to the seat's center.
@@ -26,14 +29,17 @@ function seatOutline(half, rotation) {
     const key = Math.round(rotation * 100) * 100 + Math.round(half * 100);
     const cached = shapes.get(key);
     if (cached) return cached;
-    const cos = Math.cos(rotation), sin = Math.sin(rotation), s = half * UNIT; // `s` is `half` in SVG units.
-    const front = s * 0.36, back = s * 0.72; // The radii of the front and back corners.
+    const cos = Math.cos(rotation), sin = Math.sin(rotation);
+    const size = 2 * half * UNIT; // The length of the seat's sides, in SVG units.
+    const front = size * 0.18, back = size * 0.36; // The radii of the front and back corners.
     /** Rotates an offset by the seat's angle, and formats it as SVG path coordinates. @param {number} x @param {number} y */
     const to = (x, y) => `${rounded(x * cos - y * sin)} ${rounded(x * sin + y * cos)}`;
     // A square with rounded corners, drawn clockwise from the left end of the front edge.
-    const path = `m${to(-s + front, -s)}l${to(2 * s - 2 * front, 0)}q${to(front, 0)} ${to(front, front)}`
-        + `l${to(0, 2 * s - front - back)}q${to(0, back)} ${to(-back, back)}l${to(-2 * s + 2 * back, 0)}`
-        + `q${to(-back, 0)} ${to(-back, -back)}l${to(0, -2 * s + front + back)}q${to(0, -front)} ${to(front, -front)}z`;
+    const path = `m${to(-size / 2 + front, -size / 2)}`
+        + `l${to(size - 2 * front, 0)}q${to(front, 0)} ${to(front, front)}` // The front edge.
+        + `l${to(0, size - front - back)}q${to(0, back)} ${to(-back, back)}` // The right edge.
+        + `l${to(-size + 2 * back, 0)}q${to(-back, 0)} ${to(-back, -back)}` // The back edge.
+        + `l${to(0, -size + front + back)}q${to(0, -front)} ${to(front, -front)}z`; // The left edge.
     shapes.set(key, path);
     return path;
 }
@@ -62,16 +68,16 @@ function pathDataOf(row, appearance) {
      * @param {string} name @param {string} path */
     const add = (name, path) => data.set(name, (data.get(name) ?? "") + path);
     for (const seat of row.seats) {
-        const at = `M${rounded(seat.x * UNIT)} ${rounded(seat.y * UNIT)}`;
+        const moveToSeat = `M${rounded(seat.x * UNIT)} ${rounded(seat.y * UNIT)}`;
         const state = appearance.stateOf(seat), selected = appearance.isSelected(seat);
-        const free = state === "free" || selected;
+        const free = state === "free";
         let className = `seat ${state}`;
         if (selected) className = "seat selected";
         else if (free) className = `seat free c${appearance.colorOf(seat) % COLOR_COUNT}`;
-        // Selected seats are drawn largest, and unavailable seats smallest.
-        add(className, at + seatOutline(selected ? 0.46 : free ? 0.42 : 0.25, seat.rotation));
-        if (selected) add("sign selected", at + CHECK_MARK);
-        else if (free && seat.accessible) add("sign", at + WHEELCHAIR);
+        const halfSize = selected ? HALF_SELECTED : free ? HALF_FREE : HALF_UNAVAILABLE;
+        add(className, moveToSeat + seatOutline(halfSize, seat.rotation));
+        if (selected) add("sign selected", moveToSeat + CHECK_MARK);
+        else if (free && seat.accessible) add("sign", moveToSeat + WHEELCHAIR);
     }
     return data;
 }
@@ -79,14 +85,14 @@ function pathDataOf(row, appearance) {
 /** Draws the seats of a row, reusing its existing path elements. @param {DrawnRow} drawn @param {Appearance} appearance */
 function paintSeats(drawn, appearance) {
     const data = pathDataOf(drawn.row, appearance);
-    for (const [name, path] of drawn.paths) if (!data.has(name)) path.setAttribute("d", "");
-    for (const [name, commands] of data) {
-        let path = drawn.paths.get(name);
+    for (const [className, path] of drawn.paths) if (!data.has(className)) path.setAttribute("d", "");
+    for (const [className, commands] of data) {
+        let path = drawn.paths.get(className);
         if (!path) {
-            path = svg("path", { class: name });
-            drawn.paths.set(name, path);
+            path = svg("path", { class: className });
+            drawn.paths.set(className, path);
             // Icons (the class "sign") go last, so that they are drawn on top of the seats.
-            if (name.startsWith("sign")) drawn.group.append(path); else drawn.group.prepend(path);
+            if (className.startsWith("sign")) drawn.group.append(path); else drawn.group.prepend(path);
         }
         path.setAttribute("d", commands);
     }
@@ -99,28 +105,33 @@ function drawNumbers(row, appearance) {
     const group = svg("g");
     for (const seat of row.seats) {
         if (appearance.stateOf(seat) !== "free" || appearance.isSelected(seat) || seat.accessible) continue;
-        group.append(svg("text", { x: rounded(seat.x * UNIT), y: rounded(seat.y * UNIT + 0.4) }, seat.number));
+        group.append(svg("text", { x: rounded(seat.x * UNIT), y: rounded(seat.y * UNIT + TEXT_SHIFT) }, seat.number));
     }
     return group;
 }
 
 /** Returns the points at which a row shows its name: beside both ends of the row. If both ends are out of view, the
  * name is pinned to the left edge of the view. An empty row and a row of tables show no name.
- * @param {Row} row @param {Box} visible @param {number} fontSize In seat widths.
+ * All positions and sizes are in seat widths.
+ * @param {Row} row @param {Box} visible @param {number} fontSize
  * @returns {{ x: number, y: number, pinned?: boolean }[]} */
 function namePositions(row, visible, fontSize) {
     const first = row.seats[0], last = row.seats.at(-1);
     if (!first || !last || first.table) return [];
-    const halfWidth = row.name.length * fontSize * 0.36; // An estimate of half the name's width.
+    // Estimate half the name's width, assuming that a character is 0.72 times as wide as the font size.
+    const halfWidth = row.name.length * fontSize * 0.72 / 2;
+    const seatClearance = 0.6; // The minimum distance from the center of an end seat to the edge of the name.
+    const viewMargin = 0.2; // A point this close to the edge of the view counts as out of view.
     // The distance from an end seat to the name's center. It is negative if the row runs from right to left.
-    const side = Math.max(1, 0.6 + halfWidth) * (first.x <= last.x ? 1 : -1);
-    const ends = /** @type {[Seat, number][]} */ ([[first, -side], [last, side]]).map(([seat, offset]) =>
+    const distance = Math.max(1, seatClearance + halfWidth) * (first.x <= last.x ? 1 : -1);
+    const ends = /** @type {[Seat, number][]} */ ([[first, -distance], [last, distance]]).map(([seat, offset]) =>
         ({ x: seat.x + offset * Math.cos(seat.rotation), y: seat.y + offset * Math.sin(seat.rotation) }));
-    const isVisible = (/** @type {{ x: number }} */ { x }) => x > visible.left + 0.2 && x < visible.right - 0.2;
+    const isVisible = (/** @type {{ x: number }} */ { x }) =>
+        x > visible.left + viewMargin && x < visible.right - viewMargin;
     const shown = row.seats.filter(isVisible);
     if (ends.some(isVisible) || shown.length === 0) return ends;
     const leftmostSeat = shown.reduce((a, b) => b.x < a.x ? b : a);
-    return [{ x: visible.left + 0.2 + halfWidth, y: leftmostSeat.y, pinned: true }];
+    return [{ x: visible.left + viewMargin + halfWidth, y: leftmostSeat.y, pinned: true }];
 }
 
 /** Draws the names of some rows. The names keep a readable size when the seats are small.
@@ -130,8 +141,8 @@ function drawRowNames(layer, rows, visible, seatPx) {
     const fontSize = Math.min(Math.max(ROW_NAME_PX / seatPx, 0.47), 0.95);
     layer.style.fontSize = `${rounded(fontSize * UNIT)}px`;
     layer.replaceChildren(...rows.flatMap((row) => namePositions(row, visible, fontSize).map(({ x, y, pinned }) =>
-        svg("text", { class: pinned ? "row-name pinned" : "row-name", x: rounded(x * UNIT), y: rounded(y * UNIT + 0.4) },
-            row.name))));
+        svg("text", { class: pinned ? "row-name pinned" : "row-name", x: rounded(x * UNIT),
+            y: rounded(y * UNIT + TEXT_SHIFT) }, row.name))));
 }
 
 /** Sets the accessible name and state of `cell`, the focusable element of a seat.
@@ -169,7 +180,7 @@ function repaintRow(drawn, appearance) {
 }
 
 /** Adds seat numbers and clickable cells to the rows that need them, and removes them from the other rows. One call
- * fills at most `limit` rows, and returns false if more rows remain to be filled.
+ * adds them to at most `limit` rows. Returns false if it stopped at that limit, and must be called again.
  * @param {DrawnRow[]} rows @param {Layers} layers @param {Appearance} appearance
  * @param {{ needsNumbers: RowFilter, needsCells: RowFilter, limit: number }} options */
 function updateDetails(rows, layers, appearance, { needsNumbers, needsCells, limit }) {
@@ -187,8 +198,14 @@ function updateDetails(rows, layers, appearance, { needsNumbers, needsCells, lim
         const lacksNumbers = wantsNumbers && !drawn.numbers, lacksCells = wantsCells && !drawn.cells;
         if (lacksNumbers || lacksCells) {
             if (rowsFilled++ >= limit) return false;
-            if (lacksNumbers) layers.numbers.append(drawn.numbers = drawNumbers(drawn.row, appearance));
-            if (lacksCells) insertRow(layers.cells, drawn.cells = createCells(drawn.row, appearance));
+            if (lacksNumbers) {
+                drawn.numbers = drawNumbers(drawn.row, appearance);
+                layers.numbers.append(drawn.numbers);
+            }
+            if (lacksCells) {
+                drawn.cells = createCells(drawn.row, appearance);
+                insertRow(layers.cells, drawn.cells);
+            }
         }
     }
     return true;
@@ -233,7 +250,10 @@ export function createPicture(geometry, appearance) {
          * @param {Seat} seat */
         cellOf(seat) {
             const drawn = rows[seat.row.index];
-            if (!drawn.cells) insertRow(layers.cells, drawn.cells = createCells(drawn.row, appearance));
+            if (!drawn.cells) {
+                drawn.cells = createCells(drawn.row, appearance);
+                insertRow(layers.cells, drawn.cells);
+            }
             return /** @type {SVGRectElement} */ (drawn.cells.children[seat.row.seats.indexOf(seat)]);
         },
         /** Sets the caption under a standing area's name. @param {string} name @param {string} text */
@@ -249,7 +269,8 @@ export function createPicture(geometry, appearance) {
  * @param {SVGGElement} cells @param {SVGGElement} row */
 function insertRow(cells, row) {
     const index = Number(row.getAttribute("aria-rowindex"));
-    // Search backward for the first row that must follow the new one. If there is none, the new row is appended.
+    // Walk backward from the end to find the row that belongs directly after the new row. If there is no such row, the
+    // new row is appended.
     let candidate = cells.lastElementChild, successor = null;
     while (candidate && Number(candidate.getAttribute("aria-rowindex")) > index) {
         successor = candidate;
@@ -258,7 +279,8 @@ function insertRow(cells, row) {
     cells.insertBefore(row, successor);
 }
 
-/** Returns the bounds of a row, including space for the row name at both ends.
+/** Returns the bounds of a row, in seat widths. A seat extends 0.5 from its center. The bounds include one more seat
+ * width on the left and on the right, for the row's name.
  * @param {Row} row @returns {Box} */
 function rowBox(row) {
     const box = { left: Infinity, top: Infinity, right: -Infinity, bottom: -Infinity };
@@ -271,7 +293,8 @@ function rowBox(row) {
     return box;
 }
 
-/** Draws a standing area with its name. @param {import("./house.js").Area} area @param {number} color */
+/** Draws a standing area. Its name is placed slightly above the center, to leave room for a caption.
+ * @param {import("./house.js").Area} area @param {number} color */
 function drawArea(area, color) {
     const x = area.left * UNIT, y = area.top * UNIT;
     return svg("g", {}, svg("rect", { class: `area c${color}`, x, y, width: (area.right - area.left) * UNIT,
@@ -280,12 +303,14 @@ function drawArea(area, color) {
             y: ((area.top + area.bottom) / 2 - 0.3) * UNIT }, area.area));
 }
 
-/** Draws the stage, the tables and the section names. @param {Geometry} geometry */
+/** Draws the stage and the tables, and the section names if there are several sections.
+ * @param {Geometry} geometry */
 function drawSurroundings(geometry) {
     const { stage, sections, tables } = geometry;
     const width = (stage.right - stage.left) * UNIT, height = (stage.bottom - stage.top) * UNIT;
     const x = stage.left * UNIT, y = stage.top * UNIT, dip = height * 0.5;
-    // The stage is a rectangle whose edge toward the seats is curved. `dip` sets the depth of the curve.
+    // The stage is a rectangle whose edge toward the seats is curved. `dip` sets the depth of the curve. The curved
+    // edge is at the bottom, unless the stage is drawn below the seats (`flipped`).
     const shape = stage.flipped ? `M${x} ${y + height}v${-height + dip}q${width / 2} ${-dip * 1.6} ${width} 0v${height - dip}z`
         : `M${x} ${y}h${width}v${height - dip}q${-width / 2} ${dip * 1.6} ${-width} 0z`;
     const drawing = [svg("path", { class: "stage", d: shape }),

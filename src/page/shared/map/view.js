@@ -10,6 +10,9 @@ const BUTTONS_PX = 60; // The margin on each side of a wide map that leaves room
 const DRAG_PX = 6; // A pointer that moves less than this far has clicked, not dragged.
 const REDRAW_DELAY_MS = 140;
 const REPORT_INTERVAL_MS = 90; // How often the visible area is reported during a gesture.
+const WHEEL_PAUSE_MS = 400; // A wheel event after a pause of this length starts a new gesture.
+const WHEEL_LINE_PX = 33; // The height of a line, for browsers that report wheel movement in lines.
+const SWIPE_STEP_PX = 40; // A vertical wheel step smaller than this is assumed to come from a touchpad.
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
 /** Limits an offset along one axis so that the content covers the frame. Content that fits into the frame is centered.
@@ -68,6 +71,7 @@ export class Viewport {
      * out.
      * @param {DOMRectReadOnly} size */
     #resize({ width, height }) {
+        // The map counts as fully zoomed out before it is first rendered, and within 1% of the smallest scale.
         const zoomedOut = !this.#renderedScale || this.scale <= this.#minScale * 1.01;
         const center = this.#renderedScale
             ? { x: (this.#frameWidth / 2 - this.x) / this.scale, y: (this.#frameHeight / 2 - this.y) / this.scale } : null;
@@ -155,8 +159,8 @@ export class Viewport {
         this.#animate();
     }
 
-    /** Pans and zooms so that all the points are visible. It zooms in to at least `seatPx` pixels per seat, provided
-     * that the points still fit at that scale.
+    /** Pans and zooms so that all the points are visible. If seats are currently narrower than `seatPx` pixels, it
+     * zooms in toward that width as far as the points still fit into the frame.
      * @param {Point[]} points In seat widths. @param {number} seatPx */
     show(points, seatPx) {
         if (!this.#frameWidth || !this.#frameHeight || points.length === 0) return;
@@ -219,7 +223,7 @@ function listenToPointers(view) {
         if (!from || (!view.dragged && pointers.size === 1 && distance(to, start) < DRAG_PX)) return;
         if (!view.dragged) {
             view.dragged = true;
-            view.picture.style.transition = "";
+            view.picture.style.transition = ""; // Turn off animation, so that the map follows the pointer at once.
             for (const id of pointers.keys()) frame.setPointerCapture(id);
         }
         pointers.set(event.pointerId, to);
@@ -238,20 +242,20 @@ function listenToPointers(view) {
  * @param {Viewport} view @param {WheelEvent} event */
 function handleWheel(view, event) {
     // After a pause, a new gesture begins, and the page may have scrolled since the frame was last measured.
-    if (performance.now() - view.reportedAt > 400) view.measureOrigin();
-    // A touchpad swipe reports pixels (deltaMode 0), in steps that are small or partly horizontal.
-    const isSwipe = !event.ctrlKey && event.deltaMode === 0 && (event.deltaX !== 0 || Math.abs(event.deltaY) < 40);
+    if (performance.now() - view.reportedAt > WHEEL_PAUSE_MS) view.measureOrigin();
+    const isPinch = event.ctrlKey, isInPixels = event.deltaMode === 0;
+    // Unlike a mouse wheel, a touchpad swipe moves in steps that are small or partly horizontal.
+    const isSwipe = !isPinch && isInPixels && (event.deltaX !== 0 || Math.abs(event.deltaY) < SWIPE_STEP_PX);
     const { x, y, scale } = view;
     if (isSwipe) {
         view.x -= event.deltaX;
         view.y -= event.deltaY;
         view.clamp();
     } else {
-        // Some browsers report the wheel in lines. Count 33 pixels for each.
-        const delta = event.deltaMode === 0 ? event.deltaY : event.deltaY * 33;
-        // A pinch reports smaller steps than a wheel, so it gets a larger factor.
-        view.scaleAround(Math.exp(-delta * (event.ctrlKey ? 0.01 : 0.0022)),
-            event.clientX - view.origin.x, event.clientY - view.origin.y);
+        const deltaPx = isInPixels ? event.deltaY : event.deltaY * WHEEL_LINE_PX;
+        // A pinch reports smaller steps than a mouse wheel, so it must zoom more per pixel.
+        const zoomPerPx = isPinch ? 0.01 : 0.0022;
+        view.scaleAround(Math.exp(-deltaPx * zoomPerPx), event.clientX - view.origin.x, event.clientY - view.origin.y);
     }
     if (view.x === x && view.y === y && view.scale === scale) return; // The map cannot move further, so the page scrolls.
     event.preventDefault();

@@ -1,5 +1,5 @@
-/* The notes on an event's page about the buyer's holds that are not in the basket. Such a hold either has a payment
- * in progress, or is for another date of the same production. */
+/* The notes on an event's page about the buyer's temporary reservations (holds) that are not in the basket. Such a
+ * hold either has a payment in progress, or is for another date of the same production. */
 import { request } from "../../shared/api.js";
 import { h } from "../../shared/dom.js";
 import { translate } from "../../shared/text.js";
@@ -18,14 +18,16 @@ export async function pendingNote(order) {
         h("a", { href: orderPath(order.order) }, translate("pending-show")));
 }
 
-/** Returns a note saying that the buyer holds seats for another performance of `production`, with buttons to move or
- * release the hold. Returns null if the hold is for another production, covers several events, or is being paid for.
+/** Returns a note saying that the buyer has reserved seats for another performance of `production`. One button moves
+ * the reservation to this page's performance, and another releases it. Returns null if `order` is for a different
+ * production, covers several events, or is being paid for.
  * @param {Order} order @param {string} production
- * @param {(places: import("./basket.js").Place[]) => Promise<boolean>} holdHere Holds the same places on this page's date, and
- *   resolves to whether that succeeded. The old seats are released only then. */
+ * @param {(places: import("./basket.js").Place[]) => Promise<boolean>} holdHere Reserves the same seats for this
+ *   page's performance, and resolves to true on success. The old seats are released only after a success. */
 export async function otherDateNote(order, production, holdHere) {
-    const { event } = order.seats[0], date = await fetchPerformance(event);
-    if (date?.production !== production || order.seats.some((place) => place.event !== event) || await isBeingPaid(order)) {
+    const { event } = order.seats[0], otherPerformance = await fetchPerformance(event);
+    if (otherPerformance?.production !== production || order.seats.some((place) => place.event !== event)
+        || await isBeingPaid(order)) {
         return null;
     }
     async function release() {
@@ -38,7 +40,7 @@ export async function otherDateNote(order, production, holdHere) {
     }
     await loadSeatNames(order.seats);
     const note = h("div", { class: "note stack other-date" },
-        h("p", null, translate("other-date-held", { seats: seatsOf(order), date: timeOf(date) })),
+        h("p", null, translate("other-date-held", { seats: seatsOf(order), date: timeOf(otherPerformance) })),
         h("div", { class: "line" }, h("button", { type: "button", onclick: move }, translate("other-date-move")),
             h("button", { type: "button", class: "quiet", onclick: release }, translate("other-date-release"))));
     return note;

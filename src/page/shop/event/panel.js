@@ -28,23 +28,26 @@ export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, 
         list, cost, h("div", { class: "basket-bar" }, barText, next),
         h("button", { type: "button", class: "quiet", onclick: () => basket.select([]) }, translate("give-back")));
 
-    /** Returns a menu of ticket types for a place, or plain text if there is nothing to choose.
+    /** Returns a menu of ticket types for a seat in the basket. Returns plain text instead if there is nothing to
+     * choose, or if `place` is a number of standing tickets (it then has a `count`).
      * @param {Place} place */
     function typeChoice(place) {
         const category = categoryOf(place.seat);
-        // Offer the wheelchair ticket only for a wheelchair space, or if the place already has that type.
+        // Offer the wheelchair ticket only for a wheelchair space, or if it is already this seat's ticket type.
         const types = typesOf(prices, category)
             .filter((type) => type !== "wheelchair" || type === place.type || isAccessible(place.seat));
         if (types.length < 2 || place.count) return h("span", { class: "soft small" }, place.type ? typeName(place.type) : "");
-        return h("select", { "aria-label": translate("ticket-for", { seat: nameOf(place.seat) }),
-            onchange: (/** @type {Event} */ event) => {
+        const changeType = (/** @type {Event} */ event) => {
             const type = /** @type {HTMLSelectElement} */ (event.target).value;
             basket.select(basket.selection()
                 .map((one) => one.seat === place.seat ? { seat: one.seat, ...type && { type } } : one));
-        } }, types.map((type) => h("option", { value: type ?? "", selected: (place.type ?? null) === type },
-            `${typeName(type)} ${money(priceOf(prices, category, type) ?? 0, prices?.currency)}`)));
+        };
+        const label = translate("ticket-for", { seat: nameOf(place.seat) });
+        return h("select", { "aria-label": label, onchange: changeType },
+            types.map((type) => h("option", { value: type ?? "", selected: (place.type ?? null) === type },
+                `${typeName(type)} ${money(priceOf(prices, category, type) ?? 0, prices?.currency)}`)));
     }
-    /** Returns the list item for one place. @param {Place} place */
+    /** Returns the list item for one seat, or for the tickets in one standing area. @param {Place} place */
     function row(place) {
         return h("li", { "data-seat": place.seat },
             h("span", { class: "chosen-name" }, place.count ? `${place.count} × ${place.seat}` : nameOf(place.seat)),
@@ -56,6 +59,7 @@ export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, 
         element, stop: countdown.stop,
         /** Moves the focus to the Continue button. */
         focus: () => next.focus(),
+        /** Redraws the panel from the current contents of the basket. */
         update() {
             const order = basket.order(), wanted = basket.selection();
             element.hidden = wanted.length === 0;

@@ -11,12 +11,13 @@ import { amountDue, pay, paymentError } from "./attempts.js";
 export const AT_DOOR = "";
 const STORAGE_KEY = "usher-method";
 
-/** Returns the display name of a payment method. The default names of the payment providers that ship with Usher are
- * translated.
+/** Returns the display name of a payment method. The page has translations for the labels that Usher's own payment
+ * plugins use by default, such as "Card". Any other label is shown as the venue configured it.
  * @param {import("../../shared/text.js").Label} label */
 function methodName(label) {
     const key = `method-${localized(label)}`;
-    return translate(key) === key ? localized(label) : translate(key);
+    const isTranslated = translate(key) !== key; // translate() returns an unknown key unchanged.
+    return isTranslated ? translate(key) : localized(label);
 }
 
 /** Creates the radio buttons for the payment methods. The buyer's last choice in this tab is selected.

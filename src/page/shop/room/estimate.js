@@ -14,15 +14,15 @@ const EXPLAIN_MS = 120000; // When the estimated wait grows, the page shows the 
 export const willRunOut = (room, ahead) => ahead > 0 && ahead * room.party >= room.left;
 
 export class Estimate {
-    /** The latest time at which the page has told the visitor to expect their turn. If a new estimate is later than
-     * this, the page explains the delay. */
+    /** The time by which the visitor expects their turn, according to the estimates shown so far. If a new estimate is
+     * later than this time, the page explains the delay. */
     #promised = Infinity;
     #explainUntil = 0;
     #wasStopped = false;
     #reason = "";
 
-    /** Returns the sentences that describe the expected wait. `distance` is the number of positions that have yet to be
-     * called, including the visitor's own.
+    /** Returns the sentences that describe the expected wait. `distance` is the number of visitors ahead in the queue,
+     * plus one for this visitor. Returns no sentences while the queue is stopped.
      * @param {Room} room @param {number} distance @returns {string[]} */
     describe(room, distance) {
         if (room.paused || room.status === "all_held") {

@@ -26,8 +26,18 @@ import { startPanel } from "./start_panel.js";
 /** @typedef {import("../data/ask.js").Order} Order */
 /** @typedef {import("../data/ask.js").Place} Place */
 /** @typedef {import("../../shared/seat_map.js").MapSeat} MapSeat */
-/** The task that the side panel shows. In a sale, `places` maps each standing area to the number of places selected in it, and
- * `unblock` is set if the selection includes blocked seats. `override` is a manager's reason for skipping the rules.
+/** The state of the side panel. `kind` says what staff are doing:
+ * - "start": nothing is selected.
+ * - "sale": selling seats. `places` maps each standing area to its number of selected tickets. `unblock` is set if the
+ *   selection includes blocked seats.
+ * - "blocked": selling or unblocking blocked seats.
+ * - "house": setting seats aside for the venue's own guests.
+ * - "order" and "details": viewing an order, and editing its contact details or deadline.
+ * - "dates": choosing another date for an order's tickets.
+ * - "move": moving tickets to the seats in `to`. `from` is set if the tickets come from another event.
+ * - "swap": swapping a seat with a seat of the order `other`.
+ *
+ * `override` is a manager's reason for skipping the rules.
  * @typedef {{ kind: "start", note?: import("../../shared/dom.js").Child }
  *   | { kind: "sale", seats: string[], places: Map<string, number>, unblock?: true, override?: string }
  *   | { kind: "blocked", seats: string[] } | { kind: "house", seats: string[] }
@@ -37,8 +47,8 @@ import { startPanel } from "./start_panel.js";
  *   | { kind: "swap", order: Order, seats: string[], other: Order|null, to: string[] }} Task */
 /** What the view knows about its event. `hasLedger` is false while a node runs a version that cannot record payments.
  * @typedef {{ event: Event, prices: any, questions: import("./questions.js").Questions|null, hasLedger: boolean }} Facts */
-/** The interface through which the panels read and update the view. In `showOrder`, `text` is a message to announce,
- * and `todo` is an instruction for staff, such as a refund to pay.
+/** The interface through which the panels read and update the view. `showOrder` opens an order in the side panel.
+ * Its argument `text` is a message for screen readers, and `todo` tells staff what to do next, such as paying a refund.
  * @typedef {Facts & { draft: import("./sale_panel.js").Draft, set(task: Task): void, task(): Task, refresh(): Promise<void>,
  *   showOrder(order: Order, text?: string, todo?: string): Promise<void>, announce(text: string): void,
  *   categoryOf(label: string): string, nameOf(label: string): string }} Desk */
@@ -50,7 +60,8 @@ useStyles("counter");
 function describe(seat) {
     const marks = [seat.accessible && t("accessible"), seat.companion && t("companion"), seat.restricted && t("restricted")];
     const section = seat.row.section.replaceAll("_", " "), category = seat.category.replaceAll("_", " ");
-    // "main" and "default" are the names of an unnamed section and category, so they are left out.
+    // Leave out the placeholder names "default" (for a category) and "main" (for a section). Also leave out a category
+    // that has the same name as the section.
     const showsCategory = category !== "default" && category.toLowerCase() !== section.toLowerCase();
     const status = t(`count-${seat.state === "booked" ? "sold" : seat.state}`);
     return [seat.label, section !== "main" && section, showsCategory && category, ...marks, status]
@@ -61,21 +72,24 @@ function describe(seat) {
  * @param {string[]} list @param {string} one */
 const toggle = (list, one) => list.includes(one) ? list.filter((other) => other !== one) : [...list, one];
 
-/** Returns the side panel's next state (its task) after a click on a seat, or null if the seat's order must be fetched
- * first.
+/** Returns the side panel's next state after a click on a seat. `task` is the current state. Returns null if the seat
+ * belongs to an order that the caller must fetch first.
  * @param {Task} task @param {string} event The ID of the event on the map. @param {MapSeat} seat @returns {Task|null} */
 function taskAfterClick(task, event, seat) {
     const { label, state } = seat;
     if (task.kind === "move" && state === "free") {
-        // Keep only as many target seats as there are seats to move, dropping the earliest choice.
-        const to = toggle(task.to, label), seatCount = task.places.filter((place) => !place.count).length;
+        const to = toggle(task.to, label);
+        // Count the numbered seats to move. Entries with a `count` are standing tickets.
+        const seatCount = task.places.filter((place) => !place.count).length;
+        // If too many target seats are now selected, deselect the one that was chosen first.
         return { ...task, to: to.slice(Math.max(0, to.length - seatCount)) };
     }
     if (state === "free") {
         // Add the seat to the sale or remove it. Start a new sale if necessary.
         const before = task.kind === "sale" ? task : { kind: /** @type {"sale"} */ ("sale"), seats: [], places: new Map() };
         const seats = toggle(before.seats, label);
-        return seats.length + before.places.size > 0 ? { ...before, seats } : { kind: "start" };
+        const hasStandingTickets = before.places.size > 0;
+        return seats.length > 0 || hasStandingTickets ? { ...before, seats } : { kind: "start" };
     }
     if (state === "blocked") {
         const seats = toggle(task.kind === "blocked" ? task.seats : [], label);
@@ -111,7 +125,8 @@ function highlightedSeats(task, event) {
     switch (task.kind) {
         case "start": return [];
         case "details": return seatsOf(task.order, event);
-        // Highlight the new seats. Also highlight the seats to be moved, unless they are in another event.
+        // Highlight the new seats. Also highlight the seats to be moved, unless they are at another event, in which
+        // case `task.from` is set.
         case "move": return [...task.from ? [] : task.places.map((place) => place.seat), ...task.to];
         case "swap": return [...task.seats, ...task.to];
         default: return task.seats;
@@ -155,7 +170,8 @@ function createDesk(facts, map, panel, counts) {
         async showOrder(order, text, todo) {
             desk.set({ kind: "order", order, seats: seatsOf(order, event.event), todo });
             revealPanel(panel);
-            // A message means that the order has just changed, so the seat counts may have changed too.
+            // Callers pass `text` only after changing the order. The seat counts may then have changed too, so they are
+            // refreshed.
             if (!text) return;
             announce(todo ? `${text} ${todo}` : text);
             await desk.refresh();
@@ -168,7 +184,8 @@ function createDesk(facts, map, panel, counts) {
             }
         },
         set(next) {
-            // A button is disabled while its action runs, which moves the focus to document.body.
+            // Focus on document.body also counts as focus in the panel. A panel button is disabled while its action
+            // runs, and the browser then moves the focus to the body.
             const hadFocus = panel.contains(document.activeElement) || document.activeElement === document.body;
             // The focus can return to the same control only if the same kind of panel is shown again.
             const focusedId = next.kind === task.kind && document.activeElement?.id;
@@ -183,7 +200,8 @@ function createDesk(facts, map, panel, counts) {
     return desk;
 }
 
-/** Handles a click on a seat. It changes the selection, or opens the order that the seat belongs to.
+/** Handles a click on a seat. It changes the selection, or opens the order that the seat belongs to. During a move, an
+ * unavailable seat is rejected. During a swap, a seat of another order becomes the seat to swap with.
  * @param {Desk} desk @param {HTMLElement} panel @param {MapSeat} seat */
 async function selectSeat(desk, panel, seat) {
     if (desk.task().kind === "move" && seat.state !== "free") {
@@ -206,7 +224,8 @@ async function selectSeat(desk, panel, seat) {
     }
 }
 
-/** Adds one place in a standing area to the current sale, or starts a sale with it. @param {Desk} desk @param {string} area */
+/** Adds one ticket for a standing area to the current sale. Starts a new sale if none is in progress.
+ * @param {Desk} desk @param {string} area */
 function addStandingPlace(desk, area) {
     const task = desk.task();
     const sale = task.kind === "sale" ? task : { kind: /** @type {"sale"} */ ("sale"), seats: [], places: new Map() };
@@ -217,12 +236,13 @@ function addStandingPlace(desk, area) {
  * @param {Desk} desk @param {HTMLElement} panel @param {import("../../shared/live.js").Change[]} changes */
 function dropTakenSeats(desk, panel, changes) {
     const task = desk.task();
-    // While the panel is busy sending this sale, the seats may have been taken by the sale itself.
+    // Ignore changes while the sale is being sent (`data-busy`), because this very sale may have taken the seats.
     if (task.kind !== "sale" || panel.querySelector("[data-busy]")) return;
     const lost = task.seats.filter((label) => changes.some((change) => change.seat === label && change.status !== "free"));
     if (lost.length === 0) return;
     const seats = task.seats.filter((label) => !lost.includes(label));
-    desk.set(seats.length + task.places.size > 0 ? { ...task, seats } : { kind: "start" });
+    const hasStandingTickets = task.places.size > 0;
+    desk.set(seats.length > 0 || hasStandingTickets ? { ...task, seats } : { kind: "start" });
     panel.prepend(h("p", { class: "note", role: "status" }, t("no-longer-available", { seats: lost.join(", ") })));
 }
 
@@ -234,7 +254,8 @@ function resetOnEscape(desk, event) {
 }
 
 /** Starts exchanging an order's tickets for tickets to this event. The URL's query names the order and its current
- * event. The same seats are preselected if they are available at this event too.
+ * event. The same seats are preselected if they are all available at this event too. If the query selects none of the
+ * order's tickets, the order is shown instead.
  * @param {Desk} desk @param {URLSearchParams} query @param {(label: string) => boolean} isFree */
 async function startExchange(desk, query, isFree) {
     const [order, from] = await Promise.all([runCommand("order", { order: query.get("exchange") }),
@@ -250,9 +271,11 @@ async function startExchange(desk, query, isFree) {
  * @param {import("../staff.js").Context} context */
 export async function open({ params: [id], query }) {
     const event = await fetchEvent(id), path = `/v1/events/${encodeURIComponent(id)}`;
-    const loading = fetchLayout(event.chart);
-    const [layout, seats, prices, questions, hasLedger] = await Promise.all([loading,
-        loadSeats(path, event.chart, loading), runCommand("usher:prices", { event: id, staff: true }).catch(() => null),
+    const layoutPromise = fetchLayout(event.chart);
+    // A cluster that supports ticket codes can also record payments, so hasTicketCodes() provides `hasLedger`.
+    const [layout, seats, prices, questions, hasLedger] = await Promise.all([layoutPromise,
+        loadSeats(path, event.chart, layoutPromise),
+        runCommand("usher:prices", { event: id, staff: true }).catch(() => null),
         loadQuestions(id), hasTicketCodes()]);
     const counts = countsLine(event), categories = categoriesByPrice(layout, prices);
     const panel = h("section", { class: "panel", tabindex: -1, "aria-label": t("selection") });
@@ -281,7 +304,8 @@ export async function open({ params: [id], query }) {
     const stopPolling = poll(2000, desk.refresh);
     return {
         title: titleOf(event), wide: true,
-        element: h("div", { class: "desk", onkeydown: (/** @type {KeyboardEvent} */ key) => resetOnEscape(desk, key) },
+        element: h("div", { class: "desk",
+            onkeydown: (/** @type {KeyboardEvent} */ keyEvent) => resetOnEscape(desk, keyEvent) },
             eventHeader(event, ""), counts.element,
             h("div", { class: "map-place" }, legend(categories, prices), map.element), panel),
         close() {

@@ -9,11 +9,13 @@ import { contactFields, deadlineField, focusFault, panelForm } from "./fields.js
 
 const t = useWords("counter");
 
-/** Returns the form that edits an order's contact details and, for a hold, its deadline.
+/** Returns the form that edits an order's contact details. If the order is only reserved (held), the form also edits
+ * the deadline at which the reservation expires.
  * @param {import("./counter.js").Desk} desk @param {Extract<import("./counter.js").Task, { kind: "details" }>} task */
 export function detailsPanel(desk, { order }) {
     const before = contactOf(order), details = { ...before }, contact = contactFields(details), errorSlot = h("div");
-    const expiry = order.status === "held" ? localInput(order.expires_at ?? 0) : "", deadline = deadlineField(expiry);
+    const oldDeadline = order.status === "held" ? localInput(order.expires_at ?? 0) : "";
+    const deadline = deadlineField(oldDeadline);
     const submit = h("button", { class: "primary large", id: "save" }, t("save"));
     async function save() {
         const changes = Object.entries(details).filter(([key, value]) => value !== before[/** @type {"name"} */ (key)]);
@@ -22,16 +24,19 @@ export function detailsPanel(desk, { order }) {
         if (changes.length > 0) {
             updated = await runCommand("usher:set-contact", { order: id, ...Object.fromEntries(changes) });
         }
-        if (deadline.input.value !== expiry) {
+        if (deadline.input.value !== oldDeadline) {
             updated = await runCommand("usher:extend", { order: id, until: deadline.read() });
         }
         await desk.showOrder(updated, t("saved"));
     }
-    const form = panelForm(() => {
+    /** Saves the form, or focuses the first invalid field if there is one. */
+    function validateAndSave() {
         contact.validate();
-        if (deadline.input.value !== expiry) deadline.validate();
+        if (deadline.input.value !== oldDeadline) deadline.validate();
         return focusFault(form) || runAction(submit, errorSlot, save);
-    }, h("h2", null, t("edit-details")), contact.name, contact.email, contact.phone, expiry ? deadline.element : null, errorSlot,
-    submit, h("button", { type: "button", id: "back", onclick: () => desk.showOrder(order) }, t("back")));
+    }
+    const form = panelForm(validateAndSave, h("h2", null, t("edit-details")),
+        contact.name, contact.email, contact.phone, oldDeadline ? deadline.element : null, errorSlot,
+        submit, h("button", { type: "button", id: "back", onclick: () => desk.showOrder(order) }, t("back")));
     return form;
 }

@@ -41,11 +41,15 @@ function orderHeader(order) {
  * or "2:FLOOR*3=child". For a standing area, the count is the number of guests still to come.
  * @param {{ event: string, seats: { seat: string, type?: string, count?: number, admitted: number }[] }} status */
 export function remainingSeats({ event, seats }) {
-    return seats.filter((seat) => seat.admitted < (seat.count ?? 1)).map((seat) =>
-        `${event}:${seat.seat}${seat.count ? `*${seat.count - seat.admitted}` : ""}${seat.type ? `=${seat.type}` : ""}`);
+    return seats.filter((seat) => seat.admitted < (seat.count ?? 1)).map((seat) => {
+        const countSuffix = seat.count ? `*${seat.count - seat.admitted}` : "";
+        const typeSuffix = seat.type ? `=${seat.type}` : "";
+        return `${event}:${seat.seat}${countSuffix}${typeSuffix}`;
+    });
 }
 
-/** Returns an order's check-in status, with a button that admits the remaining guests or undoes the check-in.
+/** Returns an order's check-in status, with a button that admits the remaining guests or undoes the check-in. The
+ * element is empty until the status has loaded, and stays empty if loading fails.
  * @param {Order} order @param {string} event */
 function admission(order, event) {
     const element = h("div", { class: "stack admission" }), errorSlot = h("div");
@@ -54,10 +58,11 @@ function admission(order, event) {
     function draw(status) {
         const { places, admitted, seats } = status, hadFocus = element.contains(document.activeElement);
         const lastAdmittedAt = Math.max(...seats.map((/** @type {any} */ seat) => seat.admitted_at ?? 0));
-        const change = admitted < places ? { seats: remainingSeats(status) } : { undo: true };
-        const button = actionButton({ id: "admit" }, admitted < places ? t("admit", { count: places - admitted })
-            : t("undo-check-in"), errorSlot,
-        async () => draw(await runCommand("admit", { order: order.order, event, ...change })));
+        const guestsLeft = places - admitted; // `places` is the order's number of tickets for this event.
+        const change = guestsLeft > 0 ? { seats: remainingSeats(status) } : { undo: true };
+        const label = guestsLeft > 0 ? t("admit", { count: guestsLeft }) : t("undo-check-in");
+        const button = actionButton({ id: "admit" }, label, errorSlot,
+            async () => draw(await runCommand("admit", { order: order.order, event, ...change })));
         fill(element, h("p", null, admitted === 0 ? t("not-checked-in")
             : t("checked-in", { admitted, places, time: shortTime(lastAdmittedAt) })), button, errorSlot);
         if (hadFocus) button.focus();
@@ -69,6 +74,7 @@ function admission(order, event) {
 /** Returns the labels of an order's numbered seats at an event. An order that is no longer held or booked has none.
  * @param {Order} order @param {string} event */
 export function seatsOf(order, event) {
+    // Entries with a `count` are standing tickets.
     return isLive(order) ? placesOf(order, event).filter((place) => !place.count).map((place) => place.seat) : [];
 }
 
@@ -79,17 +85,19 @@ function refundOf(before, after) {
     return total(after) - total(before);
 }
 
-/** Returns a note that links to the other events at which an order has seats. `ids` lists those events.
+/** Returns a note that links to the other events at which an order has seats. `ids` lists those events. The links are
+ * added once the events have loaded. If loading fails, the note has no links.
  * @param {Order} order @param {string[]} ids */
 function otherEventsNote(order, ids) {
     const list = h("ul");
-    void fetchEvents(ids).then((events) => fill(list, [...events.values()].map((event) => h("li", null,
+    const linkItem = (/** @type {import("../data/ask.js").Event} */ event) => h("li", null,
         h("a", { href: `${staffUrl("events", event.event)}?order=${encodeURIComponent(order.order)}` },
-            h("bdi", null, titleOf(event)), " ", dateAndTime(startOf(event)))))), () => {});
+            h("bdi", null, titleOf(event)), " ", dateAndTime(startOf(event))));
+    void fetchEvents(ids).then((events) => fill(list, [...events.values()].map(linkItem)), () => {});
     return h("div", { class: "note" }, h("p", null, t("other-events")), list);
 }
 
-/** Asks for confirmation, and then cancels some or all of an order's places.
+/** Asks for confirmation, and then cancels the order's seats and standing tickets that are listed in `places`.
  * @param {Desk} desk @param {Order} order @param {Place[]} places */
 async function cancel(desk, order, places) {
     const verb = t("cancel-seats", { count: countOf(places) });
@@ -104,35 +112,39 @@ async function cancel(desk, order, places) {
         refund > 0 ? t("refund-todo", { amount: money(refund, order.currency) }) : undefined);
 }
 
-/** Formats a seat or some standing places at an event as a command argument, such as "2:A1" or "2:FLOOR*3=child". The
- * ticket type is included only for standing places.
+/** Formats a seat or a number of standing tickets as a command argument. "2:A1" is seat A1 at event 2, and
+ * "2:FLOOR*3=child" is three child tickets for the area FLOOR. The ticket type is included only for standing tickets.
  * @param {string} event @param {{ seat: string, count?: number, type?: string }} place */
 export function placeArgument(event, { seat, count, type }) {
-    return `${event}:${seat}${count ? `*${count}${type ? `=${type}` : ""}` : ""}`;
+    const typeSuffix = type ? `=${type}` : "";
+    return count ? `${event}:${seat}*${count}${typeSuffix}` : `${event}:${seat}`;
 }
 
-/** Returns the buttons that change a held or booked order. The buttons act on the seats and standing places in
+/** Returns the buttons that change a held or booked order. The buttons act on the seats and standing tickets in
  * `places`.
  * @param {Desk} desk @param {OrderTask} task @param {Place[]} places */
 function orderActions(desk, { order, seats }, places) {
     const errorSlot = h("div"), booked = order.status === "booked", { email } = contactOf(order);
     /** @param {string} id @param {string} label @param {() => Promise<void>} work @param {string} [className] */
     const button = (id, label, work, className) => actionButton({ id, class: className }, label, errorSlot, work);
-    // An order with a balance is booked by recording its payment instead, if the cluster can record payments.
+    // Offer no Confirm button if the order has an unpaid balance and the cluster can record payments (`hasLedger`).
+    // Staff book such an order by recording its payment.
     const mayConfirm = !booked && !(desk.hasLedger && order.balance);
     async function confirmOrder() {
         const confirmed = await runCommand("confirm", { order: order.order, price: order.price });
         return desk.showOrder(confirmed, t("sold", { count: countOf(order.seats) }));
     }
+    async function resendTickets() {
+        await runCommand("mail-tickets", { order: order.order });
+        fill(errorSlot, h("p", { class: "note", role: "status" }, t("resent", { email })));
+    }
     return [mayConfirm && button("confirm", t("confirm"), confirmOrder, "primary large"),
     h("div", { class: "line pair" },
         booked && h("a", { class: "button", href: `${staffUrl("tickets")}?order=${encodeURIComponent(order.order)}` },
             t("print-tickets")),
-        booked && email && can("mail-tickets") ? button("resend", t("resend"), async () => {
-            await runCommand("mail-tickets", { order: order.order });
-            fill(errorSlot, h("p", { class: "note", role: "status" }, t("resent", { email })));
-        }) : null,
-        // The details panel can also change a hold's deadline. Older clusters get only a button that extends the hold.
+        booked && email && can("mail-tickets") ? button("resend", t("resend"), resendTickets) : null,
+        // The Edit button opens a form for the contact details and the reservation's deadline. An older cluster
+        // (`hasLedger` is false) does not support that form, so it gets a button that extends the reservation.
         desk.hasLedger ? button("edit", t("edit-details"), async () => desk.set({ kind: "details", order }))
             : !booked && button("extend", t("extend"),
                 async () => desk.showOrder(await runCommand("extend", { order: order.order }), t("saved"))),
@@ -145,8 +157,8 @@ function orderActions(desk, { order, seats }, places) {
     errorSlot];
 }
 
-/** Returns the places of an order that staff have selected at one event. The order's standing places are included only
- * if all of its numbered seats are selected.
+/** Returns the entries of `order.seats` that staff have selected at one event. The order's standing tickets are
+ * included only if all of its numbered seats at that event are selected.
  * @param {Order} order @param {string} event @param {string[]} seats The selected labels. */
 export function chosenPlaces(order, event, seats) {
     const allSeatsSelected = seats.length === seatsOf(order, event).length;
@@ -158,19 +170,22 @@ export function chosenPlaces(order, event, seats) {
 export function orderPanel(desk, task) {
     const { order, seats } = task, { event } = desk.event, placesHere = placesOf(order, event);
     const chosen = chosenPlaces(order, event, seats);
-    // Staff can change an order that is held or booked and has places at this event.
+    // Staff can change an order that is held or booked and has tickets for this event.
     const canChange = isLive(order) && placesHere.length > 0;
     const otherEvents = [...new Set(order.seats.map((place) => place.event))].filter((one) => one && one !== event);
-    return h("div", { class: "stack" }, h("div", { class: "apart" }, orderHeader(order),
-        h("button", { class: "quiet", id: "clear", onclick: () => desk.set({ kind: "start" }) }, t("done"))),
-    task.todo && h("p", { class: "note" }, h("strong", null, task.todo)),
-    h("p", { class: "places" }, placesHere.map((place) => h("span",
+    const header = h("div", { class: "apart" }, orderHeader(order),
+        h("button", { class: "quiet", id: "clear", onclick: () => desk.set({ kind: "start" }) }, t("done")));
+    const todoNote = task.todo && h("p", { class: "note" }, h("strong", null, task.todo));
+    const seatList = h("p", { class: "places" }, placesHere.map((place) => h("span",
         { class: canChange && chosen.includes(place) ? "place on" : "place" },
-        placeName({ ...place, seat: desk.nameOf(place.seat) })))),
-    placesHere.length > 1 && canChange && h("p", { class: "small soft" }, t("some-seats")),
-    otherEvents.length > 0 && otherEventsNote(order, otherEvents),
-    order.price > 0 && canChange && h("div", null, priceLines(order, desk.prices),
-        h("p", { class: "sum" }, money(order.price, order.currency))),
-    paymentPanel(desk, order), canChange && orderActions(desk, task, chosen),
-    canChange && order.status === "booked" && admission(order, event), answerList(order, event));
+        placeName({ ...place, seat: desk.nameOf(place.seat) }))));
+    return h("div", { class: "stack" }, header, todoNote, seatList,
+        placesHere.length > 1 && canChange && h("p", { class: "small soft" }, t("some-seats")),
+        otherEvents.length > 0 && otherEventsNote(order, otherEvents),
+        order.price > 0 && canChange && h("div", null, priceLines(order, desk.prices),
+            h("p", { class: "sum" }, money(order.price, order.currency))),
+        paymentPanel(desk, order),
+        canChange && orderActions(desk, task, chosen),
+        canChange && order.status === "booked" && admission(order, event),
+        answerList(order, event));
 }

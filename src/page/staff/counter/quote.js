@@ -21,8 +21,9 @@ function ticketLabel({ category = "default", type }, prices) {
  * @param {import("../data/ask.js").Order} order @param {import("./legend.js").Prices} prices */
 export function priceLines({ lines, currency }, prices) {
     return h("table", { class: "price-lines" }, h("tbody", null, lines.map((line) => {
-        // An included line, such as VAT, is already part of the other prices. Only ticket lines have no `text`.
-        const { included } = line, showsUnitPrice = included === undefined && (line.count > 1 || !line.text);
+        // `included` is set for a charge that the other prices already contain, such as VAT.
+        const { included } = line, isTicketLine = !line.text;
+        const showsUnitPrice = included === undefined && (line.count > 1 || isTicketLine);
         return h("tr", { class: included !== undefined && "soft" },
             h("td", null, line.text ?? ticketLabel(line, prices)),
             h("td", { class: "number" }, showsUnitPrice ? `${line.count} × ${money(line.price, currency)}` : ""),
@@ -57,7 +58,8 @@ function askReason() {
  * possible. Managers are recognized by their permission to change events.
  * @param {unknown} error @param {(reason: string) => void} override */
 export function overrideButton(error, override) {
-    // The rule "codes" rejects invalid codes, such as discount codes. No override is offered for it.
+    // No override is offered for the rule named "codes", which rejects a code that is not valid, such as a mistyped
+    // discount code.
     if (!(error instanceof Problem) || !error.rule || error.rule === "codes" || !can("set-event")) return null;
     return h("button", { type: "button", id: "override", async onclick() {
         const reason = await askReason();

@@ -4,7 +4,7 @@ import { EXPONENTS } from "../../shared/currencies.js";
 
 const FORMULA = /^[\s\u200e\u200f\u202a-\u202e\u2066-\u2069\ufeff]*[=+\-@\uff1d\uff0b\uff0d\uff20]|^[\t\r\n]/;
 
-/** Converts an amount from minor to major units, which a spreadsheet reads as a number.
+/** Converts an amount from a currency's minor unit to its major unit, for example from 1250 cents to 12.5 euros.
  * @param {number} minor @param {string|null|undefined} currency */
 export const decimal = (minor, currency) => minor / 10 ** (currency ? EXPONENTS[currency] ?? 2 : 0);
 
@@ -18,7 +18,8 @@ const decimalMark = () => (1.5).toLocaleString(navigator.language).includes(",")
 function cell(value, mark) {
     if (typeof value === "number") return String(value).replace(".", mark);
     const text = (value ?? "").toString();
-    return `"${(FORMULA.test(text) ? `'${text}` : text).replaceAll('"', '""')}"`;
+    const safeText = FORMULA.test(text) ? `'${text}` : text;
+    return `"${safeText.replaceAll('"', '""')}"`;
 }
 
 /** Formats rows as CSV, with a byte order mark so that spreadsheets detect UTF-8. In regions that use a decimal comma,

@@ -27,10 +27,11 @@ export function describeSetting(plugin, { name, type, help = "" }) {
     // Only plugins with a translated title have translated settings. For the others, the setting's name is the label.
     const label = translated(`title-${plugin}`) && translated(`setting-${plugin}-${name}`, `setting-${name}`);
     if (!label) return { label: capitalize(name.replace(/[_-]/g, " ")), help: capitalize(help), position: 0, advanced: false };
+    // A setting with a translated label gets help text only if its value has a special format.
     let shownHelp = "";
     if (type === "duration") shownHelp = t("help-duration");
     else if (name.endsWith("_fee")) shownHelp = t("help-fee");
-    else if (name === "texts" || name === "layout") shownHelp = capitalize(help); // It explains their syntax.
+    else if (name === "texts" || name === "layout") shownHelp = capitalize(help); // The plugin's help gives the syntax.
     const position = [...ORDER, ...ADVANCED].indexOf(name);
     return { label, position, advanced: ADVANCED.includes(name), help: shownHelp };
 }

@@ -23,11 +23,13 @@ export function createEditor({ name, changed }) {
             field.setRangeText(`\n${indent}`, field.selectionStart, field.selectionEnd, "end");
             field.dispatchEvent(new Event("input"));
         } });
-    let errorLine = 0, drawn = "";
+    let errorLine = 0;
+    let lastDrawn = ""; // The line count and the error line when the line numbers were last drawn.
     function drawLineNumbers() {
         const count = field.value.split("\n").length;
-        if (drawn === `${count} ${errorLine}`) return; // Most keystrokes do not change the line numbers.
-        drawn = `${count} ${errorLine}`;
+        // Skip the redraw if the line count and the error line are unchanged, as they are after most keystrokes.
+        if (lastDrawn === `${count} ${errorLine}`) return;
+        lastDrawn = `${count} ${errorLine}`;
         fill(numbers, Array.from({ length: count }, (_, i) => h("span", { class: i + 1 === errorLine ? "wrong" : null }, i + 1)));
         // The field grows with its text, from 12 to 32 rows.
         field.rows = Math.min(Math.max(count + 1, 12), 32);
@@ -48,7 +50,7 @@ export function createEditor({ name, changed }) {
         },
         /** Focuses the editor and selects a line. @param {number} line */
         jump(line) {
-            // The line starts after the preceding lines and the line break that ends them.
+            // The line's offset is the length of all earlier lines, plus 1 for the line break after the last of them.
             const start = field.value.split("\n").slice(0, line - 1).join("\n").length + (line > 1 ? 1 : 0);
             field.focus();
             field.setSelectionRange(start, start + (field.value.split("\n")[line - 1]?.length ?? 0));

@@ -9,7 +9,8 @@ const t = useWords("common");
 /** The error codes that have a message of their own in words/common/. */
 const TRANSLATED = ["OFFLINE", "NOQUORUM", "NOTREADY", "BUSY", "UNKNOWN", "NOSPACE", "NOAUTH", "NOPERM", "EXPIRED"];
 
-/** Splits an error's hint at its semicolons, and returns the parts that make sense in a browser.
+/** Splits an error's hint at its semicolons, and returns the parts. Parts that are meant for command-line users are
+ * left out.
  * @param {Problem} error */
 function hintParts(error) {
     const parts = error.hint?.split("; ") ?? [];
@@ -27,13 +28,16 @@ export function describeError(error) {
     const parts = hintParts(error), text = translateMessage(error.detail);
     const translatedHint = parts.flatMap((part) => translateHint(part) ?? []).join(" ");
     if (text) return { text, hint: translatedHint };
-    // The message has no translation. Use the general text for its error code, if there is one.
+    // The server's message has no translation. If its error code has a general text, show that text, with the server's
+    // message as the hint. EXPIRED gets no hint, because its general text already says what to do.
     if (TRANSLATED.includes(error.code)) {
         return { text: t(`error-${error.code}`), hint: error.code === "EXPIRED" ? "" : error.detail };
     }
-    const serverHint = parts.filter((part) => !translateHint(part)).map(localizeTimes).join("; ");
-    const hint = serverHint && translatedHint ? `${serverHint.replace(/[.!?]$/, "")}. ${translatedHint}`
-        : serverHint || translatedHint;
+    // Show the server's own message. In the hint, the untranslated parts come first and end with a single period if
+    // translated parts follow.
+    const untranslatedHint = parts.filter((part) => !translateHint(part)).map(localizeTimes).join("; ");
+    const hint = untranslatedHint && translatedHint ? `${untranslatedHint.replace(/[.!?]$/, "")}. ${translatedHint}`
+        : untranslatedHint || translatedHint;
     return { text: capitalize(localizeTimes(error.detail)), hint };
 }
 

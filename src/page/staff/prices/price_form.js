@@ -37,16 +37,18 @@ const unsavedList = (definition) => ({ definition, code_uses: {}, productions: [
 
 /** Returns a new price list without prices. It copies the currency, fees, taxes and staff-only ticket types from the
  * most recently changed list, because a venue rarely changes these settings.
- * @param {Summary[]} lists @param {string} [currency] The currency to use if there is no list yet. */
+ * @param {Summary[]} lists @param {string} [currency] The currency to use if there is no list yet. In that case, the
+ * only ticket type is a complimentary ticket. */
 async function newList(lists, currency = "EUR") {
     const latest = lists.toSorted((a, b) => b.changed_at - a.changed_at)[0];
     /** @type {Definition} */
-    const model = latest ? (await runCommand("price-list", { id: latest.price_list })).definition
+    const template = latest ? (await runCommand("price-list", { id: latest.price_list })).definition
         : { currency, fees: [], taxes: [],
             types: [{ type: "comp", name: t("comp"), staff_only: true, prices: { default: "0" } }] };
-    // Copy only ticket types that have one price for all categories, because the new list may have other categories.
-    return unsavedList({ currency: model.currency, prices: {}, fees: model.fees, taxes: model.taxes, codes: [],
-        types: model.types.filter((one) => one.staff_only && Object.keys(one.prices).join() === "default") });
+    // A staff-only ticket type is copied only if its sole price is "default", which applies to all seat categories.
+    // Prices for specific categories would not fit, because the new list may have different categories.
+    return unsavedList({ currency: template.currency, prices: {}, fees: template.fees, taxes: template.taxes, codes: [],
+        types: template.types.filter((one) => one.staff_only && Object.keys(one.prices).join() === "default") });
 }
 
 /** Returns the choices of the currency field. @param {string} current @returns {[string, string][]} */
@@ -60,22 +62,23 @@ function currencyChoices(current) {
  * field, such as "fees[0].percent".
  * @param {string} path @param {string} code The error code. @param {string} currency */
 function faultText(path, code, currency) {
-    // The last part of the path selects the message. Below `prices` that part is a category, and the field is an
-    // amount.
-    const key = /(^|\.)prices\./.test(path) ? "amount" : path.split(".").at(-1) ?? "";
-    if (code === "CONFLICT") return t(key === "code" ? "fault-code-taken" : "fault-currency");
-    if (key === "amount") {
+    // The last part of the path selects the message. A path such as "prices.stalls" ends in a seat category instead of
+    // a field name, so it is treated as the field "amount".
+    const field = /(^|\.)prices\./.test(path) ? "amount" : path.split(".").at(-1) ?? "";
+    // A conflict means that the promotion code is taken, or that the currency of a list in use was changed.
+    if (code === "CONFLICT") return t(field === "code" ? "fault-code-taken" : "fault-currency");
+    if (field === "amount") {
         const digits = EXPONENTS[currency] ?? 2;
-        // With three decimal places, the example must use a point. The server rejects a comma there, because it looks
-        // like a thousands separator.
+        // For a currency with three decimal places, the example uses a decimal point in every language. The server
+        // would reject "12,500", because the comma looks like a thousands separator.
         const example = digits === 0 ? "1200"
             : (12.5).toLocaleString(digits === 2 ? staffLocale() : "en", { minimumFractionDigits: digits });
         return t("fault-amount", { example });
     }
     /** @type {Record<string, string>} */
-    const keys = { prices: "fault-price", percent: "fault-percent", uses: "fault-count", per_customer: "fault-count",
-        name: "fault-name", text: "fault-name", code: "fault-code", to: "fault-period" };
-    return keys[key] && t(keys[key]);
+    const messageKeys = { prices: "fault-price", percent: "fault-percent", uses: "fault-count",
+        per_customer: "fault-count", name: "fault-name", text: "fault-name", code: "fault-code", to: "fault-period" };
+    return messageKeys[field] && t(messageKeys[field]);
 }
 
 class PriceForm {
@@ -299,7 +302,7 @@ class PriceForm {
 /** Creates the form for the stored list `id`, or for a new price list if no such list is given or stored.
  * @param {{ id?: string, chart?: string, categories?: string[], currency?: string, borrowed?: boolean }} options `categories`
  * are those of the production's chart. `currency` is the default if the venue has no price list yet. `borrowed` means that the
- * production does not use the list `id` yet. */
+ * production is an unsaved copy of another one, so the list `id` is still used only by other productions. */
 export async function createPriceForm({ id, categories = [], currency, borrowed = false }) {
     /** @type {Summary[]} */
     const lists = await fetchAll("price-lists");
@@ -307,7 +310,8 @@ export async function createPriceForm({ id, categories = [], currency, borrowed 
         if (problem.code !== "NOTFOUND") throw problem;
     });
     const list = stored || await newList(lists, currency);
-    // If the production names a list that is not stored, the new list gets the production's currency.
+    // The production may refer to a price list ID that does not exist. The new list then gets the production's
+    // currency.
     if (id && currency && !stored) list.definition.currency = currency;
     return new PriceForm(lists, list, categories, borrowed ? undefined : id);
 }

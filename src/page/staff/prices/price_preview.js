@@ -17,8 +17,8 @@ const DELAY_MS = 250;
  * @typedef {{ category?: string, count?: number, text?: string, total: number, included?: number }} Line */
 
 /** Formats tickets as an argument of `preview-prices`, such as "stalls*2=child".
- * @param {TicketPrice} one @param {string} count */
-const ticketArgument = (one, count) => `${one.category}*${count}${one.type ? `=${one.type}` : ""}`;
+ * @param {TicketPrice} ticket @param {string} count Pass "" to get a key that identifies the category and type. */
+const ticketArgument = (ticket, count) => `${ticket.category}*${count}${ticket.type ? `=${ticket.type}` : ""}`;
 
 /** @param {TicketPrice} one */
 const ticketName = (one) => `${one.type_name ?? t("standard")}, ${categoryName(one.category)}`;
@@ -44,8 +44,8 @@ export function createPreview(definition, onPrices) {
     const controls = h("div", { class: "cells" }), bill = h("div", { class: "bill", "aria-live": "polite" });
     const chosen = { ticket: "", count: "2", code: "" };
     let timer = 0;
-    let latest = 0; // The number of the latest request.
-    let offered = ""; // The choices that the select boxes show, as JSON.
+    let latestRequest = 0; // The sequence number of the latest request.
+    let shownChoices = ""; // The choices that the select boxes show, as JSON.
 
     /** Rebuilds the select boxes if their choices have changed. @param {TicketPrice[]} prices @param {string[]} codes */
     function showControls(prices, codes) {
@@ -53,8 +53,8 @@ export function createPreview(definition, onPrices) {
         const choices = { ticket: prices.map((one) => [ticketArgument(one, ""), ticketName(one)]),
             count: ["1", "2", "3", "4", "6", "10"].map((count) => [count, count]),
             code: [["", t("no-code")], ...codes.map((code) => /** @type {[string, string]} */ ([code, code]))] };
-        if (offered === JSON.stringify(choices)) return;
-        offered = JSON.stringify(choices);
+        if (shownChoices === JSON.stringify(choices)) return;
+        shownChoices = JSON.stringify(choices);
         fill(controls, /** @type {(keyof chosen)[]} */ (["ticket", "count", "code"]).map((key) => {
             // If the chosen value is no longer offered, use the first choice.
             if (!choices[key].some(([value]) => value === chosen[key])) chosen[key] = choices[key][0][0];
@@ -67,19 +67,19 @@ export function createPreview(definition, onPrices) {
 
     /** Requests the prices and the sample order. Responses are ignored once a newer request has started. */
     async function refresh() {
-        const number = ++latest, current = structuredClone(definition());
+        const thisRequest = ++latestRequest, current = structuredClone(definition());
         try {
             /** @type {{ prices: TicketPrice[] }} */
             const { prices } = await runCommand("preview-prices", { definition: current });
-            if (number !== latest) return;
+            if (thisRequest !== latestRequest) return;
             onPrices(prices);
             showControls(prices, current.codes.map((one) => one.code));
             const ticket = prices.find((one) => ticketArgument(one, "") === chosen.ticket) ?? prices[0];
             const { order } = await runCommand("preview-prices",
                 { definition: current, tickets: [ticketArgument(ticket, chosen.count)], code: chosen.code || undefined });
-            if (number === latest) fill(bill, billTable(order, ticket, current.currency));
+            if (thisRequest === latestRequest) fill(bill, billTable(order, ticket, current.currency));
         } catch (error) {
-            if (number !== latest) return;
+            if (thisRequest !== latestRequest) return;
             onPrices([]);
             fill(bill, h("p", { class: "soft" },
                 error instanceof Problem && error.json.field ? t("preview-incomplete") : describeError(error).text));
@@ -89,12 +89,12 @@ export function createPreview(definition, onPrices) {
     /** Refreshes the preview once the user has stopped typing. No request is sent if the price list has no prices. */
     function update() {
         clearTimeout(timer);
-        latest++;
+        latestRequest++; // Ignore the responses to any request in progress.
         if (Object.keys(definition().prices).length > 0) {
             timer = setTimeout(refresh, DELAY_MS);
             return;
         }
-        offered = "";
+        shownChoices = "";
         onPrices([]);
         fill(controls);
         fill(bill, h("p", { class: "soft" }, t("preview-empty")));

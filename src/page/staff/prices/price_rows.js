@@ -30,7 +30,8 @@ export function selectBox(options, value, onChange) {
 }
 
 /** Returns a text field that edits `entry[key]`. An empty field deletes the key. `path` identifies the field in the
- * price list, so that an error from the server can be shown at the field.
+ * price list, so that an error from the server can be shown at the field. `convert` turns the entered text into the
+ * value to store.
  * @param {Entry} entry @param {string} key @param {string} path @param {Record<string, any>} [attributes]
  * @param {(text: string) => any} [convert] */
 function textField(entry, key, path, attributes = {}, convert = (text) => text) {
@@ -48,14 +49,16 @@ function textField(entry, key, path, attributes = {}, convert = (text) => text) 
 const limitField = (entry, key, path) => textField(entry, key, `${path}.${key}`,
     { inputmode: "numeric", placeholder: t("unlimited") }, (text) => /^\d{1,12}$/.test(text) ? Number(text) : text);
 
-/** Returns a field for a time in the venue's zone. `entry[key]` is in milliseconds, or text once it has been edited.
+/** Returns a date and time field that edits `entry[key]` in the venue's time zone. The value starts as a Unix time in
+ * milliseconds. Editing the field replaces it with a string, which the server parses.
  * @param {Entry} entry @param {string} key @param {string} path */
 function timeField(entry, key, path) {
     const time = entry[key];
-    // The Swedish format is ISO 8601 with a space instead of the T.
-    const value = typeof time === "number" ? new Date(time).toLocaleString("sv", { timeZone: localStart("").zone }) : time ?? "";
-    return textField(entry, key, `${path}.${key}`, { type: "datetime-local", value: value.slice(0, 16).replace(" ", "T") },
-        (text) => localStart(text).start);
+    // The input needs the format "2031-05-01T19:30". The Swedish locale ("sv") comes closest: "2031-05-01 19:30:00".
+    const localTime = typeof time === "number"
+        ? new Date(time).toLocaleString("sv", { timeZone: localStart("").zone }) : time ?? "";
+    const value = localTime.slice(0, 16).replace(" ", "T"); // Keep the text up to the minutes.
+    return textField(entry, key, `${path}.${key}`, { type: "datetime-local", value }, (text) => localStart(text).start);
 }
 
 /** @param {string} label @param {boolean} checked @param {(checked: boolean) => void} onChange */
@@ -64,19 +67,20 @@ function checkbox(label, checked, onChange) {
     return h("label", { class: "choice cell" }, box, label);
 }
 
-/** Returns a field for the size of a fee or a discount, and a select box that says whether that size is an amount or a
- * percentage.
+/** Returns a field for the value of a fee or a discount, and a select box that says whether the value is an amount of
+ * money or a percentage.
  * @param {Entry} entry @param {string} path @param {"fee"|"discount"} kind */
 function amountOrPercent(entry, path, kind) {
-    const key = () => "percent" in entry ? "percent" : "amount";
-    const input = h("input", { value: entry[key()], inputmode: "decimal", autocomplete: "off", "data-field": `${path}.${key()}`,
-        oninput: () => { entry[key()] = input.value; } });
+    /** Returns the name of the entry's property that currently holds the value. */
+    const valueKey = () => "percent" in entry ? "percent" : "amount";
+    const input = h("input", { value: entry[valueKey()], inputmode: "decimal", autocomplete: "off",
+        "data-field": `${path}.${valueKey()}`, oninput: () => { entry[valueKey()] = input.value; } });
     // The choices are an amount per ticket, an amount per order, and a percentage.
     const choices = ["ticket", "order", "percent"].map((one) => /** @type {[string, string]} */ ([one, t(`${kind}-${one}`)]));
-    const select = selectBox(choices, key() === "percent" ? "percent" : entry.per, (choice) => {
+    const select = selectBox(choices, valueKey() === "percent" ? "percent" : entry.per, (choice) => {
         for (const old of ["amount", "percent", "per"]) delete entry[old];
         Object.assign(entry, choice === "percent" ? { percent: input.value } : { amount: input.value, per: choice });
-        input.dataset.field = `${path}.${key()}`;
+        input.dataset.field = `${path}.${valueKey()}`;
     });
     return [labelled(t(`${kind}-value`), input, "narrow"), labelled(t(`${kind}-kind`), select)];
 }
@@ -86,8 +90,9 @@ function amountOrPercent(entry, path, kind) {
 export function priceFields(prices, path, categories, typeName) {
     // The price for "default" applies to every category that has no price of its own.
     const hasDefault = Object.hasOwn(prices, "default");
-    const isFullPrice = path === "prices"; // The full price always gets a field for each category.
-    const hasSingleField = hasDefault && Object.keys(prices).length === 1 && !isFullPrice
+    // The list's standard prices, unlike those of a ticket type, always get a field for each category.
+    const isStandardPrices = path === "prices";
+    const hasSingleField = hasDefault && Object.keys(prices).length === 1 && !isStandardPrices
         && !categories.includes("default");
     const shown = hasSingleField ? ["default"] : [...new Set([...categories, ...Object.keys(prices)])];
     return shown.map((category) => {
@@ -108,7 +113,9 @@ export function typeCells(type, path, categories) {
     const prices = priceFields(type.prices, `${path}.prices`, categories, type.name || t("types-one"));
     const name = textField(type, "name", `${path}.name`, { maxlength: 60, placeholder: t("type-example") });
     name.addEventListener("input", () => {
-        delete type.type; // Tickets show the type's ID, so the server must derive it from the new name.
+        // Delete the ticket type's ID, so that the server derives a new ID from the new name. The ID must match the
+        // name, because it is shown on tickets.
+        delete type.type;
         for (const cell of prices) {
             cell.querySelector("input")?.setAttribute("aria-label", `${name.value}, ${cell.querySelector("label")?.textContent}`);
         }

@@ -19,7 +19,8 @@ const ARROWS = { forward: "↑", back: "↓", left: "←", right: "→" };
 
 /** Returns a layout's section names as the seat map arranges them: one list per level, which is a line of sections that
  * lie side by side.
- * @param {Layout} layout @param {string[][]} [chosen] */
+ * @param {Layout} layout
+ * @param {string[][]} [chosen] The arrangement that staff have saved. Without it, the arrangement is guessed. */
 function drawnLevels(layout, chosen) {
     /** @type {Parameters<typeof levelsOf>[0]} */
     const sections = new Map();
@@ -34,17 +35,18 @@ function drawnLevels(layout, chosen) {
  * was already alone on its level, it joins the adjacent level instead.
  * @param {string[][]} before @param {string} name @param {Direction} direction */
 function moved(before, name, direction) {
-    const levels = before.map((level) => [...level]), at = levels.findIndex((level) => level.includes(name));
-    const level = levels[at], position = level.indexOf(name), step = direction === "forward" || direction === "left" ? -1 : 1;
+    const levels = before.map((level) => [...level]), levelIndex = levels.findIndex((level) => level.includes(name));
+    const level = levels[levelIndex], position = level.indexOf(name);
+    const step = direction === "forward" || direction === "left" ? -1 : 1;
     level.splice(position, 1);
     if (direction === "left" || direction === "right") {
-        if (before[at][position + step] === undefined) return null;
+        if (before[levelIndex][position + step] === undefined) return null; // It is already at the end of its level.
         level.splice(position + step, 0, name);
     } else if (level.length > 0) {
-        // The section shared its level, so insert a new level in front of that one or behind it.
-        levels.splice(at + Math.max(step, 0), 0, [name]);
-    } else if (levels[at + step]) {
-        levels[at + step].push(name);
+        // Other sections remain on the old level. Give the moved section a new level in front of them or behind them.
+        levels.splice(levelIndex + Math.max(step, 0), 0, [name]);
+    } else if (levels[levelIndex + step]) {
+        levels[levelIndex + step].push(name);
     } else {
         return null;
     }
@@ -96,24 +98,28 @@ export async function open({ params: [chart] }) {
     editor.show(drawnLevels(layout, layout.levels));
     let saved = editor.levels;
 
-    /** Returns a button that runs `arrange-chart`. @param {string} key @param {() => object} values */
-    function saveButton(key, values) {
+    /** Returns a button that runs the command `arrange-chart` and shows the resulting arrangement.
+     * @param {string} key The message key of the button's label.
+     * @param {() => object} getArguments Returns the command's arguments other than `chart`. */
+    function saveButton(key, getArguments) {
         const button = h("button", { type: "button", class: key === "save" && "primary" }, t(key));
         button.onclick = () => runAction(null, errorSlot, async () => {
             status.textContent = "";
-            editor.show(drawnLevels(layout, (await runCommand("usher:arrange-chart", { chart, ...values() })).levels));
+            const { levels } = await runCommand("usher:arrange-chart", { chart, ...getArguments() });
+            editor.show(drawnLevels(layout, levels));
             saved = editor.levels;
             status.textContent = t("saved");
         });
         return button;
     }
     editor.list.addEventListener("click", () => { status.textContent = ""; });
-    let obstacle = ""; // The key of the message that explains why there is nothing to arrange.
-    if (layout.coordinates) obstacle = "has-coordinates";
-    else if (editor.levels.flat().length < 2) obstacle = "one-section";
-    const form = obstacle ? h("p", { class: "note" }, t(obstacle)) : h("div", { class: "card stack" }, editor.list, errorSlot,
-        h("div", { class: "actions" }, saveButton("save", () => ({ levels: editor.levels })),
-            saveButton("reset", () => ({ reset: true })), status));
+    let reasonKey = ""; // The key of the message that explains why there is nothing to arrange.
+    if (layout.coordinates) reasonKey = "has-coordinates";
+    else if (editor.levels.flat().length < 2) reasonKey = "one-section";
+    const form = reasonKey ? h("p", { class: "note" }, t(reasonKey))
+        : h("div", { class: "card stack" }, editor.list, errorSlot,
+            h("div", { class: "actions" }, saveButton("save", () => ({ levels: editor.levels })),
+                saveButton("reset", () => ({ reset: true })), status));
     return { title, wide: true, close: () => editor.map?.destroy(),
         unsaved: () => JSON.stringify(editor.levels) !== JSON.stringify(saved),
         element: h("div", { class: "stack" },

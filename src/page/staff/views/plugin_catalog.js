@@ -6,7 +6,8 @@ import { useStyles, useWords } from "../parts/assets.js";
 import { confirmDialog, runAction } from "../parts/problem.js";
 
 /** A plugin that can be installed. `settings` lists the plugin's settings that have no default. `profile` lists the
- * keys that must be set in each node's profile, because passwords are never stored in the cluster.
+ * keys that the operator must set in each node's configuration file. Passwords go there, because they are never stored
+ * in the cluster.
  * @typedef {{ name: string, settings?: string[], profile?: string[] }} Offer */
 
 const t = useWords("catalog");
@@ -34,7 +35,8 @@ async function install({ name, profile }, set) {
         h("p", null, t("may")), h("ul", { class: "catalog-permissions small", lang: "en", tabindex: 0, "aria-label": t("may") },
             permissions.map((one) => h("li", null, one))));
     if (!await confirmDialog(t("install-question", { title: t(`title-${name}`) }), t("install"), { text })) return;
-    // `expect: 0` makes the command fail if the plugin has been installed in the meantime.
+    // `expect: 0` means that no version of the plugin may be installed yet. The command therefore fails if someone else
+    // has installed the plugin in the meantime.
     await runCommand("usher:install-plugin", { source, set, yes: true, expect: 0 });
     location.reload();
 }

@@ -16,18 +16,18 @@ import { dateAndTime, placeName, placesOf, startOf, titleOf } from "../data/word
 
 const t = useWords("events");
 
-const CODES_AT_ONCE = 6;
+const ORDERS_PER_BATCH = 6; // The number of orders whose ticket codes are requested in parallel.
 
-/** The contents of one printed ticket: its places at one event, the URL of its QR code, and the caption below the QR
- * code.
+/** The contents of one printed ticket: its seats or standing tickets at one event (`places`), the URL of its QR code,
+ * and the caption below the QR code.
  * @typedef {{ event: string, places: import("../data/ask.js").Place[], image: string|null, caption: string }} Sheet */
 
 /** Returns one printable ticket. `sheet` holds the ticket's seats and its QR code.
  * @param {Order} order @param {Event} event @param {string} venue @param {Sheet} sheet
  * @param {(label: string) => string} seatName */
 function ticket(order, event, venue, sheet, seatName) {
-    // The order's price is printed only on a ticket for the whole order. Such a ticket has the order's ID as its
-    // caption, or is the order's only ticket.
+    // The order's total price is printed only if this ticket stands for the whole order. That is the case if its
+    // caption is the order's ID instead of a ticket code, or if the order admits just one person.
     const coversWholeOrder = sheet.caption === order.order
         || order.seats.reduce((sum, place) => sum + (place.count ?? 1), 0) === 1;
     return h("article", { class: "ticket" }, h("div", null, h("p", { class: "small" }, venue),
@@ -47,7 +47,8 @@ async function sheetsOf(order) {
         const { tickets } = await runCommand("usher:tickets", { order: order.order });
         return tickets.map((one) => ({ event: one.event, places: [one], image: ticketImage(one.code), caption: one.code }));
     }
-    // Without a code for each ticket, print one sheet per event, with a QR code of the order's ID.
+    // The cluster does not support individual ticket codes yet. Print one ticket per event, with the order's ID as
+    // its QR code.
     const image = await fetchQrCode(order.order);
     return [...new Set(order.seats.map((place) => place.event))]
         .map((event) => ({ event, places: placesOf(order, event), image, caption: order.order }));
@@ -66,21 +67,22 @@ export async function open({ query, venue }) {
     const seatNames = await Promise.all(eventIds.map((id) =>
         fetchSeatNames(id, orders.flatMap((order) => placesOf(order, id)))));
     const sheets = [];
-    for (let i = 0; i < orders.length; i += CODES_AT_ONCE) {
-        const batch = orders.slice(i, i + CODES_AT_ONCE), sheetsByOrder = await Promise.all(batch.map(sheetsOf));
+    for (let i = 0; i < orders.length; i += ORDERS_PER_BATCH) {
+        const batch = orders.slice(i, i + ORDERS_PER_BATCH), sheetsByOrder = await Promise.all(batch.map(sheetsOf));
         for (const [k, order] of batch.entries()) {
             for (const sheet of sheetsByOrder[k]) {
-                const at = eventIds.indexOf(sheet.event);
-                // When printing one event, skip an order's tickets for other events.
-                if (at >= 0) sheets.push(ticket(order, events[at], venue, sheet, seatNames[at]));
+                const eventIndex = eventIds.indexOf(sheet.event);
+                if (eventIndex < 0) continue; // This ticket is for an event that is not being printed.
+                sheets.push(ticket(order, events[eventIndex], venue, sheet, seatNames[eventIndex]));
             }
         }
     }
     const back = eventId ? staffUrl("events", eventId, "list") : staffUrl("orders", orderId ?? "");
-    return { title: t("tickets"), element: h("div", { class: "stack" }, h("div", { class: "apart no-print" },
+    const header = h("div", { class: "apart no-print" },
         h("h1", null, t("tickets")),
         h("div", { class: "line" }, h("a", { class: "button", href: back }, t("back")),
-            h("button", { class: "primary", onclick: () => window.print() }, t("print")))),
-    sheets.length > 0 ? h("div", { class: "tickets" }, sheets)
-        : h("p", { class: "card empty" }, t("no-tickets"))) };
+            h("button", { class: "primary", onclick: () => window.print() }, t("print"))));
+    const body = sheets.length > 0 ? h("div", { class: "tickets" }, sheets)
+        : h("p", { class: "card empty" }, t("no-tickets"));
+    return { title: t("tickets"), element: h("div", { class: "stack" }, header, body) };
 }

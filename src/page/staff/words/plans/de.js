@@ -1,4 +1,4 @@
-/* Messages for seating plans and single events in German. */
+/* German messages for the views of seating plans and single events. */
 export default {
     "chart": "Saalplan",
     "new": "Neuer Saalplan",

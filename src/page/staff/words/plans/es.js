@@ -1,4 +1,4 @@
-/* Messages for seating plans and single events in Spanish. */
+/* Spanish messages for the views of seating plans and single events. */
 export default {
     "chart": "Plano de asientos",
     "new": "Nuevo plano de asientos",

@@ -1,4 +1,4 @@
-/* Messages for the views of productions in German. */
+/* German messages for the views of productions. */
 export default {
     "productions": "Produktionen",
     "intro": "Ihre Stücke mit Terminen, Preisen und Verkaufsstart.",

@@ -1,4 +1,4 @@
-/* Messages for the views of productions in Spanish. */
+/* Spanish messages for the views of productions. */
 export default {
     "productions": "Espectáculos",
     "intro": "Sus espectáculos, con sus funciones, precios y fechas de venta.",
