@@ -13,8 +13,8 @@ import { translate } from "./text.js";
 /** @typedef {import("./map/house.js").Layout} Layout */
 /** @typedef {import("./map/house.js").Seat} PlacedSeat */
 /** @typedef {import("./map/house.js").Area} Area */
-/** A seat as it is passed to the callbacks. `state` is "free" or the seat's status in the map's `taken` option. `mine`
- * is true if the current customer holds the seat.
+/** A seat as it is passed to the map's callbacks. `state` is the seat's entry in `Options.taken`, or "free" if it has
+ * no entry. `mine` is true if the current customer holds the seat.
  * @typedef {PlacedSeat & { state: string, selected: boolean, mine: boolean }} MapSeat */
 /** @typedef {object} Options
  * @property {Layout} layout
@@ -35,7 +35,10 @@ const NUMBER_PX = 19; // Seats show their numbers if they are at least this wide
 const ROW_NAME_PX = 8;
 // In a map with at most this many seats, screen readers can reach every seat at any zoom level.
 const SMALL_MAP_SEATS = 1500;
-const ROWS_PER_FRAME = 12; // How many rows of a large map get seat numbers and clickable seats per animation frame.
+// A large map adds seat numbers and clickable elements gradually, to at most this many rows per animation frame.
+const ROWS_PER_FRAME = 12;
+const ZOOM_STEP = 1.6; // The factor by which a zoom button or a zoom key changes the scale.
+const READABLE_PX = NUMBER_PX + 3; // The seat width to zoom in to when showing seats, so that their numbers are drawn.
 
 /** Tracks which seats are taken, selected or held by the customer, and which rows must be redrawn as a result. */
 class SeatStates {
@@ -112,11 +115,13 @@ function drawSeats(geometry, states, options) {
 
 /** Returns the zoom buttons. They are not tab stops, because the map has keys for zooming. @param {Viewport} view */
 function zoomButtons(view) {
-    /** @param {string} symbol @param {string} name @param {() => void} onclick */
+    /** Returns a button that shows `symbol`. `name` is its tooltip and its accessible name.
+     * @param {string} symbol @param {string} name @param {() => void} onclick */
     const button = (symbol, name, onclick) =>
         h("button", { type: "button", tabindex: -1, "aria-label": name, title: name, onclick }, symbol);
-    return h("div", { class: "map-buttons" }, button("+", translate("zoom-in"), () => view.zoom(1.6)),
-        button("−", translate("zoom-out"), () => view.zoom(1 / 1.6)), button("⤢", translate("zoom-all"), () => view.fit()));
+    return h("div", { class: "map-buttons" }, button("+", translate("zoom-in"), () => view.zoom(ZOOM_STEP)),
+        button("−", translate("zoom-out"), () => view.zoom(1 / ZOOM_STEP)),
+        button("⤢", translate("zoom-all"), () => view.fit()));
 }
 
 /** Connects the drawing, the viewport and the seat states, and handles the user's input. */
@@ -132,7 +137,7 @@ class SeatMap {
     /** The seat that is the map's tab stop. It is undefined if the chart has only standing areas.
      * @type {PlacedSeat|undefined} */
     #current;
-    /** The Up and Down keys move the focus to the seat that is nearest to this x coordinate. */
+    /** The x coordinate that the focus stays close to when the Up and Down keys move it to another row. */
     #column = 0;
     /** The visible area and the zoom level that the viewport last reported. */
     #visible = { left: 0, top: 0, right: 0, bottom: 0 };
@@ -163,7 +168,8 @@ class SeatMap {
         this.element = h("div", { class: "seat-map" }, grid, this.#tooltip, zoomButtons(this.#view));
         grid.addEventListener("click", (event) => this.#handleClick(event));
         grid.addEventListener("keydown", (event) => this.#handleKey(event));
-        grid.addEventListener("focusin", (event) => { // Screen readers move the focus without sending key events.
+        // Keep the tab stop on the focused seat, because screen readers move the focus without sending key events.
+        grid.addEventListener("focusin", (event) => {
             const seat = this.#seatOfCell(event.target);
             if (seat && seat !== this.#current) this.#setTabStop(seat);
         });
@@ -173,8 +179,8 @@ class SeatMap {
 
     #scheduleRender() { this.#animationFrame ||= requestAnimationFrame(() => this.#render()); }
 
-    /** Redraws the rows that changed. Rows that are now in view, and zoomed in far enough, get seat numbers and
-     * clickable cells. */
+    /** Redraws the rows that changed. If the map is zoomed in far enough, also adds seat numbers and clickable elements
+     * to the visible rows. */
     #render() {
         const { dirtyRows } = this.#states, visible = this.#visible, seatPx = this.#seatPx;
         this.#animationFrame = 0;
@@ -204,7 +210,8 @@ class SeatMap {
         return this.#geometry.rows[Number(cell.getAttribute("data-row"))].seats[Number(cell.getAttribute("data-at"))];
     }
 
-    /** Returns the point of the map that was clicked, in seat widths. @param {MouseEvent} event */
+    /** Returns the position of a click in map coordinates, where one unit is the width of a seat.
+     * @param {MouseEvent} event */
     #pointOf(event) {
         const box = this.#picture.element.getBoundingClientRect();
         return { x: this.#geometry.box.left + (event.clientX - box.left) / this.#view.scale,
@@ -223,7 +230,7 @@ class SeatMap {
     /** Moves the keyboard focus to a seat and brings it into view. @param {PlacedSeat} seat */
     #focusSeat(seat) {
         this.#setTabStop(seat).focus({ preventScroll: true });
-        this.#view.show([seat], NUMBER_PX + 3);
+        this.#view.show([seat], READABLE_PX);
     }
 
     /** Calls onSelect for a seat if the seat can be selected. @param {PlacedSeat} seat */
@@ -233,10 +240,11 @@ class SeatMap {
 
     /** Selects the clicked seat or area, or zooms in if the seats are too small to hit. @param {MouseEvent} event */
     #handleClick(event) {
-        const byPointer = event.detail > 0; // A click that a screen reader generates has no meaningful position.
+        // A click that a screen reader generates has a click count (`detail`) of 0, and no meaningful position.
+        const byPointer = event.detail > 0;
         if (byPointer && this.#view.dragged) return;
         const point = this.#pointOf(event), { x, y } = point, seatPx = this.#seatPx;
-        // A click can arrive before the row's clickable elements exist, so the seat is also looked up by position.
+        // The seats' clickable elements are created lazily. If the click hit none, find the seat by its coordinates.
         const seat = this.#seatOfCell(event.target)
             ?? (byPointer ? this.#geometry.seats.find((one) => Math.abs(one.x - x) < 0.5 && Math.abs(one.y - y) < 0.5)
                 : undefined);
@@ -257,8 +265,8 @@ class SeatMap {
     #handleKey(event) {
         const current = this.#current, { key } = event;
         if (!current || event.ctrlKey || event.altKey || event.metaKey) return;
-        if (key === "+" || key === "=") this.#view.zoom(1.6);
-        else if (key === "-") this.#view.zoom(1 / 1.6);
+        if (key === "+" || key === "=") this.#view.zoom(ZOOM_STEP);
+        else if (key === "-") this.#view.zoom(1 / ZOOM_STEP);
         else if (key === "0") this.#view.fit();
         else if (key === "Enter" || key === " ") this.#activate(current);
         else {
@@ -305,7 +313,7 @@ class SeatMap {
         this.#scheduleRender();
     }
 
-    /** Replaces the selection. If `own` is given, it also replaces the set of seats that the customer holds.
+    /** Sets the selected seats to `labels`. If `own` is given, also sets the seats that the customer holds to `own`.
      * @param {Iterable<string>} labels @param {Iterable<string>} [own] */
     select(labels, own) {
         this.#states.assign("selected", labels);
@@ -320,7 +328,7 @@ class SeatMap {
     }
 
     /** Brings seats into view without moving the keyboard focus. @param {string[]} labels */
-    show(labels) { this.#view.show(labels.flatMap((label) => this.seats.get(label) ?? []), NUMBER_PX + 3); }
+    show(labels) { this.#view.show(labels.flatMap((label) => this.seats.get(label) ?? []), READABLE_PX); }
 
     /** Moves the keyboard focus to a seat and brings it into view. @param {string} label */
     focus(label) {

@@ -6,21 +6,24 @@
 /** The fields of an event from which its start time is computed.
  * @typedef {{ attributes?: Record<string, any>, starts_at?: number, utc_offset_ms?: number }} TimedEvent */
 
-// Matches the ISO 8601 times that every browser can parse. Older nodes do not send `starts_at`, so the page must
-// parse an event's `start` attribute.
+// Matches the ISO 8601 times that every browser can parse. The page parses an event's `start` attribute itself if the
+// server runs an older version, which does not send `starts_at`.
 const STANDARD_FORM = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d{3})?)?(Z|[+-]\d\d:\d\d)$/;
 
 /** Returns when an event starts, or null if it has no valid start. @param {TimedEvent} event @returns {Moment|null} */
 export function startOf(event) {
     const start = event.starts_at ?? event.attributes?.start;
-    const when = new Date(typeof start === "number" || STANDARD_FORM.test(start) ? start : NaN);
+    // Other text formats count as invalid, because browsers would parse them differently.
+    const isParsable = typeof start === "number" || STANDARD_FORM.test(start);
+    const when = new Date(isParsable ? start : NaN);
     return Number.isNaN(when.getTime()) ? null : Object.assign(when, { offset: event.utc_offset_ms });
 }
 
 /** @type {Map<string, Intl.DateTimeFormat>} */
 const formats = new Map();
 
-/** Returns a cached date format for a locale and a time zone.
+/** Returns a cached date format for a locale and a time zone. If the browser does not know the zone, the format uses
+ * the device's time zone.
  * @param {string} locale @param {Intl.DateTimeFormatOptions} options @param {string|undefined} timeZone */
 export function dateFormat(locale, options, timeZone) {
     const key = JSON.stringify([locale, options, timeZone]);

@@ -19,7 +19,7 @@ let render = () => {};
 let isPresale = false;
 
 /** Saves the buyer's presale and discount codes for this tab, and updates the field that shows them.
- * @param {string} [failure] The reason, if codes were removed. */
+ * @param {string} [failure] An error message for the buyer that explains why codes were removed. */
 function changed(failure) {
     tabStore.setItem(STORAGE_KEY, JSON.stringify([...codes]));
     render(failure);
@@ -31,7 +31,7 @@ function dropUnapplied() {
 }
 
 /** Adds the `?code=` parameters of the page's URL to the buyer's presale and discount codes, and removes them from
- * the address bar. */
+ * the address bar. If there are such parameters, earlier codes that have had no effect are discarded. */
 export function adoptLinkedCodes() {
     const url = new URL(location.href), linked = url.searchParams.getAll("code").map((code) => code.trim()).filter(Boolean);
     if (linked.length === 0) return;
@@ -58,11 +58,13 @@ export function clearCodes() {
     changed();
 }
 
-/** Records which of the buyer's codes the node applied or ignored, according to a response. Returns that response.
+/** Reads from a response which presale and discount codes the node applied or ignored, and updates the state of those
+ * codes. Returns the response unchanged.
  * @template {{ codes_applied?: string[], codes_ignored?: string[] }} T @param {T} response */
 export function recordCodes(response) {
     for (const code of response.codes_applied ?? []) if (codes.has(code)) codes.set(code, "applied");
-    // During a presale, a valid code is also reported as ignored if the request did not need it.
+    // Skip `codes_ignored` during a presale, because the node also lists a valid code there if the request did not
+    // need the code.
     for (const code of response.codes_ignored ?? []) if (codes.has(code) && !isPresale) codes.set(code, "ignored");
     changed();
     return response;
@@ -79,13 +81,15 @@ export function ignoreCodes() {
  * caused the rejection are removed.
  * @param {import("../shared/api.js").Problem} problem */
 export function recordRejection(problem) {
-    // These rules report that the sale is not open, so none of the codes is a valid presale code.
+    // The rules "window" and "sale_dates" reject a request when the sale is not open. A valid presale code would have
+    // prevented that, so mark all codes as ignored.
     if (problem.rule === "window" || problem.rule === "sale_dates") ignoreCodes();
-    // The node rate-limits attempts with new codes. BUSY without `full` may come from that limit.
+    // The node responds with BUSY if a buyer tries too many new codes. BUSY with `full` set has a different cause: the
+    // node is overloaded.
     const triedTooManyCodes = problem.code === "BUSY" && !problem.json.full && hasPendingCode();
     if (problem.rule !== "codes" && !triedTooManyCodes) return;
-    // A rejected code would make every further request fail. Remove the codes that have not been applied. If every code
-    // has been applied, remove them all.
+    // Remove the rejected code, which would make every further request fail. It is probably one that has never been
+    // applied, so remove all of those. If there are none, any of the codes may be the cause, so remove every code.
     if ([...codes.values()].every((state) => state === "applied")) codes.clear(); else dropUnapplied();
     changed(translate(problem.rule ? "rule-codes" : "code-BUSY"));
 }
@@ -110,14 +114,15 @@ export function createCodeField(apply, forPresale = false) {
         changed();
         await apply();
     }
-    let shown = "";
+    let shownJson = ""; // The status lines that are on screen, as JSON.
     // The module calls render() whenever the codes change.
     render = (failure) => {
         const lines = [...codes].map(([code, state]) => [state,
             translate(forPresale && state === "ignored" ? "presale-code-wrong" : `code-is-${state}`, { code })]);
         if (failure) lines.push(["ignored", failure]);
-        if (shown === JSON.stringify(lines)) return; // Setting the same text would make screen readers repeat it.
-        shown = JSON.stringify(lines);
+        // Setting the same text would make screen readers repeat it.
+        if (shownJson === JSON.stringify(lines)) return;
+        shownJson = JSON.stringify(lines);
         fill(status, lines.map(([state, text]) => h("p", { class: `code-${state}` }, text)));
     };
     render();

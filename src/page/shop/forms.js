@@ -6,16 +6,16 @@ import { errorMessage } from "./event/notice.js";
 import { contactFields, focusInvalid, questionField } from "./fields.js";
 
 /** @typedef {import("../shared/text.js").Label} Label */
-/** The form for one custom command that buyers can run, from the response of `guest-forms`. `values` has the arguments
- * that the page sends without prompting the guest.
+/** The form for one custom command that guests can run, as the command `guest-forms` describes it. `values` has the
+ * arguments that the page sends without prompting the guest.
  * @typedef {{ route: string, title: Label, text?: Label, button?: Label, done?: Label, contact: boolean,
  *   values: Record<string, string>, fields: import("./fields.js").Question[] }} Form */
 /** The options of createForm(). `done` is called with the confirmation text after the form's command has succeeded.
  * Without `done`, the form shows that text itself.
  * @typedef {{ venue: string|null, currency: string|null, done?: (text: string) => Promise<void> }} Options */
 
-/** Fetches the forms with which guests run the venue's custom commands, for an event's page or an order's page.
- * Resolves to an empty list if the request fails.
+/** Fetches the definitions of the forms with which guests run the venue's custom commands. They are for the page of
+ * `order` if that is given, and otherwise for the page of `event`. Resolves to an empty list if the request fails.
  * @param {string} event @param {string} [order] @returns {Promise<Form[]>} */
 export function fetchForms(event, order) {
     return request("GET", `/shop/usher:guest-forms?${new URLSearchParams({ event, ...order && { order } })}`)
@@ -27,7 +27,8 @@ export function fetchForms(event, order) {
  * @param {Problem} problem */
 function failureText(problem) {
     const isInputError = !problem.rule && ["BADARG", "NOTFOUND", "TAKEN", "EXPIRED"].includes(problem.code);
-    return isInputError && problem.detail ? problem.detail : errorMessage(problem, (label) => label);
+    const unchangedSeatLabel = (/** @type {string} */ label) => label;
+    return isInputError && problem.detail ? problem.detail : errorMessage(problem, unchangedSeatLabel);
 }
 
 /** Creates the form with which a guest runs one of the venue's custom commands.
@@ -50,7 +51,7 @@ export function createForm(definition, { venue, currency, done }) {
     /** Validates the form and sends it, and then shows the confirmation or the error. @param {SubmitEvent} submitted */
     async function submit(submitted) {
         submitted.preventDefault();
-        for (const field of fields) field.validate(true);
+        for (const field of fields) field.validate(true); // `true` also reports missing answers.
         contact?.validate();
         if (focusInvalid(form) || busy) return;
         busy = true;
@@ -60,7 +61,8 @@ export function createForm(definition, { venue, currency, done }) {
             const response = await request("POST", `/shop/${definition.route}`,
                 { ...definition.values, ...Object.fromEntries(values), ...contact && { contact: contact.read() } });
             const text = localized(response?.message ?? definition.done ?? translate("form-done"));
-            await (done ?? showDone)(text);
+            const showConfirmation = done ?? showDone;
+            await showConfirmation(text);
         } catch (error) {
             if (!(error instanceof Problem)) throw error;
             errorNote.textContent = failureText(error);

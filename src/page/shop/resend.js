@@ -24,7 +24,8 @@ export function createResendForm(address) {
             status.textContent = translate("resend-done", { email: email.read() });
         } catch (error) {
             if (!(error instanceof Problem)) throw error;
-            status.textContent = errorMessage(error, (label) => label);
+            const unchangedSeatLabel = (/** @type {string} */ label) => label;
+            status.textContent = errorMessage(error, unchangedSeatLabel);
         }
     };
     return h("details", { class: "resend no-print" }, h("summary", null, translate("resend")),

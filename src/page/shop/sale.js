@@ -28,8 +28,8 @@ export function fetchProgramme(filter) {
     return request("GET", `/shop/usher:programme?${new URLSearchParams(given)}`);
 }
 
-/** Fetches the programme's entry for one event. Resolves to undefined if the request fails, which can happen during an
- * upgrade.
+/** Fetches the programme's entry for one event. Resolves to undefined if the request fails, which can happen while
+ * the servers are being upgraded.
  * @param {string} event @returns {Promise<Performance|undefined>} */
 export const fetchPerformance = (event) => fetchProgramme({ event }).then((page) => page.dates[0], () => undefined);
 
@@ -44,22 +44,23 @@ export function saleLabel({ sale, time_zone: zone, free = Infinity, capacity = 0
     /** Returns a label with the translation of `key`. `tone` is the CSS class that sets its color.
      * @param {string} tone @param {string} key @param {Record<string, string|number>} [values] */
     const label = (tone, key, values) => h("span", { class: `left ${tone}` }, translate(key, values));
-    // The year is shown only for a date that is more than half a year away.
-    const short = (/** @type {number} */ ms) => formatMoment(ms, zone, { day: "numeric", month: "short", hour: "numeric",
-        minute: "2-digit", ...ms - serverTime() > HALF_YEAR_MS && { year: "numeric" } });
+    // Formats a date and time briefly. The year is shown only for a date that is more than half a year away.
+    const shortDate = (/** @type {number} */ ms) => formatMoment(ms, zone, { day: "numeric", month: "short",
+        hour: "numeric", minute: "2-digit", ...ms - serverTime() > HALF_YEAR_MS && { year: "numeric" } });
     if (sale.state === "on_sale") {
         const isScarce = free < FEW_SEATS || free < capacity * FEW_SHARE;
         return isScarce ? label("few", "few-left", { count: free }) : label("plenty", "left");
     }
     if (sale.state === "presale") return label("soon", "sale-presale");
-    if (sale.state === "scheduled" && sale.at) return label("soon", "sale-from", { date: short(sale.at) });
+    if (sale.state === "scheduled" && sale.at) return label("soon", "sale-from", { date: shortDate(sale.at) });
     if (sale.state === "sold_out") return label("none", "sold-out");
     if (sale.state === "over") return label("none", "over");
     return label("none", `sale-${sale.state}`);
 }
 
-/** Returns the sentences that explain why tickets are not on general sale, or "" if the general sale is open.
- * @param {{ sale: Sale, time_zone?: string }} entry A date or a production. */
+/** Returns the sentences that explain why tickets are not on general sale. Returns "" if the general sale is open,
+ * even if the tickets are sold out.
+ * @param {{ sale: Sale, time_zone?: string }} entry A performance or a production. */
 export function saleText({ sale: { state, at, presale_at: presaleAt }, time_zone: zone }) {
     if (state === "on_sale" || state === "sold_out") return "";
     if (state === "over") return translate("over-text");

@@ -1,5 +1,5 @@
-/* A form that finds seats from a number of tickets, their types and a category, so that buyers can book without using
- * the map. */
+/* A form with which buyers book without using the map. The buyer chooses the number of tickets of each type and a
+ * price category, and matching seats are found automatically. */
 import { h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { translate } from "../../shared/text.js";
@@ -12,8 +12,9 @@ const MAX_TICKETS = 20;
 
 /** Creates a number field with minus and plus buttons. The buttons are not tab stops, because the arrow keys already change the
  * value.
- * @param {string} name @param {string} note @param {number} value
- * @param {(value: number) => void} [changed] */
+ * @param {string} name The field's label. @param {string} note Small text that is shown with the label.
+ * @param {number} value The initial value.
+ * @param {(value: number) => void} [changed] Called with the new value when the user changes it. */
 export function stepper(name, note, value, changed) {
     const input = h("input", { type: "number", min: 0, max: MAX_TICKETS, value, inputmode: "numeric", "aria-label": name });
     const step = (/** @type {number} */ by) => {
@@ -26,10 +27,12 @@ export function stepper(name, note, value, changed) {
             input,
         h("button", { type: "button", tabindex: -1, "aria-label": translate("more", { name }), onclick: () => step(1) }, "+"));
     return { element, value: () => Math.min(MAX_TICKETS, Math.max(0, Math.floor(Number(input.value) || 0))),
-        /** @param {number} next */ set: (next) => { input.value = String(next); } };
+        /** Sets the field's value without calling `changed`. @param {number} next */
+        set: (next) => { input.value = String(next); } };
 }
 
-/** Returns a price label for a ticket type, such as "from €22.00", or "" if the tickets cost nothing.
+/** Returns a price label for a ticket type, such as "from €22.00". Returns "" if the tickets cost nothing or the type
+ * has no prices. A `type` of null means full-price tickets.
  * @param {Prices|undefined} prices @param {string|null} type */
 function priceLabel(prices, type) {
     const all = prices?.prices.filter((one) => one.type === type).map((one) => one.all_in ?? one.price) ?? [];
@@ -37,7 +40,8 @@ function priceLabel(prices, type) {
 }
 
 /** Creates the form that finds seats without the map. The callback `find` is called when the buyer submits the form. If
- * `accessible` is true, the form has a field for wheelchair spaces.
+ * `accessible` is true, the form has a field for wheelchair spaces. In the criteria, `count` is the number of
+ * full-price tickets, and `types` has the number of tickets of each other type.
  * @param {{ prices: Prices|undefined, categories: string[], accessible: boolean,
  *   find(criteria: { count: number, types: Record<string, number>, wheelchairs: number, category: string|null }):
  *   Promise<void> }} options */
@@ -45,7 +49,9 @@ export function createFinder({ prices, categories, accessible, find }) {
     const types = [...new Set(categories.flatMap((category) => typesOf(prices, category)))]
         // Full-price tickets (null) and wheelchair spaces have their own fields.
         .filter((type) => type !== null && type !== "wheelchair");
-    const fullPrice = stepper(types.length > 0 ? typeName(null) : translate("seats"), priceLabel(prices, null), 2);
+    const initialCount = 2;
+    const fullPriceLabel = types.length > 0 ? typeName(null) : translate("seats");
+    const fullPrice = stepper(fullPriceLabel, priceLabel(prices, null), initialCount);
     const otherTypes = types.map((type) => ({ type: String(type),
         field: stepper(typeName(type), priceLabel(prices, type), 0) }));
     const wheelchairs = accessible ? stepper(translate("wheelchair-places"), translate("wheelchair-note"), 0) : null;

@@ -11,8 +11,8 @@ import { loadSeatNames } from "./seats.js";
 /** @typedef {import("../what.js").Order} Order */
 /** @typedef {import("../what.js").ShopEvent} ShopEvent */
 
-/** Fetches the event of an order's first seat, and the names of the order's seats. If the event was removed, the result
- * contains only the event's ID.
+/** Fetches the event of an order's first seat, and the names of the order's seats. If the event cannot be
+ * fetched, for example because it was removed, the result contains only the event's ID.
  * @param {Order} order @returns {Promise<ShopEvent>} */
 export async function fetchEventOf(order) {
     const id = order.seats[0]?.event;
@@ -38,7 +38,8 @@ export class BasketItem {
     cost = h("div");
     #savedAnswers = "";
 
-    /** @param {Order} order @param {ShopEvent} event @param {Map<string, import("../fields.js").Question[]>} questions */
+    /** @param {Order} order @param {ShopEvent} event
+     * @param {Map<string, import("../fields.js").Question[]>} questions The venue's questions, by event ID. */
     constructor(order, event, questions) {
         this.order = order;
         this.event = event;
@@ -46,7 +47,8 @@ export class BasketItem {
         this.setOrder(order);
     }
 
-    /** Fetches what the checkout shows about an order. @param {Order} order @param {ShopEvent} [event] */
+    /** Creates the item for an order, after fetching the venue's questions. Also fetches the event if it is not given.
+     * @param {Order} order @param {ShopEvent} [event] */
     static async load(order, event) {
         return new BasketItem(order, ...await Promise.all([event ?? fetchEventOf(order), fetchQuestions(order)]));
     }

@@ -8,7 +8,7 @@ import { priceRangeLabel, saleLabel, saleText } from "../sale.js";
 import { formatPeriod, productionPath } from "../what.js";
 import { DateList } from "./dates.js";
 
-/** The response of `production`.
+/** A production (a show with one or more performances), as the command `production` returns it.
  * @typedef {import("../sale.js").PriceRange & { production: string, title: string, text?: string, picture?: string,
  *   time_zone?: string, first_at?: number, next_at?: number, last_at?: number,
  *   sale: import("../sale.js").Sale }} Production */
@@ -26,7 +26,8 @@ function poster({ production, title, picture }) {
 
 /** Returns the period from a production's first performance to its last, or "" if it has no dates.
  * @param {Production} production */
-const runOf = ({ first_at: first, last_at: last, time_zone: zone }) => first && last ? formatPeriod(first, last, zone) : "";
+const periodOf = ({ first_at: first, last_at: last, time_zone: zone }) =>
+    first && last ? formatPeriod(first, last, zone) : "";
 
 /** Returns a production's lowest price and the state of its sale. @param {Production} production */
 const offerOf = (production) =>
@@ -36,7 +37,7 @@ const offerOf = (production) =>
 function card(production) {
     return h("li", null, h("a", { class: "production", href: productionPath(production.production) }, poster(production),
         h("span", { class: "production-about" }, h("strong", null, production.title),
-            h("span", { class: "soft" }, runOf(production)), offerOf(production))));
+            h("span", { class: "soft" }, periodOf(production)), offerOf(production))));
 }
 
 /** Returns the cards of the current productions. It returns null if there are none or the request fails, so that the
@@ -46,13 +47,13 @@ export async function createProductionCards() {
     const more = h("button", { type: "button", class: "more" }, translate("more-productions"));
     /** @type {string|undefined} */
     let after;
-    /** Appends the next page, and returns its first card. */
+    /** Fetches the next page of productions and appends their cards to the list. Returns the first new card, if any. */
     async function showPage() {
-        const from = after;
-        const page = await request("GET", `/shop/usher:productions${from ? `?after=${encodeURIComponent(from)}` : ""}`)
-            .catch(() => null);
-        // If the cursor has moved, an earlier click has already appended this page.
-        if (!page || from !== after) return undefined;
+        const requestedAfter = after;
+        const query = requestedAfter ? `?after=${encodeURIComponent(requestedAfter)}` : "";
+        const page = await request("GET", `/shop/usher:productions${query}`).catch(() => null);
+        // If `after` changed during the request, an earlier click on "more" has already appended this page.
+        if (!page || requestedAfter !== after) return undefined;
         after = page.after;
         more.hidden = !after;
         /** @type {Production[]} */
@@ -78,9 +79,10 @@ export async function showProduction(main, settings, id) {
         h("header", { class: production.picture ? "production-head with-picture" : "production-head" },
             production.picture && poster(production),
             h("div", { class: "stack" },
-                h("div", null, h("h1", null, production.title), h("p", { class: "soft" }, runOf(production))),
+                h("div", null, h("h1", null, production.title), h("p", { class: "soft" }, periodOf(production))),
                 production.text && h("p", { class: "production-text" }, production.text), offerOf(production),
-                // There is no order here to apply a presale code to. The field only stores it for the event's page.
+                // The buyer has no order yet, so the presale code field gets an empty callback. The code is only
+                // saved, and the event's page applies it later.
                 note && h("div", { class: "note" }, h("p", null, note), isPresale && createCodeField(async () => {}, true)))),
         h("h2", { class: "dates-title" }, translate("choose-date")), dates.element));
 }

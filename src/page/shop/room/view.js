@@ -1,4 +1,5 @@
-/* Renders the waiting room: the state of the sale, the visitor's position and wait, the prices and what is left. */
+/* Renders the waiting room: the state of the sale, the visitor's position and waiting time, the prices and the
+ * number of tickets left. */
 import { serverTime } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
@@ -58,7 +59,8 @@ export class RoomView {
     #button;
     #form;
 
-    /** @param {Context} context @param {import("./visit.js").Visit} visit
+    /** Builds the elements of the waiting room. render() fills them in.
+     * @param {Context} context @param {import("./visit.js").Visit} visit
      * @param {() => Promise<void>} join Called when the visitor wants to join. */
     constructor({ event, performance, orders, forms }, visit, join) {
         const sale = performance?.sale, forPresale = hasPresale(sale);
@@ -68,14 +70,15 @@ export class RoomView {
         let checked = Promise.resolve();
         const codeField = createCodeField(() => checked = forPresale ? checkPresaleCodes(event.event) : checked, forPresale);
         this.#button = h("button", { type: "button", class: "primary next", onclick: async () => {
-            // Apply a code that was typed but not submitted. The code can decide the visitor's group in the draw, and
-            // that group cannot change after joining.
+            // Apply a code that was typed but not submitted. A code can put the visitor into a priority group when the
+            // queue positions are drawn, and the group cannot change after joining.
             const input = codeField.querySelector("input"), wasTyped = Boolean(input?.value.trim());
             if (wasTyped) input?.form?.requestSubmit();
             await checked;
             if (!wasTyped || hasUsableCode()) await join();
         } });
-        // A submitted form or code may be what a rule required for joining, so it clears that rule's message.
+        // Clear the error message when the visitor submits a form or a code. Joining may have failed only because
+        // that form or code was missing.
         this.#form = h("div", { class: "stack", onsubmit: () => this.showError("") },
             forPresale && h("p", null, translate("room-code")), codeField, this.#error, this.#button, forms);
         this.element = h("div", { class: "room stack" }, heading(event, performance), orders.map(orderNote),
@@ -115,7 +118,8 @@ export class RoomView {
             .flatMap((key) => key ? translate(key) : []);
     }
 
-    /** Returns how many visitors are ahead of this visitor. Before the draw, all other visitors count as ahead.
+    /** Returns how many visitors are ahead of this visitor. Until the queue positions have been drawn, all other
+     * visitors count as ahead.
      * @param {Room} room */
     #ahead(room) {
         const position = this.#visit.isWaiting() ? this.#visit.position() ?? room.joined : room.joined + 1;
@@ -151,7 +155,7 @@ export class RoomView {
             : translate("sale-presale-text")));
     }
 
-    /** Updates the page. Screen readers hear only a change of the heading or the notes, not every new count.
+    /** Updates the page. Screen readers announce changes to the heading and the urgent notices, but not to the counts.
      * @param {Room} room */
     render(room) {
         const visit = this.#visit, headline = this.#headline(room), alerts = this.#alerts(room);

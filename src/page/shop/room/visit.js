@@ -1,5 +1,6 @@
-/* A visitor's place in an event's waiting room. The record is kept in localStorage, so a reload or a second tab needs
- * no request to the leader. It also keeps what the room published earlier, so that the page notices a later change. */
+/* Tracks a visitor's entry in an event's waiting room. The entry is kept in localStorage, so a reload or a second tab
+ * needs no request to the cluster's leader. The data that the server publishes about the draw (the lottery for queue
+ * positions) is stored as well, so that the page can detect if the server changes that data later. */
 import { Problem, request, serverTime } from "../../shared/api.js";
 import { browserStore } from "../../shared/storage.js";
 import { codeArgument } from "../codes.js";
@@ -13,17 +14,19 @@ import { canHash, drawnPosition, hexHash, isSameList } from "./draw.js";
  *   commitment?: string, joined: number, draw?: Draw, called: number, per_minute?: number, rate: number, active: number,
  *   active_max?: number, paused?: boolean, claim_ms: number, window_ms: number, party: number,
  *   left: number, held: number, currency: string|null, prices: import("../what.js").Price[], poll_ms: number }} Room */
-/** The response of `join` and `place`.
+/** A visitor's status in the waiting room, as returned by the commands `join` and `place` (the status query).
  * @typedef {import("./draw.js").Entry & { status: "absent"|"joined"|"waiting"|"admitted"|"over", token: string,
  *   position?: number, until_ms?: number, missed?: boolean }} Receipt */
-/** The record that the browser stores about a visit. `commitment` and `draw` are the first values that the room
- * published to this browser, and `computed` is the position calculated from them. `inDraw` is true if the visitor
- * joined before the sale opened.
+/** The record that the browser stores about a visit to a waiting room. A random draw assigns the queue positions.
+ * - `commitment` (the hash of the draw's seed) and `draw` keep the values that this browser received first.
+ * - `computed` is the visitor's position, as the browser calculated it from the draw.
+ * - `inDraw` is true if the visitor joined before the sale opened, and so must be included in the draw.
+ * - `faults` lists the checks of the draw's fairness that have failed.
  * @typedef {{ receipt: Receipt, inDraw: boolean, commitment?: string, draw?: Draw, computed?: number,
  *   faults: Fault[] }} VisitRecord */
 
-// Visitors who join before the sale opens take part in the draw. The browser knows the node's clock only roughly, so it
-// assumes this only for a visitor who joined at least this long before the opening.
+// Visitors who join before the sale opens take part in a random draw for queue positions. The browser knows the node's
+// clock only roughly. It therefore expects to be in the draw only if it joined at least this long before the opening.
 const MARGIN_MS = 5000;
 
 export class Visit {
@@ -37,10 +40,12 @@ export class Visit {
         this.#key = `usher-room-${event}`;
     }
 
-    /** Returns the stored record, which another tab may have changed. @returns {VisitRecord|null} */
+    /** Reads the record of this visit from the browser's storage. Another tab may have changed the record.
+     * @returns {VisitRecord|null} */
     record() { return JSON.parse(browserStore.getItem(this.#key) ?? "null"); }
 
-    /** Changes the stored record, if there is one. @param {(record: VisitRecord) => void} change */
+    /** Calls `change` on the stored record of this visit, and saves the result. Does nothing if there is no record.
+     * @param {(record: VisitRecord) => void} change */
     #update(change) {
         const record = this.record();
         if (!record) return;
@@ -60,14 +65,15 @@ export class Visit {
     /** Returns whether the visitor has joined and has not had a turn yet. */
     isWaiting() { return ["joined", "waiting"].includes(this.status()); }
 
-    /** Returns the visitor's position, or undefined before the draw. The position that the node reported takes
-     * precedence over the one that the browser computed, because the node decides whose turn it is. */
+    /** Returns the visitor's position in the queue, or undefined if positions have not been drawn yet. The node's
+     * value takes precedence over the one that the browser computed, because the node decides whose turn it is. */
     position() {
         const record = this.record();
         return record?.receipt.position ?? record?.computed;
     }
 
-    /** Stores a response of `join` or `place`. @param {Receipt} receipt @param {Room} [room] */
+    /** Stores the visitor's status as the node has reported it. The status "absent" deletes the stored record.
+     * @param {Receipt} receipt @param {Room} [room] */
     #store(receipt, room) {
         const before = this.record();
         this.wasForgotten = receipt.status === "absent" && (this.wasForgotten || this.isWaiting());
@@ -80,8 +86,8 @@ export class Visit {
         return this.#comparePositions();
     }
 
-    /** Compares the position that the node reported with the one that the browser computed from the draw. If they
-     * differ, it records that the check "position" has failed. */
+    /** Compares the queue position that the node reported with the one that the browser computed itself. If they
+     * differ, adds "position" to the list of failed checks. */
     #comparePositions() {
         this.#update(({ receipt: { position }, computed, faults }) => {
             if (position && computed && position !== computed) faults.push("position");
@@ -92,8 +98,8 @@ export class Visit {
      * @param {Room} room */
     async join(room) { this.#store(await request("POST", "/shop/usher:join", { event: this.event, ...codeArgument() }), room); }
 
-    /** Fetches the visitor's status in the waiting room (a Receipt) from the leader, and stores it. If it is the
-     * visitor's turn, this request also admits them to the sale.
+    /** Fetches the visitor's status in the waiting room (a Receipt) from the server, and stores it. If it is the
+    * visitor's turn, this request also admits the visitor to the sale.
      * @param {Room} [room] */
     async place(room) {
         this.#store(await request("POST", "/shop/usher:place", { event: this.event }).catch((error) => {
@@ -106,11 +112,11 @@ export class Visit {
      * the page's estimate of the server's clock moves backward. */
     endPass() { this.#update(({ receipt }) => { if (receipt.status === "admitted") receipt.status = "over"; }); }
 
-    /** Remembers checks that failed. @param {Fault[]} faults */
+    /** Records that these checks of the waiting room's random draw have failed. @param {Fault[]} faults */
     addFaults(faults) { this.#update((record) => { record.faults.push(...faults); }); }
 
-    /** Compares the room's published draw with what the browser saw earlier, and computes the position once the seed is
-     * published.
+    /** Verifies the random draw that assigns the queue positions. Records a fault if the published data differs from
+     * what the browser saw earlier. Once the draw's random seed is published, also computes the visitor's position.
      * @param {Room} room */
     async observe({ commitment, draw }) {
         this.#update((record) => {

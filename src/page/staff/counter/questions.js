@@ -24,16 +24,17 @@ export async function loadQuestions(event) {
 
 /** Creates the fields for the questions about an order and about each of its tickets.
  * @param {Questions} questions
- * @param {{ key: string, name: string }[]} tickets A ticket keeps its key when the selection changes.
+ * @param {{ key: string, name: string }[]} tickets `key` identifies a ticket even if the selected seats change.
  * @param {Map<string, Answer>} saved The answers so far, which the fields keep up to date.
- * @param {string|null} currency @param {() => void} changed */
+ * @param {string|null} currency @param {() => void} changed Called whenever an answer changes. */
 export function questionFields(questions, tickets, saved, currency, changed) {
-    /** Creates the fields for the order's questions or for one ticket's. `owner` is the ticket's key, or "" for the order.
+    /** Creates the fields for the questions about the whole order, or about one ticket. `owner` prefixes the keys of
+     * the answers in `saved`. It is the ticket's `key`, or "" for the whole order.
      * @param {"order"|"ticket"} per @param {string} owner */
     const fieldsFor = (per, owner) => questions.list.filter((question) => question.per === per).map((question) => {
         const key = `${owner}/${question.name}`, field = questions.field(question, saved.get(key), currency);
         field.input.addEventListener("change", () => {
-            field.validate(false);
+            field.validate(false); // `false` means that a missing answer is not an error yet.
             saved.set(key, field.read() ?? null);
             changed();
         });
@@ -47,8 +48,8 @@ export function questionFields(questions, tickets, saved, currency, changed) {
                 h("legend", null, t("ticket-of-seat", { number: i + 1, seat: tickets[i].name })),
                 fields.map((field) => field.element)))),
         validate: () => [...ofOrder, ...ofTickets.flat()].forEach((field) => field.validate(true)),
-        /** Returns the value for the command option `answers`. It has `tickets` only if some questions are per
-         * ticket. */
+        /** Returns all answers in the format of the command option `answers`. If some questions are asked per ticket,
+         * the result includes `tickets`, a list with the answers for each ticket. */
         read: () => ({ ...answersOf(ofOrder), ...ofTickets[0]?.length > 0 && { tickets: ofTickets.map(answersOf) } }),
     };
 }

@@ -4,7 +4,7 @@ import { tabStore } from "../../shared/storage.js";
 import { can } from "./access.js";
 import { runCommand } from "./ask.js";
 
-// A node may serve QR codes through the API or through the shop. The prefix that works is remembered.
+// The URL prefixes to try for QR codes: the API's and the shop's. Once a prefix has worked, only that one is kept.
 let prefixes = ["/v1", "/shop"];
 const DATA_URL_PREFIX = "data:image/svg+xml;charset=utf-8,";
 
@@ -13,6 +13,7 @@ const DATA_URL_PREFIX = "data:image/svg+xml;charset=utf-8,";
  * @param {string} order @returns {Promise<string|null>} */
 export async function fetchQrCode(order) {
     const login = tabStore.getItem("usher-staff");
+    // "omit" stops the browser from opening its own login dialog.
     /** @type {RequestInit} */
     const init = login ? { credentials: "omit", headers: { Authorization: login } } : {};
     // The node may serve QR codes under /v1 or under /shop. Try both, and remember the prefix that works.
@@ -30,9 +31,11 @@ export async function fetchQrCode(order) {
 const LEVEL_WITH_TICKETS = 3;
 let hasCodes = false;
 
-/** Returns whether the cluster's feature level supports a separate code for each ticket. Until an upgrade reaches that
- * level, the order's ID serves as its ticket, and payments and contact details cannot be recorded. For users who may
- * not read the cluster's status, this assumes that no upgrade is in progress. */
+/** Returns whether the cluster issues a separate code for each ticket. It does so once it has been upgraded to the
+ * feature level LEVEL_WITH_TICKETS. Before that, the order's ID serves as the ticket, and payments and contact details
+ * cannot be recorded.
+ *
+ * If the user may not read the cluster's status, the result is true. A true result is cached. */
 export async function hasTicketCodes() {
     hasCodes ||= !can("status") || (await runCommand("status")).feature_level >= LEVEL_WITH_TICKETS;
     return hasCodes;

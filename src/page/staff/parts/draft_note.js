@@ -8,7 +8,8 @@ import { confirmDialog, runAction } from "./problem.js";
 
 const t = useWords("plans");
 
-/** Publishes a single event and reloads the page. If its tickets would be free, the user must confirm that.
+/** Publishes a draft event that belongs to no production, and reloads the page. If all of its tickets would be free,
+ * first asks the user for confirmation.
  * @param {string} event */
 async function publish(event) {
     /** @type {{ prices: { price: number }[] }} */
@@ -19,8 +20,10 @@ async function publish(event) {
     location.reload();
 }
 
-/** Returns the note for a draft, or null for any other event. @param {import("../data/ask.js").Event} event */
+/** Returns a note that says that the event is an unpublished draft, or null if the event is not a draft.
+ * @param {import("../data/ask.js").Event} event */
 export function draftNote({ event, attributes }) {
+    // Despite its name, `production_draft` also marks drafts that belong to no production.
     if (attributes.production_draft !== true) return null;
     const errorSlot = h("span"), button = h("button", null, t("publish"));
     button.onclick = () => runAction(button, errorSlot, () => publish(event));

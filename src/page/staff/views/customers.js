@@ -36,15 +36,16 @@ const orderColumns = () => [[t("event")], [t("seats"), "wide"], [t("status")], [
  * @param {Row} order @param {Map<string, Event>} events */
 function orderCells(order, events) {
     const event = events.get(order.seats[0]?.event), due = isLive(order) ? order.balance ?? 0 : 0;
-    const amount = (/** @type {string} */ key, /** @type {number} */ value) =>
+    // Returns a line that shows an amount with the message `key`, or false if the amount is not positive.
+    const amountLine = (/** @type {string} */ key, /** @type {number} */ value) =>
         value > 0 && h("small", { class: "below" }, t(key, { amount: money(value, order.currency) }));
     const eventCell = [
         event ? h("a", { href: staffUrl("orders", order.order) }, h("bdi", null, titleOf(event))) : t("event-removed"),
         event && h("small", { class: "below" }, dateAndTime(startOf(event)))];
     const seatsCell = [placeNames(order.seats.filter((place) => place.seat)),
         h("small", { class: "below id" }, order.order)];
-    const statusCell = [h("span", { class: `badge ${order.status}` }, statusName(order.status)), amount("due", due),
-        amount("owed", order.refund_owed ?? 0)];
+    const statusCell = [h("span", { class: `badge ${order.status}` }, statusName(order.status)),
+        amountLine("due", due), amountLine("owed", order.refund_owed ?? 0)];
     return [eventCell, seatsCell, statusCell, order.price > 0 ? money(order.price, order.currency) : ""];
 }
 
@@ -56,18 +57,22 @@ const eventsOf = (orders) => fetchEvents(orders.map((order) => order.seats[0]?.e
 async function searchResults(text) {
     /** @type {Column[]} */
     const columns = [[t("customer")], ...orderColumns()];
-    const wanted = /^https?:\/\//i.test(text) ? ticketOf(text) : text, body = h("tbody"), errorSlot = h("div");
+    const searchText = /^https?:\/\//i.test(text) ? ticketOf(text) : text;
+    const body = h("tbody"), errorSlot = h("div");
     const more = actionButton({}, t("show-more"), errorSlot, addPage);
     /** @type {string|undefined} */
     let after;
     async function addPage() {
-        const page = await runCommand("usher:search", { text: [wanted], limit: ORDERS_PER_PAGE, after });
+        const page = await runCommand("usher:search", { text: [searchText], limit: ORDERS_PER_PAGE, after });
         // If there is another page, this page ends with an extra row that has `more` set and is not an order.
         /** @type {Row[]} */
         const orders = page.filter((/** @type {any} */ row) => !row.more), events = await eventsOf(orders);
-        body.append(...orders.map((order) => tableRow(columns, [[
-            h("a", { href: staffUrl("customers", order.order) }, h("bdi", null, nameOf(order))),
-            h("small", { class: "below" }, h("bdi", null, order.email ?? order.phone))], ...orderCells(order, events)])));
+        body.append(...orders.map((order) => {
+            const customerCell = [
+                h("a", { href: staffUrl("customers", order.order) }, h("bdi", null, nameOf(order))),
+                h("small", { class: "below" }, h("bdi", null, order.email ?? order.phone))];
+            return tableRow(columns, [customerCell, ...orderCells(order, events)]);
+        }));
         after = orders.at(-1)?.order;
         more.hidden = page.length === orders.length;
     }
@@ -77,19 +82,21 @@ async function searchResults(text) {
         : h("div", { class: "stack" }, dataTable(columns, body), errorSlot, h("div", { class: "more" }, more));
 }
 
-/** Opens the view that searches for customers and orders. @param {URLSearchParams} query */
+/** Opens the view that searches for customers and orders. The initial search text comes from the browser's history
+ * entry, or else from the URL parameter `q`.
+ * @param {URLSearchParams} query */
 async function openSearch(query) {
     const field = h("input", { type: "search", id: "search", name: "q", value: history.state?.search ?? query.get("q") ?? "",
         autofocus: true, autocomplete: "off", "aria-describedby": "search-help" });
     const results = h("div", { id: "results" }), errorSlot = h("div");
-    let generation = 0;
+    let latestSearch = 0; // Searches are numbered, so that a slow response cannot replace the results of a newer one.
     const find = () => runAction(null, errorSlot, async () => {
-        const text = field.value.trim(), started = ++generation;
+        const text = field.value.trim(), thisSearch = ++latestSearch;
         // Keep the search text out of the URL, because a proxy would log it when the page is reloaded.
         history.replaceState({ search: text }, "", staffUrl("customers"));
         fill(results);
         const found = text ? await searchResults(text) : null;
-        if (started === generation) fill(results, found);
+        if (thisSearch === latestSearch) fill(results, found);
     });
     const form = h("form", { role: "search", class: "card stack customer-search", onsubmit(/** @type {SubmitEvent} */ event) {
         event.preventDefault();
@@ -106,23 +113,25 @@ async function openSearch(query) {
 /** Asks for confirmation, and then erases a person's personal data by email address and by customer ID.
  * @param {Person} person @param {string} name */
 async function forget(person, name) {
-    const live = person.orders.filter(isLive).length;
+    const activeOrders = person.orders.filter(isLive).length; // The orders that are held or booked.
     const text = h("div", { class: "stack" }, h("p", null, t("forget-text", { count: person.orders.length })),
-        live > 0 && h("p", null, t("forget-live", { count: live })));
+        activeOrders > 0 && h("p", null, t("forget-live", { count: activeOrders })));
     if (!await confirmDialog(t("forget-question", { name }), t("forget-confirm"), { danger: true, text })) return;
+    // Returns an error handler that ignores errors with this code, and rethrows all others.
     const ignore = (/** @type {string} */ code) => (/** @type {any} */ error) => { if (error.code !== code) throw error; };
     // Erase by email address as well, because erasing by customer ID misses queued emails and plugin data. BADARG is
     // ignored because an order may hold an invalid address.
     if (person.email) await runCommand("forget", { email: person.email }).catch(ignore("BADARG"));
-    // Erase the customer IDs in reverse order. If a request fails, the first ID then still exists, and this page can
-    // use it to find the remaining IDs.
+    // A person may have several customer IDs, which this page finds through the first one. Erase that one last, so that
+    // the user can try again if a request fails.
     for (const customer of [...person.customers].reverse()) {
         await runCommand("forget", { customer }).catch(ignore("NOTFOUND"));
     }
     navigate(staffUrl("customers"), { erased: true });
 }
 
-/** Returns the button that mails an order's tickets again, or null if the order is not booked or has no email address.
+/** Returns a button that mails an order's tickets again, together with the element that shows the outcome. Returns null
+ * if the order is not booked or has no email address.
  * @param {Row} order */
 function resendButton(order) {
     if (order.status !== "booked" || !order.email) return null;
@@ -138,7 +147,7 @@ async function openPerson(id) {
     /** @type {Person} */
     const person = await runCommand("usher:customer", { order: id }), events = await eventsOf(person.orders);
     const name = nameOf({ ...person, customer: person.customers[0] }), errorSlot = h("div");
-    const canResend = can("mail-tickets");
+    const canResend = can("mail-tickets"); // If true, the table has an extra column for the resend buttons.
     /** @type {Column[]} */
     const columns = [...orderColumns(), ...canResend ? [/** @type {Column} */ (["", "number"])] : []];
     const start = (/** @type {Row} */ order) => events.get(order.seats[0]?.event)?.starts_at ?? 0;
@@ -146,10 +155,12 @@ async function openPerson(id) {
         .map((order) => tableRow(columns, [...orderCells(order, events), ...canResend ? [resendButton(order)] : []]));
     // `more` means that the list of orders is incomplete. An ID "forgotten-..." means that the data is already erased.
     const erasable = can("forget") && !person.more && !person.customers[0].startsWith("forgotten-");
+    // If the person has no name, the heading already shows the email address.
+    const contactLine = [person.name && person.email, person.phone].filter(Boolean).join(" · ");
     return { title: t("customer"), element: h("div", { class: "stack customers" },
         h("p", null, h("a", { href: staffUrl("customers") }, t("nav-customers"))),
         h("header", { class: "page-head" }, h("div", null, h("h1", null, h("bdi", null, name)),
-            h("p", null, h("bdi", null, [person.name && person.email, person.phone].filter(Boolean).join(" · ")))),
+            h("p", null, h("bdi", null, contactLine))),
         erasable && actionButton({ class: "danger" }, t("forget"), errorSlot, () => forget(person, name))), errorSlot,
         h("h2", null, t("orders", { count: person.orders.length })), person.more && h("p", { class: "note" }, t("too-many")),
         dataTable(columns, h("tbody", null, rows))) };

@@ -26,10 +26,13 @@ const COUNT_EVERY_MS = 10000, EVENTS_PER_PAGE = 20, MATCHES_MAX = 20, SEATS_PER_
 async function matchList(orders, event) {
     const shown = orders.map((order) => placesOf(order, event).slice(0, SEATS_PER_MATCH));
     const seatName = await fetchSeatNames(event, shown.flat());
-    return h("ul", { class: "matches" }, orders.map((order, i) => h("li", null, h("a", { href: withoutTicketsUrl(order.order) },
-        h("strong", null, h("bdi", null, nameOf(order))), h("span", null, shown[i].map((place) =>
-            h("span", { class: "below" }, placeName({ ...place, seat: seatName(place.seat) }))),
-        placesOf(order, event).length > SEATS_PER_MATCH && "…")))));
+    return h("ul", { class: "matches" }, orders.map((order, i) => {
+        const seatLines = shown[i].map((place) =>
+            h("span", { class: "below" }, placeName({ ...place, seat: seatName(place.seat) })));
+        const hasMoreSeats = placesOf(order, event).length > SEATS_PER_MATCH;
+        return h("li", null, h("a", { href: withoutTicketsUrl(order.order) },
+            h("strong", null, h("bdi", null, nameOf(order))), h("span", null, seatLines, hasMoreSeats && "…")));
+    }));
 }
 
 /** Looks up what door staff have typed or scanned. A ticket code, an order ID or a seat's full label starts the
@@ -37,7 +40,8 @@ async function matchList(orders, event) {
  * may match several.
  * @param {string} text @param {string} event @param {HTMLElement} results */
 async function lookUp(text, event, results) {
-    // A name of 20 letters can look like a ticket code, so a code must also contain a digit or have no spaces.
+    // A ticket code has 20 letters or digits, not counting spaces, and so may a person's name. To tell them apart, the
+    // regular expression accepts the text as a code only if it contains a digit or has no spaces.
     if (isTicket(text) || (isTicketCode(text) && /\d|^\S+$/.test(text))) {
         return navigate(staffUrl("door", ticketOf(text)));
     }
@@ -46,6 +50,7 @@ async function lookUp(text, event, results) {
     const rows = await runCommand("usher:search", { text: [text], event, limit: MATCHES_MAX });
     /** @type {Order[]} */
     const found = rows.filter((/** @type {Order} */ row) => row.status === "booked" || row.status === "held");
+    // Look for an order whose seat has exactly this label. Entries with a `count` are standing tickets.
     const atSeat = found.find((order) => placesOf(order, event).some((place) => !place.count
         && place.seat.toUpperCase() === text.toUpperCase()));
     if (atSeat) return navigate(withoutTicketsUrl(atSeat.order));
@@ -71,7 +76,9 @@ function lookupForm(session) {
     } }, h("label", { for: "ticket" }, t("lookup")), h("div", { class: "line search" }, field, button), results);
 }
 
-/** Creates the status line that shows how many of the sold tickets have been checked in. @param {string} event */
+/** Creates the status line that shows how many of the sold tickets have been checked in. Returns its element, and a
+ * function that refreshes the numbers.
+ * @param {string} event */
 function checkInCounter(event) {
     const element = h("p", { class: "inside", role: "status" });
     async function refresh() {
@@ -85,7 +92,7 @@ function checkInCounter(event) {
 
 /** Returns the form that starts check-in for an event and a door. */
 async function startForm() {
-    const event = h("select", { id: "event", required: true });
+    const eventSelect = h("select", { id: "event", required: true });
     const door = h("input", { id: "door-name", maxlength: 30, placeholder: t("door-example"), autocomplete: "off" });
     const pages = eventPages({ limit: EVENTS_PER_PAGE, searchLabel: t("find-title"),
         filter: (title) => ({ from: startOfToday(), title: title || undefined }),
@@ -93,17 +100,21 @@ async function startForm() {
             const offered = events.filter((one) => !one.attributes.production_draft && !one.attributes.cancelled);
             // Preselect today's first event that started less than three hours ago or has yet to start.
             const likelyEvent = offered.find((one) => isToday(one) && (one.starts_at ?? 0) > Date.now() - 3 * 3600000);
-            const chosen = event.value || likelyEvent?.event;
-            fill(event, offered.length === 0 && h("option", { value: "" }, t("no-events")), offered.map((one) => h("option",
-                { value: one.event, selected: one.event === chosen },
-                `${startOf(one) ? `${shortTime(startOf(one) ?? 0)}  ` : ""}${titleOf(one)}`)));
+            const chosen = eventSelect.value || likelyEvent?.event;
+            const options = offered.map((one) => {
+                const timePrefix = startOf(one) ? `${shortTime(startOf(one) ?? 0)}  ` : "";
+                return h("option", { value: one.event, selected: one.event === chosen },
+                    `${timePrefix}${titleOf(one)}`);
+            });
+            fill(eventSelect, offered.length === 0 && h("option", { value: "" }, t("no-events")), options);
         } });
     await pages.load();
     return h("form", { class: "card stack duty", onsubmit(/** @type {SubmitEvent} */ submitted) {
         submitted.preventDefault();
-        saveCheckInSession({ event: event.value, door: door.value.trim() });
+        saveCheckInSession({ event: eventSelect.value, door: door.value.trim() });
         navigate(staffUrl("door"));
-    } }, h("h1", null, t("nav-door")), h("p", { class: "soft" }, t("start-text")), h("label", null, t("event"), event),
+    } }, h("h1", null, t("nav-door")), h("p", { class: "soft" }, t("start-text")),
+    h("label", null, t("event"), eventSelect),
     h("details", null, h("summary", null, t("other-date")), h("div", { class: "stack" }, pages.search, pages.more)),
     h("label", null, t("door-name"), door), h("button", { class: "primary large" }, t("start")),
     h("p", { class: "small soft" }, t("start-note")));
@@ -116,16 +127,18 @@ export async function open({ params: [id], query }) {
     if (!session || !event) return { title: t("nav-door"), element: h("div", { class: "stack" },
         id && h("p", { class: "note" }, t("not-started")), await startForm()) };
 
-    // The URL may name a scanned ticket code or an order. Opening it checks that ticket or order in.
+    // If the URL contains a ticket code or an order ID, check that ticket or order in now. With `?override`, an order
+    // is checked in even though the guests have not shown their tickets.
     const result = id && await (isTicketCode(id) ? checkInTicket(id, session) : checkInOrder(id, session, query.has("override")));
     const count = checkInCounter(session.event);
     const head = h("header", { class: "door-head" }, h("div", null, h("h1", null, h("bdi", null, titleOf(event))),
         session.door && h("span", { class: "soft" }, ` ${session.door}`)), count.element);
-    const end = h("button", { class: "quiet", onclick() {
+    const stopButton = h("button", { class: "quiet", onclick() {
         saveCheckInSession(null);
         navigate(staffUrl("door"));
     } }, t("stop"));
+    // A result panel fires the DOM event "replaced" when it is updated, after which the count may have changed.
     return { title: t(id ? "ticket" : "nav-door"), close: poll(COUNT_EVERY_MS, count.refresh),
         element: h("div", { class: "door stack", onreplaced: () => count.refresh().catch(() => {}) },
-            head, result, lookupForm(session), end) };
+            head, result, lookupForm(session), stopButton) };
 }

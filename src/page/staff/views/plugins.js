@@ -15,7 +15,7 @@ import { pluginCatalog } from "./plugin_catalog.js";
 
 const t = useWords("admin");
 
-/** Formats a setting's value as text for `plugin set`, or returns "" if the value is undefined.
+/** Formats a setting's value as the text that the command `plugin set` accepts. Returns "" if the value is undefined.
  * @param {Setting} setting @param {any} value */
 function textOf(setting, value) {
     if (value === undefined) return "";
@@ -28,7 +28,7 @@ function controlFor(setting) {
     const common = { name: setting.name, required: setting.required };
     const choices = setting.type === "bool" ? ["true", "false"] : setting.choices;
     if (choices) {
-        /** The labels of the choices that have one. @type {Record<string, string>} */
+        /** Display names, by choice. Other choices are shown as they are. @type {Record<string, string>} */
         let names = {};
         if (setting.type === "bool") names = { true: t("yes"), false: t("no") };
         else if (setting.name === "language") names = LANGUAGES;
@@ -57,11 +57,10 @@ function settingsForm(plugin, result, dirtyChecks) {
         const control = controlFor(setting);
         return { ...describeSetting(plugin.name, setting), control, saved: control.value };
     }).sort((a, b) => a.position - b.position);
-    /** Returns a grid of the advanced settings if `wanted` is true, and otherwise of the basic settings. Returns false
-     * if there are no such settings.
-     * @param {boolean} wanted */
-    function grid(wanted) {
-        const cells = fields.filter(({ advanced }) => advanced === wanted).map(({ label, help, control }) => {
+    /** Returns a grid of either the advanced or the basic settings. Returns false if there are no such settings.
+     * @param {boolean} isAdvanced */
+    function grid(isAdvanced) {
+        const cells = fields.filter(({ advanced }) => advanced === isAdvanced).map(({ label, help, control }) => {
             const id = `help-${plugin.name}-${control.name}`;
             if (help) control.setAttribute("aria-describedby", id);
             return h("div", { class: control.tagName === "TEXTAREA" && "full" }, h("label", null, label, control),
@@ -88,8 +87,9 @@ function settingsForm(plugin, result, dirtyChecks) {
     h("div", { class: "line" }, save));
 }
 
-/** Returns the button that disables or enables a plugin. The page then reloads, because the menu may change.
- * @param {Plugin} plugin @param {HTMLElement} result */
+/** Returns the button that disables or enables a plugin. Disabling needs the user's confirmation. After the change, the
+ * page reloads, because the menu may have changed.
+ * @param {Plugin} plugin @param {HTMLElement} result The element that shows an error. */
 function switchButton(plugin, result) {
     const button = h("button", { class: "quiet" }, t(plugin.enabled ? "disable" : "enable"));
     button.onclick = () => runAction(button, result, async () => {
@@ -101,8 +101,8 @@ function switchButton(plugin, result) {
     return button;
 }
 
-/** Returns the card for an installed plugin. It appends a function to `dirtyChecks`, which tells whether the card's
- * settings form has unsaved changes.
+/** Returns the card for an installed plugin. If the plugin has settings, also appends a function to `dirtyChecks`. That
+ * function returns whether the settings form has unsaved changes.
  * @param {Plugin} plugin @param {(() => boolean)[]} dirtyChecks */
 function pluginCard(plugin, dirtyChecks) {
     const result = h("div"), title = pluginTitle(plugin.name), summary = pluginSummary(plugin);

@@ -18,17 +18,19 @@ const POLL_MS = 2000;
 /** Returns the rows of the waiting room's statistics, for a description list. @param {Room} room */
 function figures(room) {
     const active = formatNumber(room.active);
-    return [[t("joined"), formatNumber(room.joined)], [t("waiting"), formatNumber(Math.max(0, room.joined - room.called))],
+    const waiting = Math.max(0, room.joined - room.called); // `called` counts the visitors whose turn has come.
+    return [[t("joined"), formatNumber(room.joined)], [t("waiting"), formatNumber(waiting)],
         [t("active"), room.active_max ? t("of", { number: active, max: formatNumber(room.active_max) }) : active],
         [t("per-minute"), typeof room.per_minute === "number" ? formatNumber(Math.round(room.per_minute)) : "–"],
         [t("left"), formatNumber(room.left)],
     ].map(([name, value]) => h("div", null, h("dt", null, name), h("dd", null, value)));
 }
 
-/** Shows a limit in its field, unless the user has edited the field. @param {HTMLInputElement} input @param {number} [limit] */
+/** Shows one of the waiting room's limits in its input field, unless the user has edited the field.
+ * @param {HTMLInputElement} input @param {number} [limit] */
 function showLimit(input, limit) {
     const text = String(limit ?? "");
-    // `defaultValue` holds the limit that was shown last. If `value` differs from it, the user has edited the field.
+    // `defaultValue` holds the server's last known value. If `value` differs from it, the user has edited the field.
     if (input.value === input.defaultValue && input.value !== text) input.value = text;
     input.defaultValue = text;
 }
@@ -42,19 +44,20 @@ function createControls(change) {
     const fields = { rate: field("rate", t("rate")), active: field("active", t("active-max")) };
     const errorSlot = h("div"), saved = h("p", { class: "soft", role: "status" });
     const save = h("button", { class: "primary" }, t("save-limits"));
-    const toggle = actionButton({}, "", errorSlot, () => change(isPaused ? { resume: true } : { pause: true }));
     let isPaused = false;
+    const toggle = actionButton({}, "", errorSlot, () => change(isPaused ? { resume: true } : { pause: true }));
     const form = panelForm(async () => {
         saved.textContent = "";
         for (const one of Object.values(fields)) one.validate();
         if (focusFault(form)) return;
         await runAction(save, errorSlot, async () => {
-            // Only edited limits are sent, so the others still follow the policy. An empty field sends 0, which resets it.
+            // Send only the edited limits, so that the others are not overridden. An empty field is sent as 0, which
+            // resets that limit to the value in the venue's policy.
             const edited = Object.entries(fields).filter(([, { input }]) => input.value !== input.defaultValue);
             const limits = Object.fromEntries(edited.map(([name, { input }]) => [name, Number(input.value)]));
             if (edited.length > 0) await change(limits);
-            // change() has stored the node's limits in `defaultValue`. Show them, which also marks the fields as
-            // unedited.
+            // change() has put the saved limits from the server's response into each field's `defaultValue`. Copy them
+            // to `value`, so that the fields no longer count as edited.
             for (const [, { input }] of edited) input.value = input.defaultValue;
             saved.textContent = t("limits-saved");
         });
@@ -87,9 +90,10 @@ export async function open({ params: [id] }) {
     function show(room) {
         if (room.now < shownAt) return;
         shownAt = room.now;
-        // A room can be paused in any status. Add the sentence for "paused", unless that is already the status.
-        const text = [...new Set([room.status, ...room.paused ? ["paused"] : []])]
-            .map((one) => t(`status-${one}`, { date: dateAndTime(room.opens) })).join(" ");
+        // Show a sentence for the status, and another one if the room is paused. The Set removes the duplicate if the
+        // status itself is "paused".
+        const statuses = new Set(room.paused ? [room.status, "paused"] : [room.status]);
+        const text = [...statuses].map((one) => t(`status-${one}`, { date: dateAndTime(room.opens) })).join(" ");
         if (status.textContent !== text) status.textContent = text;
         status.className = room.paused ? "note" : "";
         fill(list, figures(room));

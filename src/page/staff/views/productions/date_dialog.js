@@ -21,24 +21,27 @@ async function mailNote() {
     return t(plugins.some((one) => one.sends_mail) ? "cancel-mails" : "cancel-no-mails");
 }
 
-/** Runs a cancellation once the user has confirmed it. Resolves to a summary of the result, or to undefined if the user declines.
- * @param {string} question @param {string} verb @param {string} command @param {Record<string, string>} values */
-export async function cancelAfterConfirmation(question, verb, command, values) {
+/** Asks the user to confirm a cancellation, and then runs `command` with the arguments `values`. Resolves to a summary
+ * of the result, or to undefined if the user declines.
+ * @param {string} question @param {string} confirmLabel The text of the button that confirms.
+ * @param {string} command @param {Record<string, string>} values */
+export async function cancelAfterConfirmation(question, confirmLabel, command, values) {
     const text = h("p", null, t("cancel-text"), " ", await mailNote());
-    if (!await confirmDialog(question, verb, { text, danger: true, dismiss: t("keep") })) return undefined;
+    if (!await confirmDialog(question, confirmLabel, { text, danger: true, dismiss: t("keep") })) return undefined;
     const { cancelled, failed_count: failed } = await runCommand(command, values);
     return [t("cancelled-orders", { count: cancelled }), cancelled > 0 && t("see-refunds"),
         failed > 0 && t("failed-orders", { count: failed })].filter(Boolean).join(" ");
 }
 
 /** Returns the actions that staff can take on one performance, such as cancelling it. Rescheduling is not among them.
- * An action's `run` function resolves to a message if it has changed something.
+ * An action's `run` function resolves to a success message for the user, or to undefined if the user backs out.
  * @param {ProgrammeDate} date @returns {{ label: string, danger?: boolean, run: () => Promise<string|undefined> }[]} */
 function actionsFor(date) {
     const { event } = date, when = formatLocal(localStartOf(date));
-    /** Returns an action that runs a command on the event and then resolves to `message`.
-     * @param {string} command @param {string} message @param {object} [more] */
-    const commandAction = (command, message, more) => () => runCommand(command, { event, ...more }).then(() => message);
+    /** Returns a function that runs a command on the event, and then resolves to the success message `message`.
+     * @param {string} command @param {string} message @param {object} [extraArguments] */
+    const commandAction = (command, message, extraArguments) => () =>
+        runCommand(command, { event, ...extraArguments }).then(() => message);
     const cancel = { label: t("cancel-date"), danger: true,
         run: () => cancelAfterConfirmation(t("cancel-date-question", { when }), t("cancel-date"),
             "usher:cancel-event", { event }) };
@@ -48,9 +51,10 @@ function actionsFor(date) {
     // Cancelling again retries any orders that could not be cancelled the first time.
     if (date.sale.state === "cancelled") return [cancel];
     const isStopped = date.status !== "open" || date.attributes.online_sale === "closed";
-    return [isStopped ? { label: t("resume-online"), run: commandAction("open-event", t("online-resumed")) }
-        : { label: t("stop-online"), run: commandAction("close-event", t("online-stopped"), { online: true }) },
-        cancel];
+    const toggleOnlineSale = isStopped
+        ? { label: t("resume-online"), run: commandAction("open-event", t("online-resumed")) }
+        : { label: t("stop-online"), run: commandAction("close-event", t("online-stopped"), { online: true }) };
+    return [toggleOnlineSale, cancel];
 }
 
 /** Shows the dialog that reschedules, closes or cancels one performance. Resolves to a message about the change, or
@@ -59,7 +63,8 @@ function actionsFor(date) {
 export async function changeDate(date) {
     const start = h("input", { type: "datetime-local", required: true, value: localStartOf(date) });
     const move = h("button", { class: "primary" }, t("move-date")), errorSlot = h("div");
-    /** Runs a button's action, and closes the dialog if the action returns a message about a change.
+    /** Runs a button's action. If the action returns a success message, closes the dialog with that message as its
+     * result. Otherwise the dialog stays open, and the focus returns to the button.
      * @param {HTMLButtonElement} button @param {() => Promise<string|undefined>} run */
     const perform = (button, run) => runAction(button, errorSlot, async () => {
         const message = await run();

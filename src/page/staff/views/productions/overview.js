@@ -19,12 +19,12 @@ const YEAR_MS = 365 * 86400000;
 /** Returns the sentences that explain who can buy tickets for a production, and when the sale starts.
  * @param {Production} production */
 function saleNotes(production) {
-    const { status, presale_at: presale, on_sale_at: onSale = 0, presale_code: code = "" } = production;
+    const { status, presale_at: presaleAt, on_sale_at: onSaleAt = 0, presale_code: code = "" } = production;
     const when = (/** @type {number} */ time) => formatIn(production, time, { dateStyle: "full", timeStyle: "short" });
-    const isBeforeSale = onSale > Date.now();
+    const isBeforeSale = onSaleAt > Date.now();
     return [status === "draft" && t("draft-note"),
-        isBeforeSale && presale && t("presale-note", { when: when(presale), code }),
-        isBeforeSale && t("on-sale-note", { when: when(onSale) })].filter(Boolean).join(" ");
+        isBeforeSale && presaleAt && t("presale-note", { when: when(presaleAt), code }),
+        isBeforeSale && t("on-sale-note", { when: when(onSaleAt) })].filter(Boolean).join(" ");
 }
 
 /** Returns the key figures of a production. @param {Production} production */
@@ -85,7 +85,8 @@ class Overview {
         return button;
     }
 
-    /** Publishes the production or makes it a draft again, and resolves to `message`.
+    /** Sets the production's status, which publishes it or makes it a draft again. Resolves to `message`, the success
+     * message that the caller shows to the user.
      * @param {string} status @param {string} message */
     #setStatus(status, message) { return runCommand("usher:set-production", { id: this.#id, status }).then(() => message); }
 

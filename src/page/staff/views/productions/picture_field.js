@@ -6,9 +6,10 @@ import { field } from "./parts.js";
 
 const t = useWords("productions");
 const TYPES = ["image/png", "image/jpeg", "image/webp"];
-/** A picture that exceeds these limits is scaled down and converted to JPEG. The server accepts files of twice this
- * size, but the limit here is lower because buyers load several pictures at once. */
+/** A picture that exceeds these limits is scaled down and converted to JPEG. The server accepts twice BYTES_MAX, but
+ * the page uses a lower limit because buyers load several pictures at once. */
 const BYTES_MAX = 256 * 1024, SIDE_PIXELS_MAX = 1600;
+const JPEG_QUALITY = 0.82;
 
 /** Returns a picture as a JPEG file, scaled by a factor. @param {ImageBitmap} bitmap @param {number} scale
  * @returns {Promise<Blob|null>} */
@@ -19,7 +20,7 @@ function asJpeg(bitmap, scale) {
     context.fillRect(0, 0, canvas.width, canvas.height);
     context.imageSmoothingQuality = "high";
     context.drawImage(bitmap, 0, 0, canvas.width, canvas.height);
-    return new Promise((resolve) => { canvas.toBlob(resolve, "image/jpeg", 0.82); });
+    return new Promise((resolve) => { canvas.toBlob(resolve, "image/jpeg", JPEG_QUALITY); });
 }
 
 /** Returns a picture as a data: URL, scaled down if it exceeds the size limits. Throws if the browser cannot decode the
@@ -30,6 +31,7 @@ async function fittingPicture(file) {
     let scale = Math.min(1, SIDE_PIXELS_MAX / Math.max(bitmap.width, bitmap.height));
     /** @type {Blob|null} */
     let result = scale === 1 && TYPES.includes(file.type) ? file : null;
+    // Unless the original file can be used, convert it to JPEG. Shrink it by 20% per attempt until it is small enough.
     for (; !result || result.size > BYTES_MAX; scale *= 0.8) {
         result = await asJpeg(bitmap, scale);
         if (!result) throw new Error("the picture cannot be converted");
@@ -44,9 +46,9 @@ export function pictureField(current) {
     const input = h("input", { type: "file", accept: TYPES.join() }), fault = h("p", { class: "fault", role: "alert" });
     const image = h("img", { class: "production-poster", alt: t("picture-preview") });
     const remove = h("button", { type: "button" }, t("remove-picture")), preview = h("div", { class: "line" }, image, remove);
-    /** @type {string|undefined} */
+    /** The new picture as a data: URL, "" if removed, or undefined if unchanged. @type {string|undefined} */
     let chosen;
-    let reading = Promise.resolve();
+    let reading = Promise.resolve(); // Resolves once the file that the user picked last has been read and scaled.
 
     /** Shows a picture in the preview, or hides the preview if there is no URL. @param {string} [url] */
     function show(url) {

@@ -24,7 +24,7 @@ export const today = () => sheetTime(Date.now()).slice(0, 10);
 export const formatDay = (text, options) => formatTime(Date.parse(text), staffLocale(), options, "UTC");
 
 /** Returns the name of the user who made a sale. A staff login is shown without its prefix "key:". A sale by a
- * plugin, such as a payment provider, is labelled as an online sale.
+ * plugin, such as a payment provider, is labelled as an online sale, and so is a sale without a user.
  * @param {string} [user] */
 export function userName(user) {
     if (user?.startsWith("plugin:")) return t("online-by", { plugin: pluginTitle(user.slice("plugin:".length)) });
@@ -54,12 +54,12 @@ export async function filteredReport(fields, load, exportCsv) {
     const form = h("form", { class: "filters" }, fields, h("div", { class: "actions no-print" },
         h("button", { type: "button", onclick: () => window.print() }, t("print")), csvButton));
     const filters = () => Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, String(value)]));
-    let latest = 0;
+    let latestLoad = 0; // Loads are numbered, so that a slow response cannot replace a newer result.
     async function refresh() {
-        const started = ++latest;
+        const thisLoad = ++latestLoad;
         result.setAttribute("aria-busy", "true");
         const content = await load(filters()).catch((error) => errorBox(error));
-        if (started !== latest) return; // A filter has changed again in the meantime.
+        if (thisLoad !== latestLoad) return; // Discard this result, because a filter changed while it was loading.
         result.removeAttribute("aria-busy");
         fill(result, content);
     }
@@ -75,20 +75,23 @@ export async function filteredReport(fields, load, exportCsv) {
     return h("div", { class: "stack" }, form, errorSlot, result);
 }
 
-/** Reads one page of a list, and returns its rows and the cursor of the next page, if any.
+/** Runs a command that returns a paged list, starting at the cursor `after`. Returns the rows of that page, and the
+ * cursor of the next page if there is one.
  * @param {string} command @param {Record<string, any>} values @param {string} [after]
  * @returns {Promise<{ rows: any[], after?: string }>} */
 export async function readPage(command, values, after) {
     const rows = await runCommand(command, { ...values, after, limit: PAGE_ROWS });
     const last = rows.at(-1);
     if (!last?.more) return { rows };
-    // The last row is only a marker. Its `next` is the command line for the next page, which ends with the cursor.
+    // The last row holds no data, and only signals that there is another page. Its field `next` is the command line
+    // that fetches that page. Extract the cursor from the `--after` option at its end.
     return { rows: rows.slice(0, -1), after: /--after (\d+)$/.exec(last.next)?.[1] };
 }
 
 /** Returns a button that appends the next page of a list to a table's body, or null if there is no next page.
- * @param {HTMLElement} body @param {string|undefined} after
- * @param {(after: string) => Promise<{ rows: any[], after?: string }>} read @param {(row: any) => HTMLElement} render */
+ * @param {HTMLElement} body @param {string|undefined} after The cursor of the next page.
+ * @param {(after: string) => Promise<{ rows: any[], after?: string }>} read Fetches the page at a cursor.
+ * @param {(row: any) => HTMLElement} render Creates the table row for one entry. */
 export function moreButton(body, after, read, render) {
     if (after === undefined) return null;
     let cursor = after;
@@ -96,6 +99,7 @@ export function moreButton(body, after, read, render) {
     button.onclick = () => runAction(button, errorSlot, async () => {
         const page = await read(cursor), added = page.rows.map(render);
         body.append(...added);
+        // Move the focus to the first new row. A row needs a tabindex to be focusable.
         added[0]?.setAttribute("tabindex", "-1");
         added[0]?.focus();
         if (page.after === undefined) button.remove();

@@ -45,16 +45,17 @@ function currencySection(rows, day) {
     /** @type {import("../../parts/table.js").Column[]} */
     const columns = [[t("clerk")], [t("method")], [t("payments"), "number wide"], [t("received"), "number wide"],
         [t("refunded"), "number wide"], [t("net"), "number"]];
-    /** @param {Sums} sums */
+    /** Returns the table cells for the number of payments and the three amounts. @param {Sums} sums */
     const amounts = (sums) => [formatNumber(sums.payments), ...[sums.received, sums.refunded, sums.net]
         .map((amount) => money(amount, currency))];
     const body = h("tbody");
     for (const user of new Set(rows.map((row) => row.user))) {
-        const userRows = rows.filter((row) => row.user === user), name = () => h("bdi", null, clerkName(user));
-        body.append(...userRows.map((row) => tableRow(columns, [name(), methodName(row.method), ...amounts(row)],
+        const userRows = rows.filter((row) => row.user === user);
+        const nameCell = () => h("bdi", null, clerkName(user)); // Each table row needs its own element.
+        body.append(...userRows.map((row) => tableRow(columns, [nameCell(), methodName(row.method), ...amounts(row)],
             row.method === "comp" ? "not-counted" : null)));
         if (userRows.length > 1) {
-            body.append(tableRow(columns, [name(), t("all-methods"), ...amounts(sumOf(userRows))], "subtotal"));
+            body.append(tableRow(columns, [nameCell(), t("all-methods"), ...amounts(sumOf(userRows))], "subtotal"));
         }
     }
     body.append(tableRow(columns, [t("total"), "", ...amounts(sumOf(rows))], "grand-total"));
