@@ -4,15 +4,17 @@
 
 #include "policy/objects/object.h"
 
-/* Creates the metatables of all kinds of object except `tx`, which tx_open() creates. [-0, +0] */
+/* Creates the metatables of all kinds of object except `tx`, which tx_open() creates. Leaves the
+ * Lua stack unchanged. */
 void object_classes_open(lua_State *L);
 
-/* Creates the metatable for one kind of object, popping the value to use as its __index.
- * [-1, +0] */
+/* Creates the metatable for one kind of object. Pops the value on top of the Lua stack, and uses it
+ * as the metatable's __index. */
 void object_class_open(lua_State *L, enum object_kind kind);
-/* Pushes a table that maps the field names of all kinds of object to their numbers. [-0, +1] */
+/* Pushes a table that maps each field name of any kind of object to its `enum field` value. */
 void object_push_field_numbers(lua_State *L);
-/* Adds the NULL-terminated list of methods to the table on top. [-0, +0] */
+/* Adds the NULL-terminated list of methods to the table on top of the Lua stack. The table stays on
+ * the stack. */
 void object_add_methods(lua_State *L, const luaL_Reg *methods);
 /* Raises the error for reading an unknown field of an object. The field's name is at stack index
  * `key`. Never returns. */
@@ -21,7 +23,7 @@ int object_no_field(lua_State *L, int kind, int key);
 /* All kinds of object (seats, areas, orders and so on) share one list of field names. Reading a
  * field that is in the list but does not apply to the object gives nil. A name that is not in the
  * list raises an error. */
-/* clang-format would indent each line further than the previous one. */
+/* Formatting is off because clang-format would indent this macro's lines like a staircase. */
 /* clang-format off */
 #define FIELD_MAP(X) \
     X(id) X(status) X(attributes) X(attributes_text) X(ruleset) X(currency) X(zone) X(counts) \
@@ -47,10 +49,11 @@ bool event_field(lua_State *L, const struct object *o, int field);
 bool row_field(lua_State *L, const struct object *o, int field);
 bool seat_field(lua_State *L, const struct object *o, int field);
 bool area_field(lua_State *L, const struct object *o, int field);
-/* `index` is the place's stack index, which is needed to read its ticket type and data. */
+/* The field getter for a place (a seat or standing ticket). `index` is the stack index of the
+ * object `o`, which is needed to read its ticket type and data. */
 bool place_field(lua_State *L, int index, const struct object *o, int field);
 bool order_field(lua_State *L, const struct object *o, int field);
-/* Implements row[i], with the row at stack index 1 and i at index 2. [-0, +1] */
+/* Implements row[i], with the row at stack index 1 and i at index 2. Pushes the result. */
 int row_index(lua_State *L);
 
 /* The methods of events and seats. Each list is terminated by a NULL name. */

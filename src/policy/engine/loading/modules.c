@@ -1,6 +1,9 @@
-/* Implements `require` for compiled-in modules and their overrides in lua_dir. The policy and the
- * built-in commands share one instance of each module, and every plugin gets a separate instance.
- * The files of a bundle are loaded by lua/engine/bundle.lua. */
+/* Implements `require` for the Lua modules that are compiled into the binary. A file in the
+ * configured folder `lua_dir` can override such a module.
+ *
+ * The policy and the built-in commands share one instance of each module. Every plugin gets its own
+ * instance. The files of a deployed policy or plugin (a "bundle") are loaded by
+ * lua/engine/bundle.lua. */
 #include "policy/engine/loading/load.h"
 
 #include <lauxlib.h>
@@ -14,7 +17,11 @@
 #include "sandbox/lua_codecs.h"
 #include "sandbox/lua_time_zone.h"
 
-/* Appends the contents of folder/name.lua to `out`. Returns false if the file cannot be read. */
+/* The key under which the module cache stores its own `require` function. */
+enum { CACHE_REQUIRE_KEY = 1 };
+
+/* Appends the contents of folder/name.lua to `out`. Returns false if the file cannot be opened or
+ * read. A read error also empties `out`. */
 static bool read_file(const char *folder, const char *name, struct buf *out)
 {
     struct buf path = BUF_INIT;
@@ -26,6 +33,7 @@ static bool read_file(const char *folder, const char *name, struct buf *out)
         return false;
     }
     struct error ignored;
+    /* TEXT_KEEP_LEGACY accepts bytes that are not UTF-8, which Lua comments may contain. */
     bool ok = text_read(f, name, TEXT_KEEP_LEGACY, out, &ignored) == 0;
     if (!ok) {
         buf_clear(out);
@@ -45,7 +53,9 @@ static bool read_override(struct policy *p, const char *name, struct buf *out)
     return read_file(folder, name, out) || (former != NULL && read_file(folder, former, out));
 }
 
-/* Compiles the built-in Lua file `name`, or its override in lua_dir, and pushes the chunk. */
+/* Compiles the built-in Lua file `name` and pushes the resulting function. If the override folder
+ * (`lua_dir`) has a file with that name, compiles that file instead. Raises an error if the file
+ * does not exist or does not compile. */
 void modules_push_builtin(lua_State *L, const char *name)
 {
     struct buf text = BUF_INIT;
@@ -59,11 +69,11 @@ void modules_push_builtin(lua_State *L, const char *name)
     if (read_override(vm_of(L), name, &text)) {
         source = span_make((const char *)text.data, text.len);
     }
-    char chunk[ID_BYTES_MAX + 8];
-    (void)snprintf(chunk, sizeof(chunk), "%s.lua", name);
+    char chunk_name[ID_BYTES_MAX + 8]; /* Has room for the suffix ".lua". */
+    (void)snprintf(chunk_name, sizeof(chunk_name), "%s.lua", name);
     int rc = source.data == NULL ? error_set(&e, ERR_NOTFOUND, "module '%s' not found", name)
-                                 : sandbox_compile(L, source, chunk, &e);
-    buf_free(&text); /* Free this before anything can raise an error. */
+                                 : sandbox_compile(L, source, chunk_name, &e);
+    buf_free(&text); /* Free the buffer now, because luaL_error() below does not return. */
     if (rc != 0) {
         luaL_error(L, "%s", e.message);
     }
@@ -85,8 +95,9 @@ static bool make_path(struct span name, char *out, size_t cap)
     return true;
 }
 
-/* Checks that a compiled-in module exists. If not, raises an error that suggests the most similar
- * name. */
+/* Checks that the module `path` ("usher/rules") exists as a compiled-in file or as an override. If
+ * not, raises an error, which suggests a similar name if there is one. `name` is the module's name
+ * as the script wrote it ("usher.rules"), for the error message. */
 static void check_module(lua_State *L, const char *name, const char *path)
 {
     struct buf text = BUF_INIT;
@@ -114,20 +125,23 @@ static void check_module(lua_State *L, const char *name, const char *path)
     luaL_error(L, "module '%s' not found: there is no built-in module with this name", name);
 }
 
-/* Implements require(name). Upvalue 1 is the table of loaded modules, whose element [1] is this
- * function itself. While a module is loading, its entry in the table is a light userdata, so that a
- * cyclic require is detected. */
+/* Implements require(name). Upvalue 1 is the cache of loaded modules. The cache also holds this
+ * function itself, under CACHE_REQUIRE_KEY. While a module is loading, its entry in the cache is a
+ * light userdata, so that a cyclic require is detected. */
 static int require(lua_State *L)
 {
-    enum { NAME = 1, LOADED, KEY, CHUNK }; /* Stack indexes. KEY is the module's key in LOADED. */
+    /* The stack indexes of the argument, the module cache, the module's key in that cache, and the
+     * module's compiled code. */
+    enum { NAME = 1, LOADED, KEY, CHUNK };
     char path[ID_BYTES_MAX];
     struct span name = vm_check_span(L, NAME, "the module's name");
     lua_settop(L, NAME);
-    if (!make_path(name, path, sizeof(path) - 4)) {
+    if (!make_path(name, path, sizeof(path) - 4)) { /* Leave 4 bytes for ".lua". */
         return luaL_error(L, "require: invalid module name");
     }
     lua_pushvalue(L, lua_upvalueindex(1));
-    /* If a module was renamed, its old and new names must load the same instance. */
+    /* Use the module's current name as the cache key. If the module was renamed, its old and new
+     * names then load the same instance. */
     lua_pushstring(L, embed_present_name(path));
     lua_pushvalue(L, KEY);
     int found = lua_rawget(L, LOADED);
@@ -140,13 +154,15 @@ static int require(lua_State *L)
     lua_pop(L, 1);
     check_module(L, name.data, embed_present_name(path));
     modules_push_builtin(L, embed_present_name(path));
-    lua_rawgeti(L, LOADED, 1); /* Give the module this same `require` function. */
+    /* Make this same `require` function available to the module's code. */
+    lua_rawgeti(L, LOADED, CACHE_REQUIRE_KEY);
     sandbox_chunk_global(L, CHUNK, "require");
     lua_pushvalue(L, KEY);
-    lua_pushlightuserdata(L, NULL); /* Mark the module as being loaded. */
+    lua_pushlightuserdata(L, NULL); /* This placeholder means "the module is still loading". */
     lua_rawset(L, LOADED);
     lua_pushvalue(L, NAME);
     if (lua_pcall(L, 1, 1, 0) != LUA_OK) {
+        /* Remove the placeholder from the cache, and raise the module's error again. */
         lua_pushvalue(L, KEY);
         lua_pushnil(L);
         lua_rawset(L, LOADED);
@@ -156,6 +172,7 @@ static int require(lua_State *L)
         lua_pushboolean(L, 1);
         lua_replace(L, -2);
     }
+    /* Cache the module's result, and return it. */
     lua_pushvalue(L, KEY);
     lua_pushvalue(L, -2);
     lua_rawset(L, LOADED);
@@ -170,31 +187,35 @@ void modules_push_require(lua_State *L)
     lua_time_zone_open(L, vm_of(L)->venue_zone);
     lua_setfield(L, -2, "engine/tzdata");
     lua_codecs_open(L);
-    /* Remove crypto.secret(), because this VM treats every userdata as a struct object. */
+    /* Remove crypto.secret(). It returns its own kind of userdata, but this VM assumes that every
+     * userdata is a `struct object`. */
     lua_getfield(L, -1, "crypto");
     lua_pushnil(L);
     lua_setfield(L, -2, "secret");
     lua_pop(L, 1);
     lua_setfield(L, -2, "engine/codecs");
+    /* Create the function, with the cache as its upvalue. */
     lua_pushvalue(L, -1);
     lua_pushcclosure(L, require, 1);
+    /* Store the function in the cache, and leave only the function on the stack. */
     lua_pushvalue(L, -1);
-    lua_rawseti(L, -3, 1); /* cache[1] is the function itself. */
+    lua_rawseti(L, -3, CACHE_REQUIRE_KEY);
     lua_remove(L, -2);
 }
 
+/* Creates a `require` function for the built-in modules, and stores it as a Lua global. */
 void modules_open(lua_State *L)
 {
     modules_push_require(L);
     sandbox_set_global(L, "require");
 }
 
-/* Loads the module `name` with the Lua global `require`, and pushes it. [-0, +1] */
+/* Loads the module `name` with the Lua global `require`, and pushes the module. */
 void modules_require(lua_State *L, const char *name)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->sb.globals);
     lua_getfield(L, -1, "require");
-    lua_remove(L, -2);
+    lua_remove(L, -2); /* Drop the table of globals. */
     lua_pushstring(L, name);
     lua_call(L, 1, 1);
 }

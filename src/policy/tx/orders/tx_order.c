@@ -11,8 +11,9 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
-/* Sets `*o` to the order that the argument at `index` denotes, and returns the order's ID. The ID
- * points into the Lua value, so effects do not invalidate it. */
+/* Reads the argument at `index`, which is an order object or an order ID. Sets `*o` to the order
+ * and returns its ID. The ID points into the Lua value, so unlike `*o` it stays valid when the
+ * store changes. */
 static struct span check_id(lua_State *L, int index, const struct order **o)
 {
     *o = object_order(L, index);
@@ -30,14 +31,14 @@ static int push_order(lua_State *L, struct span id)
     return 1;
 }
 
-/* Evaluates the "extend" rules, if any, for extending an unexpired hold to `until_ms`. Raises the
- * rejection if a rule rejects that. */
+/* Checks the policy's "extend" rules for a request to extend the hold `id` to `until_ms`. Raises an
+ * error if a rule rejects the request. Does nothing unless the order is an unexpired hold. */
 static void enforce_extend_rules(lua_State *L, struct span id, uint64_t until_ms)
 {
     const struct order *o = store_order(vm_store(L), id);
     bool has_rules, has_prices;
     if (o->status != ORDER_HELD || o->expires_ms <= vm_of(L)->now_ms) {
-        return; /* The store will reject the effect with the proper error. */
+        return; /* The store reports the error when the caller tries to extend the order. */
     }
     const struct places *seats = places_of_order(L, o);
     rules_applicable(L, seats, VERB_EXTEND, &has_rules, &has_prices);
@@ -45,14 +46,14 @@ static void enforce_extend_rules(lua_State *L, struct span id, uint64_t until_ms
         return;
     }
     object_push_order(L, id);
-    struct ask ask = { .verb = VERB_EXTEND,
-                       .customer = order_customer(o),
-                       .metadata = order_metadata(o),
-                       .order = lua_gettop(L),
-                       .seats = seats,
-                       .until_ms = until_ms };
-    ask.gains = places_new(L, 0);
-    rules_push_ask(L, &ask);
+    struct ask request = { .verb = VERB_EXTEND,
+                           .customer = order_customer(o),
+                           .metadata = order_metadata(o),
+                           .order = lua_gettop(L),
+                           .seats = seats,
+                           .until_ms = until_ms };
+    request.gains = places_new(L, 0); /* The request adds no seats to the order. */
+    rules_push_ask(L, &request);
     rules_enforce(L, -1);
 }
 
@@ -89,15 +90,17 @@ static bool read_extend_options(lua_State *L, int index)
 }
 
 /* tx:extend(order, until_ms[, {rules=}]) sets a hold's expiry time and returns the order. Unless
- * `rules` is false, `hold_max` and the "extend" rules apply. */
+ * `rules` is false, the hold must stay within the maximum total duration (`hold_max`) of each of
+ * its events, and must pass the policy's "extend" rules. */
 static int tx_extend(lua_State *L)
 {
+    enum { ORDER_ARG = 2, UNTIL_ARG, OPTIONS_ARG };
     object_check_tx(L);
     const struct order *o;
-    struct span id = check_id(L, 2, &o);
-    lua_Integer until = luaL_checkinteger(L, 3);
-    luaL_argcheck(L, until >= 0, 3, "a time in milliseconds expected");
-    bool rules = read_extend_options(L, 4);
+    struct span id = check_id(L, ORDER_ARG, &o);
+    lua_Integer until = luaL_checkinteger(L, UNTIL_ARG);
+    luaL_argcheck(L, until >= 0, UNTIL_ARG, "a time in milliseconds expected");
+    bool rules = read_extend_options(L, OPTIONS_ARG);
     for (uint32_t i = 0; rules && i < o->places_count; i++) {
         const struct event *ev = vm_event(L, o->places[i].event);
         uint64_t max = ruleset_of(L, ev)->hold_max_ms;
@@ -113,13 +116,13 @@ static int tx_extend(lua_State *L)
     return push_order(L, id);
 }
 
-/* Corrects an order's price that has become negative after places were removed, by setting it to 0.
- * If the previous price (`before`) was already negative, that price is the minimum instead of 0. */
-static void clamp_price(lua_State *L, struct span id, int64_t before)
+/* Raises an order's price to the minimum if removing tickets has pushed the price below it. The
+ * minimum is 0, or `old_price` (the price before the removal) if that was already negative. */
+static void clamp_price(lua_State *L, struct span id, int64_t old_price)
 {
     const struct order *o = store_order(vm_store(L), id);
-    if (o != NULL && o->price < lowest_price(before)) {
-        price_set(L, id, lowest_price(before));
+    if (o != NULL && o->price < lowest_price(old_price)) {
+        price_set(L, id, lowest_price(old_price));
     }
 }
 
@@ -133,8 +136,9 @@ static enum hook hook_for_status(int status)
     }
 }
 
-/* Returns the places of the list `before` that the order `id` no longer has. Only hooks need them,
- * so it returns NULL if there are no hooks. [-0, +1 or 0] */
+/* Pushes and returns a list of the places (seats or standing tickets) that are in `before` but no
+ * longer in the order `id`. The list is needed only for hooks. If there are no hooks, the function
+ * pushes nothing and returns NULL. */
 static const struct places *lost_places(lua_State *L, struct span id, const struct places *before)
 {
     if (!vm_of(L)->active.hooks) {
@@ -147,8 +151,10 @@ static const struct places *lost_places(lua_State *L, struct span id, const stru
 }
 
 struct finish_options {
-    bool refund_fees, owed, force;
-    int64_t keep;
+    bool refund_fees; /* Also refund the charges that are normally non-refundable. */
+    bool owed;        /* Record the refund as still owed, even if the order was paid elsewhere. */
+    bool force;       /* Do not let a hook reject the change. */
+    int64_t keep;     /* The largest extra fee to withhold from the refund. */
 };
 
 /* Reads the optional table of options of tx:finish at stack index `index`. */
@@ -162,10 +168,10 @@ static struct finish_options read_finish_options(lua_State *L, int index)
         luaL_checktype(L, index, LUA_TTABLE);
         lua_pushnil(L);
         for (int i; (i = vm_fields_next(L, index, names, "tx:finish")) >= 0; lua_pop(L, 1)) {
-            if (i < OPTION_KEEP) { /* `flags` has these options in the same order. */
+            if (i < OPTION_KEEP) { /* A boolean option. `flags` is indexed by OPTION_*. */
                 *flags[i] = lua_toboolean(L, -1);
             } else {
-                money_need_ledger(L);
+                money_need_ledger(L); /* Fails if the cluster cannot record payments yet. */
                 options.keep = vm_check_integer(L, -1, "keep");
             }
         }
@@ -176,9 +182,11 @@ static struct finish_options read_finish_options(lua_State *L, int index)
     return options;
 }
 
-/* Reprices an order after some of its places were removed. `before` and `old_price` are the order's
- * previous places and price. Below feature level 3, a booking's price is capped at `old_price`,
- * because there is no ledger in which to record an unpaid balance. */
+/* Reprices an order after some of its places (seats or standing tickets) were removed. `before`,
+ * `old_price` and `adjustment` are the order's previous places, price and manual price adjustment.
+ *
+ * A cluster that has not been upgraded to feature level 3 cannot record an unpaid balance. In such
+ * a cluster, the new price of a booking is therefore at most `old_price`. */
 static void reprice_after_finish(lua_State *L, struct span id, struct places *before,
                                  int64_t old_price, int64_t adjustment)
 {
@@ -189,31 +197,34 @@ static void reprice_after_finish(lua_State *L, struct span id, struct places *be
     }
 }
 
-/* tx:finish(order, "released"|"cancelled"|"expired"[, seats[, {refund_fees=, owed=, force=,
- * keep=}]]) ends the order, or removes only `seats` from it, and returns the order. */
+/* Implements tx:finish(order, "released"|"cancelled"|"expired"[, seats[, options]]), which returns
+ * the order. It ends the order, or removes only `seats` from it. It then runs the hook for that
+ * status and records any refund. struct finish_options describes the options. */
 static int do_finish(lua_State *L)
 {
+    enum { ORDER_ARG = 2, STATUS_ARG, SEATS_ARG, OPTIONS_ARG };
     object_check_tx(L);
-    lua_settop(L, 5);
-    struct finish_options options = read_finish_options(L, 5);
+    lua_settop(L, OPTIONS_ARG);
+    struct finish_options options = read_finish_options(L, OPTIONS_ARG);
     const struct order *o;
-    struct span id = check_id(L, 2, &o);
-    int final_status = order_status_parse(vm_check_span(L, 3, "the final status"));
-    /* Reject "held", "booked" and unknown names. */
+    struct span id = check_id(L, ORDER_ARG, &o);
+    int final_status = order_status_parse(vm_check_span(L, STATUS_ARG, "the final status"));
+    /* Reject "held", "booked" and unknown names, which all parse to less than ORDER_RELEASED. */
     if (final_status < ORDER_RELEASED) {
-        return luaL_argerror(L, 3, "\"released\", \"cancelled\" or \"expired\" expected");
+        return luaL_argerror(L, STATUS_ARG, "\"released\", \"cancelled\" or \"expired\" expected");
     }
     struct effect f = { .kind = EFFECT_FINISH, .id = id, .code = final_status };
     int64_t price = o->price, adjustment = price_adjustment(L, o);
-    struct refundable value = purchase_value(L, o);
-    struct places *before = lua_isnil(L, 4) ? NULL : places_of_order(L, o);
+    struct refundable refundable_before = purchase_value(L, o);
+    struct places *before = lua_isnil(L, SEATS_ARG) ? NULL : places_of_order(L, o);
     const struct places *removed = NULL, *selected = NULL;
     if (before != NULL) { /* Only some seats are to be removed. */
         purchase_save_booking_time(L, id);
         o = store_order(vm_store(L), id);
         const struct event *ev =
             o->places_count > 0 ? store_event_number(vm_store(L), o->places[0].event) : NULL;
-        selected = places_read(L, 4, ev);
+        selected = places_read(L, SEATS_ARG, ev);
+        /* Make sure that the store removes exactly these seats, with the right ticket types. */
         (void)parts_move_to_front(L, id, selected);
         f.places = selected->place;
         f.places_count = selected->count;
@@ -224,8 +235,9 @@ static int do_finish(lua_State *L)
         reprice_after_finish(L, id, before, price, adjustment);
         removed = lost_places(L, id, before);
     }
-    money_record_sale(
-        L, id, purchase_save_refund(L, id, &value, selected, options.refund_fees, options.keep));
+    int64_t fees_kept = purchase_save_refund(L, id, &refundable_before, selected,
+                                             options.refund_fees, options.keep);
+    money_record_sale(L, id, fees_kept);
     (void)push_order(L, id);
     if (options.force) {
         hooks_run_without_veto(L, hook_for_status(final_status), lua_gettop(L), removed);
@@ -238,8 +250,9 @@ static int do_finish(lua_State *L)
 
 static int tx_finish(lua_State *L) { return hooks_atomic(L, do_finish); }
 
-/* Evaluates the "split" rules, if any, for `id`, which is one of the two orders that result from a
- * split. If a rule rejects that order, pushes the rejection and returns true. [-0, +1 or 0] */
+/* Checks the policy's "split" rules for `id`, which is one of the two orders that result from a
+ * split. If a rule rejects the order, returns true and leaves the error on top of the stack, above
+ * some temporary values. Otherwise returns false and leaves the stack unchanged. */
 static bool push_split_rejection(lua_State *L, struct span id)
 {
     bool has_rules, has_prices;
@@ -249,14 +262,15 @@ static bool push_split_rejection(lua_State *L, struct span id)
     rules_applicable(L, seats, VERB_SPLIT, &has_rules, &has_prices);
     if (has_rules) {
         object_push_order(L, id);
-        struct ask ask = { .verb = VERB_SPLIT,
-                           .customer = order_customer(o),
-                           .metadata = order_metadata(o),
-                           .order = lua_gettop(L),
-                           .seats = seats };
-        ask.gains = places_new(L, 0);
-        rules_push_ask(L, &ask);
-        rules_try(L, -1, true);
+        struct ask request = { .verb = VERB_SPLIT,
+                               .customer = order_customer(o),
+                               .metadata = order_metadata(o),
+                               .order = lua_gettop(L),
+                               .seats = seats };
+        request.gains = places_new(L, 0); /* The request adds no seats to the order. */
+        rules_push_ask(L, &request);
+        rules_try(L, -1,
+                  true); /* Pushes the error or nil. `true` lets a dry run trace the rules. */
         if (!lua_isnil(L, -1)) {
             return true;
         }
@@ -265,10 +279,10 @@ static bool push_split_rejection(lua_State *L, struct span id)
     return false;
 }
 
-/* Splits the order f->id: moves the places `moved` into a new order with the ID f->id2, and divides
- * the price and the payments between the two orders. `before` has the order's places before the
- * split. If the order is a hold, both parts are then repriced for their smaller number of
- * places. */
+/* Splits the order f->id by moving the places (seats or standing tickets) in `moved` into a new
+ * order with the ID f->id2. The price and the payments are divided between the two orders. If the
+ * order is a hold, both orders are then repriced for their smaller size. `before` lists all places
+ * that the order had before the split. */
 static void divide_order(lua_State *L, struct effect *f, const struct places *moved,
                          struct places *before)
 {
@@ -276,14 +290,14 @@ static void divide_order(lua_State *L, struct effect *f, const struct places *mo
     const struct order *o = store_order(vm_store(L), f->id);
     bool held = o->status == ORDER_HELD;
     int64_t total = o->price, adjustment = price_adjustment(L, o);
-    int64_t moved_price = parts_move_to_front(L, f->id, moved),
-            price_max = total - lowest_price(total);
+    int64_t moved_price = parts_move_to_front(L, f->id, moved);
+    int64_t price_max = total - lowest_price(total);
     f->places = moved->place;
     f->places_count = moved->count;
-    /* The new order must not take so much of the price that the original's becomes negative. */
+    /* Limit the new order's price, so that the price left for the old order is not negative. */
     f->price = moved_price < price_max ? moved_price : price_max;
     do_effect(L, f);
-    notes_copy(L, f->id, f->id2);
+    notes_copy(L, f->id, f->id2); /* Copy the order's optional fields to the new order. */
     party_divide_price(L, f->id, f->id2, total, adjustment);
     for (int i = 0; held && i < 2; i++) {
         struct span id = i == 0 ? f->id : f->id2;
@@ -292,41 +306,47 @@ static void divide_order(lua_State *L, struct effect *f, const struct places *mo
     money_divide(L, f->id, f->id2);
 }
 
-/* tx:split(order, seats[, {rules=, hook=}]) moves the seats into a new order and returns it. */
+/* tx:split(order, seats[, {rules=, hook=}]) moves the seats into a new order and returns the new
+ * order. Unless `rules` is false, both orders must pass the policy's "split" rules. Unless `hook`
+ * is false, the split hook runs. */
 static int do_split(lua_State *L)
 {
+    enum { ORDER_ARG = 2, SEATS_ARG, OPTIONS_ARG };
     enum { OPTION_RULES, OPTION_HOOK };
     static const char *const names[] = { "rules", "hook", NULL };
     bool enabled[] = { [OPTION_RULES] = true, [OPTION_HOOK] = true };
     object_check_tx(L);
-    lua_settop(L, 4);
-    if (!lua_isnil(L, 4)) {
-        luaL_checktype(L, 4, LUA_TTABLE);
+    lua_settop(L, OPTIONS_ARG);
+    if (!lua_isnil(L, OPTIONS_ARG)) {
+        luaL_checktype(L, OPTIONS_ARG, LUA_TTABLE);
         lua_pushnil(L);
-        for (int i; (i = vm_fields_next(L, 4, names, "tx:split")) >= 0; lua_pop(L, 1)) {
+        for (int i; (i = vm_fields_next(L, OPTIONS_ARG, names, "tx:split")) >= 0; lua_pop(L, 1)) {
             enabled[i] = lua_toboolean(L, -1);
         }
-        lua_settop(L, 4);
+        lua_settop(L, OPTIONS_ARG);
     }
     const struct order *o;
-    struct span id = check_id(L, 2, &o);
+    struct span id = check_id(L, ORDER_ARG, &o);
     const struct event *ev =
         o->places_count > 0 ? store_event_number(vm_store(L), o->places[0].event) : NULL;
-    const struct places *moved = places_read(L, 3, ev);
+    const struct places *moved = places_read(L, SEATS_ARG, ev);
     struct places *before = places_of_order(L, store_order(vm_store(L), id));
     char new_id[ORDER_ID_BYTES];
     vm_new_order_id(vm_of(L), new_id);
     struct effect f = { .kind = EFFECT_SPLIT, .id = id, .id2 = span_make(new_id, ORDER_ID_BYTES) };
-    size_t mark = store_tx_mark(vm_store(L));
+    /* The rules check the two resulting orders, so split first, and undo that if a rule fails. */
+    size_t savepoint = store_tx_mark(vm_store(L));
     divide_order(L, &f, moved, before);
     if (enabled[OPTION_RULES] && (push_split_rejection(L, id) || push_split_rejection(L, f.id2))) {
-        store_tx_undo_to(vm_store(L), mark);
+        store_tx_undo_to(vm_store(L), savepoint);
         return lua_error(L);
     }
     const struct places *removed = enabled[OPTION_HOOK] ? lost_places(L, id, before) : NULL;
-    (void)push_order(L, f.id2); /* The result, which is also the hook's extra argument. */
+    /* Push the new order as the return value. The split hook also gets it as an argument. */
+    (void)push_order(L, f.id2);
     if (enabled[OPTION_HOOK]) {
         (void)push_order(L, id);
+        /* The old order is on top of the stack, and the new order is just below it. */
         hooks_run(L, HOOK_SPLIT, lua_gettop(L), removed, lua_gettop(L) - 1);
         lua_pop(L, 1);
     } else {
@@ -341,16 +361,17 @@ static int tx_split(lua_State *L) { return hooks_atomic(L, do_split); }
 /* tx:amend(order, {metadata=, price=}) changes these fields and returns the order. */
 static int do_amend(lua_State *L)
 {
+    enum { ORDER_ARG = 2, FIELDS_ARG };
     enum { OPTION_METADATA, OPTION_PRICE };
     static const char *const names[] = { "metadata", "price", NULL };
     object_check_tx(L);
     const struct order *o;
     struct effect f = { .kind = EFFECT_AMEND };
-    f.id = check_id(L, 2, &o);
-    luaL_checktype(L, 3, LUA_TTABLE);
-    lua_settop(L, 3);
+    f.id = check_id(L, ORDER_ARG, &o);
+    luaL_checktype(L, FIELDS_ARG, LUA_TTABLE);
+    lua_settop(L, FIELDS_ARG);
     lua_pushnil(L);
-    for (int i; (i = vm_fields_next(L, 3, names, "tx:amend")) >= 0; lua_pop(L, 1)) {
+    for (int i; (i = vm_fields_next(L, FIELDS_ARG, names, "tx:amend")) >= 0; lua_pop(L, 1)) {
         if (i == OPTION_METADATA) {
             f.text = vm_check_json(L, -1, "metadata");
             f.set |= SET_METADATA;
@@ -364,10 +385,11 @@ static int do_amend(lua_State *L)
     }
     int64_t price_before = o->price;
     if (f.set != 0) {
-        purchase_save_booking_time(L, f.id);
+        purchase_save_booking_time(L, f.id); /* The change could otherwise overwrite that time. */
         do_effect(L, &f);
     }
     if (f.set & SET_PRICE) {
+        /* Bring the recorded payments and refunds in line with the new price. */
         money_settle(L, f.id, price_before);
     }
     return push_order(L, f.id);
@@ -378,12 +400,13 @@ static int tx_amend(lua_State *L) { return hooks_atomic(L, do_amend); }
 /* Implements tx:block(seats [, reason]) or tx:unblock(seats), according to `kind`. */
 static int do_block(lua_State *L, enum effect_kind kind)
 {
+    enum { SEATS_ARG = 2, REASON_ARG };
     object_check_tx(L);
-    lua_settop(L, 3);
-    const struct places *p = places_read(L, 2, NULL);
+    lua_settop(L, REASON_ARG);
+    const struct places *p = places_read(L, SEATS_ARG, NULL);
     struct effect f = { .kind = kind, .places = p->place, .places_count = p->count };
-    if (kind == EFFECT_BLOCK && !lua_isnil(L, 3)) {
-        f.text = vm_check_span(L, 3, "the reason");
+    if (kind == EFFECT_BLOCK && !lua_isnil(L, REASON_ARG)) {
+        f.text = vm_check_span(L, REASON_ARG, "the reason");
     }
     do_effect(L, &f);
     return 0;
@@ -394,8 +417,9 @@ static int tx_unblock(lua_State *L) { return do_block(L, EFFECT_UNBLOCK); }
 
 /* ---- The policy's key-value data ------------------------------------------------------------- */
 
-/* Replaces the value on top of the stack with its JSON text and returns that. Lua owns the string,
- * so a later error cannot leak it. [-1, +1] */
+/* Replaces the value on top of the stack with its JSON text, and returns the text. Lua owns the
+ * text, so a later error cannot leak it. Raises TOOBIG if the text is too long. `what` names the
+ * value in that error message. */
 static struct span encode_value(lua_State *L, const char *what)
 {
     struct policy *p = vm_of(L);
@@ -410,6 +434,7 @@ static struct span encode_value(lua_State *L, const char *what)
     return vm_to_span(L, -1);
 }
 
+/* Returns the string argument at `index` as a key. Raises BADARG if it is empty or too long. */
 static struct span check_key(lua_State *L, int index)
 {
     struct span key = vm_check_span(L, index, "the key");
@@ -422,14 +447,15 @@ static struct span check_key(lua_State *L, int index)
 /* tx:set(key, value) stores a value, or deletes the key if the value is nil. */
 static int tx_set(lua_State *L)
 {
+    enum { KEY_ARG = 2, VALUE_ARG };
     object_check_tx(L);
-    lua_settop(L, 3);
-    struct effect f = { .kind = EFFECT_KV_SET, .id = check_key(L, 2) };
-    if (!lua_isnil(L, 3)) {
+    lua_settop(L, VALUE_ARG);
+    struct effect f = { .kind = EFFECT_KV_SET, .id = check_key(L, KEY_ARG) };
+    if (!lua_isnil(L, VALUE_ARG)) {
         f.text = encode_value(L, "the value");
     }
-    /* Earlier versions kept an order's optional fields under a key of their own. Setting such a key
-     * changes the order instead. */
+    /* Older policies may write an order's optional fields through a special key. For such a key,
+     * order_key_set() changes the order itself and returns true. Any other key is stored here. */
     if (!order_key_set(L, f.id, f.text)) {
         do_effect(L, &f);
     }
@@ -439,10 +465,11 @@ static int tx_set(lua_State *L)
 /* tx:get(key) returns the stored value, or nil. */
 static int tx_get(lua_State *L)
 {
+    enum { KEY_ARG = 2 };
     object_check_tx(L);
-    struct span key = vm_check_span(L, 2, "the key"), value;
-    /* If the key is not stored, it may be the legacy key of an order's fields, which is
-     * emulated. */
+    struct span key = vm_check_span(L, KEY_ARG, "the key"), value;
+    /* Older policies may read an order's optional fields through a special key that is not in the
+     * store. For such a key, order_key_push() pushes the fields and returns true. */
     if (store_kv(vm_store(L), key, &value)) {
         lua_json_decode(L, value);
     } else if (!order_key_push(L, key)) {
@@ -454,10 +481,11 @@ static int tx_get(lua_State *L)
 /* tx:emit(name, value) publishes a custom change notification through the log. */
 static int tx_emit(lua_State *L)
 {
+    enum { NAME_ARG = 2, VALUE_ARG };
     object_check_tx(L);
-    lua_settop(L, 3);
-    struct effect f = { .kind = EFFECT_EMIT, .id = check_key(L, 2) };
-    if (lua_isnil(L, 3)) {
+    lua_settop(L, VALUE_ARG);
+    struct effect f = { .kind = EFFECT_EMIT, .id = check_key(L, NAME_ARG) };
+    if (lua_isnil(L, VALUE_ARG)) {
         f.text = span_of("null");
     } else {
         f.text = encode_value(L, "the emitted value");
