@@ -1,12 +1,13 @@
 /* Streams the seat changes of an event. Browsers allow only six connections per host across all tabs, so the stream is closed
- * while the page is hidden. It later resumes after the last log index received.
+ * while the page is hidden. Updates carry their position in the server's log (the log index), and a reopened stream
+ * resumes after the last position received.
  *
- * A stream can fail without an error: a proxy may buffer it, or its node may hang. The node therefore sends heartbeats
- * on an idle stream, and the page reopens a stream that stays silent. While no stream is working, the page polls the
- * seats.
+ * A stream can fail without an error: a proxy may buffer it, or the server may hang. The server therefore sends
+ * heartbeats on an idle stream, and the page reopens a stream that stays silent. While no stream is working, the page
+ * polls the seats.
  *
  * There are two streams. The page prefers the one that sends all seat states in a compact encoding. If it cannot decode
- * that, it switches to the stream that lists each change by seat label, which nodes of every version offer. */
+ * that, it switches to the stream that lists each change by seat label, which servers of every version offer. */
 import { Problem, request, setUnreachable } from "./api.js";
 import { publicPath } from "./paths.js";
 import { requestMap } from "./seat_states.js";
@@ -16,19 +17,22 @@ import { requestMap } from "./seat_states.js";
  * area now has that many free places.
  * @typedef {{ seat?: string, area?: string, status: string, count?: number, was?: string, free?: number }} Change */
 
-const OPEN_MS = 4000; // The timeout for opening the stream. A node sends the response headers within 3 s.
+const OPEN_MS = 4000; // The timeout for opening the stream. The server sends the response headers within 3 s.
 // The stream is reopened after this long without a message, which means two missed heartbeats.
 const SILENCE_MS = 13000;
-const POLL_MS = 15000; // The timeout for polling the seats.
+const POLL_MS = 15000; // The timeout of one request that polls for the state of the seats.
 // The minimum delay before reconnecting. Random jitter makes it up to three times as long, so that browsers do not all reconnect
 // at once.
 const PAUSE_MS = 1000;
 
 /** Reports the seat changes of an event to the callbacks in `on` until close() is called.
+ * `on.changed` receives a list of changes. `on.replaced` receives the state of all seats. `on.removed` is called if the
+ * event no longer exists.
  * @param {string} path The event's path, such as "/shop/events/1".
- * @param {number} after The log index of the state that the page already shows.
+ * @param {number} after The position in the server's log up to which the page already shows the changes.
  * @param {{ changed(changes: Change[], index: number): void, replaced(seats: any): void, removed?(): void }} on
- * @param {import("./seat_states.js").SeatDecoder} [decoder] The decoder of the state that the page already shows.
+ * @param {import("./seat_states.js").SeatDecoder} [decoder] Decodes the compact encoding of the seat states, and must
+ * hold the states that the page already shows. Without a decoder, the server lists changes by seat label.
  * @returns {{ close(): void }} */
 export function follow(path, after, on, decoder) {
     /** @type {EventSource|undefined} */
@@ -37,7 +41,7 @@ export function follow(path, after, on, decoder) {
     let poll;
     /** @type {ReturnType<typeof setTimeout>|undefined} */
     let timer;
-    let index = after; // The log index of the latest state received.
+    let index = after; // The position in the server's log of the latest update received.
     let delivered = false; // Whether the current stream has delivered a message.
 
     /** Schedules `step` to run after `ms`, and cancels the step that was scheduled before.
@@ -48,10 +52,11 @@ export function follow(path, after, on, decoder) {
     }
     /** Passes an update to the matching callback. @param {any} data A stream message, or the result of pollSeats(). */
     function apply(data) {
-        // A compact map has `counts` but no `taken` list. If it cannot be decoded, stop using compact maps.
+        // A message with `counts` but without `taken` has the seat states in the compact encoding. If the decoder
+        // cannot read the message, stop using that encoding and reconnect.
         if (decoder && data.counts && !data.taken && !decoder.accepts(data)) {
             decoder = undefined;
-            delivered = false; // This makes recover() load the seats by label.
+            delivered = false; // This makes recover() fetch the state of all seats before it reconnects.
             recover();
             return;
         }
@@ -60,12 +65,14 @@ export function follow(path, after, on, decoder) {
             close();
             on.removed?.();
         } else if (data.changes) on.changed(data.changes, index);
-        else if (data.taken) { // The state of all seats, by label.
+        else if (data.taken) { // The message replaces the whole state. It lists the taken seats by their labels.
             decoder = undefined;
             on.replaced(data);
         } else if (data.counts && decoder) on.changed(decoder.apply(data), index);
     }
-    /** Requests the compact seat map if possible, and otherwise the response of `seats`. @param {AbortSignal} signal */
+    /** Fetches the state of all seats. It uses the compact encoding (/map) if there is a decoder and the server has
+     * that route. Otherwise it uses the `seats` command.
+     * @param {AbortSignal} signal */
     async function pollSeats(signal) {
         const map = decoder && await requestMap(`${path}/map?min_index=${index}`, signal);
         return map ?? request("GET", `${path}/seats?min_index=${index}`, undefined, { signal });
@@ -86,23 +93,27 @@ export function follow(path, after, on, decoder) {
         source.onopen = () => schedule(SILENCE_MS, recover);
         source.onmessage = receive;
         source.addEventListener("heartbeat", receive);
-        source.onerror = recover; // EventSource itself would not reconnect after a status such as 503.
+        source.onerror = recover; // EventSource does not reconnect automatically after an HTTP error such as 503.
         schedule(OPEN_MS, recover);
     }
-    /** Schedules a reconnection after a failure. If the stream delivered nothing, it first polls the seats. */
+    /** Schedules a reconnection after a failure. If the failed stream delivered no message, the page may be out of
+     * date, so this function first fetches the state of all seats. */
     async function recover() {
-        const stale = !delivered;
+        const mayBeOutdated = !delivered;
         stop();
         poll = new AbortController();
         const { signal } = poll;
-        if (stale) {
-            schedule(POLL_MS, open); // This is the poll's timeout: open() aborts it.
+        if (mayBeOutdated) {
+            // If the request below takes longer than POLL_MS, open() aborts the request and reopens the stream.
+            schedule(POLL_MS, open);
+            // NOTFOUND means that the event was removed. Any other error yields an update that apply() ignores.
             const data = await pollSeats(signal)
                 .catch((error) => ({ removed: error instanceof Problem && error.code === "NOTFOUND" }));
             if (!signal.aborted) apply(data);
         }
         if (!signal.aborted) schedule(PAUSE_MS * (1 + 2 * Math.random()), open);
     }
+    /** Ends the current stream, poll and timer. Unlike close(), it lets the stream reopen when the page is shown. */
     function stop() {
         clearTimeout(timer);
         source?.close();

@@ -18,8 +18,8 @@ function numberFormat(currency, display, digits) {
     return format;
 }
 
-/** Formats an amount given in minor units. The currency's number of decimal places comes from Usher's ISO 4217 table,
- * because browsers know only the customary number, which may differ.
+/** Formats an amount given in minor units. The currency's number of decimal places comes from Usher's ISO 4217 table.
+ * Browsers use the number of decimal places that is common in everyday use, which may differ from ISO 4217.
  * @param {number} minor @param {string|null|undefined} currency @param {"symbol"|"name"} display */
 function formatAmount(minor, currency, display) {
     if (!currency) return new Intl.NumberFormat(locale()).format(minor);

@@ -52,23 +52,24 @@ export function localized(label) {
     return String(typeof label === "object" ? label[current] ?? label.en ?? Object.values(label)[0] : label);
 }
 
-/** Returns the locale for numbers and dates: the page's language with the user's region, such as "en-GB". */
+/** Returns the locale for numbers and dates: the page's language with the user's region, such as "en-GB". If the
+ * browser's preferred languages do not include the page's language, it returns the language without a region. */
 export function locale() {
     return navigator.languages.find((one) => one.toLowerCase().split("-")[0] === current) ?? current;
 }
 
-/** Saves the user's choice of language and reloads the page. @param {string} one */
-export function changeLanguage(one) {
-    browserStore.setItem(STORAGE_KEY, one);
+/** Saves the user's choice of language and reloads the page. @param {string} languageCode */
+export function changeLanguage(languageCode) {
+    browserStore.setItem(STORAGE_KEY, languageCode);
     location.reload();
 }
 
 /** Returns the translated message for a key, with its placeholders filled in. An unknown key is returned unchanged.
- * @param {string} name
+ * @param {string} messageKey
  * @param {Record<string, string|number>} [values]
  * @returns {string} */
-export function translate(name, values = {}) {
-    const text = messages[name] ?? name;
+export function translate(messageKey, values = {}) {
+    const text = messages[messageKey] ?? messageKey;
     // A message can have plural forms, such as `one` and `other`. `values.count` selects the form.
     const form = typeof text === "string" ? text : text[plural.select(Number(values.count))] ?? text.other;
     return form.replace(/\{(\w+)\}/g, (placeholder, key) => String(values[key] ?? placeholder));

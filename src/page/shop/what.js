@@ -20,10 +20,12 @@ import { dateFormat, formatTime, startOf } from "../shared/time.js";
  *   charges?: { text: string, per: "ticket"|"order", price: number }[] }} Prices */
 /** A seat of an order, or `count` places in a standing area. `type` is the ticket type.
  * @typedef {{ event: string, seat: string, type?: string, count?: number }} OrderSeat */
-/** A line of an order's receipt, such as a group of tickets or a fee.
+/** A line of an order's receipt, such as a group of tickets or a fee. `included` is set for an amount that the prices
+ * already contain, such as VAT.
  * @typedef {{ event?: string, category?: string, type?: string, count?: number, price?: number, total: number,
  *   text?: string, included?: number }} Line */
-/** An order as the shop receives it. Amounts are in minor units.
+/** An order as the shop receives it. Amounts are in minor units. `mine` is true if the order belongs to this buyer.
+ * `already` is true if the request changed nothing, because the order was already in the requested state.
  * @typedef {{ order: string, status: string, customer?: string|null, expires_at: number|null, seats: OrderSeat[],
  *   lines: Line[],
  *   price: number, currency: string|null, metadata?: Record<string, any>|null, mine?: boolean, already?: boolean,
@@ -34,10 +36,10 @@ import { dateFormat, formatTime, startOf } from "../shared/time.js";
 let zone;
 
 /** Sets the venue's time zone, which applies to events that do not have their own.
- * @param {string|null} [one] */
-export function setZone(one) { zone = one ?? undefined; }
+ * @param {string|null} [venueZone] */
+export function setZone(venueZone) { zone = venueZone ?? undefined; }
 
-/** Returns an event's title, or a label with its ID if it has none.
+/** Returns an event's title. For an event without a title, it returns a generic name that contains the event's ID.
  * @param {{ event: string, attributes?: Record<string, any> }} event */
 export const titleOf = (event) => String(event.attributes?.title ?? translate("event-name", { event: event.event }));
 
@@ -55,19 +57,20 @@ const FULL_TIME = { weekday: "long", day: "numeric", month: "long", year: "numer
 export const formatMoment = (ms, ownZone, format = FULL_TIME) => formatTime(ms, locale(), format, ownZone ?? zone);
 
 /** Formats a range of dates, such as "5–28 March 2027".
- * @param {number} from @param {number} to @param {string} [ownZone] */
+ * @param {number} from @param {number} to @param {string} [ownZone] The time zone. The default is the venue's. */
 export function formatPeriod(from, to, ownZone) {
     return dateFormat(locale(), { day: "numeric", month: "long", year: "numeric" }, ownZone ?? zone).formatRange(from, to);
 }
 
-/** Formats an event's start in the event's time zone, or in the venue's time zone if the event has none. The default
- * format is "Friday, 8 January 2027 at 19:30".
+/** Formats an event's start as local time. An event without its own time zone uses the venue's. The default format
+ * is "Friday, 8 January 2027 at 19:30".
  * @param {import("../shared/time.js").TimedEvent} event */
 export function timeOf(event, format = FULL_TIME) {
     const start = startOf(event), { time, start: written, zone: eventZone } = event.attributes ?? {};
     // If the start cannot be parsed, show it as the venue wrote it.
     if (!start) return String(time ?? (typeof written === "string" ? written : ""));
-    // With `starts_at`, the node also sends the event's UTC offset, which takes precedence over any time zone here.
+    // The event's `zone` attribute is needed only if the server did not send `starts_at`. Along with `starts_at`, the
+    // server sends the event's UTC offset, and formatTime() uses that offset instead of a time zone.
     return formatTime(start, locale(), format, event.starts_at === undefined ? eventZone ?? zone : zone);
 }
 
@@ -98,8 +101,9 @@ export function rememberTypeNames(event) {
 /** Returns the display name of a ticket type. Null means full price. @param {string|null|undefined} type */
 export function typeName(type) {
     const translated = translate(`type-${type ?? "usual"}`);
+    // translate() returns the key itself if there is no translation. Full price ("type-usual") always has one.
     if (translated !== `type-${type}`) return translated;
-    // There is no translation. Use the name from the event's prices, or else derive one from the type's ID.
+    // This ticket type has no translation. Use its name from the event's price list, or else capitalize its ID.
     return typeNames.get(type) ?? categoryName(String(type));
 }
 
@@ -113,7 +117,7 @@ export function priceOf(prices, category, type = null) {
     return entry?.all_in ?? entry?.price;
 }
 
-/** Returns the ticket types of a category. The first is null, which means full price.
+/** Returns the ticket types of a price category, in the order of the price list. The type null means full price.
  * @param {Prices|undefined} prices @param {string} category */
 export function typesOf(prices, category) {
     return prices?.prices.filter((one) => one.category === category).map((one) => one.type) ?? [];
@@ -128,7 +132,7 @@ export const placeName = (seat) => seatName({ ...seat, section: seat.row.section
 export function describeSeat(seat, prices, spoken = true) {
     const price = priceOf(prices, seat.category);
     const formatPrice = spoken ? moneyInWords : money;
-    const free = seat.mine || seat.state === "free";
+    const free = seat.mine || seat.state === "free"; // The buyer's own seats count as available.
     const availability = free ? "free" : "taken";
     return [seatName({ ...seat, row: seat.row.name }),
         seat.row.section !== "main" && seat.row.section, // "main" is the name of an unnamed section.

@@ -3,13 +3,13 @@
  * the stage. */
 import { levelsOf } from "./levels.js";
 
-/** A seat as the node describes it. `seat` is its label.
+/** A seat as the server describes it. `seat` is its label.
  * @typedef {{ seat: string, category: string, x: number, y: number, accessible?: boolean, companion?: boolean,
  *   restricted?: boolean, table?: string, aisle_after?: boolean }} LayoutSeat */
-/** A standing area as the node describes it. `area` is its name.
+/** A standing area as the server describes it. `area` is its name.
  * @typedef {{ area: string, category: string, capacity: number }} LayoutArea */
-/** A seating chart, ready to be drawn. `coordinates` is true if the chart gives the seats' positions. `levels` is the
- * arrangement of the sections that staff have saved (see levels.js).
+/** A seating chart, ready to be drawn. `coordinates` is true if the chart gives the seats' positions. `levels` is an
+ * arrangement saved by staff: each level lists sections that lie side by side, and lies behind the previous level.
  * @typedef {{ rows: { row: string, section: string, seats: LayoutSeat[] }[], areas: LayoutArea[],
  *   coordinates: boolean, levels?: string[][] }} Layout */
 /** A seat with its position on the map. `rotation` is its rotation in radians.
@@ -24,19 +24,20 @@ import { levelsOf } from "./levels.js";
  * @typedef {Box & { flipped: boolean }} Stage */
 
 const ROW_PITCH = 1.2; // The distance between rows if the chart has no coordinates.
-const SECTION_GAP = 2.4; // The distance between one line of side-by-side sections and the line behind it.
-const BLOCK_GAP = 2.2; // The distance between sections that are side by side. It leaves space for the row names.
+const FRONT_TO_BACK_GAP = 2.4; // The gap between a section and the section behind it, in seat widths.
+const SIDE_BY_SIDE_GAP = 2.2; // The gap between side-by-side sections, in seat widths. It leaves room for row names.
 const CURVATURE = 0.055; // How far the ends of a row curve toward the stage, as a fraction of half the row's width.
 
 /** Returns the number shown on a seat, which is its label without the section and row prefixes.
- * @param {string} label @param {string[]} prefixes The names of the section and the row, as labels spell them. */
+ * @param {string} label @param {string[]} prefixes The section name and the row name, in the form used in labels. */
 function numberOf(label, prefixes) {
     let rest = label;
     for (const prefix of prefixes) {
-        const after = rest.slice(prefix.length);
-        const splitsNumber = /\d$/.test(prefix) && /^\d/.test(after); // Row "1" is no prefix of the label "12".
-        // Remove the prefix and any separators after it, but never the whole label.
-        if (after && rest.startsWith(prefix) && !splitsNumber) rest = after.replace(/^[-_ ]+(?=.)/, "");
+        const afterPrefix = rest.slice(prefix.length);
+        // Do not cut a number in two. For example, the label "12" in row "1" must not become "2".
+        const splitsNumber = /\d$/.test(prefix) && /^\d/.test(afterPrefix);
+        // Remove the section or row name and any "-", "_" or spaces that follow it. At least one character must remain.
+        if (afterPrefix && rest.startsWith(prefix) && !splitsNumber) rest = afterPrefix.replace(/^[-_ ]+(?=.)/, "");
     }
     return rest;
 }
@@ -68,8 +69,8 @@ function sectionsOf(rows) {
 /** Arranges seats in a circle around the point (x, y) and returns the circle's radius.
  * @param {Seat[]} seats @param {number} x @param {number} y @returns {number} */
 function placeTable(seats, x, y) {
-    // Each seat needs 1.25 seat widths of the circumference.
-    const radius = Math.max(1, (seats.length * 1.25) / (2 * Math.PI)) + 0.1;
+    const CIRCUMFERENCE_PER_SEAT = 1.25, EXTRA_RADIUS = 0.1; // In seat widths.
+    const radius = Math.max(1, (seats.length * CIRCUMFERENCE_PER_SEAT) / (2 * Math.PI)) + EXTRA_RADIUS;
     seats.forEach((seat, i) => {
         // Go clockwise from the top.
         const angle = ((i + 0.5) / seats.length) * 2 * Math.PI - Math.PI / 2;
@@ -90,20 +91,23 @@ function placeTables(rows, top) {
         tables.set(name, [...tables.get(name) ?? [], seat]);
     }
     // Each grid cell fits the largest table plus a gap. Here placeTable() only serves to measure the radius.
-    const cellSize = Math.max(...[...tables.values()].map((seats) => placeTable(seats, 0, 0))) * 2 + 2.2;
+    const largestRadius = Math.max(...[...tables.values()].map((seats) => placeTable(seats, 0, 0)));
+    const TABLE_GAP = 2.2, cellSize = largestRadius * 2 + TABLE_GAP;
     // The grid has about 1.6 times as many columns as rows.
     const columns = Math.max(1, Math.ceil(Math.sqrt(tables.size * 1.6)));
     [...tables.values()].forEach((seats, i) => {
-        const inThisRow = Math.min(columns, tables.size - Math.floor(i / columns) * columns);
-        placeTable(seats, (i % columns - (inThisRow - 1) / 2) * cellSize,
-            top + (Math.floor(i / columns) + 0.5) * cellSize);
+        const gridRow = Math.floor(i / columns), gridColumn = i % columns;
+        // Center each grid row on x = 0. The last row may have fewer tables than the others.
+        const tablesInRow = Math.min(columns, tables.size - gridRow * columns);
+        placeTable(seats, (gridColumn - (tablesInRow - 1) / 2) * cellSize, top + (gridRow + 0.5) * cellSize);
     });
     return top + Math.ceil(tables.size / columns) * cellSize;
 }
 
 /** Places sections side by side, starting at `top`, and returns the y coordinate of their bottom edge.
+ * If there is only one section and all of its seats are at tables, the tables are arranged in a grid instead.
  * @param {Row[][]} blocks The rows of each section. @param {number} top */
-function placeBlocks(blocks, top) {
+function placeSections(blocks, top) {
     if (blocks.length === 1 && blocks[0].every((row) => row.seats.every((seat) => seat.table))) {
         return placeTables(blocks[0], top);
     }
@@ -125,15 +129,17 @@ function placeBlocks(blocks, top) {
         }
         return width;
     });
-    const total = widths.reduce((sum, width) => sum + width + BLOCK_GAP, -BLOCK_GAP);
-    let left = -total / 2;
+    // Move each row to its final position. Together, the sections are centered on x = 0.
+    const totalWidth = widths.reduce((sum, width) => sum + width + SIDE_BY_SIDE_GAP, -SIDE_BY_SIDE_GAP);
+    let left = -totalWidth / 2;
     blocks.forEach((rows, i) => {
         const matchedLines = new Set(rows.map((row) => lineOfRow.get(row.name)).filter((at) => at !== undefined));
         const alignsByName = matchedLines.size === rows.length;
         rows.forEach((row, at) => {
             const line = alignsByName ? lineOfRow.get(row.name) ?? at : at;
             const padding = widths[i] - ((row.seats.at(-1)?.x ?? 0) + 1);
-            // Rows of the leftmost and rightmost sections are aligned to their inner edge. Other rows are centered.
+            // Center the row in its section. If there are several sections, the leftmost section's rows are
+            // right-aligned instead, and the rightmost section's rows are left-aligned.
             let shift = padding / 2;
             if (blocks.length > 1 && i === 0) shift = padding;
             else if (blocks.length > 1 && i === blocks.length - 1) shift = 0;
@@ -142,12 +148,14 @@ function placeBlocks(blocks, top) {
                 seat.y = top + (line + 0.5) * ROW_PITCH;
             }
         });
-        left += widths[i] + BLOCK_GAP;
+        left += widths[i] + SIDE_BY_SIDE_GAP;
     });
     return top + reference.length * ROW_PITCH;
 }
 
-/** Curves straight rows around the stage. @param {Seat[]} seats */
+/** Bends straight rows into parabolas whose ends point toward the stage. The seats must be centered on x = 0. Seats at
+ * tables do not move.
+ * @param {Seat[]} seats */
 function curveRows(seats) {
     const halfWidth = seats.reduce((most, seat) => Math.max(most, Math.abs(seat.x)), 1);
     const curvature = CURVATURE * Math.min(1, halfWidth / 10); // Short rows stay almost straight.
@@ -166,18 +174,20 @@ function arrange(rows, levels) {
     const sections = new Map(sectionsOf(rows).map((list) => [list[0].section, list]));
     let top = 0;
     for (const level of levelsOf(sections, levels)) {
-        top = placeBlocks(level.map((name) => sections.get(name) ?? []), top) + SECTION_GAP;
+        top = placeSections(level.map((name) => sections.get(name) ?? []), top) + FRONT_TO_BACK_GAP;
     }
     curveRows(rows.flatMap((row) => row.seats));
 }
 
-/** Rotates each seat to follow the direction of its row. This is used for charts that have coordinates.
+/** Rotates each seat of a row so that it is parallel to the line between its two neighbors. This is used for charts
+ * that specify the seats' positions.
  * @param {Row} row */
 function rotateSeats(row) {
     const { seats } = row;
     seats.forEach((seat, i) => {
         const before = seats[i - 1] ?? seat, after = seats[i + 1] ?? seat;
-        if (seat.table || before === after) return;
+        const isAloneInRow = before === after;
+        if (seat.table || isAloneInRow) return;
         let rotation = Math.atan2(after.y - before.y, after.x - before.x);
         // In a row that is numbered from right to left, the seats would be upside down, so turn them around.
         if (Math.abs(rotation) > Math.PI / 2) rotation -= Math.sign(rotation) * Math.PI;
@@ -190,8 +200,9 @@ function rotateSeats(row) {
  * @param {Seat[]} seats @param {Box} box */
 function centerStage(seats, box) {
     const x = (box.left + box.right) / 2, y = (box.top + box.bottom) / 2;
+    // The venue's middle is a centered rectangle with 28% of the venue's width and height.
     const halfWidth = (box.right - box.left) * 0.14, halfHeight = (box.bottom - box.top) * 0.14;
-    // A small venue never has a central stage. A large one has one if a rectangle around its center has no seats.
+    // The stage goes in the middle only if the venue has at least 200 seats and none of them is in the middle.
     if (seats.length < 200) return null;
     if (seats.some((seat) => Math.abs(seat.x - x) < halfWidth && Math.abs(seat.y - y) < halfHeight)) return null;
     // Shrink the rectangle a little, to leave a gap to the seats.
@@ -210,15 +221,17 @@ function placeStage(seats, seated, box) {
     const x = (box.left + box.right) / 2;
     // The stage's size is proportional to the venue's width, within limits.
     const halfWidth = Math.max(Math.min((box.right - box.left) * 0.32, 24), 2.5);
-    // The margin of 0.1 keeps the stage above the seats if the first row is level with their center.
+    // The stage goes below the seats if the first row is in the lower half of the seating. The tolerance of 0.1 makes
+    // a first row that is exactly halfway count as being in the upper half.
     const isBelow = (firstRow.top + firstRow.bottom) / 2 > (seated.top + seated.bottom) / 2 + 0.1;
     const height = Math.max(1.1, halfWidth * 0.16);
-    const edge = isBelow ? box.bottom + 1.4 : box.top - 1.4 - height;
-    return { left: x - halfWidth, right: x + halfWidth, top: edge, bottom: edge + height, flipped: isBelow };
+    const STAGE_GAP = 1.4; // The distance between the stage and `box`, in seat widths.
+    const top = isBelow ? box.bottom + STAGE_GAP : box.top - STAGE_GAP - height;
+    return { left: x - halfWidth, right: x + halfWidth, top, bottom: top + height, flipped: isBelow };
 }
 
-/** Positions the standing areas side by side above `box`, so that they normally lie between the stage and the seats.
- * @param {Layout} layout @param {Box} box
+/** Positions the standing areas side by side above the seats, because the stage is usually at the top of the map.
+ * @param {Layout} layout @param {Box} box The bounds of the seats.
  * @returns {Area[]} */
 function placeAreas(layout, box) {
     const AREA_WIDTH_MIN = 9, SIDE_MARGIN = 0.3, GAP_BELOW = 1.4; // In seat widths.
@@ -242,22 +255,23 @@ function tablesOf(seats) {
         const box = boundingBox(list, 0);
         const x = (box.left + box.right) / 2, y = (box.top + box.bottom) / 2;
         const nearestSeatDistance = Math.min(...list.map((seat) => Math.hypot(seat.x - x, seat.y - y)));
-        // The table's edge is a little more than half a seat width from the center of the nearest seat.
-        return { name, x, y, radius: Math.max(nearestSeatDistance - 0.62, 0.3) };
+        const EDGE_TO_SEAT_CENTER = 0.62, RADIUS_MIN = 0.3; // In seat widths.
+        return { name, x, y, radius: Math.max(nearestSeatDistance - EDGE_TO_SEAT_CENTER, RADIUS_MIN) };
     });
 }
 
 /** Computes everything that is needed to draw a layout. @param {Layout} layout */
 export function buildGeometry(layout) {
     /** @type {Row[]} */
-    const rows = layout.rows.map((one, index) => {
+    const rows = layout.rows.map((layoutRow, index) => {
         /** @type {Row} */
-        const row = { name: one.row, section: one.section, seats: [], index };
-        // A seat's label may start with its section and row, with "_" for the characters that a label cannot have.
-        const prefixes = [one.section, one.row].map((name) => name.replace(/[\s:*=/,]/g, "_"));
-        // Adding members after a spread is several times slower, which matters for 20,000 seats.
-        row.seats = one.seats.map((seat) => Object.assign({}, seat, { label: seat.seat, x: seat.x ?? 0, y: seat.y ?? 0,
-            rotation: 0, row, number: numberOf(seat.seat, prefixes) }));
+        const row = { name: layoutRow.row, section: layoutRow.section, seats: [], index };
+        // A seat's label may start with its section name and row name. In a label, "_" replaces each character of
+        // these names that labels do not allow.
+        const prefixes = [layoutRow.section, layoutRow.row].map((name) => name.replace(/[\s:*=/,]/g, "_"));
+        // Object.assign() is several times faster here than `{ ...seat, label }`, which matters for 20,000 seats.
+        row.seats = layoutRow.seats.map((seat) => Object.assign({}, seat, { label: seat.seat,
+            x: seat.x ?? 0, y: seat.y ?? 0, rotation: 0, row, number: numberOf(seat.seat, prefixes) }));
         return row;
     });
     if (layout.coordinates) rows.forEach(rotateSeats); else arrange(rows, layout.levels);
@@ -266,6 +280,7 @@ export function buildGeometry(layout) {
     // A chart that has only standing areas is drawn 24 seats wide.
     const areasBase = seats.length > 0 ? seated : { left: 0, right: 24, top: 0, bottom: 0 };
     const areas = layout.areas.length > 0 ? placeAreas(layout, areasBase) : [];
+    // Extend the bounds of the seats upward to the top of the standing areas.
     const occupied = { ...seated, top: areas[0]?.top ?? seated.top };
     const stage = placeStage(seats, seated, occupied);
     /** @type {Section[]} */
@@ -276,7 +291,7 @@ export function buildGeometry(layout) {
         y: Math.min(occupied.top, stage.top) };
     const bottomRight = { x: Math.max(occupied.right, areas.at(-1)?.right ?? -Infinity, stage.right),
         y: Math.max(occupied.bottom, stage.bottom) };
-    const box = boundingBox([topLeft, bottomRight], 1.4);
+    const MAP_MARGIN = 1.4, box = boundingBox([topLeft, bottomRight], MAP_MARGIN);
     return { rows, seats, sections, areas, stage, tables: tablesOf(seats), box };
 }
 

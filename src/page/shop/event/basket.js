@@ -1,23 +1,27 @@
 /* The buyer's basket for one event. It is a single held order that changes with each click. The page shows the buyer's
- * selection immediately. The basket then sends the latest selection to the node, with one request at a time. If the
- * node rejects a request, the selection reverts to the seats that are held. The buyer's other tabs adopt each
+ * selection immediately. The basket then sends the latest selection to the server, one request at a time. If the
+ * server rejects a request, the selection reverts to the seats that are held. The buyer's other tabs adopt each
  * change. */
 import { Problem, request, serverTime } from "../../shared/api.js";
 import { codeArgument, recordCodes, recordRejection } from "../codes.js";
 import { onBasketChange, shareBasket } from "../tabs.js";
 
 /** @typedef {import("../what.js").Order} Order */
-/** A selected seat, or `count` places in a standing area. `type` is the ticket type.
+/** One selected seat, or `count` tickets for a standing area. `seat` is the seat's label or the area's name. `type` is
+ * the ticket type.
  * @typedef {{ seat: string, type?: string|null, count?: number }} Place */
 
-/** Formats a place as a command argument: "A1", "A1=child" or "FLOOR*2". @param {Place} place */
+/** Formats a seat or standing tickets as a command argument: "A1", "A1=child" or "FLOOR*2".
+ * @param {Place} place */
 const toArgument = ({ seat, type, count }) => seat + (count ? `*${count}` : "") + (type ? `=${type}` : "");
 
 /** Returns a key for comparing lists of seats and standing places, regardless of their order.
  * @param {Place[]} places */
 const keyOf = (places) => places.map(toArgument).sort().join(" ");
 
-/** Parses a place in command syntax, such as "C5=child" or "FLOOR*2". @param {string} argument @returns {Place} */
+/** Parses a command argument of the form NAME[*COUNT][=TYPE]. For example, "C5=child" is a child ticket for seat C5,
+ * and "FLOOR*2" is two tickets for the standing area FLOOR.
+ * @param {string} argument @returns {Place} */
 export function parsePlace(argument) {
     const [, seat, count, type] = /^(.*?)(?:\*(\d+))?(?:=(.*))?$/.exec(argument) ?? [];
     return { seat, ...count && { count: Number(count) }, ...type && { type } };
@@ -46,21 +50,23 @@ export async function requestSeats(route, values) {
     }
 }
 
-/** Applies the buyer's codes to a held order, and returns the order with its new price.
+/** Applies the buyer's presale and discount codes to a held order, and returns the order with its new price. It sends
+ * the order's seats again unchanged, because requestSeats() adds the codes to every request.
  * @param {Order} order @returns {Promise<Order>} */
 export function applyCodes({ order, seats }) {
     return requestSeats("set-seats", { order, seats: seats.map((place) => `${place.event}:${toArgument(place)}`) });
 }
 
-/** @typedef {object} Callbacks
+/** The functions through which a basket notifies the page.
+ * @typedef {object} Callbacks
  * @property {() => void} changed Called when the selection, the order or isPending() changes.
- * @property {(problem: Problem) => void} rejected Called when the node rejects a selection.
- * @property {(places: Place[]) => void} expired Called with the lost places when the hold expires. */
+ * @property {(problem: Problem) => void} rejected Called when the server rejects a selection.
+ * @property {(places: Place[]) => void} expired Called when the hold expires. Receives the selection that was lost. */
 
 export class Basket {
-    /** The order that the node currently holds for the buyer. @type {Order|null} */
+    /** The order that the server currently holds for the buyer. @type {Order|null} */
     #order = null;
-    /** The buyer's latest selection, which the node may not have confirmed yet. @type {Place[]} */
+    /** The buyer's latest selection, which the server may not have confirmed yet. @type {Place[]} */
     #selection = [];
     #pending = false;
     #synced = Promise.resolve();
@@ -75,7 +81,7 @@ export class Basket {
     }
 
     /** Replaces the basket's order with a version that was changed elsewhere, such as in another tab. Selection changes
-     * that the node has not confirmed yet are applied on top of the new version.
+     * that the server has not confirmed yet are applied on top of the new version.
      * @param {Order|null} order */
     adopt(order) {
         const before = this.#heldPlaces().map(toArgument), wanted = this.#selection.map(toArgument);
@@ -87,7 +93,7 @@ export class Basket {
         this.#on.changed();
     }
 
-    /** Tells the other tabs about the current order. */
+    /** Sends the current order to the buyer's other browser tabs. */
     #share() { shareBasket({ event: this.#event, order: this.#order }); }
 
     order() { return this.#order; }
@@ -97,7 +103,7 @@ export class Basket {
     /** Returns whether a change to the selection is still waiting for a response. */
     isPending() { return this.#pending; }
 
-    /** Returns the places that the order holds at this event. @returns {Place[]} */
+    /** Returns the seats and standing tickets that the order holds for this event. @returns {Place[]} */
     #heldPlaces() {
         return this.#order?.seats.filter((place) => place.event === this.#event)
             .map(({ seat, type, count }) => ({ seat, ...type && { type }, ...count && { count } })) ?? [];
@@ -114,7 +120,7 @@ export class Basket {
         return null;
     }
 
-    /** Sends one request at a time until the order that the node holds matches the buyer's selection. */
+    /** Sends one request at a time until the order that the server holds matches the buyer's selection. */
     async #sync() {
         this.#pending = true;
         while (keyOf(this.#selection) !== keyOf(this.#heldPlaces())) {
@@ -127,7 +133,7 @@ export class Basket {
             } catch (error) {
                 if (!(error instanceof Problem)) throw error;
                 if (error.code === "EXPIRED" || (this.#order && error.code === "NOTFOUND")) {
-                    // The order is gone, so the next iteration creates a new hold for the selected seats.
+                    // The order has expired or no longer exists. The next iteration holds the selected seats again.
                     this.#order = null;
                     continue;
                 }
@@ -140,7 +146,7 @@ export class Basket {
         this.#on.changed();
     }
 
-    /** Replaces the selection. Returns a promise that resolves once the node has accepted or rejected the selection.
+    /** Replaces the selection. Returns a promise that resolves once the server has accepted or rejected the selection.
      * @param {Place[]} places */
     select(places) {
         this.#selection = places;
@@ -149,7 +155,8 @@ export class Basket {
         return this.#synced;
     }
 
-    /** Adds a place to the selection, or removes it if it is already selected. @param {Place} place */
+    /** Adds a seat or standing area to the selection, or removes it if it is already selected.
+     * @param {Place} place */
     toggle(place) {
         const others = this.#selection.filter((one) => one.seat !== place.seat);
         return this.select(others.length < this.#selection.length ? others : [...this.#selection, place]);
@@ -162,7 +169,8 @@ export class Basket {
         return keyOf(this.#heldPlaces()) === expected ? this.#order : null;
     }
 
-    /** Makes an order the basket's current order, and selects the order's seats and standing places.
+    /** Makes an order the basket's current order, and selects the order's seats and standing places. If the order is
+     * null or is no longer held, the basket becomes empty.
      * @param {Order|null} order */
     setOrder(order) {
         this.#order = order && isHeld(order) ? order : null;
@@ -193,7 +201,7 @@ export class Basket {
         }
     }
 
-    /** Extends the hold. Throws a Problem if the node rejects the extension. */
+    /** Extends the hold. Throws a Problem if the server rejects the extension. */
     async extend() {
         if (this.#order) this.setOrder(await request("POST", "/shop/extend", { order: this.#order.order }));
     }

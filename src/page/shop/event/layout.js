@@ -2,13 +2,14 @@
 import { request } from "../../shared/api.js";
 
 /** @typedef {import("../../shared/map/house.js").LayoutSeat} LayoutSeat */
-/** Describes `count` consecutive seats that differ only in position and number. The number increases by `step`.
+/** Describes `count` consecutive seats that differ only in their position and in the number at the end of their label.
+ * `seat` is the first seat's label. The number increases by `step` from each seat to the next.
  * @typedef {Omit<LayoutSeat, "x"|"y"> & { count?: number, step?: number }} Run */
 
-/** Expands a row from its compact form, runs of consecutively numbered seats, into a list of seats.
+/** Returns the seats of a row that the server sent in compact form. Each run describes several consecutive seats.
  * @param {Run[]} runs
- * @param {number[]} [moves] For each seat, the distances in x and y from the previous seat, in hundredths of the
- * typical distance between seats. */
+ * @param {number[]} [moves] A flat list with two numbers per seat: the seat's x and y offsets from the previous seat.
+ * The first seat's offsets are from (0, 0). The unit is one hundredth of the typical distance between seats. */
 function seatsOf(runs, moves = []) {
     /** @type {LayoutSeat[]} */
     const seats = [];
@@ -19,13 +20,15 @@ function seatsOf(runs, moves = []) {
         for (let i = 0; i < count; i++) {
             x += moves[2 * seats.length] ?? 0;
             y += moves[2 * seats.length + 1] ?? 0;
-            seats.push({ seat: i > 0 ? prefix + (Number(number) + i * step) : seat, x: x / 100, y: y / 100, ...features });
+            const label = i > 0 ? prefix + (Number(number) + i * step) : seat;
+            seats.push({ seat: label, x: x / 100, y: y / 100, ...features });
         }
     }
     return seats;
 }
 
-/** Fetches an event's layout. A node of version 0.2.0 ignores `compact`, and sends rows that already have their seats.
+/** Fetches an event's layout in compact form, and expands each row into a list of seats. A server of version 0.2.0
+ * ignores `compact` and sends `row.seats` in full, so its rows need no expanding.
  * @param {string} path The event's path, such as "/shop/events/1".
  * @returns {Promise<import("../../shared/map/house.js").Layout>} */
 export async function fetchLayout(path) {

@@ -1,4 +1,4 @@
-/* The notice that explains why a selection was rejected. If the node suggests other seats, a button selects them. */
+/* The notice that explains why a selection was rejected. If the server suggests other seats, a button selects them. */
 import { announce, fill, h } from "../../shared/dom.js";
 import { translate } from "../../shared/text.js";
 import { parsePlace } from "./basket.js";
@@ -10,12 +10,14 @@ const CODES_WITH_USER_MESSAGE = new Set(["DENIED", "LIMIT", "CONFLICT", "TAKEN"]
  * suggested seats with a button instead.
  * @param {import("../../shared/api.js").Problem} problem */
 function withHint({ detail, hint = "", rule }) {
-    // If a rule rejected the request, the hint's last part names that rule.
+    // The hint's parts are separated by "; ". If a rule rejected the request, drop the last part, which names the rule.
+    // Also drop the parts that suggest seats ("possible: ", "free nearby: ") or mention an option ("--name").
     const parts = hint.split("; ").slice(0, rule ? -1 : undefined)
         .filter((part) => part && !/^(possible|free nearby): |--\w/.test(part));
     if (parts.length === 0) return detail;
-    return [detail, parts.join("; ")]
-        .map((text) => text.charAt(0).toLocaleUpperCase() + text.slice(1) + (/[.!?]$/.test(text) ? "" : ".")).join(" ");
+    const asSentence = (/** @type {string} */ text) =>
+        text.charAt(0).toLocaleUpperCase() + text.slice(1) + (/[.!?]$/.test(text) ? "" : ".");
+    return [detail, parts.join("; ")].map(asSentence).join(" ");
 }
 
 /** Returns the message that a buyer sees for an error. Built-in rules and common error codes are translated.
@@ -25,10 +27,12 @@ export function errorMessage(problem, nameOf) {
     const translated = translate(problem.rule ? `rule-${problem.rule}` : `code-${problem.code}`, { seat });
     // translate() returns the key itself if there is no translation.
     if (!/^(rule|code)-/.test(translated)) return translated;
-    // A venue's custom rule supplies its own message.
+    // For some error codes, the server's message is suitable for buyers. If the error comes from a venue's own rule
+    // (it names a rule, or its code is DENIED), the hint is shown too.
     if (CODES_WITH_USER_MESSAGE.has(problem.code) && problem.detail) {
         return problem.rule || problem.code === "DENIED" ? withHint(problem) : problem.detail;
     }
+    // Log any other error, and show the buyer a generic message.
     console.error(problem.code, problem.detail);
     return translate("fault-here");
 }
@@ -51,12 +55,14 @@ export function createNotice(on) {
             const places = problem.alternatives.map(parsePlace);
             const names = places.map((place) => place.count ? `${place.count} × ${place.seat}`
                 : on.nameOf(place.seat)).join("; ");
-            fill(element, h("p", null, text), places.length > 0 && h("button", { type: "button", class: "primary",
-                onclick: () => {
-                    hide();
-                    on.onAccept(places);
-                } }, translate("take-instead", { seats: names })),
-            h("button", { type: "button", class: "quiet", "aria-label": translate("close"), onclick: hide }, "×"));
+            const acceptSuggestion = () => {
+                hide();
+                on.onAccept(places);
+            };
+            fill(element, h("p", null, text),
+                places.length > 0 && h("button", { type: "button", class: "primary", onclick: acceptSuggestion },
+                    translate("take-instead", { seats: names })),
+                h("button", { type: "button", class: "quiet", "aria-label": translate("close"), onclick: hide }, "×"));
             reveal();
             announce(places.length > 0 ? `${text} ${translate("possible-instead", { seats: names })}` : text, "assertive");
         },

@@ -8,9 +8,10 @@ import { isOver } from "../what.js";
 // When a sale opens, each waiting browser fetches the sale's state after a random delay of up to this long, so that
 // they do not all check at once.
 const SPREAD_MS = 2000;
-const TIMER_MAX_MS = 3600 * 1000;
+const TIMER_MAX_MS = 3600 * 1000; // While waiting for a sale to open, the page checks about once an hour.
 
-/** Asks the node whether the buyer's codes open the presale, and marks the codes as ignored if they do not.
+/** Asks the server whether any of the codes that the buyer entered is a valid presale code for the event. If none is,
+ * the codes get the state "ignored". If the server rejects the request, recordRejection() updates the codes.
  * @param {string} event The event's ID. */
 export async function checkPresaleCodes(event) {
     const query = new URLSearchParams({ event });
@@ -32,8 +33,10 @@ export class SaleNote {
      * @type {{ sale: import("../sale.js").Sale, time_zone?: string }} */
     #entry;
 
-    /** @param {import("../what.js").ShopEvent} event @param {import("../sale.js").Performance|undefined} performance
-     * @param {() => void} changed Called after the state has been fetched again. */
+    /** Creates the note for an event. If `performance` (the event's entry in the programme) is missing, the state of
+     * the sale is derived from `event`.
+     * @param {import("../what.js").ShopEvent} event @param {import("../sale.js").Performance|undefined} performance
+     * @param {() => void} changed Called after the state of the sale has been fetched again. */
     constructor(event, performance, changed) {
         this.event = event.event;
         this.#changed = changed;

@@ -11,7 +11,9 @@ import { createProductionCards } from "./productions.js";
 
 /** @typedef {import("../what.js").Order} Order */
 
-/** Returns the list item that links to one of the buyer's orders. @param {Order} order */
+/** Returns the list item that links to one of the buyer's orders. It shows the event's title, the order's status and
+ * the event's date. If the event is unknown, it shows the order's ID instead of the title.
+ * @param {Order} order */
 async function orderItem(order) {
     const [event, beingPaid] = await Promise.all([order.seats[0] && fetchPerformance(order.seats[0].event),
         order.status === "held" && isBeingPaid(order).catch(() => false)]);
@@ -39,6 +41,7 @@ export async function showList(main, settings) {
     const [own, cards, dates] = await Promise.all([ownOrders(), createProductionCards(),
         new DateList({ heading: "h3", inUrl: true }).load()]);
     document.title = [translate("programme"), settings.name].filter(Boolean).join(" · ");
+    // Without production cards, the heading above the dates is visible only to screen readers (class "unseen").
     fill(main, h("div", { class: "programme" }, own, h("h1", null, translate("programme")), cards,
         h("h2", { class: cards ? "dates-title" : "unseen" }, translate("all-dates")), dates.element, createResendForm()));
 }

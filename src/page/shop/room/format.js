@@ -23,7 +23,8 @@ export const formatPeriod = (ms) => ms % 60000 === 0 || ms > 300000 ? formatUnit
 /** Returns the reading of a countdown, such as "9:05", "1:09:05" or "3 days". @param {number} ms */
 export function formatClock(ms) {
     const seconds = Math.max(0, Math.ceil(ms / 1000)), minutes = Math.floor(seconds / 60), hours = Math.floor(minutes / 60);
-    const pad = (/** @type {number} */ part) => String(part % 60).padStart(2, "0");
+    // Formats a total number of minutes or seconds as a clock field from "00" to "59".
+    const field = (/** @type {number} */ total) => String(total % 60).padStart(2, "0");
     if (hours >= 48) return formatUnit(Math.floor(hours / 24), "day");
-    return hours > 0 ? `${hours}:${pad(minutes)}:${pad(seconds)}` : `${minutes}:${pad(seconds)}`;
+    return hours > 0 ? `${hours}:${field(minutes)}:${field(seconds)}` : `${minutes}:${field(seconds)}`;
 }

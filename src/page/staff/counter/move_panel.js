@@ -38,10 +38,11 @@ function settlement(before, after, choose) {
     const toRefund = (after.refund_owed ?? 0) - (before.refund_owed ?? 0);
     // No money changes hands now if the order is not booked yet, or if there is nothing to collect or refund.
     if (after.status !== "booked" || (toCollect <= 0 && toRefund <= 0)) {
+        // If the amount paid changes anyway, the tickets were given away or paid for elsewhere. A note explains this.
         return [after.paid !== before.paid && h("p", { class: "small soft" }, t("difference-as-paid"))];
     }
-    // By default, a refund is left open (the choice "open"). If the order was paid through a provider, the provider's
-    // plugin then refunds it automatically to the original payment method.
+    // The choice "open" means that no money changes hands at the counter now. It is the default for a refund. If the
+    // order was paid through a payment provider, the provider's plugin then makes the refund automatically.
     const defaultMethod = toCollect > 0 ? usualMethod() : "open";
     const amount = money(Math.max(toCollect, toRefund), after.currency);
     const select = (/** @type {string} */ one) => choose(one === "open" ? undefined : one);
@@ -52,16 +53,22 @@ function settlement(before, after, choose) {
 }
 
 /** Builds the panel for a move or a swap. `request` is null until all seats are chosen. The panel sends the request as
- * a dry run, and enables its button if the dry run succeeds.
+ * a dry run, and enables the confirm button if the dry run succeeds.
+ *
+ * `lines` is the content below the title. `verb` is the label of the confirm button. `done` is the message that is
+ * announced after the change. `back` handles the Back button. If `override` is given, a manager can override a rule
+ * that rejects the change, and `override` receives the manager's reason.
  * @param {Desk} desk @param {{ title: string, lines: import("../../shared/dom.js").Child[], verb: string, order: Order,
  *   command: "move"|"swap", request: Record<string, any>|null, done: string, back: () => void,
  *   override?: (reason: string) => void }} options */
 function changePanel(desk, { order, command, request, override, ...options }) {
     const quote = h("div", { class: "stack", "aria-live": "polite" }), errorSlot = h("div", { class: "foot-error" });
     const button = h("button", { class: "primary large", id: "do", disabled: true }, options.verb);
-    // `swap` returns both orders, with this one first. `move` returns the order itself.
+    // Extracts the changed version of `order` from a response. `swap` returns a list of both orders, in which `order`
+    // comes first. `move` returns only the order.
     const orderOf = (/** @type {any} */ response) => response.orders ? response.orders[0] : response;
-    /** @type {{ method?: string, price?: number }} */
+    /** Extra command arguments that settle the price difference. They are empty if no money changes hands now.
+     * @type {{ method?: string, price?: number }} */
     let payment = {};
     if (request) {
         dryRun(command, request).then((response) => {
@@ -74,7 +81,8 @@ function changePanel(desk, { order, command, request, override, ...options }) {
     }
     button.onclick = () => runAction(button, errorSlot, async () => {
         const after = orderOf(await runCommand(command, { ...request, ...payment }));
-        // Drop the parameters of an exchange from the URL, so that a reload shows the order instead of starting again.
+        // An exchange to another date is started by query parameters in the URL. Replace them with the order's ID, so
+        // that reloading the page shows the order and does not start the exchange again.
         if (location.search) history.replaceState(null, "", `${location.pathname}?order=${encodeURIComponent(order.order)}`);
         await desk.showOrder(after, options.done);
     });
@@ -83,15 +91,18 @@ function changePanel(desk, { order, command, request, override, ...options }) {
     h("div", { class: "foot stack" }, errorSlot, quote, button));
 }
 
-/** Returns the panel that moves an order's tickets to other seats of this event. If `task.from` is set, the tickets
- * are currently for that other event.
+/** Returns the panel that moves an order's tickets to other seats of the event on the screen. `task.places` lists the
+ * tickets to move, and `task.to` lists the new seats chosen so far. If `task.from` is set, the move is an exchange: the
+ * tickets come from the event `task.from`.
  * @param {Desk} desk @param {Extract<Task, { kind: "move" }>} task */
 export function movePanel(desk, task) {
     const { order, places, to, from } = task, { event } = desk.event;
     const seats = places.filter((place) => !place.count), seatsToChoose = seats.length - to.length;
-    // Standing places move to the area of the same name. Seats move to the chosen seats, in order.
+    // Find each ticket's destination. Standing tickets (which have a `count`) keep the name of their area. The first
+    // seat moves to the first newly chosen seat, the second to the second, and so on.
     const targets = places.map((place) => place.count ? place : { seat: to[seats.indexOf(place)] });
-    // The command takes FROM TO pairs. There is no request until all new seats have been chosen.
+    // In the `move` command, `seats` lists each old seat followed by its new seat. `request` is null until all new
+    // seats have been chosen.
     const request = seatsToChoose > 0 ? null : { order: order.order, override: task.override,
         seats: places.flatMap((place, i) => [placeArgument(place.event, place), placeArgument(event, targets[i])]) };
     const source = [from && dateAndTime(startOf(from)), placeNames(places)].filter(Boolean).join(", ");
@@ -99,6 +110,7 @@ export function movePanel(desk, task) {
         title: t(from ? "exchange-seats" : "move-seats", { count: countOf(places) }),
         lines: [h("p", null, h("strong", null, h("bdi", null, nameOf(order))), h("span", { class: "below soft" },
             t("moving-from", { seats: source }))),
+        // The new seats that have been chosen so far.
         h("p", { class: "places" }, to.map((label) => h("span", { class: "place on" }, desk.nameOf(label)))),
         seatsToChoose > 0 && h("p", null, t("choose-more", { count: seatsToChoose })), overrideNote(task.override)],
         override: task.override ? undefined : (override) => desk.set({ ...task, override }),
@@ -106,7 +118,8 @@ export function movePanel(desk, task) {
             : desk.showOrder(order) });
 }
 
-/** Returns the panel that swaps a seat of one order with a seat of another order.
+/** Returns the panel that swaps a seat of one order with a seat of another order. The seat `task.seats[0]` of
+ * `task.order` is swapped with the seat `task.to[0]` of `task.other`. `task.other` is null until staff pick that seat.
  * @param {Desk} desk @param {Extract<Task, { kind: "swap" }>} task */
 export function swapPanel(desk, task) {
     const { order, seats, other, to } = task, { event } = desk.event;
@@ -118,12 +131,13 @@ export function swapPanel(desk, task) {
 }
 
 /** Returns the panel that lists the dates to which tickets can be exchanged. Each date is a link to the box office view
- * of that date's event.
+ * of that date's event. `places` lists the tickets to exchange. `seats` has the labels of the selected seats, which the
+ * links pass on. If any of the tickets has been checked in, the panel shows a note instead of the dates.
  * @param {Desk} desk @param {Extract<Task, { kind: "dates" }>} task */
 export function datesPanel(desk, { order, seats, places }) {
     const { event, currency } = desk.event, list = h("ul", { class: "dates" }), body = h("div", { class: "stack" });
     const query = new URLSearchParams({ exchange: order.order, from: event, seats: seats.join(",") });
-    /** @param {Event} other */
+    /** Returns the list item for one date. @param {Event} other */
     const item = (other) => h("li", null, h("a", { href: `${staffUrl("events", other.event)}?${query}` },
         h("strong", null, dateAndTime(startOf(other)) || titleOf(other)),
         h("small", null, t("available", { count: totals(other).free })),
@@ -132,6 +146,7 @@ export function datesPanel(desk, { order, seats, places }) {
         // Without a search text, list the other dates of this event's production.
         filter: (title) => ({ from: Date.now() - LATE_EXCHANGE_MS, ...title ? { title } : { like: event } }),
         draw(events) {
+            // Offer the other events that are open for sale and do not use a different currency.
             const offered = events.filter((one) => one.event !== event && one.status === "open"
                 && (one.currency ?? currency) === currency);
             fill(list, offered.length > 0 ? offered.map(item) : h("li", { class: "soft" }, t("exchange-none")));

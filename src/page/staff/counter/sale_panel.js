@@ -22,7 +22,10 @@ const t = useWords("counter");
 const QUOTE_DELAY_MS = 120;
 
 /** Returns an empty draft of a sale, which holds what staff enter into the form. The draft is kept outside the panel,
- * because the panel is rebuilt whenever the selection changes. `method` is a payment method or "reserve". */
+ * because the panel is rebuilt whenever the selection changes.
+ *
+ * In the draft, `method` is a payment method or "reserve", and `until` is the deadline of a reservation. `types` has
+ * the chosen ticket type for each seat or standing area. `answers` has the answers to the event's booking questions. */
 export function newDraft() {
     return { customer: newCustomer(), contact: { name: "", email: "", phone: "" }, code: "", method: usualMethod(), until: "",
         types: /** @type {Map<string, string>} */ (new Map()),
@@ -32,21 +35,25 @@ export function newDraft() {
 /** Returns the selected seats and standing places as command arguments, such as "A1=child" and "FLOOR*2".
  * @param {Draft} draft @param {Sale} task */
 function seatArguments(draft, task) {
-    const withTicketType = (/** @type {string} */ word, /** @type {string} */ label) =>
-        draft.types.get(label) ? `${word}=${draft.types.get(label)}` : word;
+    const withTicketType = (/** @type {string} */ argument, /** @type {string} */ seatOrArea) =>
+        draft.types.get(seatOrArea) ? `${argument}=${draft.types.get(seatOrArea)}` : argument;
     return [...task.seats.map((label) => withTicketType(label, label)),
         ...[...task.places].map(([area, count]) => withTicketType(`${area}*${count}`, area))];
 }
 
-/** Returns a key and a display name for each ticket of a sale: first the seats, then the standing places.
+/** Returns a unique key and a display name for each ticket of a sale: first the seats, then the standing tickets.
  * @param {Desk} desk @param {Sale} task */
 function ticketsOf(desk, task) {
-    return [...task.seats.map((label) => ({ key: label, name: desk.nameOf(label) })), ...[...task.places]
-        .flatMap(([area, count]) => Array.from({ length: count }, (_, i) => ({ key: `${area}*${i}`, name: area })))];
+    const seated = task.seats.map((label) => ({ key: label, name: desk.nameOf(label) }));
+    const standing = [...task.places].flatMap(([area, count]) =>
+        Array.from({ length: count }, (_, i) => ({ key: `${area}*${i}`, name: area })));
+    return [...seated, ...standing];
 }
 
 /** Returns a menu of ticket types for a seat or an area, or null if its category has only one ticket type.
- * @param {Desk} desk @param {string} label @param {string} category @param {() => void} changed */
+ * Each option shows the type's name and price. Full price has the value "".
+ * @param {Desk} desk @param {string} label The seat's label or the standing area's name. @param {string} category
+ * @param {() => void} changed Called when staff choose another type. */
 function typeChoice(desk, label, category, changed) {
     const typePrices = (desk.prices?.prices ?? []).filter((/** @type {any} */ one) => one.category === category);
     if (typePrices.length < 2) return null;
@@ -70,20 +77,21 @@ function chosenList(desk, task, changed) {
     const removeButton = (/** @type {string} */ label) => h("button", { type: "button", class: "small-button",
         id: `drop-${label}`, "aria-label": t("remove-seat", { seat: label }), onclick: () => drop(label) }, "×");
     const areas = desk.event.areas ?? [];
-    return h("ul", { class: "chosen" }, task.seats.map((label) => h("li", null, h("strong", null, desk.nameOf(label)),
-        typeChoice(desk, label, desk.categoryOf(label), changed), removeButton(label))),
-        [...task.places].map(([area, count]) => {
-            const field = h("input", { id: `count-${area}`, type: "number", min: 1, value: String(count),
-                "aria-label": t("count-of", { area }),
-                onchange() {
-                    const capacity = areas.find((one) => one.area === area)?.capacity ?? 1;
-                    const newCount = Math.min(capacity, Math.max(1, Math.trunc(Number(field.value)) || 1));
-                    desk.set({ ...task, places: new Map(task.places).set(area, newCount) });
-                } });
-            const category = areas.find((one) => one.area === area)?.category ?? "";
-            return h("li", null, h("strong", null, area), field, typeChoice(desk, area, category, changed),
-                removeButton(area));
-        }));
+    const seatItems = task.seats.map((label) => h("li", null, h("strong", null, desk.nameOf(label)),
+        typeChoice(desk, label, desk.categoryOf(label), changed), removeButton(label)));
+    const areaItems = [...task.places].map(([area, count]) => {
+        const field = h("input", { id: `count-${area}`, type: "number", min: 1, value: String(count),
+            "aria-label": t("count-of", { area }),
+            onchange() {
+                const capacity = areas.find((one) => one.area === area)?.capacity ?? 1;
+                const newCount = Math.min(capacity, Math.max(1, Math.trunc(Number(field.value)) || 1));
+                desk.set({ ...task, places: new Map(task.places).set(area, newCount) });
+            } });
+        const category = areas.find((one) => one.area === area)?.category ?? "";
+        return h("li", null, h("strong", null, area), field, typeChoice(desk, area, category, changed),
+            removeButton(area));
+    });
+    return h("ul", { class: "chosen" }, seatItems, areaItems);
 }
 
 /** Creates the fields of a sale, and the functions that turn them into requests.
@@ -99,12 +107,13 @@ function saleFields(desk, task, changed) {
         draft.code = code.value.trim();
         changed();
     } });
-    const common = () => ({ event: event.event, customer: draft.customer, seats: seatArguments(draft, task),
+    const commonArguments = () => ({ event: event.event, customer: draft.customer, seats: seatArguments(draft, task),
         code: draft.code ? [draft.code] : undefined, answers: questions?.read(), override: task.override });
-    const details = () => Object.fromEntries(Object.entries(draft.contact).filter(([, value]) => value));
+    const filledContact = () => Object.fromEntries(Object.entries(draft.contact).filter(([, value]) => value));
     /** Returns the arguments for the commands `book` and `hold`. For these commands, the contact details are passed as
      * metadata. */
-    const plain = () => ({ ...common(), metadata: Object.keys(details()).length > 0 ? details() : undefined });
+    const plain = () => ({ ...commonArguments(),
+        metadata: Object.keys(filledContact()).length > 0 ? filledContact() : undefined });
     return {
         elements: [chosenList(desk, task, changed), contact.name,
             ...reserving ? [contact.phone, contact.email, deadline.element]
@@ -118,47 +127,53 @@ function saleFields(desk, task, changed) {
             questions?.validate();
             if (reserving) deadline.validate();
         },
-        /** Returns the command and the arguments of the sale or reservation. `quoted` is the total that staff were
-         * shown. For a dry run it is undefined, and fields that may still be incomplete are left out.
+        /** Returns the command and the arguments of the sale or reservation. `quoted` is the total price on the
+         * screen. Omit `quoted` to get a request for a dry run, which ignores the contact and deadline fields because
+         * staff may still be filling them in.
          * @param {number} [quoted] @returns {[string, Record<string, any>]} */
         request(quoted) {
-            if (!hasLedger) return ["book", plain()]; // The cluster cannot record payments yet.
+            // While any server in the cluster runs a version that cannot record payments, only book the seats.
+            if (!hasLedger) return ["book", plain()];
             const isDryRun = quoted === undefined;
-            const values = { ...common(), unblock: task.unblock,
-                ...!isDryRun && { ...details(), language: draft.contact.email ? language() : undefined } };
+            const values = { ...commonArguments(), unblock: task.unblock,
+                ...!isDryRun && { ...filledContact(), language: draft.contact.email ? language() : undefined } };
             if (!reserving) return ["usher:sell", { ...values, method: draft.method, price: quoted }];
-            // A dry run needs only some valid deadline, so it uses one hour from now.
+            // Any valid deadline is good enough for a dry run, so use one hour from now.
             return ["usher:reserve", { ...values, until: isDryRun ? Date.now() + 3600000 : deadline.read() }];
         },
     };
 }
 
 /** Returns the label of the button that completes a sale.
- * @param {string} method @param {number} count @param {import("../data/ask.js").Order} [quote] */
+ * @param {string} method A payment method, "reserve", or "comp" for complimentary tickets.
+ * @param {number} count @param {import("../data/ask.js").Order} [quote] */
 function submitLabel(method, count, quote) {
     if (method === "reserve" || method === "comp") return t(`submit-${method}`, { count });
     return quote?.price ? t("sell-for", { count, price: money(quote.price, quote.currency) }) : t("sell", { count });
 }
 
-/** Returns the alert for a rejected sale, with buttons that select suggested seats or override the rule.
+/** Returns the alert for a rejected sale, with up to two buttons. One selects the seats that the server suggests
+ * instead. The other lets a manager override the rule that rejected the sale.
  * @param {Desk} desk @param {Sale} task @param {unknown} error */
 function rejection(desk, task, error) {
     const suggested = error instanceof Problem ? error.alternatives : []; // Such as "A1" or "A2=child".
-    // Seats at another event ("2:A1") and standing places ("FLOOR*2") cannot be selected with this button.
+    // Offer to select the suggested seats, unless one is at another event ("2:A1") or is a standing area ("FLOOR*2").
     const canSelect = suggested.length > 0 && suggested.every((seat) => !/[:*]/.test(seat));
-    return errorBox(error, h("div", { class: "line" }, canSelect
-        && h("button", { type: "button", id: "instead", onclick() {
-            desk.set({ ...task, seats: suggested.map((seat) => seat.split("=")[0]) });
-        } }, t("select-instead", { seats: suggested.join(", ") })),
-    !task.override && overrideButton(error, (override) => desk.set({ ...task, override }))));
+    const selectButton = canSelect && h("button", { type: "button", id: "instead", onclick() {
+        desk.set({ ...task, seats: suggested.map((seat) => seat.split("=")[0]) });
+    } }, t("select-instead", { seats: suggested.join(", ") }));
+    return errorBox(error, h("div", { class: "line" }, selectButton,
+        !task.override && overrideButton(error, (override) => desk.set({ ...task, override }))));
 }
 
-/** Returns the buttons that take the selected seats off sale without selling them.
- * @param {Desk} desk @param {Sale} task @param {(id: string, work: () => Promise<void>) => HTMLElement} button */
+/** Returns the buttons that take the selected seats off sale without selling them. One blocks the seats. The other
+ * opens the panel for house seats, which are set aside for the venue's own guests until shortly before the start.
+ * @param {Desk} desk @param {Sale} task
+ * @param {(id: string, work: () => Promise<void>) => HTMLElement} button Creates a button that runs `work`. */
 function blockButtons(desk, task, button) {
     if (task.places.size > 0) return []; // These buttons are only for seats, not for standing places.
     return [can("block") && button("block", async () => {
-        // Whatever staff have typed into the name field becomes the reason for the block.
+        // Any text in the customer's name field is stored as the reason why the seats are blocked.
         await runCommand("block", { event: desk.event.event, seats: task.seats, reason: desk.draft.contact.name || undefined });
         desk.draft = newDraft();
         desk.set({ kind: "start" });
@@ -180,6 +195,7 @@ export function salePanel(desk, task) {
     /** The total on the screen, or undefined while it is being fetched. @type {number|undefined} */
     let quotedTotal;
 
+    /** Sends the sale as a dry run, and shows either its price or the reason why it is rejected. */
     async function fetchQuote() {
         clearTimeout(timer);
         const started = ++generation, response = await dryRun(...fields.request()).catch((error) => error);
@@ -200,15 +216,16 @@ export function salePanel(desk, task) {
         quotedTotal = undefined;
         timer = setTimeout(fetchQuote, QUOTE_DELAY_MS);
     }
-    /** Runs a button's action and marks the panel as busy meanwhile. The live stream may report the seats as taken
-     * before the response arrives. While the panel is busy, the view does not mistake such a report for another
-     * customer's purchase.
+    /** Runs a button's action and marks the panel as busy meanwhile. The view normally deselects any seat that the
+     * server reports as taken. The action itself takes the selected seats, and that report may arrive before the
+     * action's response. So the view keeps the selection while the panel is busy.
      * @param {HTMLButtonElement} element @param {() => Promise<void>} work */
     const runBusy = (element, work) => runAction(element, errorSlot, async () => {
         submit.dataset.busy = "";
         await work().finally(() => delete submit.dataset.busy);
     });
-    /** @param {string} id @param {() => Promise<void>} work */
+    /** Returns a button that runs `work`. `id` is both the element's ID and the translation key of its label.
+     * @param {string} id @param {() => Promise<void>} work */
     function button(id, work) {
         const element = h("button", { type: "button", id }, t(id));
         element.onclick = () => runBusy(element, work);
@@ -221,30 +238,34 @@ export function salePanel(desk, task) {
         desk.draft = newDraft();
         await desk.showOrder(order, t(order.status === "booked" ? "sold" : "held", { count }));
     }
-    const form = panelForm(() => {
+    /** Validates the form and places the order at the quoted price. */
+    function submitSale() {
         fields.validate();
         // If a field is invalid, focus it and stop.
         return focusFault(form) || runBusy(submit, async () => {
             if (quotedTotal === undefined) await fetchQuote();
-            if (quotedTotal === undefined) return; // The node rejected the quote, or the form has changed again.
+            if (quotedTotal === undefined) return; // The dry run failed, or staff edited the form in the meantime.
             await placeOrder(...fields.request(quotedTotal)).catch(async (error) => {
-                await fetchQuote(); // The price may have changed.
+                await fetchQuote(); // The sale may have failed because the price changed, so show the current price.
                 throw error;
             });
         });
-    }, h("div", { class: "apart" }, h("h2", null, t("seats", { count })),
+    }
+    const header = h("div", { class: "apart" }, h("h2", null, t("seats", { count })),
         h("button", { class: "quiet", type: "button", id: "clear", onclick() {
             desk.draft = newDraft();
             desk.set({ kind: "start" });
-        } }, t("clear"))), fields.elements, overrideNote(task.override), quoteSlot,
-    h("div", { class: "foot stack" }, errorSlot,
+        } }, t("clear")));
+    const footer = h("div", { class: "foot stack" }, errorSlot,
         desk.hasLedger && methodChoice(t("payment"), ["cash", "card", "comp", "reserve"].map((one) => [one, t(`method-${one}`)]),
             method, (chosen) => {
                 desk.draft.method = chosen;
                 desk.set(task);
             }), method === "comp" && h("p", { class: "soft small" }, t("comp-help")), submit,
+        // `task.unblock` is set when staff sell blocked seats. The panel then offers no buttons to hold or block them.
         !task.unblock && h("div", { class: "minor" }, button("hold", () => placeOrder("hold", fields.plain())),
-            blockButtons(desk, task, button))));
+            blockButtons(desk, task, button)));
+    const form = panelForm(submitSale, header, fields.elements, overrideNote(task.override), quoteSlot, footer);
     scheduleQuote();
     return form;
 }

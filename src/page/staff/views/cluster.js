@@ -66,14 +66,16 @@ export async function open() {
         t(`check-${check.status}`)), h("strong", null, check.check),
         h("span", null, check.text, check.advice && h("small", { class: "below" }, check.advice)));
     async function refresh() {
+        // Failed requests are not retried, because this function runs periodically anyway.
         const [list, doctor] = await Promise.all([runCommand("status", { cluster: true }, { retry: false }),
             runCommand("doctor", {}, { retry: false })]);
         const focused = document.activeElement?.id;
         fill(nodes, list.map(rowOf));
-        const rank = ["error", "warn", "ok"];
+        const rank = ["error", "warn", "ok"]; // The most severe results are listed first.
         fill(checks, [...doctor].sort((a, b) => rank.indexOf(a.status) - rank.indexOf(b.status)).map(checkItem));
         const bad = doctor.filter((/** @type {any} */ one) => one.status !== "ok").length;
         const summaryText = bad === 0 ? t("checks-passed") : t("problems-found", { count: bad });
+        // Screen readers announce each update of the summary, so set its text only if the text has changed.
         if (summary.textContent !== summaryText) summary.textContent = summaryText;
         if (focused) document.getElementById(focused)?.focus();
     }

@@ -1,5 +1,5 @@
 /* The list of an event's orders. Staff can search it, print it as a door list, or download it as CSV. The list is
- * loaded one page at a time, except that sorting, printing and downloading load all of it. */
+ * normally loaded one page at a time. The whole list is loaded when staff sort, print or download it. */
 import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { actionButton } from "../counter/fields.js";
@@ -13,7 +13,8 @@ import { staffUrl } from "../parts/go.js";
 import { runAction } from "../parts/problem.js";
 import { tableRow, dataTable } from "../parts/table.js";
 
-/** A row in the response of the `guest-list` command.
+/** A row in the response of the `guest-list` command, which describes one order. `places` is the order's number of
+ * tickets for the event, `admitted` is the number that are checked in, and `balance` is the amount still due.
  * @typedef {{ order: string, status: string, customer: string, name?: string, email?: string, phone?: string,
  *   seats: import("../data/ask.js").Place[], places: number, admitted: number, admitted_at?: number, price: number,
  *   balance: number, currency?: string }} Entry */
@@ -24,7 +25,7 @@ useStyles("counter");
 const ORDERS_PER_PAGE = 100, ORDERS_PER_REQUEST_MAX = 1000, SEARCH_DELAY_MS = 250;
 
 const collator = new Intl.Collator(undefined, { numeric: true, sensitivity: "base" });
-/** The sort orders of the guest list. "sale" keeps the order in which the node lists the entries.
+/** The sort orders of the guest list. "sale" keeps the order in which the server lists the entries.
  * @type {Record<string, (a: Entry, b: Entry) => number>} */
 const COMPARATORS = { sale: () => 0, name: (a, b) => collator.compare(nameOf(a), nameOf(b)),
     seat: (a, b) => collator.compare(a.seats[0].seat, b.seats[0].seat) };
@@ -56,6 +57,7 @@ class GuestList {
      * more matches.
      * @param {string} text */
     async find(text) {
+        // If there are more matches than the limit, the last row has `more` set.
         /** @type {{ order: string, status: string, more?: true }[]} */
         const rows = await runCommand("usher:search", { text: [text], event: this.event, limit: ORDERS_PER_PAGE });
         const orders = rows.filter((row) => row.status === "held" || row.status === "booked").map((row) => row.order);
@@ -78,12 +80,15 @@ function rowOf(entry, event) {
     const payment = balance > 0 ? h("span", { class: "badge warn" }, t("collect", { amount: money(balance, currency) }))
         : entry.status === "held" && statusName("held");
     const status = [checkIn, payment];
-    return tableRow(columns(), ["", h("a", { href: `${staffUrl("events", event)}?order=${encodeURIComponent(order)}` },
-        h("bdi", null, nameOf(entry))), placeNames(entry.seats), places, status,
-    entry.price > 0 ? money(entry.price, currency) : "", order], entry.status);
+    const nameLink = h("a", { href: `${staffUrl("events", event)}?order=${encodeURIComponent(order)}` },
+        h("bdi", null, nameOf(entry)));
+    const price = entry.price > 0 ? money(entry.price, currency) : "";
+    // The first cell is left empty, so that staff can tick off guests on a printed list.
+    return tableRow(columns(), ["", nameLink, placeNames(entry.seats), places, status, price, order], entry.status);
 }
 
-/** Downloads the guest list as a CSV file. The file name consists of the letters and digits of `title`.
+/** Downloads the guest list as a CSV file. The file is named after `title`, with "-" in place of each run of
+ * characters other than letters and digits.
  * @param {Entry[]} entries @param {string} title */
 function save(entries, title) {
     download(`${title.replace(/[^\p{L}\p{N}]+/gu, "-") || "orders"}.csv`, csv([
@@ -100,18 +105,19 @@ export async function open({ params: [id] }) {
     const title = titleOf(event), body = h("tbody"), summary = h("p", { class: "soft" }), errorSlot = h("div");
     const partial = h("p", { class: "soft", role: "status" });
     const filter = h("input", { type: "search", id: "filter", placeholder: t("filter-hint"), "aria-label": t("filter") });
+    // Sorting by name needs the whole list, so it is the default only if the first page already has all entries.
     const sort = h("select", { "aria-label": t("sort") }, Object.keys(COMPARATORS).map((key) =>
         h("option", { value: key, selected: key === (list.complete ? "name" : "sale") }, t(`sort-${key}`))));
     const more = actionButton({}, t("show-more"), errorSlot, () => list.loadPage().then(draw));
     const table = dataTable(columns(), body, h("caption", { class: "print-only" }, title, ", ", dateAndTime(startOf(event))));
     /** @type {ReturnType<typeof setTimeout>|undefined} */
     let timer;
-    let generation = 0;
+    let generation = 0; // Counts the calls of draw(), so that an outdated call can stop.
 
     /** Fills the table with the orders that match the filter, in the chosen sort order. */
     async function draw() {
         const text = filter.value.trim(), started = ++generation;
-        // The pages arrive in the order of sale. Any other sort order needs the whole list.
+        // The server sends the list page by page, oldest sale first. Any other sort order needs the whole list.
         if (!text && sort.value !== "sale") await list.loadAll();
         const { entries, complete } = text ? await list.find(text) : list;
         if (started !== generation) return;

@@ -25,7 +25,8 @@ async function usualCurrency() {
 /** Returns two things: the form for a new event, and a function that tells whether the form has unsaved changes.
  * Submitting the form creates the event and opens its view.
  * @param {PlanPicker} plan @param {string} currencyCode
- * @param {boolean} hasPolicy Whether a policy is deployed. Without one, there are neither prices nor rulesets. */
+ * @param {boolean} hasPolicy Whether a policy is deployed. Prices and event-specific rules come from the policy.
+ * Without a policy, the form omits the field for the rules and notes that the event has no prices. */
 function eventForm(plan, currencyCode, hasPolicy) {
     const title = h("input", { id: "title", required: true, maxlength: 200, autocomplete: "off" });
     const start = h("input", { id: "start", type: "datetime-local", required: true });

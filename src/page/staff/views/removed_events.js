@@ -8,13 +8,14 @@ import { confirmDialog, runAction } from "../parts/problem.js";
 
 /** A removed event that can still be restored.
  * @typedef {{ event: string, title?: string, start?: string, restorable_until: number }} RemovedEvent */
-/** The result of restoring an event.
+/** The result of restoring an event. `orders` is the number of restored bookings. `failed` lists the bookings that
+ * could not be restored, and `unpaid` lists the IDs of the bookings that have a balance due.
  * @typedef {{ orders: number, failed: { order: string, message: string }[], unpaid: string[] }} Outcome */
 
 const t = useWords("events");
 
-/** Restores an event, which takes several commands if it is large. It adds their results to `outcome`, so that they
- * are kept if a later command fails.
+/** Restores a removed event. For a large event, the command must be repeated until it reports `restored`. Each result
+ * is added to `outcome` at once, so that the caller still has the earlier results if a later command fails.
  * @param {string} id @param {Outcome} outcome */
 async function restore(id, outcome) {
     let part;
@@ -26,8 +27,9 @@ async function restore(id, outcome) {
     } while (!part.restored);
 }
 
-/** Returns a note with the number of restored bookings, and links to those that staff must look at.
- * @param {string} name @param {Outcome} outcome */
+/** Returns a note with the number of restored bookings. The note links to each booking that could not be restored or
+ * has a balance due.
+ * @param {string} name The event's display name. @param {Outcome} outcome */
 function report(name, { orders, failed, unpaid }) {
     const link = (/** @type {string} */ order) => h("a", { href: staffUrl("orders", order) }, order);
     return h("div", { class: "note stack" }, h("p", null, t("restored", { name, count: orders })),
@@ -43,11 +45,11 @@ function nameOf({ event, title, start }) {
     return [title ?? event, when ? dateAndTime(when) : start].filter(Boolean).join(", ");
 }
 
-/** Creates the section of removed events. It stays hidden while there are none. */
+/** Creates the section of removed events. It is hidden unless it lists an event or shows the result of a restore. */
 export function removedEvents() {
     const list = h("div", { class: "stack" }), result = h("div", { role: "status" }), errorSlot = h("div");
     const element = h("section", { class: "stack", hidden: true }, h("h2", null, t("removed")), result, errorSlot, list);
-    /** @param {RemovedEvent} removed */
+    /** Returns the row for one removed event, with its Restore button. @param {RemovedEvent} removed */
     function item(removed) {
         const name = nameOf(removed), button = h("button", { "aria-label": `${t("restore")}: ${name}` }, t("restore"));
         button.onclick = () => runAction(button, errorSlot, async () => {

@@ -10,7 +10,7 @@ import { runAction, confirmDialog, errorBox } from "../parts/problem.js";
 import { commonRules, withRule } from "../parts/ready_rules.js";
 import { rehearsalReport } from "../parts/rehearsal.js";
 
-/** An entry in the history of the deployed policies.
+/** An entry in the history of the deployed policies. For a rollback, `restored` is the version that was restored.
  * @typedef {{ version: number, name?: string, author: string, time: number, active: boolean,
  *   restored?: number }} Version */
 
@@ -18,15 +18,15 @@ const t = useWords("admin");
 
 const MAIN = "policy.lua", DAY_MS = 86400000;
 
-/** Fetches the source files of a policy version. Version 0 is the built-in default policy. For that version, only the
- * main file is returned, because the built-in commands are not part of the policy.
+/** Fetches the source files of a policy version. Version 0 is the built-in default policy. For version 0, only the
+ * main file is fetched. Its other files implement the built-in commands, which are not part of the policy.
  * @param {number} version @returns {Promise<Record<string, string>>} */
 async function filesOf(version) {
     const { files } = await runCommand("policies", { version, only: version === 0 ? MAIN : undefined });
     return files;
 }
 
-/** Returns the file and line that an error message refers to, or null if it names none.
+/** Extracts the file and line from an error message such as "main.lua:12: ...". Returns null if there is no location.
  * @param {unknown} error */
 function errorLocation(error) {
     const found = error instanceof Problem ? /([\w/-]+\.lua):(\d+):/.exec(error.detail) : null;

@@ -56,7 +56,7 @@ function card(event, large) {
         lastSold = totals(latest).sold;
         fetchTotals(latest.event).then(({ paid }) => {
             revenue.textContent = paid > 0 ? money(paid, latest.currency) : "";
-        }, () => {});
+        }, () => {}); // If the request fails, the card keeps showing the previous revenue.
     }
     return { update, element: h("li", { class: large ? "show large" : "show" }, when,
         h("span", { class: "what" }, name, note, revenue), bar.element, counts.element) };
@@ -64,7 +64,7 @@ function card(event, large) {
 
 /** Creates a list of events. Its `show` function reuses the elements of events that are already listed, so that the
  * keyboard focus is not lost.
- * @param {boolean} large */
+ * @param {boolean} large Whether to use the large cards that are meant for today's events. */
 function eventList(large) {
     const element = h("ul", { class: large ? "shows today" : "shows" });
     /** @type {Map<string, ReturnType<typeof card>>} */
@@ -88,11 +88,12 @@ function eventList(large) {
     return { element, show };
 }
 
-/** Creates the collapsed list of past events, which is loaded when it is opened. @param {() => string} title The search text. */
-function pastEvents(title) {
+/** Creates the collapsed list of past events, which is loaded when it is opened.
+ * @param {() => string} searchText Returns the text that the events' titles are searched for. */
+function pastEvents(searchText) {
     const list = eventList(false), none = h("p", { class: "soft", hidden: true }, t("none-past")), errorSlot = h("div");
     const pages = eventPages({ limit: EVENTS_PER_PAGE,
-        filter: () => ({ from: startOfToday(), backwards: true, title: title() || undefined }),
+        filter: () => ({ from: startOfToday(), backwards: true, title: searchText() || undefined }),
         draw(events) {
             list.show(events);
             none.hidden = events.length > 0;
@@ -108,20 +109,22 @@ export async function open() {
     const today = eventList(true), upcoming = eventList(false), empty = h("div", { class: "card empty" });
     const todaySection = h("section", null, h("h2", null, t("today")), today.element);
     const upcomingSection = h("section", null, h("h2", null, t("upcoming")), upcoming.element);
-    let searched = "";
-    const past = pastEvents(() => searched);
+    let lastSearchText = "";
+    const past = pastEvents(() => lastSearchText);
     const pages = eventPages({ limit: EVENTS_PER_PAGE, searchLabel: t("find-event"),
-        filter: (title) => ({ from: startOfToday(), title: title || undefined }),
-        draw(events, title) {
+        filter: (searchText) => ({ from: startOfToday(), title: searchText || undefined }),
+        draw(events, searchText) {
             today.show(events.filter((event) => isToday(event)));
             upcoming.show(events.filter((event) => !isToday(event)));
             todaySection.hidden = today.element.hidden;
             upcomingSection.hidden = upcoming.element.hidden;
             empty.hidden = events.length > 0;
             // On the first call, and when the search text changes, update the "no events" message and the past events.
-            if (title !== searched || !empty.hasChildNodes()) {
-                searched = title;
-                fill(empty, h("p", null, t(title ? "none-found" : "none-upcoming")), !title && can("add-event")
+            const isFirstCall = !empty.hasChildNodes();
+            if (searchText !== lastSearchText || isFirstCall) {
+                lastSearchText = searchText;
+                fill(empty, h("p", null, t(searchText ? "none-found" : "none-upcoming")),
+                    !searchText && can("add-event")
                     && h("p", null, h("a", { class: "button primary", href: staffUrl("productions") }, t("add-production"))));
                 past.load();
             }

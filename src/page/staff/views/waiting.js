@@ -1,4 +1,4 @@
-/* An event's waiting list, in queue order. The node automatically offers seats to these customers when seats become
+/* An event's waiting list, in queue order. The server automatically offers seats to these customers when seats become
  * available. */
 import { fill, h } from "../../shared/dom.js";
 import { actionButton, focusFault, phoneFault, textField } from "../counter/fields.js";
@@ -23,15 +23,15 @@ const POLL_MS = 5000, WAITS_MAX = 1000, HOLDS_MAX = 100;
  * yet, as during an upgrade, the name and phone number become the customer ID.
  * @param {string} name @param {string} phone */
 async function customerArguments(name, phone) {
-    // Contact details are supported from the same feature level as ticket codes.
+    // A cluster that supports ticket codes can also store contact details, because one upgrade enables both.
     if (await hasTicketCodes()) return { customer: newCustomer(), name, phone: phone || undefined };
     // Replace the characters that an ID may not contain.
     return { customer: `${name} ${phone}`.trim().replace(/[\s:*=/,]+/g, "_") };
 }
 
 /** Returns the form that adds a customer to an event's waiting list.
- * @param {string} event @param {() => Promise<void>} added */
-function joinForm(event, added) {
+ * @param {string} event @param {() => Promise<void>} onAdded Called after a customer has been added. */
+function joinForm(event, onAdded) {
     const name = textField("customer", t("name"), { maxlength: 200 }, (text) => text ? "" : t("wait-name-fault"));
     const phone = textField("phone", t("phone"), { type: "tel", maxlength: 40 }, phoneFault);
     const count = textField("count", t("seat-count"), { type: "number", min: 1, value: "2" },
@@ -46,7 +46,7 @@ function joinForm(event, added) {
                 ...await customerArguments(name.input.value.trim(), phone.input.value.trim()) });
             name.input.value = phone.input.value = "";
             name.input.focus();
-            await added();
+            await onAdded();
         });
     } }, h("div", { class: "form-grid" }, name.element, phone.element, count.element), errorSlot,
     h("div", { class: "actions" }, add));
@@ -57,9 +57,10 @@ function joinForm(event, added) {
  * call.
  * @param {Order} order @param {string} event */
 function offerNote(order, event) {
-    return h("p", { class: "note" }, h("a", { href: `${staffUrl("events", event)}?order=${encodeURIComponent(order.order)}` },
-        h("bdi", null, nameOf(order))), " ", contactOf(order).phone, h("span", { class: "below" },
-        t("wait-offer", { seats: placeNames(order.seats), time: shortTime(order.expires_at ?? 0) })));
+    const orderUrl = `${staffUrl("events", event)}?order=${encodeURIComponent(order.order)}`;
+    const offerText = t("wait-offer", { seats: placeNames(order.seats), time: shortTime(order.expires_at ?? 0) });
+    return h("p", { class: "note" }, h("a", { href: orderUrl }, h("bdi", null, nameOf(order))), " ",
+        contactOf(order).phone, h("span", { class: "below" }, offerText));
 }
 
 /** Opens the waiting list of an event. @param {import("../staff.js").Context} context */
@@ -68,7 +69,7 @@ export async function open({ params: [id] }) {
     const columns = [[t("name")], [t("position"), "number wide"], [t("seats")], [t("joined"), "wide"], ["", "number"]];
     const event = await fetchEvent(id), body = h("tbody"), errorSlot = h("div"), offers = h("div", { class: "stack" });
     const summary = h("p", { class: "soft", role: "status" }), table = dataTable(columns, body);
-    let shown = "";
+    let shown = ""; // The data that is currently on the screen, as JSON.
 
     /** Returns the table row for one waiting customer, with a button that removes them from the list. @param {any} wait */
     function rowOf(wait) {
@@ -85,7 +86,7 @@ export async function open({ params: [id] }) {
     async function refresh() {
         const [list, holds] = await Promise.all([fetchAll("waits", { event: id }, WAITS_MAX),
             runCommand("orders", { event: id, status: "held", limit: HOLDS_MAX })]);
-        // These are the holds that the node has made for customers from the waiting list.
+        // When the server holds seats for a customer from the waiting list, it sets `waited_since` on the order.
         const offered = holds.filter((/** @type {Order} */ order) => order.metadata?.waited_since);
         if (shown === JSON.stringify([list, offered])) return; // Drawing the rows again would lose the focus.
         shown = JSON.stringify([list, offered]);

@@ -20,7 +20,8 @@ const WEEKDAYS = [1, 2, 3, 4, 5, 6, 0];
 
 /** Returns the weekdays and times that were last used in this browser. @returns {{ days: number[], times: string[] }} */
 function lastPattern() {
-    // The stored text has one digit for each weekday, and then the times, such as "560 15:00,19:30".
+    // The stored text has one digit for each selected weekday (0 is Sunday), a space, and the times. For example,
+    // "560 15:00,19:30" means Friday to Sunday at 15:00 and 19:30. The default is every day at 19:30.
     const [days, times] = (browserStore.getItem(LAST_PATTERN) ?? `${WEEKDAYS.join("")} 19:30`).split(" ");
     return { days: [...days].map(Number), times: (times ?? "").split(",") };
 }
@@ -74,7 +75,7 @@ export class DatesField {
     #chosenDays() { return this.#days.filter((box) => box.checked).map((box) => Number(box.value)); }
 
     /** Returns the dates that the weekly pattern produces, and those that were added one by one. If the pattern has no
-     * last date, its first date is used whatever weekdays are selected. */
+     * last date, it produces only its first date, and the selected weekdays are ignored. */
     #candidates() {
         const first = this.#first.valueAsNumber, last = this.#last.value ? this.#last.valueAsNumber : first;
         const days = this.#last.value ? this.#chosenDays() : WEEKDAYS, dates = new Set(this.#singles);
@@ -104,8 +105,8 @@ export class DatesField {
         return h("li", null, h("label", { class: "choice" }, box, formatLocal(date)));
     }
 
-    /** Redraws the preview. If the weekly pattern of dates is unusable, a field is marked as invalid, so that the
-     * form cannot be submitted. */
+    /** Redraws the preview. If the last date is before the first, the period is too long, or there are too many
+     * dates, the last-date field is marked as invalid, so that the form cannot be submitted. */
     #update() {
         const dates = this.#candidates(), days = (this.#last.valueAsNumber - this.#first.valueAsNumber) / DAY_MS;
         const problem = days < 0 ? t("last-before-first")

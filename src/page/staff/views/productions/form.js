@@ -1,5 +1,5 @@
 /* The form that adds, copies or edits a production, together with its seating chart, prices and first dates. A new production
- * starts with the settings of the previous production. */
+ * starts with some settings of the most recently added production. */
 import { h } from "../../../shared/dom.js";
 import { fetchAll, runCommand } from "../../data/ask.js";
 import { exists, idOf, unusedId } from "../../data/ids.js";
@@ -21,10 +21,12 @@ const t = useWords("productions");
 /** Returns the fields for a production's title, description, picture and duration, and a function that reads them as
  * command options.
  * @param {Partial<Production>} initial */
-function showFields(initial) {
+function descriptionFields(initial) {
+    // The pattern rejects a title that consists only of whitespace.
     const title = h("input", { required: true, maxlength: 200, autocomplete: "off", pattern: ".*\\S.*", value: initial.title });
     const text = h("textarea", { rows: 4, maxlength: 4000, value: initial.text });
-    const duration = h("input", { type: "number", min: 1, max: 43200, value: initial.duration }); // In minutes.
+    // The duration is in minutes. The maximum is 30 days.
+    const duration = h("input", { type: "number", min: 1, max: 43200, value: initial.duration });
     const picture = pictureField(initial.picture_data);
     return { title,
         element: card(t("the-show"), h("div", { class: "form-grid" }, field(t("title"), title, { full: true }),
@@ -42,6 +44,7 @@ function saleFields(initial, zone) {
     const code = h("input", { maxlength: 40, autocomplete: "off", value: initial.presale_code });
     // The online sale closes this many minutes before the start. The maximum is 30 days.
     const until = h("input", { type: "number", min: 0, max: 43200, value: initial.online_until ?? 0 });
+    /** Checks the presale. It needs a start time and a code, and must start before the general sale. */
     function validate() {
         const hasPresale = presale.value !== "" || code.value !== "";
         onSale.required = presale.required = code.required = hasPresale;
@@ -73,9 +76,9 @@ async function initialValues({ id, copyOf }) {
         return { ...await runCommand("usher:production", { id: copyOf, picture_data: true }), status: "draft",
             on_sale_at: undefined, presale_at: undefined, presale_code: undefined };
     }
-    const { latest } = await runCommand("usher:productions", { limit: 1 });
-    const last = latest ? await runCommand("usher:production", { id: latest }) : {};
-    return { chart: last.chart, time_zone: last.time_zone, online_until: last.online_until };
+    const { latest: newestId } = await runCommand("usher:productions", { limit: 1 });
+    const newest = newestId ? await runCommand("usher:production", { id: newestId }) : {};
+    return { chart: newest.chart, time_zone: newest.time_zone, online_until: newest.online_until };
 }
 
 /** The form for a production. It saves in several steps and remembers which have succeeded, so that the user can submit
@@ -94,7 +97,8 @@ class ProductionForm {
     #dates;
     #edits;
 
-    /** @param {{ id?: string, copyOf?: string }} target @param {Partial<Production>} initial
+    /** Builds the form. It edits the production `id`, copies the production `copyOf`, or else adds a new production.
+     * @param {{ id?: string, copyOf?: string }} target @param {Partial<Production>} initial
      * @param {{ plan: PlanPicker, preview: HTMLElement, prices: Awaited<ReturnType<typeof createPriceForm>> }} parts */
     constructor({ id, copyOf }, initial, { plan, preview, prices }) {
         const zone = initial.time_zone ?? localStart("").zone, isPublished = initial.status === "published";
@@ -102,7 +106,7 @@ class ProductionForm {
         this.#copyOf = copyOf;
         this.#plan = plan;
         this.#prices = prices;
-        this.#show = showFields(initial);
+        this.#show = descriptionFields(initial);
         this.#sale = saleFields(initial, zone);
         this.#zone = zoneSelect(zone);
         this.#dates = id ? null : new DatesField();
@@ -147,7 +151,8 @@ class ProductionForm {
         return this.#plan.chartId();
     }
 
-    /** Saves everything and opens the production. Publishing comes last, so that an error leaves only a draft behind.
+    /** Saves the chart, the prices, the production and its dates, and then opens the production's page. Publishing is
+     * the last step, so that a new production stays a draft if an earlier step fails.
      * @param {boolean} publish */
     async #save(publish) {
         const title = this.#show.title.value.trim(), chart = await this.#saveChart();
@@ -176,11 +181,13 @@ class ProductionForm {
 export async function openForm(target) {
     const [initial, charts] = await Promise.all([initialValues(target), fetchAll("charts")]);
     const pane = planPreview(), plan = new PlanPicker(charts, pane, initial.chart ?? charts[0]?.chart);
-    // The price form needs the chart's categories, so wait for the first preview of the plan, which reports them.
+    // The price form needs the price categories of the selected seating chart. The picker passes them to `onPlan` when
+    // it has loaded the chart's preview, so wait for the preview before creating the price form.
     /** @type {{ chart?: string, categories: string[] }} */
     let initialChart = { categories: [] };
     plan.onPlan = (chosen) => { initialChart = chosen; };
     await plan.updatePreview();
+    // A copy starts with the original's price list. `borrowed` tells the price form that the copy does not use it yet.
     const prices = await createPriceForm({ id: initial.price_list, currency: initial.currency, ...initialChart,
         borrowed: target.copyOf !== undefined });
     plan.onPlan = (chosen) => prices.setChart(chosen);

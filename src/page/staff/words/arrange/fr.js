@@ -1,4 +1,4 @@
-/* Messages of the form that arranges a chart's sections. */
+/* French messages of the form that arranges the sections of a seating chart. */
 export default {
     "title": "Disposer les sections de {chart}",
     "help": "Le niveau 1 est le plus proche de la scène. Les sections d’un même niveau sont côte à côte.",

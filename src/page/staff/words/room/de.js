@@ -1,4 +1,4 @@
-/* Messages of the view that watches and controls a waiting room. */
+/* German messages of the view in which staff monitor and control a waiting room. */
 export default {
     "status-before": "Der Verkauf beginnt am {date}. Besucher können schon an der Auslosung teilnehmen.",
     "status-drawing": "Die Positionen werden ausgelost.",
