@@ -3,9 +3,10 @@
  * policy_evaluate() sets an undo point in the store and runs evaluate_entry() in the Lua coroutine.
  * That function calls run_command() and turns any error into a response. run_command() builds
  * `req`, calls the command's run(tx, req) and writes the response; simple bookings take the fast
- * path in direct_take.c instead. Finally, policy_evaluate() undoes the effects if the call failed
- * or was a dry run.
+ * path in direct_take.c instead. Finally, policy_evaluate() undoes the call's changes to the store
+ * if the call failed or was a dry run.
  *
+ * Invariants:
  * V1: Whatever a script does, policy_evaluate() returns with a response.
  * V2: After a rejection, an error or a dry run, the store is as it was before the call.
  * V3: No C resource is held across a call into Lua. Buffers belong to the response or the VM. */
@@ -33,7 +34,7 @@ static int raise_returned_rejection(lua_State *L)
     lua_createtable(L, 0, 2);
     vm_push_span(L, code);
     lua_setfield(L, -2, "code");
-    lua_pushvalue(L, -3);
+    lua_pushvalue(L, -3); /* The message is below the returned code and the new table. */
     lua_setfield(L, -2, "message");
     return lua_error(L);
 }
@@ -45,20 +46,22 @@ static int handle_results(lua_State *L, int status, lua_KContext k)
 {
     (void)status;
     (void)k;
-    if (lua_isnil(L, -3) && lua_istable(L, -2)) {
-        lua_pop(L, 1); /* The command returned nil, {code=, message=}. */
+    enum { FIRST_RESULT = -3, SECOND_RESULT = -2 }; /* Stack indexes. */
+    if (lua_isnil(L, FIRST_RESULT) && lua_istable(L, SECOND_RESULT)) {
+        /* The second result is a rejection table. Drop the third result, and raise that table. */
+        lua_pop(L, 1);
         return lua_error(L);
     }
-    if (lua_isnil(L, -3) && lua_type(L, -2) == LUA_TSTRING) {
+    if (lua_isnil(L, FIRST_RESULT) && lua_type(L, SECOND_RESULT) == LUA_TSTRING) {
         return raise_returned_rejection(L);
     }
     /* The results are malformed, but the command evidently meant to reject the request. Raise an
-     * error so that its effects are undone. */
-    if (lua_isnil(L, -3) && !lua_isnil(L, -2)) {
+     * error so that its changes to the store are undone. */
+    if (lua_isnil(L, FIRST_RESULT) && !lua_isnil(L, SECOND_RESULT)) {
         return luaL_error(
             L,
             "command '%s' returned nil and a %s; to reject a request, return nil, message[, code]",
-            vm_of(L)->call->def->name, luaL_typename(L, -2));
+            vm_of(L)->call->def->name, luaL_typename(L, SECOND_RESULT));
     }
     lua_pop(L, 2);
     response_put(L, -1);
@@ -66,19 +69,20 @@ static int handle_results(lua_State *L, int status, lua_KContext k)
 }
 
 /* Runs the current call's command and writes the response. It calls the command's Lua function
- * `run`, or its function `again` if the request is a repeat. */
+ * `run`, or its function `again` if a request with the same ID has already been executed. */
 static int run_command(lua_State *L)
 {
     struct policy *p = vm_of(L);
-    /* The node that forwarded the request knows this name as a transaction command, but on this
-     * node a script defines a node command with that name. */
+    /* Another node forwarded this command because it is a transaction there. On this node, however,
+     * a script has defined a command of the same name that is not a transaction. */
     if (p->call->def->kind != COMMAND_TRANSACTION) {
         return vm_rejectf(L, ERR_CONFLICT, "on the leader, '%s' is defined by a script",
                           p->call->def->name);
     }
     bool guest = guest_request_begin(L);
-    /* The most frequent calls have a fast path in C, which needs no Lua function. A guest's booking
-     * cannot take it, because engine/guests.lua has to check that booking. */
+    /* The most frequent calls have a fast path in C, which needs no Lua function. A booking by a
+     * guest (an anonymous buyer in the web shop) cannot use the fast path, because
+     * engine/guests.lua has to check that booking. */
     bool is_repeat = engine_of(p)->repeated_result != NULL;
     if (!is_repeat && ((!guest && direct_take(L)) || direct_join(L))) {
         return 0;
@@ -90,15 +94,17 @@ static int run_command(lua_State *L)
     }
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     request_table_push(L);
-    if (guest) { /* Call guests.run(tx, req, command, customer, share) instead. */
-        /* The stack ends with: command, command.run, tx, req. */
+    if (guest) {
+        /* For an anonymous buyer, call guests.run(tx, req, command, customer, share) in place of
+         * command.run(tx, req). The stack now ends with: command, command.run, tx, req. */
         vm_push_builtin_function(L, "engine.guests", "run");
         lua_replace(L, -4);   /* Replace command.run. */
         lua_pushvalue(L, -4); /* Push the command. */
         lua_pushstring(L, p->user->guest);
         lua_pushstring(L, p->user->guest_share);
     }
-    lua_callk(L, guest ? 5 : 2, 3, 0, handle_results);
+    int argument_count = guest ? 5 : 2, result_count = 3;
+    lua_callk(L, argument_count, result_count, 0, handle_results);
     return handle_results(L, LUA_OK, 0);
 }
 
@@ -123,8 +129,8 @@ static void clear_response(struct policy_response *out)
     out->wrote = false;
 }
 
-/* Runs one command against the store and fills `out`. Its effects are undone if it fails or is a
- * dry run. */
+/* Runs one command against the store and fills `out`. Its changes to the store are undone if it
+ * fails or is a dry run. */
 void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
                      const struct policy_user *user, uint64_t now_ms, uint64_t index,
                      struct policy_response *out)
@@ -133,16 +139,17 @@ void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
     engine_begin(p, s, call, user, now_ms, index, out);
     p->read_only = call->def->read != READ_NONE;
     p->dry_run = call->dry_run;
-    size_t mark = p->read_only ? 0 : store_tx_mark(s);
+    size_t undo_point = p->read_only ? 0 : store_tx_mark(s);
     struct error e;
     error_clear(&e);
     diagnostics_begin(p);
+    /* A dry run reports the result of each rule, so trace_begin() first creates a list for them. */
     int rc = p->dry_run ? engine_run(p, trace_begin, engine_of(p)->budget, &e) : 0;
     if (rc == 0) {
         rc = engine_run(p, evaluate_entry, budget_for(p, call), &e);
     }
     diagnostics_end(p);
-    /* Even if the Lua run was aborted, the caller gets a response (V1). */
+    /* The caller must get a response even if the Lua code was aborted. */
     if (rc != 0) {
         out->error = e;
         out->code = rc;
@@ -160,47 +167,48 @@ void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
     } else {
         out->index = vm_response_index(p);
     }
-    /* Undo the effects of a failed call or a dry run (V2). */
+    /* A failed call or a dry run must leave the store unchanged, so undo its writes. */
     if ((out->code != 0 || p->dry_run) && p->wrote) {
-        store_tx_undo_to(s, mark);
+        store_tx_undo_to(s, undo_point);
         p->wrote = false;
     }
     out->wrote = p->wrote;
     if (p->wrote && p->freed.count > 0) {
-        waiting_serve(p);
+        waiting_serve(p); /* Offer the released seats to customers on waiting lists. */
     }
     engine_end(p);
 }
 
 /* Frees the buffers of a response, but not the struct itself. */
-void policy_response_free(struct policy_response *a)
+void policy_response_free(struct policy_response *response)
 {
-    buf_free(&a->fields);
-    buf_free(&a->json);
-    buf_free(&a->facts);
+    buf_free(&response->fields);
+    buf_free(&response->json);
+    buf_free(&response->facts);
 }
 
 /* ---- Responses to repeated requests ---------------------------------------------------------- */
 
 /* Writes the response to a repeated request. The stored result `r` of the original request names up
- * to two orders, and the response shows them in their current state. */
+ * to two orders, and the response shows them in their current state. If the first order no longer
+ * exists, the response has only its ID and the original log index. */
 static void put_stored_result(const struct policy *p, struct store *s, const struct result *r,
                               struct policy_response *out)
 {
     uint64_t index = vm_response_index(p);
-    const struct order *a = r->order.len > 0 ? store_order(s, r->order) : NULL;
-    const struct order *b = r->order2.len > 0 ? store_order(s, r->order2) : NULL;
-    if (b != NULL && a != NULL) {
+    const struct order *first = r->order.len > 0 ? store_order(s, r->order) : NULL;
+    const struct order *second = r->order2.len > 0 ? store_order(s, r->order2) : NULL;
+    if (second != NULL && first != NULL) {
         buf_put_str(&out->json, "{\"orders\":[");
-        render_order(&out->json, s, a, 0);
+        render_order(&out->json, s, first, 0);
         json_put_comma(&out->json);
-        render_order(&out->json, s, b, 0);
+        render_order(&out->json, s, second, 0);
         buf_put_str(&out->json, "]");
         json_field_int(&out->json, "index", (int64_t)index);
         buf_put_str(&out->json, "}");
-    } else if (a != NULL) {
-        render_order(&out->json, s, a, index);
-        response_put_order_facts(&out->facts, a);
+    } else if (first != NULL) {
+        render_order(&out->json, s, first, index);
+        response_put_order_facts(&out->facts, first);
     } else {
         buf_put_str(&out->json, "{");
         if (r->order.len > 0) {
@@ -241,9 +249,9 @@ void policy_repeat_response(struct policy *p, struct store *s, const struct call
     struct error e;
     error_clear(&e);
     bool rebuilt = false;
-    /* If the stored result names exactly one order, that order is the response. Otherwise the
-     * stored result is not enough, because it holds at most two order IDs. The function `again` in
-     * the command's definition, if there is one, then rebuilds the response. */
+    /* `r` holds at most two order IDs from the original response. If it holds exactly one, that
+     * order is the whole response. With none or two, the original response may have contained more,
+     * so call the command's Lua function `again`, if it has one, to rebuild the response. */
     if ((r->order.len == 0 || r->order2.len > 0) &&
         engine_run(p, find_again, engine->budget, &e) == 0 && engine->has_again_function) {
         rebuilt = engine_run(p, evaluate_entry, budget_for(p, call), &e) == 0 && out->code == 0;

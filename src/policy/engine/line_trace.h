@@ -1,7 +1,7 @@
 /* Records the lines that a request executes, for the debugger. A trace can also stop the request at
  * one of those lines and answer a query about its variables (lua/engine/debug_query.lua).
  *
- * Tracing is slow and lifts the limit on CPU time, so a node never uses it. */
+ * Tracing is slow and lifts the limit on CPU time, so it is never enabled in a running server. */
 #ifndef USHER_POLICY_LINE_TRACE_H
 #define USHER_POLICY_LINE_TRACE_H
 
@@ -12,9 +12,13 @@
 #define LINE_TRACE_STEPS_MAX 200000
 
 struct line_trace_options {
-    bool builtins;     /* Also record the lines of the engine and of the built-in commands. */
-    uint64_t stop;     /* Abort the request before this step, counted from 1. 0 means never. */
-    struct span query; /* The JSON query to answer at that step. It is copied. */
+    bool builtins; /* Also record the lines of the engine and of the built-in commands. */
+    /* Abort the request just before the Nth traced line runs, where N is `stop` and counts from 1.
+     * If `stop` is 0, the request runs to its end. */
+    uint64_t stop;
+    /* A JSON query about Lua variables, which is answered when the request reaches the line
+     * selected by `stop`. The trace keeps its own copy of the text. */
+    struct span query;
 };
 
 struct line_trace;

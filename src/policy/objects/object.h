@@ -22,7 +22,8 @@ struct object {
     /* The number of the seat, row or area. In a place object, an area's number has the flag
      * PLACE_AREA. */
     uint32_t number;
-    /* For a place (a seat or part of a standing area in an order), the number of tickets. */
+    /* The number of tickets, if the object is a place (an order's seat or share of a standing
+     * area). */
     uint32_t count;
     int64_t price; /* For a place, its total price. */
     char id[];     /* For an order, its ID. For a plugin's `tx`, the plugin's name. */
@@ -41,7 +42,7 @@ void object_push_json(lua_State *L, const struct buf *text);
 /* Returns the object at stack index `index`. Raises an error if the object is not of this `kind`,
  * or if the call that created it has ended. */
 struct object *object_check(lua_State *L, int index, enum object_kind kind);
-/* Checks that the first argument of a `tx` method is `tx`. */
+/* Raises an error unless the first Lua argument (`self` in a method call) is a `tx` object. */
 static inline void object_check_tx(lua_State *L) { (void)object_check(L, 1, OBJECT_TX); }
 /* Returns the name of the plugin that owns the `tx` object in the first argument, or "" if that
  * object is the policy's. */
@@ -50,17 +51,18 @@ static inline struct span object_tx_owner(lua_State *L)
     const struct object *tx = object_check(L, 1, OBJECT_TX);
     return span_make(tx->id, tx->id_len);
 }
-/* Returns the object at `index`, even if its call has ended, or NULL if the value is not an object
- * of this kind. Does not raise. */
+/* Returns the object at stack index `index`, or NULL if the value is not an object of this kind.
+ * Unlike object_check(), it also accepts an object that an earlier request created. Does not
+ * raise. */
 struct object *object_test(lua_State *L, int index, enum object_kind kind);
-/* Raises an error if the call that created the object has ended, or if its event now has a chart
- * that the object does not fit. */
+/* Raises an error if the call that created the object has ended. Also raises an error if the
+ * seating chart has changed, so that the object no longer refers to the same seat, row or area. */
 void object_check_alive(lua_State *L, const struct object *o);
 const char *object_kind_name(int kind);
 
 /* These functions return the event or order that the argument at `index` refers to, and raise
  * NOTFOUND if it does not exist. The argument may be an object or an ID, except that object_event()
- * requires an object. The pointer is valid until the next effect. */
+ * requires an object. The pointer is valid until the next write to the store. */
 const struct event *object_event(lua_State *L, int index);
 const struct event *vm_check_event(lua_State *L, int index);
 /* Returns whether the current user may know that the event exists. Only operators see drafts. */

@@ -54,6 +54,7 @@ static bool next_key(const struct store *s, struct span prefix, struct kv *kv)
  * bytes to `out`. */
 static void add_part(luaL_Buffer *out, struct span json)
 {
+    /* Reserve the space first. This can raise a Lua error, which would leak `bytes` later on. */
     char *to = luaL_prepbuffsize(out, json.len);
     struct buf bytes = BUF_INIT;
     /* Decode the text between the two quotation marks. */
@@ -91,7 +92,7 @@ void plugin_push_files(lua_State *L, const struct store *s, struct span name, in
         lua_pushlstring(L, text.data, text.len);
         lua_rawset(L, -3);
     }
-    lua_remove(L, -2);
+    lua_remove(L, -2); /* Remove the joined bundle, leaving the table. */
 }
 
 /* Pushes a list of the decoded records of all installed plugins. If `with_files` is true, each
@@ -135,7 +136,9 @@ bool plugin_shipped(struct span name, struct buf *bundle)
 {
     char folder[ID_BYTES_MAX], path[ID_BYTES_MAX * 2];
     int len = snprintf(folder, sizeof folder, "plugins/%.*s/", SPAN_ARG(name));
-    (void)snprintf(path, sizeof path, "%splugin", folder); /* Its main file, plugin.lua. */
+    /* The plugin exists if its main file does. That file, plugin.lua, is compiled in without its
+     * extension. */
+    (void)snprintf(path, sizeof path, "%splugin", folder);
     if ((size_t)len >= sizeof folder || embed_find(path) == NULL) {
         return false;
     }

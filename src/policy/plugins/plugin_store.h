@@ -1,8 +1,11 @@
 /* Reads the installed plugins from the store, for the policy VM and the script VMs.
  *
- * Plugins are kept in the key-value data under internal keys, so that they are part of digests,
- * snapshots and backups (docs/internals/storage-formats.md). lua/commands/plugins.lua writes them.
- * To see the committed plugins on a leader, call these functions after store_rewind(). */
+ * Plugins are kept in the key-value data under internal keys, so that state checksums, snapshots
+ * and backups include them (docs/internals/storage-formats.md). lua/commands/plugins.lua writes
+ * them.
+ *
+ * A leader's store also contains uncommitted changes. To read only committed plugins there, call
+ * store_rewind() first. */
 #ifndef USHER_POLICY_PLUGIN_STORE_H
 #define USHER_POLICY_PLUGIN_STORE_H
 

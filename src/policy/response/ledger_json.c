@@ -10,7 +10,8 @@ static void field_unless_empty(struct buf *out, const char *key, struct span tex
     }
 }
 
-/* Appends a ledger entry's sale lines as the JSON member "lines", consuming them from `entry`. */
+/* Appends the JSON member "lines", with one item for each event, category and ticket type in a
+ * ledger entry. Reading the items leaves entry->lines empty. */
 static void put_lines(struct buf *out, struct ledger_entry *entry)
 {
     struct ledger_line line;
@@ -46,7 +47,7 @@ void render_ledger_entry(struct buf *out, const struct store *s, uint32_t serial
     field_unless_empty(out, "method", entry.method);
     field_unless_empty(out, "reference", entry.reference);
     field_unless_empty(out, "user", entry.user);
-    /* The entry refers to an earlier payment, as a refund does. */
+    /* If the entry refers to an earlier payment, as a refund does, identify that payment too. */
     if (entry.payment != 0 && entry.payment != serial) {
         ledger_read(s, entry.payment, &payment);
         json_field_int(out, "payment", entry.payment);

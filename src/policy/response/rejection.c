@@ -31,7 +31,8 @@ static struct span push_text(lua_State *L, const char *name)
     return span_make(s, len);
 }
 
-/* Pushes the rejection's `seat`, which is a label or an object, and returns the label. [-0, +1] */
+/* Pushes the field `seat` of the rejection table at stack index 1. That field is a seat's label or
+ * a seat object. Returns the label, or an empty span if there is none. [-0, +1] */
 static struct span push_seat(lua_State *L)
 {
     lua_pushliteral(L, "seat");
@@ -60,7 +61,8 @@ static bool is_seat_placeholder(const struct span *s, size_t i)
            (i == 0 || !is_word_byte(s, i - 1));
 }
 
-/* Sets the error message, replacing the placeholder SEAT with the seat's label. */
+/* Sets the error message, replacing the placeholder SEAT with the label `seat`, or with "a seat" if
+ * that label is empty. */
 static void set_message(struct error *e, int code, struct span message, struct span seat)
 {
     char text[ERROR_MESSAGE_BYTES];
@@ -88,29 +90,32 @@ static int push_member(lua_State *L, int table, const char *name)
     return lua_rawget(L, table);
 }
 
-/* Writes the response fields `free_nearby` and `possible`, which suggest alternative seats after a
- * rejection. Seats that the policy names in its hint take precedence. Otherwise the fields list the
- * seats that the engine found, which are in the table `offered` of the rejection at stack index 1.
- * [-0, +0] */
+/* Writes the response fields `free_nearby` and `possible`, which suggest alternative seats. The
+ * rejection table is at stack index 1, and `hint` is its hint. Seats that the policy itself listed
+ * in the hint take precedence. Otherwise the seats come from the rejection's table `offered`, where
+ * Usher's automatic search for alternatives stored them. [-0, +0] */
 static void put_offers(lua_State *L, struct policy_response *out, struct span hint)
 {
     int top = lua_gettop(L), offered = top + 1;
-    /* `offered.hint` is the hint as the engine wrote it. If the policy has replaced the hint since
-     * then, the engine's seats no longer apply. */
-    bool use_engine_seats = push_member(L, 1, "offered") == LUA_TTABLE &&
-                            push_member(L, offered, "hint") == LUA_TSTRING &&
-                            span_eq(vm_to_span(L, -1), hint);
-    if (use_engine_seats) {
-        /* Look for named seats only in the part of the hint that the policy wrote. */
+    /* When Usher finds alternative seats, it appends them to the hint and saves the result in
+     * `offered.hint`. If the hint now differs, the policy has replaced it, so those seats are not
+     * used. */
+    bool use_found_seats = push_member(L, 1, "offered") == LUA_TTABLE &&
+                           push_member(L, offered, "hint") == LUA_TSTRING &&
+                           span_eq(vm_to_span(L, -1), hint);
+    if (use_found_seats) {
+        /* Below, parse only the policy's own part of the hint, without the seats that Usher
+         * appended. */
         hint = push_member(L, offered, "own_hint") == LUA_TSTRING ? vm_to_span(L, -1) : SPAN_EMPTY;
     }
     for (enum offer_kind kind = 0; kind < OFFER_KINDS; kind++) {
-        if (!offer_put_from_hint(&out->fields, kind, hint) && use_engine_seats &&
+        if (!offer_put_from_hint(&out->fields, kind, hint) && use_found_seats &&
             push_member(L, offered, offer_field_name(kind)) == LUA_TTABLE) {
             json_put_key(&out->fields, offer_field_name(kind));
             lua_json_encode(L, -1, &out->fields, render_object);
         }
     }
+    /* Record how many bytes the suggested seats occupy at the start of the fields. */
     facts_put_number(&out->facts, FACT_OFFER_BYTES, out->fields.len);
     lua_settop(L, top);
 }
@@ -149,22 +154,23 @@ static void put_fields(lua_State *L, struct policy_response *out, struct span se
 static void add_hint(struct error *e, const char *more)
 {
     char old[ERROR_HINT_BYTES];
-    size_t capacity = sizeof old - 1, len = strlen(more) + strlen("; ");
+    size_t capacity = sizeof old - 1, added_len = strlen(more) + strlen("; ");
+    size_t old_len_max = added_len < capacity ? capacity - added_len : 0;
     (void)snprintf(old, sizeof old, "%s", e->hint);
-    error_hint(e, "%.*s%s%s", (int)(len < capacity ? capacity - len : 0), old,
-               old[0] != 0 ? "; " : "", more);
+    error_hint(e, "%.*s%s%s", (int)old_len_max, old, old[0] != 0 ? "; " : "", more);
 }
 
-/* Adds the rule's name and the policy version to an error's hint. In a dry run, it also adds each
- * rule's result. RESP clients get only one line of text for a rejection, so they cannot read these
- * details from the rejection's JSON fields. */
+/* Adds the rule's name and the policy version, from the rejection table at stack index 1, to an
+ * error's hint. In a dry run, it also adds each rule's result. RESP clients get only one line of
+ * text for a rejection, so they cannot read these details from the rejection's JSON fields. */
 static void add_rule_hint(lua_State *L, struct error *e)
 {
     char text[ERROR_HINT_BYTES / 2];
     struct span rule = push_text(L, "rule");
     lua_pushliteral(L, "policy");
     lua_Integer version = lua_rawget(L, 1) == LUA_TNUMBER ? lua_tointeger(L, -1) : 0;
-    int rule_len = rule.len < 64 ? (int)rule.len : 64;
+    enum { SHOWN_NAME_BYTES_MAX = 64 };
+    int rule_len = rule.len < SHOWN_NAME_BYTES_MAX ? (int)rule.len : SHOWN_NAME_BYTES_MAX;
     if (rule.len > 0 && version > 0) {
         (void)snprintf(text, sizeof text, "rule %.*s of policy %lld", rule_len, rule.data,
                        (long long)version);
@@ -208,6 +214,7 @@ int response_put_error(lua_State *L)
     }
     add_rule_hint(L, &out->error);
     out->code = code;
+    /* Make room on the Lua stack for the temporary values that the next two calls push. */
     luaL_checkstack(L, 13, NULL);
     put_offers(L, out, hint);
     put_fields(L, out, seat);

@@ -10,8 +10,8 @@
 
 struct order;
 
-/* Encodes the command's return value at `index` as the JSON response, and records which orders it
- * names. [-0, +0] */
+/* Encodes the command's return value at `index` as the JSON response, and records the IDs of the
+ * orders that the value contains. [-0, +0] */
 void response_put(lua_State *L, int index);
 /* Writes the order with this ID as the response. The call must not be a dry run. [-0, +0] */
 void response_put_order(lua_State *L, struct span id);

@@ -18,8 +18,8 @@ void render_order_as_of(struct buf *out, struct store *s, const struct order *o,
 void render_ledger_entry(struct buf *out, const struct store *s, uint32_t serial);
 void render_event(struct buf *out, struct store *s, const struct event *ev, const char *venue_zone,
                   uint64_t index);
-/* Appends the object at stack index `index`. Returns false if it has no JSON form. This is a
- * lua_json_other_cb. [-0, +0] */
+/* Appends the object at stack index `index`. Returns false if it has no JSON form. The function can
+ * be passed to lua_json_encode() as its callback. [-0, +0] */
 bool render_object(lua_State *L, int index, struct buf *out);
 /* Like render_object(), but an order or event also gets `log_index` as its "index" field. */
 bool render_object_at(lua_State *L, int index, struct buf *out, uint64_t log_index);

@@ -139,7 +139,9 @@ int tx_seats_view(lua_State *L)
     own.data = luaL_optlstring(L, 4, "", &own.len);
     luaL_argcheck(L, own.len == 0 || json_check(own, &e) == 0, 4, "JSON text expected");
     struct buf *out = &p->scratch;
-    sandbox_charge(L, chart_seats(ev->chart) / (full ? 4 : 32));
+    /* Count the work against the script's instruction budget. A full listing costs more. */
+    uint32_t seats_per_instruction = full ? 4 : 32;
+    sandbox_charge(L, chart_seats(ev->chart) / seats_per_instruction);
     buf_clear(out);
     buf_put(out, "{", 1);
     json_field_string(out, "event", ev->id);

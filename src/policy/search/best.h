@@ -10,8 +10,8 @@
  * the legs of a train journey. */
 #define BEST_EVENTS_MAX 32
 
-/* The flags of a seat. SEAT_OK: it may be chosen. SEAT_OPEN: it is free. SEAT_CHECKED: the `seat`
- * rules have checked it. */
+/* The flags of a seat during a search. SEAT_OK means that the seat may be chosen, and SEAT_OPEN
+ * that it is free. SEAT_CHECKED means that the policy's per-seat rules have been run on it. */
 enum { SEAT_OK = 1, SEAT_OPEN = 2, SEAT_CHECKED = 4 };
 
 struct search {
@@ -19,18 +19,18 @@ struct search {
     const struct chart *chart;
     const struct event *event[BEST_EVENTS_MAX];
     uint32_t events, count;
-    /* The number of events whose seats tx:best returns. The events in its option `also` are
-     * searched too, but are not counted here. */
+    /* The number of events for which tx:best returns seats. This excludes the events that the
+     * caller listed in the option `also`, although the seats must be available there too. */
     uint32_t returned_events;
     uint8_t *seat;        /* The SEAT_ flags of each seat. */
-    bool seat_rules;      /* Some ruleset has `seat` functions. */
-    bool verb_has_rules;  /* Some ruleset has rules for `verb`. */
+    bool seat_rules;      /* The policy has rules that check individual seats. */
+    bool verb_has_rules;  /* The policy has rules for this action (take or reseat). */
     bool priced;          /* Some ruleset has a price function, which may reject a block. */
     bool use_accessible;  /* This pass includes wheelchair and companion seats. */
     bool accessible_seen; /* A wheelchair or companion seat was skipped. */
     bool split;           /* The party may be split into groups. */
     bool single_seen;     /* Some block would have left an isolated free seat. */
-    int ask; /* Stack index of the table that describes the request to the `seat` rules. */
+    int ask; /* Stack index of the table that describes the request to per-seat rules. */
     /* `score` is the stack index of the score function. `scored` is the stack index of the list of
      * scored blocks, in which each item is {score, the block's seat numbers packed in a string}.
      * Both are 0 if there is no score function. */
@@ -45,14 +45,14 @@ struct search {
     const struct places *before; /* The order's current places, or NULL if there is no order. */
     const struct places *kept_places; /* The places that the order keeps, or NULL. */
     unsigned tried, tries_max;        /* Number of blocks tried, and its limit. */
-    /* Number of seats checked by `seat` rules, and its limit. */
+    /* Number of seats checked by the policy's per-seat rules, and its limit. */
     unsigned seats_checked, seats_checked_max;
     uint32_t *block; /* The current candidate's `count` seat numbers. */
     bool found;
     bool limit_reached;
     int block_rejections;    /* Stack index of {rule name = number of blocks rejected}. */
     int seat_rejections;     /* Stack index of {rule name = number of seats rejected}. */
-    int denial;              /* Stack index of the rejection of the first rejected block. */
+    int denial;              /* Stack index of the error from the first block that was rejected. */
     unsigned rejected;       /* Number of blocks rejected. */
     struct best_order order; /* The order in which blocks of seats are tried. */
     /* The candidate blocks of the current search stage, best first. It is not used for BEST_FRONT,
@@ -65,18 +65,20 @@ struct search {
 struct ask best_ask(const struct search *s, const struct places *seats, const struct places *gains);
 /* Pushes the search's current candidate block as a Lua list of seats. [-0, +1] */
 void best_push_block(const struct search *s);
-/* Evaluates the candidate block of seats in s->block. If the search has a score function, it only
- * computes the block's score and saves the block for later. Returns true if the search is over. */
+/* Evaluates the candidate block of seats in s->block. If the search has a score function, the block
+ * is only scored here, and is saved for best_finish_tier() to evaluate. Returns true if the search
+ * is over. */
 bool best_try(struct search *s);
-/* Finishes one tier (stage) of the search. If there is a score function, this evaluates the
- * collected candidates from the highest score down. Returns true if a block was found, or if
- * `search_over` was already true. */
+/* Finishes one stage of the seat search. If there is a score function, it evaluates the blocks that
+ * the stage collected, from the highest score down. The caller passes true as `search_over` if the
+ * stage has already ended the search. Returns true in that case, or if a block is accepted here. */
 bool best_finish_tier(struct search *s, bool search_over);
 /* Counts one rejected seat for the rule whose name is on top of the stack. [-0, +0] */
 void best_count_rejected_seat(const struct search *s);
-/* Runs the stages of the seat search in order (see best.c), and returns true if a block was found
- * or the limit on tries was reached. `orphans` determines whether the block may leave isolated free
- * seats: 1 allows them, 0 forbids them, and -1 avoids them if possible. */
+/* Searches for the best seats in stages, each of which accepts worse seats than the one before (see
+ * best.c). Returns true if a block was found or the limit on tries was reached. `orphans`
+ * determines whether the block may leave isolated free seats: 1 allows them, 0 forbids them, and -1
+ * avoids them if possible. */
 bool best_search(struct search *s, int orphans);
 
 #endif

@@ -1,6 +1,6 @@
 /* Implements tx:near(seat, count[, most | options]), which finds blocks of adjacent free seats
- * close to a seat. It is used to suggest alternatives and to check whether a party has another
- * choice.
+ * close to a seat. It is used to suggest alternatives and to check whether a group of buyers could
+ * sit elsewhere.
  *
  * When an event is nearly sold out, almost every request is rejected and needs an alternative, so
  * this search is written in C and creates objects only for its results. It starts in the seat's row
@@ -25,13 +25,15 @@
 struct near {
     const struct store *store;
     const struct event *ev;
-    const struct places *leaves; /* Places to treat as free, or NULL. */
+    /* Seats that the request gives up, which count as free. May be NULL. */
+    const struct places *leaves;
     uint32_t count, category, examined, section;
     lua_Integer
         wheelchairs; /* The wheelchair spaces that a block must have, or 0 for any number. */
     lua_Integer results_max;
     bool any, far, one_section;
-    /* The worst kind of isolated free seat that a block may leave next to it. */
+    /* Where a block may leave an isolated free seat next to it: nowhere (SINGLE_NOT), only at an
+     * aisle or the end of a row (SINGLE_AT_END), or anywhere (SINGLE_INSIDE). */
     enum single worst;
     /* Which of the flags CHART_ACCESSIBLE and CHART_COMPANION are allowed on the seats that are
      * found. */
@@ -71,7 +73,8 @@ static bool is_eligible(const struct near *n, uint32_t seat)
 /* Returns whether the n->count seats starting at `seat` form an acceptable block within the row. */
 static bool is_block(const struct near *n, const struct chart_row *row, uint32_t seat)
 {
-    if (row->first + row->count - seat < n->count) {
+    uint32_t seats_to_row_end = row->first + row->count - seat;
+    if (seats_to_row_end < n->count) {
         return false;
     }
     lua_Integer wheelchairs = 0;
@@ -87,29 +90,30 @@ static bool is_block(const struct near *n, const struct chart_row *row, uint32_t
     if (n->wheelchairs > 0 && wheelchairs != n->wheelchairs) {
         return false;
     }
-    /* n->worst is the worst kind of isolated free seat that the block may leave next to it.
-     * SINGLE_INSIDE is the worst kind of all, so it needs no check. */
+    /* Check whether the block would leave an isolated free seat next to it. The values of enum
+     * single run from harmless to worst, and n->worst is the highest value allowed. SINGLE_INSIDE
+     * allows everything, so the check is skipped. */
     return n->worst == SINGLE_INSIDE ||
            single_left_by_block(n->ev->chart, row, seat, seat + n->count, is_open, n) <= n->worst;
 }
 
 /* Collects the acceptable blocks of adjacent free seats in the row `row_number`, starting with
- * those closest to the position `at` in that row. */
-static void search_row(struct near *n, uint32_t row_number, uint32_t at)
+ * those closest to `position`, a seat's offset from the start of the row. */
+static void search_row(struct near *n, uint32_t row_number, uint32_t position)
 {
     struct chart_row row = chart_row(n->ev->chart, row_number);
     if (n->one_section && row.section != n->section) {
         return;
     }
-    at = at < row.count ? at : row.count - 1;
+    position = position < row.count ? position : row.count - 1;
     for (uint32_t distance = 0; distance < row.count && n->found < n->results_max; distance++) {
-        uint32_t after = at + distance;
-        if (after < row.count && is_block(n, &row, row.first + after)) {
-            n->first[n->found++] = row.first + after;
+        uint32_t later_position = position + distance;
+        if (later_position < row.count && is_block(n, &row, row.first + later_position)) {
+            n->first[n->found++] = row.first + later_position;
         }
-        if (distance > 0 && distance <= at && n->found < n->results_max &&
-            is_block(n, &row, row.first + at - distance)) {
-            n->first[n->found++] = row.first + at - distance;
+        if (distance > 0 && distance <= position && n->found < n->results_max &&
+            is_block(n, &row, row.first + position - distance)) {
+            n->first[n->found++] = row.first + position - distance;
         }
     }
     n->examined += row.count;
@@ -154,7 +158,8 @@ static enum single check_singles(lua_State *L)
 }
 
 /* Reads the options of tx:near at stack index `index`. A number instead of a table sets the maximum
- * number of results. May push values that keep n->leaves alive. */
+ * number of results. May push Lua values that own the memory of n->leaves, so the caller must leave
+ * them on the stack. */
 static void read_options(lua_State *L, int index, struct near *n)
 {
     enum {
@@ -176,7 +181,9 @@ static void read_options(lua_State *L, int index, struct near *n)
         return;
     }
     luaL_checktype(L, index, LUA_TTABLE);
-    lua_settop(L, index + 1); /* Reserve stack slot index + 1 for the option `leaves`. */
+    /* The loop copies the option `leaves` to this stack slot, and it is parsed afterwards. */
+    int leaves_slot = index + 1;
+    lua_settop(L, leaves_slot);
     lua_pushnil(L);
     for (int i; (i = vm_fields_next(L, index, names, "tx:near")) >= 0; lua_pop(L, 1)) {
         switch (i) {
@@ -187,11 +194,11 @@ static void read_options(lua_State *L, int index, struct near *n)
         case OPTION_ANY: n->any = lua_toboolean(L, -1); break;
         case OPTION_WHEELCHAIRS: n->wheelchairs = vm_check_integer(L, -1, "wheelchairs"); break;
         case OPTION_LEAVES:
-        default: lua_copy(L, -1, index + 1); break;
+        default: lua_copy(L, -1, leaves_slot); break;
         }
     }
-    if (lua_type(L, index + 1) == LUA_TTABLE && lua_rawlen(L, index + 1) > 0) {
-        n->leaves = places_read(L, index + 1, n->ev);
+    if (lua_type(L, leaves_slot) == LUA_TTABLE && lua_rawlen(L, leaves_slot) > 0) {
+        n->leaves = places_read(L, leaves_slot, n->ev);
     }
 }
 
@@ -222,18 +229,19 @@ static void consider_area(struct near_areas *n, uint32_t number)
     }
 }
 
-/* Searches outwards from the requested area in chart order, because areas have no coordinates.
- * Returns the number of areas examined. */
-static uint32_t search_areas(struct near_areas *n, uint32_t wanted)
+/* Searches the standing areas around the area number `origin`, closest first. Areas have no
+ * coordinates, so their distance is the difference between their numbers. Returns how many areas
+ * were examined. */
+static uint32_t search_areas(struct near_areas *n, uint32_t origin)
 {
     uint32_t areas = chart_areas(n->ev->chart), examined = 0;
     for (uint32_t distance = 1; distance < areas && examined < NEAR_SEATS_MAX; distance++) {
-        if (distance <= wanted) {
-            consider_area(n, wanted - distance);
+        if (distance <= origin) {
+            consider_area(n, origin - distance);
             examined++;
         }
-        if (wanted + distance < areas) {
-            consider_area(n, wanted + distance);
+        if (origin + distance < areas) {
+            consider_area(n, origin + distance);
             examined++;
         }
         if (n->same_count == n->results_max) {
@@ -267,7 +275,8 @@ static int near_areas(lua_State *L, const struct object *area)
 }
 
 /* tx:near(seat, count[, options]) returns a list of blocks of `count` adjacent free seats that are
- * close to `seat`. Each block is a list of seats. */
+ * close to `seat`. Each block is a list of seats. If `seat` is a standing area, the result is a
+ * list of other areas instead (see near_areas()). */
 int tx_near(lua_State *L)
 {
     uint32_t event, seat;

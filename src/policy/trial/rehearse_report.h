@@ -1,5 +1,5 @@
-/* Summarizes and compares the recorded and rehearsed outcomes of requests, and reports the totals.
- */
+/* Builds the report of a rehearsal, which replays past requests under a candidate policy. The
+ * report compares each request's original outcome with its outcome in the replay. */
 #ifndef USHER_POLICY_REHEARSE_REPORT_H
 #define USHER_POLICY_REHEARSE_REPORT_H
 
@@ -25,9 +25,9 @@ struct outcome {
 struct order_totals {
     uint64_t order; /* A hash of the order's ID. */
     int64_t seats, price;
-    /* True if `seats` and `price` have already been added to the request's outcome in full, because
-     * the transaction created or confirmed the order. If false, only their changes have been
-     * added. */
+    /* True if the transaction created or confirmed the order. The request's outcome then includes
+     * all of the order's seats and its whole price. Otherwise the outcome includes only the amounts
+     * by which the transaction changed them. */
     bool counted;
 };
 
@@ -41,9 +41,9 @@ struct outcome_reader {
 };
 void outcome_reader_free(struct outcome_reader *o);
 
-/* Adds the seats, money and hold expiry time of one transaction's encoded effects to the outcome
- * `out`. o->s must be the state before the transaction. Order IDs are random, so they are
- * ignored. */
+/* Decodes `effects`, the state changes that one transaction recorded in the log, and adds their
+ * seats, money and hold expiry time to `out`. The store o->s must be in the state from before that
+ * transaction. The outcome does not depend on order IDs, which are random. */
 void outcome_add(struct outcome_reader *o, struct span effects, struct outcome *out);
 
 /* Records a rejection in `out`. `message` must point to ERROR_MESSAGE_BYTES bytes. */
@@ -61,11 +61,12 @@ struct rule_tally {
     struct tally t;
 };
 
-/* The totals of a rehearsal. Zero it before use, and free it with report_free(). */
+/* The totals from replaying past requests under a candidate policy. Zero the struct before use, and
+ * free it with report_free(). */
 struct report {
     uint64_t requests, same, first_index, first_ms, last_index, last_ms;
     /* The number of requests that were not replayed, because the state that they saw could not be
-     * rebuilt. The report's caller updates this count. */
+     * rebuilt. rehearse.c increments this field directly. */
     uint64_t not_rebuilt;
     /* The number of requests for which the candidate policy raised an internal error. */
     uint64_t failed;
@@ -78,8 +79,8 @@ struct report {
 };
 void report_free(struct report *r);
 
-/* Adds one request with its recorded outcome `was` and its rehearsed outcome `now`. `argv` is the
- * encoded argument list. */
+/* Adds one request to the report. `was` is its original outcome, and `now` is its outcome under the
+ * candidate policy. `argv` is its encoded argument list. */
 void report_decision(struct report *r, struct span argv, uint64_t time_ms, uint64_t index,
                      const struct outcome *was, const struct outcome *now);
 

@@ -1,7 +1,7 @@
 /* Implements tx:enqueue, and the methods with which the built-in commands manage jobs.
  *
- * The leader's decisions are made here: the limits, deduplication and the retry schedule. The store
- * only records them (store/jobs.h). */
+ * This code runs on the leader. It enforces the limits, detects duplicate jobs and schedules
+ * retries. The store only records the resulting changes (store/jobs.h). */
 #include <lauxlib.h>
 #include <string.h>
 
@@ -17,6 +17,9 @@
 /* The number of instructions that are counted against the script's budget for each job that is
  * listed or changed. */
 #define INSTRUCTIONS_PER_JOB 100
+
+/* An error message quotes at most this many bytes of an invalid name or ID. */
+#define QUOTED_BYTES_MAX 80
 
 /* Returns the store. Rejects the request if some node runs a version that is too old to support
  * jobs. */
@@ -35,7 +38,7 @@ static void check_name(lua_State *L, struct span name)
         vm_rejectf(
             L, ERR_BADARG,
             "'%.*s' is not a valid name for jobs: use 1 to %d letters, digits, '_', '-' or '.'",
-            SPAN_ARG(text_beginning(name, 80)), JOB_NAME_BYTES_MAX);
+            SPAN_ARG(text_beginning(name, QUOTED_BYTES_MAX)), JOB_NAME_BYTES_MAX);
     }
 }
 
@@ -138,7 +141,7 @@ static uint32_t next_sequence(struct policy *p)
 {
     if (p->jobs.index != store_index(p->store)) {
         p->jobs.index = store_index(p->store);
-        /* 31 bits leave room to count up. */
+        /* Keep 31 of the 64 random bits, so that the 32-bit counter starts far from overflowing. */
         p->jobs.sequence = (uint32_t)(random_u64(&p->random) >> 33);
     }
     return p->jobs.sequence++;
@@ -169,6 +172,7 @@ static int enqueue(lua_State *L, const struct job_queue *q)
     check_limits(L, q, p->scratch.len + o.key.len);
     char id[JOB_ID_BYTES];
     job_id_make(o.due_ms, store_index(s), next_sequence(p), id);
+    /* Write the job to the store. See enum job_action for the meaning of the generic fields. */
     const struct effect f = { .kind = EFFECT_JOB,
                               .code = JOB_ADD,
                               .id = { id, sizeof id },
@@ -208,7 +212,8 @@ static struct job_queue check_queue(lua_State *L, bool allow_groups)
         q.name = span_make(slash + 1, q.owner.len - owner_len - 1);
         q.owner.len = owner_len;
     }
-    /* Validate each part, unless it may be left out and was left out. */
+    /* Validate the owner and the name. With `allow_groups`, a string without a slash has no name to
+     * validate, and the empty string has no owner either. */
     if (!allow_groups || slash != NULL || q.owner.len > 0) {
         check_name(L, q.owner);
     }
@@ -225,7 +230,8 @@ static enum job_state check_state(lua_State *L, int index)
     return (enum job_state)luaL_checkoption(L, index, NULL, names);
 }
 
-/* Decodes the JSON text in the VM's scratch buffer and pushes the value. [-0, +1] */
+/* Decodes the JSON text in the VM's scratch buffer and pushes the value. Returns 1, the number of
+ * Lua results. [-0, +1] */
 static int push_scratch(lua_State *L)
 {
     const struct buf *text = &vm_of(L)->scratch;
@@ -277,7 +283,8 @@ static int tx_job_list(lua_State *L)
     lua_Integer limit = vm_check_integer(L, 5, "the limit");
     struct buf *text = &vm_of(L)->scratch;
     if (job.id.len > 0 && !job_id_valid(job.id)) {
-        vm_rejectf(L, ERR_BADARG, "'%.*s' is not a job ID", SPAN_ARG(text_beginning(job.id, 80)));
+        vm_rejectf(L, ERR_BADARG, "'%.*s' is not a job ID",
+                   SPAN_ARG(text_beginning(job.id, QUOTED_BYTES_MAX)));
     }
     buf_clear(text);
     buf_put_u8(text, '[');
@@ -300,11 +307,12 @@ static int tx_job_change(lua_State *L)
     enum job_action action = actions[luaL_checkoption(L, 3, NULL, names)];
     bool acts_on_queues = action == JOB_PAUSE || action == JOB_RESUME;
     const struct job_queue q = check_queue(L, acts_on_queues);
+    /* `f` describes the change to the store. See enum job_action for the meaning of its fields. */
     struct effect f = { .kind = EFFECT_JOB, .code = (int)action, .id2 = q.owner, .id3 = q.name };
     (void)store_with_jobs(L); /* Raises an error if the cluster does not support jobs yet. */
-    if (!acts_on_queues && lua_isnone(L, 5)) { /* The argument is a job ID. */
+    if (!acts_on_queues && lua_isnone(L, 5)) { /* Called as tx:job_change(queue, action, id). */
         f.id = vm_check_span(L, 4, "the job's ID");
-    } else if (!acts_on_queues) { /* The arguments are a state and a number of jobs. */
+    } else if (!acts_on_queues) { /* Called as tx:job_change(queue, action, state, count). */
         lua_Integer count = vm_check_integer(L, 5, "the number of jobs");
         luaL_argcheck(L, count >= 0 && count <= JOBS_PER_OWNER_MAX, 5, "out of range");
         sandbox_charge(L, (uint64_t)count * INSTRUCTIONS_PER_JOB);
@@ -325,7 +333,8 @@ static int tx_job_fail(lua_State *L)
     struct job job;
     f.id = vm_check_span(L, 3, "the job's ID");
     f.text = text_beginning(vm_check_span(L, 4, "the message"), JOB_ERROR_BYTES_MAX);
-    /* Set the time of the retry. Without one, the job is not tried again. */
+    /* Schedule a retry unless argument 5, `last`, is true. If f.until_ms stays 0, the job is not
+     * tried again. */
     if (!lua_toboolean(L, 5) && jobs_find(vm_store(L), &q, f.id, &job)) {
         f.until_ms = p->now_ms + backoff_ms(job.failures + 1, (uint32_t)random_u64(&p->random));
     }

@@ -31,7 +31,7 @@ struct span vm_check_json(lua_State *L, int index, const char *what);
  *
  *     lua_pushnil(L);
  *     for (int i; (i = vm_fields_next(L, table, names, what)) >= 0; lua_pop(L, 1)) {
- *         the value is on top of the stack
+ *         // The value of the field names[i] is on top of the stack.
  *     } */
 int vm_fields_next(lua_State *L, int table, const char *const *names, const char *what);
 

@@ -54,13 +54,14 @@ static bool has_file(const struct files *f, const char *name)
     return false;
 }
 
-static bool ends_with(const char *name, const char *end)
+static bool ends_with(const char *name, const char *suffix)
 {
-    size_t a = strlen(name), b = strlen(end);
-    return a >= b && strcmp(name + a - b, end) == 0;
+    size_t name_len = strlen(name), suffix_len = strlen(suffix);
+    return name_len >= suffix_len && strcmp(name + name_len - suffix_len, suffix) == 0;
 }
 
-/* Reads a file unchanged. It stops once the file exceeds the size limit of a bundle. */
+/* Appends a file's bytes to `out` unchanged. If the file exceeds the size limit of a bundle,
+ * reading stops early without an error, and make_bundle() rejects the bundle later. */
 static int read_bytes(const char *path, struct buf *out, struct error *e)
 {
     char block[4096];
@@ -70,9 +71,8 @@ static int read_bytes(const char *path, struct buf *out, struct error *e)
            (n = fread(block, 1, sizeof block, in)) > 0) {
         buf_put(out, block, n);
     }
-    int rc = in == NULL || ferror(in) || out->failed
-                 ? error_set(e, ERR_BADARG, "cannot read %s: %s", path, strerror(errno))
-                 : 0;
+    bool failed = in == NULL || ferror(in) || out->failed;
+    int rc = failed ? error_set(e, ERR_BADARG, "cannot read %s: %s", path, strerror(errno)) : 0;
     if (in != NULL) {
         (void)fclose(in);
     }
@@ -89,18 +89,19 @@ static int add_file(struct files *f, const char *path, const char *name, struct 
         return ERR_BADARG;
     }
     f->list = mem_must_realloc(f->list, (f->count + 1) * sizeof *f->list);
-    struct bundle_file *one = &f->list[f->count];
-    one->name = mem_strndup(name, strlen(name));
-    buf_init(&one->text);
-    if (one->name == NULL) {
+    struct bundle_file *file = &f->list[f->count];
+    file->name = mem_strndup(name, strlen(name));
+    buf_init(&file->text);
+    if (file->name == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
     f->count++;
-    /* Lua files are read as text, and other files byte for byte. */
+    /* Lua files are read as text, but may contain bytes that are not UTF-8 (TEXT_KEEP_LEGACY).
+     * Other files are read byte for byte. */
     if (!ends_with(name, ".lua")) {
-        return read_bytes(path, &one->text, e);
+        return read_bytes(path, &file->text, e);
     }
-    return text_read(fopen(path, "re"), path, TEXT_KEEP_LEGACY, &one->text, e);
+    return text_read(fopen(path, "re"), path, TEXT_KEEP_LEGACY, &file->text, e);
 }
 
 /* ---- Reading a folder ------------------------------------------------------------------------ */
@@ -119,7 +120,9 @@ static bool is_bundled(const struct files *f, const char *name)
            (strcmp(f->kind, "plugin") == 0 && strncmp(name, "page/", 5) == 0);
 }
 
-/* Adds the files under root/prefix, recursively. `prefix` is "" or ends with a slash. */
+/* Adds the files under root/prefix, recursively. `prefix` is "" or ends with a slash, and `depth`
+ * is its nesting level. Subfolders that are nested deeper than DEPTH_MAX, or whose names are too
+ * long, are skipped. */
 static int add_folder(struct files *f, const char *prefix, int depth, struct error *e)
 {
     char folder[4096], path[4096], name[1024];
@@ -140,10 +143,10 @@ static int add_folder(struct files *f, const char *prefix, int depth, struct err
         if (code != 0 || len < 0 || (size_t)len >= sizeof path || stat(path, &s) != 0) {
             continue;
         }
-        if (S_ISDIR(s.st_mode) && depth < DEPTH_MAX && strlen(name) + 2 < sizeof name) {
-            char below[1026];
-            (void)snprintf(below, sizeof below, "%s/", name);
-            code = add_folder(f, below, depth + 1, e);
+        if (S_ISDIR(s.st_mode) && depth < DEPTH_MAX && strlen(name) + sizeof "/" < sizeof name) {
+            char subfolder[1026];
+            (void)snprintf(subfolder, sizeof subfolder, "%s/", name);
+            code = add_folder(f, subfolder, depth + 1, e);
         } else if (S_ISREG(s.st_mode) && is_bundled(f, name)) {
             code = add_file(f, path, name, e);
         }
@@ -193,7 +196,7 @@ static int add_module(struct files *f, const char *module, size_t len, struct er
     struct stat s;
     /* Skip invalid names, and the built-in modules, whose names start with "usher.". */
     if (module == NULL || len == 0 || len + sizeof "/init.lua" > sizeof name ||
-        (len > 6 && memcmp(module, "usher.", 6) == 0)) {
+        (len > strlen("usher.") && memcmp(module, "usher.", strlen("usher.")) == 0)) {
         return 0;
     }
     for (size_t i = 0; i < len; i++) {
@@ -205,8 +208,8 @@ static int add_module(struct files *f, const char *module, size_t len, struct er
         }
     }
     /* The module a.b is either a/b.lua or a/b/init.lua. */
-    for (const char *const *suffix = (const char *const[]){ ".lua", "/init.lua", NULL }; *suffix;
-         suffix++) {
+    const char *const suffixes[] = { ".lua", "/init.lua", NULL };
+    for (const char *const *suffix = suffixes; *suffix; suffix++) {
         memcpy(name + len, *suffix, strlen(*suffix) + 1);
         int n = snprintf(path, sizeof path, "%s/%s", f->root, name);
         if (n > 0 && (size_t)n < sizeof path && stat(path, &s) == 0 && S_ISREG(s.st_mode)) {
@@ -224,9 +227,9 @@ static int add_required(struct files *f, struct span text, struct error *e)
     const char *end = text.len > 0 ? at + text.len : at;
     while (code == 0 && at != NULL && at < end) {
         const char *name = NULL;
-        at = memmem(at, (size_t)(end - at), "require", 7);
+        at = memmem(at, (size_t)(end - at), "require", strlen("require"));
         if (at != NULL) {
-            at += 7;
+            at += strlen("require");
             /* required_name() sets `name`, so it must run before the arguments of add_module() are
              * evaluated. */
             size_t len = required_name(at, end, &name);
@@ -291,13 +294,16 @@ static bool read_compiled_in(const char *path, struct buf *bundle)
     }
     memcpy(folder, path, len);
     folder[len] = 0;
-    const struct embed_file *first = embed_find_folder(folder, &prefix_len), *f = first;
-    /* The folder must be a subfolder of "policy/", a prefix of 7 bytes. */
-    if (first == NULL || strncmp(first->name, "policy/", 7) != 0 || prefix_len <= 7) {
+    const struct embed_file *first = embed_find_folder(folder, &prefix_len);
+    /* Accept only a subfolder of "policy/". `first` is the folder's first file, and the first
+     * `prefix_len` bytes of its name are the folder's path. */
+    if (first == NULL || strncmp(first->name, "policy/", strlen("policy/")) != 0 ||
+        prefix_len <= strlen("policy/")) {
         return false;
     }
     policy_bundle_begin(bundle);
-    for (; f->name != NULL && strncmp(f->name, first->name, prefix_len) == 0; f++) {
+    for (const struct embed_file *f = first;
+         f->name != NULL && strncmp(f->name, first->name, prefix_len) == 0; f++) {
         char name[256];
         (void)snprintf(name, sizeof name, "%s.lua", f->name + prefix_len);
         policy_bundle_add(bundle, span_of(name), span_make(f->text, f->len));
@@ -334,7 +340,7 @@ int policy_files_read(const char *path, struct buf *bundle, struct error *e)
 }
 
 /* Reads into `bundle` the modules in a script's folder that the script loads with `require`,
- * directly or indirectly. */
+ * directly or indirectly. `path` is the script's file name, and `text` is its source code. */
 int script_modules_read(const char *path, struct span text, struct buf *bundle, struct error *e)
 {
     const char *slash = strrchr(path, '/');

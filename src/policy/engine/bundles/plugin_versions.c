@@ -12,7 +12,7 @@
 #include "policy/rules/rules.h"
 #include "policy/vm/vm_values.h"
 
-/* Rejects the request unless the cluster's feature level supports plugins. */
+/* Rejects the request unless every node runs a version that supports plugins. */
 static void check_feature_level(lua_State *L)
 {
     uint32_t level = store_feature_level(vm_store(L));
@@ -34,6 +34,7 @@ static int tx_plugin_inspect(lua_State *L)
     check_feature_level(L);
     const struct sandbox *sb = sandbox_of(L);
     lua_settop(L, 2);
+    /* To measure the plugin's memory, compare the usage before and after loading it. */
     (void)lua_gc(L, LUA_GCCOLLECT);
     size_t before = sb->memory_bytes;
     plugins_push_function(L, "inspect");
@@ -42,20 +43,24 @@ static int tx_plugin_inspect(lua_State *L)
     if (status == LUA_ERRMEM) {
         vm_rejectf(L, ERR_BADARG, "the plugin ran out of memory while loading");
     } else if (status != LUA_OK) {
-        if (lua_istable(L, -1)) { /* The plugin has called deny{} while loading. */
+        if (lua_istable(L, -1)) {
+            /* The error is a rejection table, as raised by deny{}. Report its message. */
             lua_pushliteral(L, "message");
             lua_rawget(L, -2);
         }
         vm_rejectf(L, ERR_BADARG, "the plugin does not load: %s", sandbox_tostring(L, -1, NULL));
     }
-    /* The plugin's definition is on the Lua stack, so this garbage collection keeps it. */
+    /* Collect the garbage from loading, so that it is not measured. The plugin itself survives,
+     * because inspect() returned its definition, which is still on the Lua stack. */
     (void)lua_gc(L, LUA_GCCOLLECT);
     size_t plugin_bytes = sb->memory_bytes > before ? sb->memory_bytes - before : 0;
     if (plugin_bytes > PLUGIN_LOADED_BYTES_MAX) {
         vm_rejectf(L, ERR_BADARG, "the loaded plugin uses %zu MiB, but the limit is %u MiB",
                    plugin_bytes >> 20, PLUGIN_LOADED_BYTES_MAX >> 20);
     }
-    lua_settop(L, 3); /* Return only the first result of inspect(), the manifest. */
+    /* inspect() left the manifest at stack index 3 and the definition at 4. Return only the
+     * manifest. */
+    lua_settop(L, 3);
     return 1;
 }
 
@@ -111,8 +116,8 @@ static int tx_plugin_changed(lua_State *L)
     check_feature_level(L);
     /* Hash the plugin's record, or just its name if it was removed. */
     (void)plugin_record(s, name, &record);
-    /* The number is limited to 52 bits, so that a JSON parser can store it exactly in a double. It
-     * is never 0. */
+    /* Drop 12 of the hash's 64 bits, so that a JSON parser can store the generation exactly in a
+     * double. Add 1, because 0 means that no plugin was ever installed. */
     uint64_t generation = (hash64_seed(record.data, record.len, plugins_generation(s)) >> 12) + 1;
     char text[24];
     (void)snprintf(text, sizeof text, "%llu", (unsigned long long)generation);

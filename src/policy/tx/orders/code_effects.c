@@ -24,8 +24,10 @@
  */
 static bool has_codes(const struct policy *p)
 {
-    for (size_t i = 0; p->call != NULL && !p->serves_waiting_list && i < p->call->values_count;
-         i++) {
+    if (p->call == NULL || p->serves_waiting_list) {
+        return false;
+    }
+    for (size_t i = 0; i < p->call->values_count; i++) {
         if (call_value_is_code(&p->call->values[i])) {
             return true;
         }
@@ -38,7 +40,9 @@ static bool has_codes(const struct policy *p)
 static void push_applied(lua_State *L)
 {
     struct policy *p = vm_of(L);
-    if (p->code_effects.epoch != p->epoch) { /* First use in this call. */
+    if (p->code_effects.epoch != p->epoch) {
+        /* p->epoch identifies the current call. The stored set is from an earlier call, so start a
+         * new one. */
         lua_newtable(L);
         lua_rawsetp(L, LUA_REGISTRYINDEX, &p->code_effects.applied);
         p->code_effects.epoch = p->epoch;
@@ -67,9 +71,9 @@ void code_effects_hide(lua_State *L)
     if (code_effects_hiding(vm_of(L)) != HIDE_LISTED_CODES) {
         return;
     }
-    int codes = lua_gettop(L);
+    int codes = lua_gettop(L), hidden = codes + 1;
     lua_rawgetp(L, LUA_REGISTRYINDEX, &effects->hidden);
-    for (lua_pushnil(L); lua_next(L, codes + 1) != 0; lua_pop(L, 1)) {
+    for (lua_pushnil(L); lua_next(L, hidden) != 0; lua_pop(L, 1)) {
         set_member(L, codes, vm_to_span(L, -2), false);
     }
     lua_settop(L, codes);
@@ -106,11 +110,13 @@ static int64_t quote_total(const struct quote *q)
  * Returns the total price, or OUTCOME_REJECTED if a rule rejects it. */
 static int trial_entry(lua_State *L)
 {
-    struct ask ask = *(const struct ask *)lua_touserdata(L, 1);
-    ask.order = ask.order != 0 ? 3 : 0; /* In this call, the order is at stack index 3. */
-    if (lua_toboolean(L, 2)) {
+    enum { ASK_INDEX = 1, RUN_RULES_INDEX, ORDER_INDEX }; /* Stack indexes. */
+    struct ask ask = *(const struct ask *)lua_touserdata(L, ASK_INDEX);
+    /* ask.order is an index into the caller's stack frame, so translate it to this frame. */
+    ask.order = ask.order != 0 ? ORDER_INDEX : 0;
+    if (lua_toboolean(L, RUN_RULES_INDEX)) {
         rules_push_ask(L, &ask);
-        rules_try(L, -1, false);
+        rules_try(L, -1, false); /* Pushes the rejection, or nil. */
         if (!lua_isnil(L, -1)) {
             lua_pushinteger(L, OUTCOME_REJECTED);
             return 1;
@@ -120,7 +126,8 @@ static int trial_entry(lua_State *L)
     struct places priced = *ask.seats;
     priced.place = places_new(L, priced.count)->place;
     memcpy(priced.place, ask.seats->place, priced.count * sizeof *priced.place);
-    if (ask.verb == VERB_CONFIRM) { /* A hold is priced like a new sale. */
+    if (ask.verb == VERB_CONFIRM) {
+        /* A confirmation has no price of its own, so price its seats as a new sale. */
         ask.verb = VERB_TAKE;
         ask.gains = ask.seats;
     }
@@ -148,19 +155,25 @@ static int64_t run_trial(lua_State *L, const struct ask *ask, bool rules)
     lua_pushcfunction(L, trial_entry);
     lua_pushlightuserdata(L, &copy);
     lua_pushboolean(L, rules);
-    /* Pass the order. If there is none yet, any value serves as a placeholder. */
+    /* The third argument is the order. If there is no order yet, trial_entry() ignores that
+     * argument, so just duplicate the top of the stack. */
     lua_pushvalue(L, ask->order != 0 ? ask->order : -1);
     p->code_effects.hiding = HIDE_LISTED_CODES;
     int status = sandbox_pcall(L, 3, TRIAL_BUDGET_PERCENT);
     p->code_effects.hiding = HIDE_NO_CODES;
-    int64_t outcome = status == LUA_OK     ? lua_tointeger(L, -1)
-                      : lua_istable(L, -1) ? OUTCOME_REJECTED
-                                           : OUTCOME_UNKNOWN;
+    int64_t outcome = OUTCOME_UNKNOWN;
+    if (status == LUA_OK) {
+        outcome = lua_tointeger(L, -1);
+    } else if (lua_istable(L, -1)) { /* A rejection is raised as a table. */
+        outcome = OUTCOME_REJECTED;
+    }
     lua_settop(L, top);
     return outcome;
 }
 
-/* Determines which of the request's discount and presale codes change the request's outcome. */
+/* Determines which of the request's discount and presale codes change the request's outcome, and
+ * adds them to the call's set of applied codes. The outcome is the total price, and also whether
+ * the rules accept the request if `rules` is true. */
 void code_effects_find(lua_State *L, const struct ask *ask, bool rules)
 {
     const struct policy *p = vm_of(L);
@@ -172,7 +185,7 @@ void code_effects_find(lua_State *L, const struct ask *ask, bool rules)
     lua_newtable(L);
     lua_pushvalue(L, hidden);
     lua_rawsetp(L, LUA_REGISTRYINDEX, &p->code_effects.hidden);
-    int64_t actual = run_trial(L, ask, rules);
+    int64_t with_all_codes = run_trial(L, ask, rules);
     /* Test each code by evaluating the request without it. If the result does not change, the code
      * is also left out when the remaining codes are tested. That way, if two codes unlock the same
      * presale, exactly one of them is reported as applied. */
@@ -182,7 +195,7 @@ void code_effects_find(lua_State *L, const struct ask *ask, bool rules)
             continue;
         }
         set_member(L, hidden, v->text, true);
-        if (actual == OUTCOME_UNKNOWN || run_trial(L, ask, rules) != actual) {
+        if (with_all_codes == OUTCOME_UNKNOWN || run_trial(L, ask, rules) != with_all_codes) {
             set_member(L, hidden, v->text, false);
             set_member(L, applied, v->text, true);
         }
@@ -192,17 +205,19 @@ void code_effects_find(lua_State *L, const struct ask *ask, bool rules)
 
 /* ---- Codes given with a confirmation --------------------------------------------------------- */
 
-/* Calls party_quote() for use with pcall. Stack index 1 is the order, and the indexes 2 and 3 point
- * to the places and the output. Returns the userdata that owns the quoted places. */
+/* Wraps party_quote() so that it can be called with lua_pcall(). The Lua arguments are the order, a
+ * pointer to the places to price, and a pointer to the struct quote to fill. Returns the userdata
+ * that owns the priced places. */
 static int quote_entry(lua_State *L)
 {
     party_quote(L, 1, lua_touserdata(L, 2), lua_touserdata(L, 3));
-    lua_pop(L, 1); /* Drop the policy's rejection, or nil. */
+    lua_pop(L, 1); /* Discard party_quote()'s second result, which is a rejection or nil. */
     return 1;
 }
 
 /* Computes in `out` what `seats` would cost for the order at stack index `order` with only the
- * codes that are stored in the order, ignoring those of the current request. [-0, +1] */
+ * codes that are stored in the order, ignoring those of the current request. Pushes the userdata
+ * that owns out->places. [-0, +1] */
 static void quote_without_new_codes(lua_State *L, int order, struct places *seats,
                                     struct quote *out)
 {
@@ -212,6 +227,7 @@ static void quote_without_new_codes(lua_State *L, int order, struct places *seat
     lua_pushlightuserdata(L, seats);
     lua_pushlightuserdata(L, out);
     p->code_effects.hiding = HIDE_REQUEST_CODES;
+    /* Catch any error, so that `hiding` is reset before the error is raised again. */
     int status = lua_pcall(L, 3, 1, 0);
     p->code_effects.hiding = HIDE_NO_CODES;
     if (status != LUA_OK) {
@@ -219,15 +235,16 @@ static void quote_without_new_codes(lua_State *L, int order, struct places *seat
     }
 }
 
-/* Applies the request's discount codes to the price of the hold `id`. If the price changes, the
- * "reseat" hooks run, because a policy counts in them how often a code was used. A policy checks
- * codes in its "reseat" rules, which run only if the last parameter is true. [-0, +n] */
+/* Applies the request's discount codes to the price of the hold `id`. A changed price is treated
+ * like a move to other seats, because a policy checks codes in its "reseat" rules and counts their
+ * uses in its "reseat" hooks. The rules are skipped if `rules` is false. [-0, +n] */
 static void reprice_hold(lua_State *L, struct span id, struct ask *ask, struct places *seats,
                          bool rules)
 {
     struct quote before, after;
     quote_without_new_codes(L, ask->order, seats, &before);
-    if (before.places == NULL) { /* The policy gives no price to compare with. */
+    if (before.places == NULL) {
+        /* Without the new codes, the policy gives no price, so there is nothing to compare. */
         return;
     }
     party_quote(L, ask->order, seats, &after);
@@ -240,11 +257,13 @@ static void reprice_hold(lua_State *L, struct span id, struct ask *ask, struct p
     }
     if (rules) {
         ask->verb = VERB_RESEAT;
-        ask->after = NULL;
+        ask->after = NULL; /* A reseat does not change the order's status. */
         rules_push_ask(L, ask);
         rules_enforce(L, -1);
     }
-    party_reprice(L, id, &before, &after, price_adjustment(L, object_order(L, ask->order)), false);
+    const bool reject_if_too_low = false; /* Raise the total to lowest_price() instead. */
+    party_reprice(L, id, &before, &after, price_adjustment(L, object_order(L, ask->order)),
+                  reject_if_too_low);
     field_save(L, id, ORDER_CODES, codes_encode(L, vm_order(L, id)));
     hooks_run(L, HOOK_RESEAT, ask->order, NULL, 0);
 }
@@ -261,11 +280,12 @@ void code_effects_confirm(lua_State *L, struct span id, struct span metadata, bo
     int top = lua_gettop(L);
     object_push_order(L, id);
     struct places *seats = places_of_order(L, o);
+    /* Describe the request for the policy. A confirmation adds no seats, so `gains` is empty. */
     struct ask ask = { .verb = VERB_CONFIRM,
                        .after = "booked",
                        .customer = order_customer(o),
                        .metadata = metadata.len > 0 ? metadata : order_metadata(o),
-                       .order = top + 1,
+                       .order = top + 1, /* The stack index of the order pushed above. */
                        .seats = seats,
                        .gains = places_new(L, 0) };
     code_effects_find(L, &ask, rules);

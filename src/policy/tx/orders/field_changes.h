@@ -1,8 +1,9 @@
 /* Changes the optional fields of orders (store/order_fields.h).
  *
- * From feature level 3 on, the fields are stored in the order itself ("typed fields"), and an older
- * order is converted first. Below that level, they are stored as JSON under a separate key (the
- * order's "note"), and fields that a note cannot hold are rejected.
+ * The storage format depends on the cluster's feature level, which rises once all nodes are
+ * upgraded. Below level 3, the fields are stored as JSON under a separate key (the order's "note"),
+ * and fields that a note cannot hold are rejected. From level 3 on, they are stored in the order
+ * itself ("typed fields"). An order that still has a note is then converted before it is changed.
  *
  * All of these functions may raise rejections. A span that they receive may point into the VM's
  * scratch buffer. */
@@ -13,7 +14,8 @@
 #include "policy/objects/places.h"
 #include "store/order_fields.h"
 
-/* Returns whether the cluster's feature level allows storing fields in the order itself. */
+/* Returns whether all nodes are new enough to store an order's optional fields in the order itself,
+ * instead of as JSON under a separate key. */
 static inline bool fields_are_typed(lua_State *L)
 {
     return store_feature_level(vm_store(L)) >= LEVEL_ORDERS_AND_PLUGINS;
@@ -33,20 +35,22 @@ struct sale_details {
     const struct charges *charges; /* NULL if the request was not priced. */
     const struct places *places;
 };
-/* Applies an EFFECT_TAKE or EFFECT_RESEAT, and stores the order's charges, the request's discount
- * codes and the custom data of the places. From feature level 3 on, these details are stored as
- * part of the same effect. [-0, +0] */
+/* Creates an order or moves it to other seats, by applying `f` (EFFECT_TAKE or EFFECT_RESEAT). Also
+ * stores the order's charges, the request's discount codes and the tickets' custom data. If
+ * fields_are_typed() is true, these details are stored as part of `f`. [-0, +0] */
 void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale);
 /* Preserves the custom JSON data of tickets when an order moves to other seats. Each place of
- * `after` that has no data gets the data of the corresponding place of `before`. [-0, +1] */
+ * `after` that has no data gets the data of the corresponding place of `before`. Pushes the
+ * userdata that owns the new array after->data, or nil if `before` has no data. [-0, +1] */
 void places_inherit_data(lua_State *L, struct places *after, const struct places *before);
 /* Applies an EFFECT_GIVE, and removes the previous customer's contact details from the metadata.
  * [-0, +0] */
 void give_apply(lua_State *L, const struct effect *f);
 
-/* Below feature level 3, an order's fields are stored as JSON under a separate key, and existing
- * policies may use that key. These functions emulate tx:get and tx:set on that key for an order
- * that now stores its fields itself. For any other key, they do nothing and return false. */
+/* These functions keep old policies working that access an order's fields with tx:get and tx:set.
+ * Before feature level 3, those fields were stored as JSON under a separate key. If `key` is such a
+ * key, and the fields are now in the order itself, the functions emulate the read or the write.
+ * Otherwise they do nothing and return false. */
 bool order_key_push(lua_State *L, struct span key); /* [-0, +1 or 0] */
 bool order_key_set(lua_State *L, struct span key, struct span json);
 

@@ -6,20 +6,21 @@
 #include "policy/tx/orders/order_changes.h"
 #include "policy/vm/vm_values.h"
 
-/* These limits bound the size of an order's `refunds` field, because a cancellation must never
- * fail. Seats beyond the limit are not listed, and refunds beyond the limit are merged into the
- * last refund. */
+/* These limits bound the size of an order's `refunds` field, because an oversized field would make
+ * a cancellation fail. A refund that would exceed SEATS_LISTED_MAX is stored without its list of
+ * seats. Refunds beyond REFUNDS_MAX are merged into the last refund. */
 #define SEATS_LISTED_MAX 100
 #define REFUNDS_MAX      200
 
-/* Saves a booked order's booking time explicitly, before the order changes. This is needed only
- * below feature level 3. At those levels, an order without a saved booking time uses the time of
- * its last change instead. */
+/* Saves a booked order's booking time before the order is changed. This is needed only in the old
+ * storage format (below feature level 3). In that format, the booking time defaults to the time of
+ * the order's last change, so another change would lose it. */
 void purchase_save_booking_time(lua_State *L, struct span id)
 {
     const struct order *o = store_order(vm_store(L), id);
-    /* There is nothing to save if the order's last change is at the current time, or if the booking
-     * time already differs from it, which means that it has been saved. */
+    /* The booking time defaults to o->changed_ms, so save it before that field is overwritten. This
+     * is unnecessary if changed_ms is already the current time. It is also unnecessary if the
+     * booking time differs from changed_ms, because it must then have been saved earlier. */
     if (o != NULL && o->status == ORDER_BOOKED && o->changed_ms != vm_of(L)->now_ms &&
         !fields_are_typed(L) && store_order_booked_ms(vm_store(L), o) == o->changed_ms) {
         fields_save(L, id, SPAN_EMPTY, o->changed_ms);
@@ -32,7 +33,9 @@ struct refundable purchase_value(lua_State *L, const struct order *o)
 {
     const struct store *s = vm_store(L);
     uint64_t booked_ms = o->status == ORDER_BOOKED ? store_order_booked_ms(s, o) : 0;
-    return (struct refundable){ booked_ms, o->price - order_refund(s, o), order_account(s, o) };
+    return (struct refundable){ .booked_ms = booked_ms,
+                                .kept = o->price - order_refund(s, o),
+                                .account = order_account(s, o) };
 }
 
 /* Pushes and returns the places as a JSON list of {event=, seat=, ...}. [-0, +1] */
@@ -75,11 +78,12 @@ static uint32_t count_seats(struct span list)
 }
 
 /* Appends an order's list of refunds to `out`: first the encoded refunds in `earlier`, and then the
- * new `refund`, whose number of places is `seats`. Two limits bound the size. If the refunds would
+ * new `refund`, which lists `listed_seats` seats. Two limits bound the size. If the refunds would
  * list more than SEATS_LISTED_MAX seats in total, the new refund lists no seats. If there would be
- * more than REFUNDS_MAX refunds, the new refund is merged with the last one. */
+ * more than REFUNDS_MAX refunds, the new refund is merged with the last one, and the merged refund
+ * lists no seats. */
 static void put_refunds(struct buf *out, struct span earlier, struct order_row *refund,
-                        uint32_t seats)
+                        uint32_t listed_seats)
 {
     struct order_row row;
     for (uint32_t n = 1; order_row_next(ORDER_REFUNDS, &earlier, &row); n++) {
@@ -88,11 +92,11 @@ static void put_refunds(struct buf *out, struct span earlier, struct order_row *
             refund->number[REFUND_KEPT] += row.number[REFUND_KEPT];
             refund->text[REFUND_SEATS] = SPAN_EMPTY;
         } else {
-            seats += count_seats(row.text[REFUND_SEATS]);
+            listed_seats += count_seats(row.text[REFUND_SEATS]);
             order_row_put(out, ORDER_REFUNDS, &row);
         }
     }
-    if (seats > SEATS_LISTED_MAX) {
+    if (listed_seats > SEATS_LISTED_MAX) {
         refund->text[REFUND_SEATS] = SPAN_EMPTY;
     }
     order_row_put(out, ORDER_REFUNDS, refund);
@@ -101,22 +105,24 @@ static void put_refunds(struct buf *out, struct span earlier, struct order_row *
 /* Computes the refund for a cancellation, appends it to the order's `refunds`, and returns the
  * change in the amount that the venue retains. `before` is the order's state before the
  * cancellation, and `removed` has the cancelled places, or is NULL for all. If `refund_fees` is
- * true, non-refundable fees are refunded too. `keep` is an extra amount to retain. */
+ * true, non-refundable fees are refunded too. `extra_fee` is an additional amount that the venue
+ * retains. */
 int64_t purchase_save_refund(lua_State *L, struct span id, const struct refundable *before,
-                             const struct places *removed, bool refund_fees, int64_t keep)
+                             const struct places *removed, bool refund_fees, int64_t extra_fee)
 {
     const struct order *o = store_order(vm_store(L), id);
-    /* `waived` is the amount of earlier cancellation fees that is now refunded too. `surplus` is
-     * the maximum refund. */
+    /* `waived` is the fees from earlier cancellations that the venue now gives up. `surplus` is how
+     * much more the customer has paid than they now owe, which is the most that can be refunded. */
     int64_t waived = refund_fees ? before->account.kept : 0;
     int64_t surplus = waived - order_balance(o, &before->account);
     if (before->booked_ms == 0 || surplus <= 0) { /* Not a booking, or nothing to refund. */
         return -waived;
     }
-    /* The venue retains the non-refundable charges of the cancelled places plus `keep`, but at most
-     * the surplus. */
-    int64_t kept = before->kept - (order_live(o) ? purchase_value(L, o).kept : 0);
-    kept = (refund_fees || kept < 0 ? 0 : kept) + keep;
+    /* Compute the amount that the venue retains. It starts as the non-refundable charges of the
+     * cancelled tickets, or as 0 if `refund_fees` is true. Then `extra_fee` is added, and the sum
+     * is capped at `surplus`. */
+    int64_t cancelled_charges = before->kept - (order_live(o) ? purchase_value(L, o).kept : 0);
+    int64_t kept = (refund_fees || cancelled_charges < 0 ? 0 : cancelled_charges) + extra_fee;
     kept = kept < surplus ? kept : surplus;
     int64_t refund = surplus - kept;
     int top = lua_gettop(L);

@@ -1,10 +1,10 @@
 /* Implements tx:take, tx:confirm and tx:reseat.
  *
- * A request first collects its places. If they are all free, the rules of every event involved
- * evaluate it and the price function prices it. Then the effect is applied, which the store may
- * still reject (TAKEN, EXPIRED and so on), and finally the hook runs. The default policy has rules,
- * prices and hooks only for events that belong to a production (a show with several dates), so no
- * Lua code runs here for other events.
+ * Each method first reads the requested places (seats or standing tickets). If they are all free,
+ * it runs the rules of every event involved, and then the price function. Next it applies the
+ * change to the store, which may still reject it (TAKEN, EXPIRED and so on). Finally it runs the
+ * policy's hooks. The default policy has rules, prices and hooks only for events that belong to a
+ * production (a show with several dates), so no Lua code runs here for other events.
  *
  * A taken seat is reported before any rule runs, because "B4 is booked" is more helpful than "B5
  * would be left as a single free seat". */
@@ -22,7 +22,8 @@
 #include "policy/tx/orders/order_changes.h"
 #include "policy/vm/vm_values.h"
 
-/* The stack indexes to which tx:take copies its options. `late` is an expired hold to confirm. */
+/* The stack indexes to which tx:take copies its options. SLOT_LATE is for the option `late`, an
+ * expired hold that the caller wants to confirm. */
 enum {
     SLOT_SEATS = 3,
     SLOT_EVENT,
@@ -75,7 +76,7 @@ static void evaluate_and_price(lua_State *L, struct seat_request *t)
     bool has_rules, has_prices;
     int top = lua_gettop(L);
     rules_applicable(L, t->places, t->ask.verb, &has_rules, &has_prices);
-    t->f.unjudged = !t->rules;
+    t->f.unjudged = !t->rules; /* The order remembers whether the rules were skipped. */
     t->f.version = vm_of(L)->active.version;
     /* Keep the price if the caller has set one, or if a hold is being confirmed. */
     t->priced = has_prices && !t->has_price && t->ask.verb != VERB_CONFIRM;
@@ -83,8 +84,9 @@ static void evaluate_and_price(lua_State *L, struct seat_request *t)
     if (!runs_rules && !t->priced) {
         return;
     }
-    /* `passed` is the number of leading rules that need not run, because C has checked them. The
-     * Lua table `ask` is built only if a rule or a price function will read it. */
+    /* Fast checks in C can prove that the first rules in the list allow the request. `passed` is
+     * the number of such rules, or ALL_RULES if no rule has to run in Lua. The Lua table that
+     * describes the request is built only if a rule or a price function will read it. */
     int passed = runs_rules ? shortcuts_passed_rules(L, &t->ask) : ALL_RULES;
     if (passed != ALL_RULES || rules_price_reads_ask(L, t->places)) {
         rules_push_ask(L, &t->ask);
@@ -103,8 +105,8 @@ static void evaluate_and_price(lua_State *L, struct seat_request *t)
     lua_settop(L, top);
 }
 
-/* Applies the effect that creates or moves the order, and stores its charges, its discount codes
- * and the custom data of its places. */
+/* Creates the order in the store, or moves it to other seats. Also stores its charges, its discount
+ * codes and the custom data of its tickets. */
 static void apply_sale(lua_State *L, struct seat_request *t)
 {
     sale_apply(
@@ -112,8 +114,8 @@ static void apply_sale(lua_State *L, struct seat_request *t)
         &(struct sale_details){ .charges = t->priced ? &t->charges : NULL, .places = t->places });
 }
 
-/* Copies the request's places and ticket types to its effect. The effect may exceed the capacity of
- * standing areas if the rules allow overbooking. */
+/* Copies the request's places and ticket types to t->f, the pending change to the store. If the
+ * rules allow overbooking, it also lets that change exceed the capacity of standing areas. */
 static void set_places(lua_State *L, struct seat_request *t)
 {
     struct effect *f = &t->f;
@@ -141,7 +143,8 @@ static void hold_times(lua_State *L, const struct places *seats, uint64_t *ttl, 
 }
 
 /* Returns the duration of a new hold in milliseconds. If `has_duration` is true, validates and
- * returns `requested_ms`. Otherwise returns the default duration for the request's events. */
+ * returns `requested_ms`. Otherwise returns the default duration for the request's events. The
+ * maximum duration is enforced only if the rules are enabled. */
 static uint64_t check_hold(lua_State *L, const struct seat_request *t, bool has_duration,
                            uint64_t requested_ms)
 {
@@ -161,8 +164,8 @@ static uint64_t check_hold(lua_State *L, const struct seat_request *t, bool has_
 }
 
 /* Rejects the confirmation of an expired hold if one of its events is closed, because such a
- * confirmation is a new sale. The store cannot make this check, because older logs contain such
- * sales and must still replay. */
+ * confirmation is a new sale. The store cannot make this check, because it must still replay logs
+ * from earlier releases, which allowed such sales. */
 static void reject_closed_events(lua_State *L, const struct places *seats)
 {
     for (uint32_t i = 0; i < seats->count; i++) {
@@ -173,9 +176,10 @@ static void reject_closed_events(lua_State *L, const struct places *seats)
     }
 }
 
-/* Prepares the confirmation of a hold that has expired, which books its seats again under the same
- * order ID. If the deadline has passed but the order still has the status "held", this function
- * expires it first. Replaces the seats argument at SLOT_SEATS with the order's seats. */
+/* Prepares `t` to confirm an expired hold, which is at stack index `order`. Such a confirmation
+ * books the same seats again under the same order ID. If the deadline has passed but the order
+ * still has the status "held", this function expires it first. It replaces the value at stack index
+ * SLOT_SEATS with the order's seats. */
 static void read_late_order(lua_State *L, struct seat_request *t, int order)
 {
     const struct order *o = object_order(L, order);
@@ -195,7 +199,7 @@ static void read_late_order(lua_State *L, struct seat_request *t, int order)
     t->f.id = span_make(t->old_id, order_id(o).len);
     places_push_order(L, o);
     lua_replace(L, SLOT_SEATS);
-    /* Copy the string, because effects can move the order in memory. */
+    /* Copy the customer ID, because a write to the store can move the order in memory. */
     vm_push_span(L, order_customer(o));
     t->f.customer = vm_to_span(L, -1);
     /* Keep the order's metadata unless the request has its own. */
@@ -221,8 +225,9 @@ enum take_field {
     TAKE_BOOKED_AT
 };
 
-/* Reads the argument table of tx:take at stack index 2 into `t` and `hold`. Options that are needed
- * later, or whose strings must stay alive, are copied to the SLOT_ stack indexes. [-0, +0] */
+/* Reads the argument table of tx:take at stack index 2 into `t` and `hold`. Some options are also
+ * copied to reserved stack slots (SLOT_SEATS and so on), either to be parsed later or to protect
+ * their strings from garbage collection. [-0, +0] */
 static void read_take(lua_State *L, struct seat_request *t, struct hold *hold)
 {
     static const char *const names[] = { "customer", "seats", "hold",      "metadata", "rules",
@@ -266,7 +271,7 @@ static void read_take(lua_State *L, struct seat_request *t, struct hold *hold)
     }
 }
 
-/* Raises an error unless a valid customer ID was given. The customer is at SLOT_CUSTOMER. */
+/* Raises an error unless tx:take was given a valid customer ID. */
 static void check_customer(lua_State *L, const struct seat_request *t)
 {
     if (lua_isnil(L, SLOT_CUSTOMER)) {
@@ -281,13 +286,14 @@ static void check_customer(lua_State *L, const struct seat_request *t)
 /* Initializes a request for a new order, with the rules enabled. */
 static void begin_take(struct seat_request *t)
 {
-    /* For speed, the large buffers from `id` on are not cleared. */
+    /* Zero only the fields before the field `id`. The rest are large buffers, which would be slow
+     * to clear. */
     memset(t, 0, offsetof(struct seat_request, id));
     t->f.kind = EFFECT_TAKE;
     t->rules = true;
 }
 
-/* Sets the effect's expiry time if the request is for a hold. */
+/* If the request is for a hold, sets the time at which the hold will expire. */
 static void set_hold(lua_State *L, struct seat_request *t, const struct hold *hold)
 {
     if (hold->held) {
@@ -299,13 +305,14 @@ static void set_hold(lua_State *L, struct seat_request *t, const struct hold *ho
  * is being confirmed (t->f.late), the expired order must be at stack index SLOT_LATE. */
 static void make_order(lua_State *L, struct seat_request *t)
 {
-    money_check_details(L, &t->payment, t->f.until_ms != 0);
+    bool is_hold = t->f.until_ms != 0; /* Only a hold has an expiry time. */
+    money_check_details(L, &t->payment, is_hold);
     if (!t->f.late) {
         vm_new_order_id(vm_of(L), t->id);
         t->f.id = span_make(t->id, ORDER_ID_BYTES);
     }
     t->ask = (struct ask){ .verb = VERB_TAKE,
-                           .after = t->f.until_ms != 0 ? "held" : "booked",
+                           .after = is_hold ? "held" : "booked",
                            .customer = t->f.customer,
                            .metadata = t->f.text,
                            .order = t->f.late ? SLOT_LATE : 0,
@@ -333,8 +340,10 @@ static void make_order(lua_State *L, struct seat_request *t)
 static void complete_order(lua_State *L, const struct seat_request *t, enum hook hook)
 {
     bool booked = t->f.until_ms == 0; /* Only a hold has an expiry time. */
+    /* Skip the Lua code if no hook of this kind is defined for the order. */
     if (hooks_apply(vm_of(L), vm_store(L), hook, store_order(vm_store(L), t->f.id))) {
         if (booked) {
+            /* Record the sale first, so that the hooks see the amount due. */
             money_begin_booking(L, t->f.id, &t->payment);
         }
         object_push_order(L, t->f.id);
@@ -342,8 +351,8 @@ static void complete_order(lua_State *L, const struct seat_request *t, enum hook
         lua_pop(L, 1);
     }
     if (!booked) {
-        /* A hold has no payment. If a hook has confirmed the hold, tx:confirm recorded the
-         * payment. */
+        /* A hold has no payment to record. Even if a hook above has called tx:confirm on the hold,
+         * that call has already recorded the payment. */
         return;
     }
     money_pay_booking(L, t->f.id, &t->payment);
@@ -382,7 +391,7 @@ static int do_take(lua_State *L)
     begin_take(&t);
     object_check_tx(L);
     luaL_checktype(L, 2, LUA_TTABLE);
-    lua_settop(L, SLOT_LAST);
+    lua_settop(L, SLOT_LAST); /* Reserve the stack slots that read_take() fills. */
     read_take(L, &t, &hold);
     read_places(L, &t);
     set_hold(L, &t, &hold);
@@ -393,7 +402,7 @@ static int do_take(lua_State *L)
     }
     make_order(L, &t);
     object_push_order(L, t.f.id);
-    answers_save(L, lua_gettop(L));
+    answers_save(L, lua_gettop(L)); /* Store the buyer's answers to checkout questions. */
     complete_order(L, &t, HOOK_TAKE);
     object_push_order(L, t.f.id);
     return 1;
@@ -464,7 +473,8 @@ static void read_options(lua_State *L, int index, struct seat_request *t, const 
     }
 }
 
-/* Copies the order's ID into the request, because effects can move the order in memory. */
+/* Copies the order's ID into the request, because a write to the store can move the order in
+ * memory. */
 static void copy_order_id(struct seat_request *t, const struct order *o)
 {
     memcpy(t->old_id, order_id(o).data, order_id(o).len);
@@ -475,34 +485,38 @@ static void copy_order_id(struct seat_request *t, const struct order *o)
 static int do_confirm(lua_State *L)
 {
     struct seat_request t;
-    /* For speed, the large buffers from `id` on are not cleared. */
+    /* Zero only the fields before the field `id`. The rest are large buffers, which would be slow
+     * to clear. */
     memset(&t, 0, offsetof(struct seat_request, id));
     t.f.kind = EFFECT_CONFIRM;
-    lua_settop(L, 3);
-    const struct order *o = object_order(L, 2);
-    read_options(L, 3, &t, "tx:confirm");
-    money_check_details(L, &t.payment, false);
+    enum { ORDER_INDEX = 2, OPTIONS_INDEX }; /* Stack indexes. */
+    lua_settop(L, OPTIONS_INDEX);
+    const struct order *o = object_order(L, ORDER_INDEX);
+    read_options(L, OPTIONS_INDEX, &t, "tx:confirm");
+    money_check_details(L, &t.payment, false); /* false: the result is not a hold. */
     copy_order_id(&t, o);
     code_effects_confirm(L, t.f.id, t.f.text, t.rules);
-    o = object_order(L, 2); /* Effects may have moved the order in memory. */
+    /* Look the order up again, because a write to the store may have moved it in memory. */
+    o = object_order(L, ORDER_INDEX);
     bool has_rules = false;
     for (uint32_t i = 0; t.rules && i < o->places_count && !has_rules; i++) {
         has_rules = ruleset_of(L, vm_event(L, o->places[i].event))->has_rules[VERB_CONFIRM];
     }
+    /* Run the policy's "confirm" rules, but only for a hold that has not expired. */
     if (has_rules && o->status == ORDER_HELD && o->expires_ms > vm_of(L)->now_ms) {
         places_push_order(L, o);
         t.places = places_read(L, -1, NULL);
-        struct places *none = places_new(L, 0);
+        struct places *no_places = places_new(L, 0); /* A confirmation adds no seats. */
         t.ask = (struct ask){ .verb = VERB_CONFIRM,
                               .after = "booked",
                               .customer = order_customer(o),
-                              .order = 2, /* Its stack index. */
+                              .order = ORDER_INDEX,
                               .metadata = t.f.text.len > 0 ? t.f.text : order_metadata(o),
                               .seats = t.places,
-                              .gains = none };
+                              .gains = no_places };
         evaluate_and_price(L, &t);
     }
-    /* New metadata is stored by a separate effect. */
+    /* Confirm the order without the new metadata, and then store the metadata separately. */
     struct span metadata = t.f.text;
     t.f.text = span_make(NULL, 0);
     do_effect(L, &t.f);
@@ -529,9 +543,10 @@ static uint32_t count_at(const struct place *list, uint32_t n, uint32_t event)
 
 /* Rejects a move to other seats if it would increase the order's number of places at a closed
  * event. People who already have a place may still change seats, for example at check-in. The store
- * cannot do this check, because older logs contain moves that would fail it, and those logs must
- * still replay. */
-static void reject_new_guests(lua_State *L, const struct places *after, const struct order *o)
+ * cannot do this check, because it must still replay logs from earlier releases, which allowed such
+ * moves. */
+static void reject_growth_at_closed_events(lua_State *L, const struct places *after,
+                                           const struct order *o)
 {
     for (uint32_t i = 0; i < after->count; i++) {
         const struct place *p = &after->place[i];
@@ -543,23 +558,25 @@ static void reject_new_guests(lua_State *L, const struct places *after, const st
     }
 }
 
-/* Returns the manual price adjustment (tx:amend) that an order keeps when it moves to other seats.
- * The adjustment is the order's total minus the prices of its places and charges. An order may
- * store a total but no prices for its places, although the policy sets such prices. Its whole total
- * would then look like an adjustment, so the result is 0 in that case. */
+/* Returns the manual price adjustment (tx:amend) that the order `o` keeps when it moves away from
+ * the places `before`. The order must also be at stack index 2.
+ *
+ * The adjustment is the order's total minus the prices of its places and charges. Some orders store
+ * a total but no prices for their places, so the whole total looks like an adjustment. For such an
+ * order, the result is 0 unless the policy really charges nothing for the places. */
 static int64_t adjustment_to_keep(lua_State *L, const struct order *o, const struct places *before)
 {
     int64_t adjustment = price_adjustment(L, o), quoted_price = 0;
     if (adjustment == 0 || adjustment != o->price) {
         return adjustment;
     }
-    /* The whole total looks like an adjustment. It is one only if the places are free of charge.
-     * The order is at stack index 2. */
+    /* The order stores no prices for its places. Ask the policy what they cost, because the total
+     * is a manual adjustment only if they cost nothing. */
     int top = lua_gettop(L);
-    struct quote now;
-    party_quote(L, 2, before, &now);
-    for (uint32_t i = 0; now.places != NULL && i < now.places->count; i++) {
-        quoted_price += now.places->place[i].price;
+    struct quote quote;
+    party_quote(L, 2, before, &quote);
+    for (uint32_t i = 0; quote.places != NULL && i < quote.places->count; i++) {
+        quoted_price += quote.places->place[i].price;
     }
     lua_settop(L, top);
     return quoted_price == 0 ? adjustment : 0;
@@ -584,18 +601,21 @@ static void restore_adjustment(lua_State *L, const struct seat_request *t, int64
 static int do_reseat(lua_State *L)
 {
     struct seat_request t;
-    /* For speed, the large buffers from `id` on are not cleared. */
+    /* Zero only the fields before the field `id`. The rest are large buffers, which would be slow
+     * to clear. */
     memset(&t, 0, offsetof(struct seat_request, id));
     t.f.kind = EFFECT_RESEAT;
-    lua_settop(L, 4);
-    const struct order *o = object_order(L, 2);
+    enum { ORDER_INDEX = 2, SEATS_INDEX, OPTIONS_INDEX }; /* Stack indexes. */
+    lua_settop(L, OPTIONS_INDEX);
+    const struct order *o = object_order(L, ORDER_INDEX);
+    /* Seat labels that specify no event refer to the order's first event. */
     const struct event *ev =
         o->places_count > 0 ? store_event_number(vm_store(L), o->places[0].event) : NULL;
-    read_options(L, 4, &t, "tx:reseat");
+    read_options(L, OPTIONS_INDEX, &t, "tx:reseat");
     copy_order_id(&t, o);
-    t.places = places_read(L, 3, ev);
+    t.places = places_read(L, SEATS_INDEX, ev);
     if (t.rules) {
-        reject_new_guests(L, t.places, o);
+        reject_growth_at_closed_events(L, t.places, o);
     }
     int64_t price_before = o->price;
     t.f.price = price_before;
@@ -607,7 +627,7 @@ static int do_reseat(lua_State *L)
     const struct places *leaves = places_minus(L, before, t.places);
     t.ask = (struct ask){ .verb = VERB_RESEAT,
                           .customer = order_customer(o),
-                          .order = 2, /* Its stack index. */
+                          .order = ORDER_INDEX,
                           .metadata = order_metadata(o),
                           .seats = t.places,
                           .gains = gains,
@@ -625,13 +645,13 @@ static int do_reseat(lua_State *L)
     if (t.priced && adjustment != 0) {
         restore_adjustment(L, &t, adjustment);
     }
-    money_settle(L, t.f.id, price_before);
+    money_settle(L, t.f.id, price_before); /* Record any price change in the ledger. */
     return 1;
 }
 
-/* These three functions implement tx:take, tx:confirm and tx:reseat. They run hooks, which can
- * apply further effects. If an error is raised, all effects of the method are undone, even if the
- * script catches the error. */
+/* These three functions implement tx:take, tx:confirm and tx:reseat. They run hooks, which can make
+ * further changes to the store. If an error is raised, all changes made during the method are
+ * undone, even if the script catches the error. */
 static int tx_take(lua_State *L) { return hooks_atomic(L, do_take); }
 static int tx_confirm(lua_State *L) { return hooks_atomic(L, do_confirm); }
 static int tx_reseat(lua_State *L) { return money_atomic(L, do_reseat); }
