@@ -1,15 +1,16 @@
-/* The fast path for bookings. For a few free seats, the built-in `book` and `hold`
- * (lua/commands/book.lua) only pass their arguments to tx:take. Creating and collecting the Lua
- * tables, strings and objects for that costs more than the booking itself, so this file calls the C
- * code of tx:take directly. Rules, price functions and hooks run as usual.
+/* The fast path for bookings. When a request names a few free seats, the built-in commands `book`
+ * and `hold` (lua/commands/book.lua) do nothing but pass their arguments to tx:take. Creating and
+ * garbage-collecting Lua values for those arguments costs more than the booking itself. This file
+ * therefore calls the C code of tx:take directly. Rules, price functions and hooks run as usual.
  *
- * The Lua code still defines the behavior. It handles every other call, such as a call with an
- * argument that this file does not know. It handles all calls if the command may have been
- * overridden.
+ * The Lua commands still define the behavior. They handle all other calls, such as a call with an
+ * argument that this file does not know. The fast path is never used for a command that may have
+ * been overridden.
  *
  * DT1: The response and effects equal those of the Lua command (see test_direct_take.c). */
 #include "policy/engine/engine.h"
 
+#include <stddef.h>
 #include <string.h>
 
 #include "policy/engine/loading/load.h"
@@ -101,8 +102,8 @@ static bool read_value(struct store *s, struct direct_call *d, enum argument_rol
     switch (role) {
     case ROLE_EVENT:
         d->event = store_event(s, v->text);
-        /* Fall back to the Lua command if the event is closed, because the user may not be allowed
-         * to see that event. */
+        /* Leave closed events to the Lua command. A closed event may be an unpublished draft, and
+         * the fast path does not check whether the user may see drafts. */
         return d->event != NULL && d->event->open;
     case ROLE_CUSTOMER: d->order.customer = v->text; return true;
     case ROLE_SEATS: return add_seat(s, d, v);
@@ -112,11 +113,12 @@ static bool read_value(struct store *s, struct direct_call *d, enum argument_rol
         return v->number >= 0;
     case ROLE_METADATA:
         d->order.metadata = v->text;
+        /* The metadata must be a JSON object. */
         return v->text.len <= JSON_TEXT_BYTES_MAX && v->text.data[0] == '{';
     case ROLE_METHOD: d->order.payment.method = v->text; return v->text.len > 0;
     case ROLE_REFERENCE: d->order.payment.reference = v->text; return true;
     case ROLE_UNPAID: d->order.payment.unpaid = v->number != 0; return true;
-    case ROLE_CODE: return true; /* tx:take reads codes directly from the call. */
+    case ROLE_CODE: return true; /* tx:take itself reads discount and presale codes. */
     default: return false;
     }
 }
@@ -127,21 +129,22 @@ static bool read_call(lua_State *L, struct direct_call *d)
 {
     struct policy *p = vm_of(L);
     const struct call *call = p->call;
-    bool held = strcmp(call->def->name, "hold") == 0;
-    if ((!held && strcmp(call->def->name, "book") != 0) || call->dry_run ||
+    bool is_hold = strcmp(call->def->name, "hold") == 0;
+    if ((!is_hold && strcmp(call->def->name, "book") != 0) || call->dry_run ||
         call->def->args_count > DIRECT_ARGS_MAX || !command_is_unmodified(L, call->def->name)) {
         return false;
     }
     struct policy_engine *engine = engine_of(p);
-    const uint8_t *roles = roles_of(held ? &engine->direct_hold : &engine->direct_book, call->def);
+    const uint8_t *roles =
+        roles_of(is_hold ? &engine->direct_hold : &engine->direct_book, call->def);
     d->event = NULL;
     d->storage.places = (struct places){ .place = d->storage.place, .type = d->storage.type };
-    d->order = (struct new_order){ .places = &d->storage.places, .hold.held = held };
+    d->order = (struct new_order){ .places = &d->storage.places, .hold.held = is_hold };
     for (size_t i = 0; i < call->values_count; i++) {
         const struct call_value *v = &call->values[i];
-        /* The pointer difference is the position of the value's argument in the command's
-         * definition. */
-        if (!read_value(p->store, d, (enum argument_role)roles[v->def - call->def->args], v)) {
+        /* `v->def` points into the command's array of argument definitions. */
+        ptrdiff_t arg_index = v->def - call->def->args;
+        if (!read_value(p->store, d, (enum argument_role)roles[arg_index], v)) {
             return false;
         }
     }
@@ -185,8 +188,8 @@ bool direct_take(lua_State *L)
     if (!is_taken_error(L)) {
         lua_error(L);
     }
-    /* A rule or hook raised TAKEN. Let the Lua command handle it, because it suggests other
-     * seats. */
+    /* A rule or hook rejected the request with TAKEN. Undo the attempt and let the Lua command run
+     * the request again, because that command adds suggestions for other seats. */
     lua_pop(L, 1);
     store_tx_undo_to(s, mark);
     return false;

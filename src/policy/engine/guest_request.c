@@ -17,8 +17,9 @@ bool guest_request_begin(lua_State *L)
     if (p->user == NULL || p->user->guest == NULL) {
         return false;
     }
-    /* The shop also sends read commands on a guest's behalf. The shop, not the guest, chooses their
-     * arguments, so the arguments are not checked. */
+    /* The arguments of a read command need no check, because the shop's own code chooses them. Such
+     * a command runs through engine/guests.lua only if one of its arguments names an order, which
+     * must belong to the guest. */
     if (p->call->def->read != READ_NONE) {
         return p->call->def->guest != NULL && p->call->def->guest->order != NULL;
     }
@@ -28,21 +29,22 @@ bool guest_request_begin(lua_State *L)
     return true;
 }
 
-/* Implements tx:guest_forms(), which lists the commands that the shop shows to guests as web
- * forms. */
+/* Implements tx:guest_forms(), which lists the commands that the shop shows to guests as web forms.
+ * Each element is {guest=, definition=}: the command's `guest` declaration, and its definition
+ * decoded from JSON. */
 int tx_guest_forms(lua_State *L)
 {
     struct policy *p = vm_of(L);
     const struct registry *registry = engine_of(p)->registry;
     object_check_tx(L);
     lua_settop(L, 0);
-    lua_newtable(L);
+    lua_newtable(L); /* The result, at index 1. Each iteration drops everything above it. */
     for (size_t i = 0; i < registry_count(registry); i++, lua_settop(L, 1)) {
         const struct command_def *def = registry_at(registry, i);
         if (def->guest == NULL || !def->guest->has_form) {
             continue;
         }
-        command_table_push(L, def->name);
+        command_table_push(L, def->name); /* The Lua table that declares the command. */
         lua_createtable(L, 0, 2);
         lua_getfield(L, -2, "guest");
         lua_setfield(L, -2, "guest");
@@ -55,23 +57,24 @@ int tx_guest_forms(lua_State *L)
     return 1;
 }
 
-/* Validates the contact details in the engine's member `contact_check` by calling
- * engine/contact.lua. Stores the normalized JSON, or the error, in that same member. */
+/* Validates a guest's contact details by calling engine/contact.lua. The engine's `contact_check`
+ * struct supplies the input JSON, and receives the normalized JSON or the error. */
 static int normalize_contact(lua_State *L)
 {
     struct contact_check *check = engine_of(vm_of(L))->contact_check;
     vm_push_builtin_function(L, "engine.contact", "normalize");
     vm_push_span(L, check->json);
-    lua_call(L, 1, 2);
-    struct span valid = lua_isstring(L, -2) ? vm_to_span(L, -2) : SPAN_EMPTY;
-    buf_put(check->out, valid.data, valid.len);
-    if (valid.len == 0) {
+    lua_call(L, 1, 2); /* The results are the normalized JSON, if valid, and an error message. */
+    struct span normalized = lua_isstring(L, -2) ? vm_to_span(L, -2) : SPAN_EMPTY;
+    buf_put(check->out, normalized.data, normalized.len);
+    if (normalized.len == 0) {
         (void)error_set(check->error, ERR_BADARG, "contact: %s", luaL_checkstring(L, -1));
     }
     return 0;
 }
 
-/* Validates a shop guest's contact details, and appends their normalized JSON to `out`. */
+/* Validates a shop guest's contact details, and appends their normalized JSON to `out`. Returns 0,
+ * or an error code with the details in `e`. */
 int policy_check_contact(struct policy *p, struct span json, struct buf *out, struct error *e)
 {
     struct policy_engine *engine = engine_of(p);

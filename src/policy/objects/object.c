@@ -65,7 +65,7 @@ static void push_interned(lua_State *L, enum object_kind kind, uint32_t event, u
     lua_Integer key =
         (lua_Integer)((uint64_t)kind << 56 | (uint64_t)event << 24 | (number & 0xffffffu));
     push_cache(L);
-    int found = lua_rawgeti(L, -1, key);
+    int cached_type = lua_rawgeti(L, -1, key);
     const struct object *cached = lua_touserdata(L, -1);
     if (cached != NULL && cached->epoch == p->epoch && object_fits_chart(L, cached)) {
         lua_remove(L, -2);
@@ -77,11 +77,12 @@ static void push_interned(lua_State *L, enum object_kind kind, uint32_t event, u
     o->number = number;
     o->count = 1;
     object_note_chart(L, o);
-    /* Replacing an earlier call's object does not grow the cache. */
-    p->objects.count += found == LUA_TNIL;
+    /* Count the entry only if its key is new. Overwriting a stale object does not grow the
+     * cache. */
+    p->objects.count += cached_type == LUA_TNIL;
     lua_pushvalue(L, -1);
-    lua_rawseti(L, -3, key);
-    lua_remove(L, -2);
+    lua_rawseti(L, -3, key); /* cache[key] = the new object */
+    lua_remove(L, -2);       /* Remove the cache table. */
 }
 
 /* Pushes the Lua object for an event. [-0, +1] */
@@ -119,16 +120,16 @@ void object_push_ticket(lua_State *L, const struct place *place, struct span typ
                         struct span answers)
 {
     (void)vm_store(L); /* Raises an error if no call is running. */
-    /* The userdata's user values are the ticket type (1), the custom data (2) and the checkout
-     * answers (3). Allocate only as many as are needed. */
-    int values = type.len > 0 ? 1 : 0;
+    /* The ticket type, the custom data and the checkout answers are stored as the userdata's Lua
+     * user values 1, 2 and 3. Allocate user values only up to the last one that is not empty. */
+    int user_values = type.len > 0 ? 1 : 0;
     if (data.len > 0) {
-        values = 2;
+        user_values = 2;
     }
     if (answers.len > 0) {
-        values = 3;
+        user_values = 3;
     }
-    struct object *o = push_object(L, OBJECT_PLACE, 0, values);
+    struct object *o = push_object(L, OBJECT_PLACE, 0, user_values);
     o->event = place->event;
     o->number = place->number;
     o->count = place->count;
@@ -174,6 +175,8 @@ void object_push_singleton(lua_State *L, enum object_kind kind)
 
 /* ---- Checking arguments ---------------------------------------------------------------------- */
 
+/* Returns the object at stack index `index`, or NULL if the value is not an object of this kind.
+ * Does not check whether the object is still valid. */
 struct object *object_test(lua_State *L, int index, enum object_kind kind)
 {
     if (lua_type(L, index) != LUA_TUSERDATA) {
@@ -183,8 +186,9 @@ struct object *object_test(lua_State *L, int index, enum object_kind kind)
     return o->kind == kind ? o : NULL;
 }
 
-/* Raises an error if the Lua object was created by an earlier call, if no call is running, or if it
- * does not fit its event's chart. The `tx` object is shared by all calls. */
+/* Raises an error if the Lua object may no longer be used. An object is valid only during the call
+ * that created it, except for `tx`, which is valid during every call. An object also becomes
+ * invalid when its event gets a different seating chart. */
 void object_check_alive(lua_State *L, const struct object *o)
 {
     const struct policy *p = vm_of(L);
@@ -204,6 +208,8 @@ struct object *object_check(lua_State *L, int index, enum object_kind kind)
 {
     struct object *o = object_test(L, index, kind);
     if (o == NULL) {
+        /* Name the actual value in the message: by its kind if it is an object, and otherwise by
+         * its Lua type. */
         const char *got = lua_type(L, index) == LUA_TUSERDATA
                               ? kind_names[((struct object *)lua_touserdata(L, index))->kind]
                               : luaL_typename(L, index);
@@ -223,13 +229,16 @@ const struct event *vm_event(lua_State *L, uint32_t number)
     return ev;
 }
 
+/* Returns the event for the event object at stack index `index`. Raises an error for any other
+ * value, or if the event has been removed. */
 const struct event *object_event(lua_State *L, int index)
 {
     return vm_event(L, object_check(L, index, OBJECT_EVENT)->event);
 }
 
-/* Returns whether the current user may know that the event exists. A draft event is visible only to
- * operators and admins who are not acting for a guest, and to work that has no user. */
+/* Returns whether the current user may know that the event exists. Only draft events are hidden.
+ * Operators and admins may see drafts, unless they are acting for a shop guest. Internal calls,
+ * which have no user, may see drafts too. */
 bool vm_may_see_event(lua_State *L, const struct event *ev)
 {
     const struct policy_user *user = vm_of(L)->user;
@@ -281,8 +290,8 @@ const struct order *object_order(lua_State *L, int index)
     return vm_order(L, span_make(o->id, o->id_len));
 }
 
-/* Gets the event and number of the seat, area or place object at stack index `index`. Returns false
- * for any other value. */
+/* Gets the event and number of the seat, area or place object at stack index `index`. For a
+ * standing area, `*number` has the bit PLACE_AREA set. Returns false for any other value. */
 bool object_place(lua_State *L, int index, uint32_t *event, uint32_t *number)
 {
     static const enum object_kind kinds[] = { OBJECT_SEAT, OBJECT_PLACE, OBJECT_AREA };

@@ -1,5 +1,5 @@
-/* Defines the metatables of the objects that scripts see. Scripts can neither read nor modify
- * them. */
+/* Defines the metatables of the objects that scripts see. Scripts can neither read nor modify these
+ * metatables. */
 #include "policy/objects/object_class.h"
 
 #include <lauxlib.h>
@@ -23,6 +23,8 @@ static bool push_field(lua_State *L, const struct object *o, int field)
     }
 }
 
+/* Raises the error for reading an unknown field of an object. The field's name is at stack index
+ * `key`. */
 int object_no_field(lua_State *L, int kind, int key)
 {
     if (lua_type(L, key) == LUA_TSTRING) {
@@ -31,7 +33,9 @@ int object_no_field(lua_State *L, int kind, int key)
     return luaL_error(L, "%s has no such field", object_kind_name(kind));
 }
 
-/* The __index metamethod. Upvalue 1 maps each name to a field number or a method. */
+/* The __index metamethod. The object is at stack index 1, and the key at index 2. Upvalue 1 is a
+ * table that maps each name to a method or to a field number. A row also accepts an integer key,
+ * which selects one of its seats. Any other key raises an error. */
 static int object_index(lua_State *L)
 {
     const struct object *o = lua_touserdata(L, 1);
@@ -63,8 +67,9 @@ static int object_newindex(lua_State *L)
     return luaL_error(L, "a %s is read-only", object_kind_name(o->kind));
 }
 
-/* The __eq metamethod. Places are equal if they denote the same seats, and orders if they have the
- * same ID. Events, rows, seats and areas need no such comparison, because a cache ensures that each
+/* The __eq metamethod. Two places are equal if they have the same event, seat or area, and count.
+ * Two orders are equal if they have the same ID. Objects from different calls (`epoch`) are never
+ * equal. Events, rows, seats and areas need no such comparison, because a cache ensures that each
  * has only one Lua object. */
 static int object_eq(lua_State *L)
 {
@@ -92,9 +97,8 @@ static int object_tostring(lua_State *L)
     const struct object *o = lua_touserdata(L, 1);
     const struct policy *p = vm_of(L);
     bool alive = p->store != NULL && o->epoch == p->epoch && object_fits_chart(L, o);
-    const struct event *ev = alive && o->kind != OBJECT_ORDER && o->kind != OBJECT_TX
-                                 ? store_event_number(p->store, o->event)
-                                 : NULL;
+    bool look_up_event = alive && o->kind != OBJECT_ORDER && o->kind != OBJECT_TX;
+    const struct event *ev = look_up_event ? store_event_number(p->store, o->event) : NULL;
     struct span text = span_of("");
     if (o->kind == OBJECT_ORDER) {
         text = span_make(o->id, o->id_len);
@@ -103,6 +107,7 @@ static int object_tostring(lua_State *L)
     } else if (ev != NULL && o->kind == OBJECT_ROW) {
         text = chart_row(ev->chart, o->number).name;
     } else if (ev != NULL && o->kind != OBJECT_JSON) {
+        /* The object is a seat, a standing area or a place. */
         text = place_label(ev, o->kind == OBJECT_AREA ? o->number | PLACE_AREA : o->number);
     }
     lua_pushstring(L, object_kind_name(o->kind));
@@ -125,6 +130,8 @@ void object_add_methods(lua_State *L, const luaL_Reg *methods)
 /* Pushes a table that maps each field name of the Lua objects to its number in `enum field`. */
 void object_push_field_numbers(lua_State *L)
 {
+    /* FIELD_MAP expands to the field names as strings. Field numbers start at 1, so element 0 is a
+     * placeholder. */
     static const char *const names[] = { "",
 #define X(n) #n,
                                          FIELD_MAP(X)
@@ -137,7 +144,8 @@ void object_push_field_numbers(lua_State *L)
     }
 }
 
-/* Creates the metatable for one kind of Lua object, and pops the value to use as its __index. */
+/* Creates the metatable for one kind of Lua object, and stores a reference to it in the VM. The
+ * value on top of the stack is popped and becomes the metatable's __index. */
 void object_class_open(lua_State *L, enum object_kind kind)
 {
     lua_createtable(L, 0, 8);
@@ -175,6 +183,8 @@ void object_classes_open(lua_State *L)
         lua_pushcclosure(L, object_index, 1);
         object_class_open(L, (enum object_kind)kind);
     }
+    /* Also create the object cache, and the table in which object_charts.c numbers the seating
+     * charts. */
     lua_newtable(L);
     vm_of(L)->objects.table = luaL_ref(L, LUA_REGISTRYINDEX);
     lua_newtable(L);

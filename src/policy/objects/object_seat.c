@@ -99,12 +99,12 @@ static int seat_next(lua_State *L)
     luaL_argcheck(L, step == 1 || step == -1, 2, "1 or -1 expected");
     const struct chart *chart = vm_event(L, event)->chart;
     struct chart_row row = chart_row(chart, chart_seat_row(chart, seat));
-    bool blocked = step == 1 ? seat + 1 == row.first + row.count : seat == row.first;
-    if (!blocked && !lua_toboolean(L, 3)) {
+    bool no_neighbor = step == 1 ? seat + 1 == row.first + row.count : seat == row.first;
+    if (!no_neighbor && !lua_toboolean(L, 3)) { /* Argument 3 is `across`. */
         uint32_t left = step == 1 ? seat : seat - 1;
-        blocked = (chart_seat_flags(chart, left) & CHART_AISLE_AFTER) != 0;
+        no_neighbor = (chart_seat_flags(chart, left) & CHART_AISLE_AFTER) != 0;
     }
-    if (blocked) {
+    if (no_neighbor) {
         lua_pushnil(L);
     } else {
         object_push_seat(L, event, step == 1 ? seat + 1 : seat - 1);
@@ -116,13 +116,14 @@ const luaL_Reg seat_methods[] = { { "next", seat_next }, { NULL, NULL } };
 
 /* ---- Places --------------------------------------------------------------------------- */
 
-/* Pushes a field of the Lua object for a place (a seat or part of a standing area in an order).
- * Returns false if the field is nil. */
+/* Pushes a field of the place object `o`, which is at stack index `index`. A place is a seat, or a
+ * quantity of tickets for a standing area. Fields that a place does not have itself are read from
+ * its seat or area. Returns false if the field is nil and nothing was pushed. */
 bool place_field(lua_State *L, int index, const struct object *o, int field)
 {
     bool is_area = (o->number & PLACE_AREA) != 0;
-    /* Make a temporary object for the place's seat or area. Copying the struct omits the flexible
-     * member `id`, which seats and areas do not use. */
+    /* `base` is a temporary object for the place's seat or area. The copy lacks the flexible array
+     * member `id`, which is safe because seats and areas do not use it. */
     struct object base = *o;
     base.number = o->number & ~PLACE_AREA;
     switch (field) {
@@ -140,7 +141,8 @@ bool place_field(lua_State *L, int index, const struct object *o, int field)
         return true;
     case FIELD_count: lua_pushinteger(L, o->count); return true;
     case FIELD_price: lua_pushinteger(L, o->price); return true;
-    /* The object's user values 1, 2 and 3 are its type, its data and its answers. */
+    /* The userdata's Lua user values hold the ticket type (1), the custom data as JSON (2) and the
+     * checkout answers as JSON (3). */
     case FIELD_type: lua_getiuservalue(L, index, 1); return true;
     case FIELD_data:
     case FIELD_answers:

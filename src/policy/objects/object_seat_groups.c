@@ -11,12 +11,12 @@ int event_table(lua_State *L)
 {
     const struct event *ev = object_event(L, 1);
     struct span name = vm_check_span(L, 2, "the table's name");
-    uint32_t n = chart_seats(ev->chart);
+    uint32_t seat_count = chart_seats(ev->chart);
     lua_Integer found = 0;
     /* Count the estimated work toward the script's instruction budget. */
-    sandbox_charge(L, n / 8 + 1);
+    sandbox_charge(L, seat_count / 8 + 1);
     lua_newtable(L);
-    for (uint32_t i = 0; i < n; i++) {
+    for (uint32_t i = 0; i < seat_count; i++) {
         struct chart_seat seat;
         chart_seat(ev->chart, i, &seat);
         if (seat.table >= 0 && span_eq(chart_table_name(ev->chart, (uint32_t)seat.table), name)) {
@@ -56,24 +56,24 @@ static uint32_t *rank_tables(lua_State *L, const struct event *ev, bool free_onl
     uint32_t tables = chart_tables(ev->chart), seats = chart_seats(ev->chart);
     /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(L, tables + seats / 4 + 1);
-    struct table_use *uses = lua_newuserdatauv(L, (tables + 1) * sizeof *uses, 0);
+    struct table_use *usage = lua_newuserdatauv(L, (tables + 1) * sizeof *usage, 0);
     uint32_t *ranks = lua_newuserdatauv(L, (tables + 1) * sizeof *ranks, 0);
     for (uint32_t t = 0; t < tables; t++) {
-        uses[t] = (struct table_use){ .table = t };
+        usage[t] = (struct table_use){ .table = t };
     }
     for (uint32_t i = 0; i < seats; i++) {
         struct chart_seat seat;
         chart_seat(ev->chart, i, &seat);
         if (seat.table >= 0) {
-            uses[seat.table].seats++;
-            uses[seat.table].taken |= store_seat(vm_store(L), ev, i) != SEAT_FREE;
+            usage[seat.table].seats++;
+            usage[seat.table].taken |= store_seat(vm_store(L), ev, i) != SEAT_FREE;
         }
     }
-    qsort(uses, tables, sizeof *uses, by_size);
+    qsort(usage, tables, sizeof *usage, by_size);
     *found = 0;
     for (uint32_t t = 0; t < tables; t++) {
-        bool wanted = uses[t].seats > 0 && uses[t].seats >= min && !(free_only && uses[t].taken);
-        ranks[uses[t].table] = wanted ? (uint32_t)(++(*found)) : 0;
+        bool wanted = usage[t].seats > 0 && usage[t].seats >= min && !(free_only && usage[t].taken);
+        ranks[usage[t].table] = wanted ? (uint32_t)(++(*found)) : 0;
     }
     return ranks;
 }
@@ -99,9 +99,11 @@ int event_tables(lua_State *L)
             }
         }
     }
-    /* ranks[t] is the position of the seating table t in the result, or 0 if it is not selected. */
     int found;
+    /* ranks[t] is the position of the seating table t in the result, or 0 if it is not selected. */
     const uint32_t *ranks = rank_tables(L, ev, free_only, min, &found);
+    /* Create an empty list for each selected table, and then append each seat to its table's
+     * list. */
     lua_createtable(L, found, 0);
     for (int i = 1; i <= found; i++) {
         lua_newtable(L);
@@ -131,7 +133,7 @@ int event_sections(lua_State *L)
     lua_newtable(L);
     for (uint32_t r = 0; r < rows;) {
         struct chart_row row = chart_row(ev->chart, r);
-        uint32_t section = row.section, first = row.first, counts[SEAT_STATUS_COUNT] = { 0 };
+        uint32_t section = row.section, first_seat = row.first, counts[SEAT_STATUS_COUNT] = { 0 };
         /* Count the seats of all consecutive rows of this section. */
         for (; r < rows && (row = chart_row(ev->chart, r)).section == section; r++) {
             /* Count the estimated work toward the script's instruction budget. */
@@ -140,14 +142,15 @@ int event_sections(lua_State *L)
                 counts[store_seat(s, ev, i)]++;
             }
         }
-        if (counts[SEAT_FREE] + counts[SEAT_HELD] + counts[SEAT_BOOKED] + counts[SEAT_BLOCKED] ==
-            0) {
+        uint32_t total =
+            counts[SEAT_FREE] + counts[SEAT_HELD] + counts[SEAT_BOOKED] + counts[SEAT_BLOCKED];
+        if (total == 0) {
             continue;
         }
         lua_createtable(L, 0, 6);
         vm_push_span(L, chart_section_name(ev->chart, section));
         lua_setfield(L, -2, "name");
-        object_push_seat(L, ev->number, first);
+        object_push_seat(L, ev->number, first_seat);
         lua_setfield(L, -2, "first");
         for (int i = 0; i < SEAT_STATUS_COUNT; i++) {
             lua_pushinteger(L, counts[i]);
@@ -170,17 +173,19 @@ int event_samples(lua_State *L)
     /* For each category: the number of its example seat plus 1, or PLACE_AREA | area for a standing
      * area, or 0 if there is no example yet. */
     uint32_t *example = lua_newuserdatauv(L, (categories + 1) * sizeof(*example), 0);
-    bool *is_free = lua_newuserdatauv(L, (categories + 1) * sizeof(*is_free), 0);
+    bool *example_is_free = lua_newuserdatauv(L, (categories + 1) * sizeof(*example_is_free), 0);
     memset(example, 0, (categories + 1) * sizeof(*example));
-    memset(is_free, 0, (categories + 1) * sizeof(*is_free));
+    memset(example_is_free, 0, (categories + 1) * sizeof(*example_is_free));
     /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(L, seats / 8 + 1);
     for (uint32_t i = 0; i < seats && free_examples < categories; i++) {
         uint32_t category = chart_seat_category(ev->chart, i);
-        if (!is_free[category] && (example[category] == 0 || store_seat(s, ev, i) == SEAT_FREE)) {
+        /* Use the category's first seat, and replace it once a free seat is found. */
+        if (!example_is_free[category] &&
+            (example[category] == 0 || store_seat(s, ev, i) == SEAT_FREE)) {
             example[category] = i + 1;
-            is_free[category] = store_seat(s, ev, i) == SEAT_FREE;
-            free_examples += is_free[category];
+            example_is_free[category] = store_seat(s, ev, i) == SEAT_FREE;
+            free_examples += example_is_free[category];
         }
     }
     for (uint32_t i = 0; i < chart_areas(ev->chart); i++) {

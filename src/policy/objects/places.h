@@ -1,5 +1,5 @@
-/* Lists of places. A place is one item of a request or order: either a numbered seat, or a number
- * of standing places in an area. */
+/* Lists of places. A place is one item of a request or order. It is either a numbered seat, or a
+ * quantity of tickets for a standing area. */
 #ifndef USHER_POLICY_PLACES_H
 #define USHER_POLICY_PLACES_H
 
@@ -25,8 +25,9 @@ static inline struct span place_data(const struct places *p, uint32_t i)
 
 /* Allocates a list of `count` zeroed places without ticket types. [-0, +1] */
 struct places *places_new(lua_State *L, uint32_t count);
-/* Reads the argument at `index`, which is one seat or a list of seats. Labels are looked up in
- * `ev`, which may be NULL. [-0, +1] */
+/* Converts the Lua argument at `index`, which is one seat or a list of seats, to a list of places.
+ * Seat labels are looked up in the event `ev`, which may be NULL. Pushes the userdata that owns the
+ * result. [-0, +1] */
 struct places *places_read(lua_State *L, int index, const struct event *ev);
 /* places_read_into() is like places_read(), but stores up to PLACES_INLINE_MAX places in the
  * caller's struct, which saves an allocation per booking. The result must not outlive that struct.
@@ -39,10 +40,10 @@ struct places_storage {
 };
 struct places *places_read_into(lua_State *L, int index, const struct event *ev,
                                 struct places_storage *storage);
-/* Returns a copy of the order's places. [-0, +1] */
+/* Returns a copy of the order's places, and pushes the userdata that owns the copy. [-0, +1] */
 struct places *places_of_order(lua_State *L, const struct order *o);
-/* Returns the places in `all` that are not in `other`. The result borrows its ticket types from
- * `all`. [-0, +1] */
+/* Returns the places in `all` that are not in `other`. Pushes the userdata that owns the result.
+ * The result's ticket types point to the strings of `all`, which must stay alive. [-0, +1] */
 struct places *places_minus(lua_State *L, const struct places *all, const struct places *other);
 
 /* These functions push a Lua list of place objects. [-0, +1] */
@@ -64,14 +65,14 @@ struct place_list {
      * bug in that code, and not as a bad request. */
     bool script;
 };
-/* Appends to `list` the places that the seat argument `word` denotes. Its label is looked up in the
- * event `ev` or, if `ev` is NULL, in the order `o`. `plain` means that `word` is a bare label,
- * which needs no parsing. [-0, +0] */
+/* Parses `word`, the text of one seat argument, and appends the places that it names to `list`.
+ * Seat labels are looked up in the event `ev` or, if `ev` is NULL, in the order `o`. Pass true for
+ * `plain` if `word` is a simple label such as A1, which needs no parsing. [-0, +0] */
 void places_resolve(lua_State *L, struct place_list *list, struct span word, bool plain,
                     const struct event *ev, const struct order *o);
 
-/* These return the label and category of a seat or an area (PLACE_AREA | area). They do not
- * raise. */
+/* These functions return the label and the category of a place. `number` is a seat's number, or a
+ * standing area's number with the bit PLACE_AREA set. They never raise a Lua error. */
 struct span place_label(const struct event *ev, uint32_t number);
 uint32_t place_category(const struct event *ev, uint32_t number);
 /* Raises NOTFOUND for an unknown category, with a hint that lists the event's categories. Never

@@ -7,18 +7,19 @@
 #include "base/json_read.h"
 #include "policy/plugins/plugin_store.h"
 
-/* Returns true if the user represents a plugin, which requires both the name prefix and the
- * role. */
+/* Returns true if the user represents a plugin. The user's name must start with PLUGIN_USER_PREFIX,
+ * and the user's first role must be PLUGIN_ROLE. */
 bool user_is_plugin(const struct policy_user *user)
 {
-    size_t n = strlen(PLUGIN_USER_PREFIX);
-    return user->roles != NULL && user->roles[0] != NULL && user->name.len > n &&
-           memcmp(user->name.data, PLUGIN_USER_PREFIX, n) == 0 &&
+    size_t prefix_len = strlen(PLUGIN_USER_PREFIX);
+    return user->roles != NULL && user->roles[0] != NULL && user->name.len > prefix_len &&
+           memcmp(user->name.data, PLUGIN_USER_PREFIX, prefix_len) == 0 &&
            strcmp(user->roles[0], PLUGIN_ROLE) == 0;
 }
 
-/* Reads the start of the next JSON object, and advances the scanner to the value of the member
- * `key`. Returns false if the next value is not an object or has no such member. */
+/* Enters the next JSON object, and skips members until it finds the one whose name equals `key`.
+ * The scanner's next token is then that member's value. Returns false if the next value is not an
+ * object or has no such member. */
 static bool enter_member(struct json_scan *scan, const char *key)
 {
     struct span skipped;
@@ -74,8 +75,9 @@ static bool serves_context(const struct registry *r, const struct command_def *d
                                          COMMAND_QUALIFIER "plugin-set",
                                          COMMAND_QUALIFIER "plugin-keys" };
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        /* The qualified name always finds the built-in command, so this rules out a command that
-         * only has the same name. */
+        /* A policy or plugin may define its own command with the same name. Looking up the name
+         * with the prefix COMMAND_QUALIFIER always finds the built-in one, so compare `def` with
+         * that. */
         if (strcmp(names[i] + strlen(COMMAND_QUALIFIER), def->name) == 0) {
             return registry_find(r, span_of(names[i])) == def;
         }
@@ -90,7 +92,8 @@ int plugin_check_call(const struct store *s, const struct registry *r,
                       struct error *e)
 {
     size_t prefix_len = strlen(PLUGIN_USER_PREFIX);
-    struct span name = span_make(user->name.data + prefix_len, user->name.len - prefix_len), record;
+    struct span name = span_make(user->name.data + prefix_len, user->name.len - prefix_len);
+    struct span record;
     if (!plugin_record(s, name, &record) || !plugin_record_enabled(record)) {
         return error_set(e, ERR_NOPERM, "the plugin %.*s is not enabled", SPAN_ARG(name));
     }

@@ -5,22 +5,23 @@
 #include <lauxlib.h>
 #include <string.h>
 
-/* The maximum number of distinct rulesets whose hooks run for one order. An order may span more
- * events than this, but its events rarely use that many different rulesets. */
+/* The maximum number of distinct rulesets whose hooks run for one order. The hooks of any further
+ * rulesets are skipped. An order may span many events, but they rarely use this many rulesets. */
 #define ORDER_HOOKS_MAX 8
 
-/* Calls the `tx` method `f`. If it or a hook that it runs raises an error, undoes the effects of
- * both. */
+/* Calls the `tx` method `f`, which may run hooks. If `f` or one of the hooks raises an error, all
+ * of their changes to the store are undone, and the error is raised again. */
 int hooks_atomic(lua_State *L, lua_CFunction f)
 {
     struct policy *p = vm_of(L);
-    /* There is nothing to guard against if no hook exists, or if the call cannot write. */
+    /* Skip the protected call if the policy has no hooks that could fail, or if the current command
+     * cannot change the store. */
     if (!p->active.hooks || p->store == NULL || p->read_only) {
         return f(L);
     }
     size_t mark = store_tx_mark(p->store);
     lua_pushcfunction(L, f);
-    lua_insert(L, 1);
+    lua_insert(L, 1); /* Move `f` below its arguments. */
     if (lua_pcall(L, lua_gettop(L) - 1, LUA_MULTRET, 0) != LUA_OK) {
         store_tx_undo_to(p->store, mark);
         return lua_error(L);
@@ -43,8 +44,9 @@ static void push_removed_places(lua_State *L, int order, const struct places *re
     }
 }
 
-/* Remembers that the `split` hook was skipped when the order `to` was split off the order
- * `from`. */
+/* Records that the order `to` was split off the order `from` without running the `split` hook. If
+ * the same call then releases or cancels `to`, the release or cancel hook receives `from` as the
+ * order that has the remaining places. */
 void hooks_skip_split(struct policy *p, struct span from, struct span to)
 {
     struct unhooked_split *split = &p->unhooked_split;
@@ -62,8 +64,8 @@ static int push_remaining_order(lua_State *L, int order)
     const struct policy *p = vm_of(L);
     const struct unhooked_split *split = &p->unhooked_split;
     const struct order *o = object_order(L, order);
-    /* If this order was split off only to be released, the remaining places are in the original
-     * order. */
+    /* The current call may have moved some places into a new order and then ended that order. In
+     * that case, the remaining places are in the order that they were moved from. */
     if (!order_live(o) && split->epoch == p->epoch &&
         span_eq(order_id(o), span_make(split->to, split->to_len))) {
         o = store_order(p->store, span_make(split->from, split->from_len));
@@ -75,9 +77,9 @@ static int push_remaining_order(lua_State *L, int order)
     return lua_gettop(L);
 }
 
-/* Pops a hook's function and calls it with `tx` and the values at the stack indexes `order`,
- * `removed` (the places that the order lost) and `other` (see hooks_run()). The last two are
- * omitted if their index is 0. [-1, +0] */
+/* Pops a hook's function and calls it as hook(tx, order, removed, other). The three parameters are
+ * stack indexes. `removed` is the list of places that the order lost. `other` is an extra argument,
+ * such as the new order of a split. An argument whose index is 0 is omitted. [-1, +0] */
 static void call_hook(lua_State *L, int order, int removed, int other)
 {
     struct policy *p = vm_of(L);
@@ -105,7 +107,7 @@ static void push_plugin_hook(lua_State *L, enum hook hook, size_t turn)
     lua_remove(L, -2);
 }
 
-/* Pushes a copy of the list at stack index `list`. [-0, +1] */
+/* Pushes a shallow copy of the list at stack index `list`, with the same metatable. [-0, +1] */
 static void push_copy(lua_State *L, int list)
 {
     int count = (int)lua_rawlen(L, list);
@@ -158,19 +160,20 @@ bool hooks_apply(const struct policy *p, const struct store *s, enum hook hook,
            (p->plugins.hooks_count[hook] > 0 || collect_rulesets(p, s, hook, o, sets) > 0);
 }
 
-/* Runs an order hook for the participants numbered `first` to `last`. Participant 0 is the policy,
- * and the plugins that have the hook are numbered from 1. `order` is the order's stack index,
- * `removed` lists the places that it lost, and `other` is the stack index of an extra argument for
- * the hook, or 0. */
+/* Runs an order hook of the policy and the plugins, one after another. Each of them is a numbered
+ * turn: turn 0 is the policy, and turn n is the nth plugin that has the hook. This runs the turns
+ * `first` to `last`. `order` is the order's stack index, and `removed` lists the places that the
+ * order lost. `other` is the stack index of the hook's last argument, or 0 for none. Release and
+ * cancel hooks instead get the order that has the remaining places as their last argument. */
 static void run_turns(lua_State *L, enum hook hook, int order, const struct places *removed,
                       int other, size_t first, size_t last)
 {
     /* Collect the rulesets first, because a hook may change or delete the order. */
     const struct ruleset *sets[ORDER_HOOKS_MAX];
-    size_t rulesets =
+    size_t set_count =
         first == 0 ? collect_rulesets(vm_of(L), vm_store(L), hook, object_order(L, order), sets)
                    : 0;
-    if (rulesets == 0 && last == 0) { /* Neither the policy nor a plugin has the hook. */
+    if (set_count == 0 && last == 0) { /* Neither the policy nor a plugin has the hook. */
         return;
     }
     int top = lua_gettop(L), removed_list = 0;
@@ -178,21 +181,23 @@ static void run_turns(lua_State *L, enum hook hook, int order, const struct plac
     if (hook == HOOK_RELEASE || hook == HOOK_CANCEL) {
         other = push_remaining_order(L, order);
     }
-    /* All other hooks receive the list of removed places. */
+    /* Every hook except `booked`, `pay` and `refund` receives the list of removed places. */
     if (hook != HOOK_BOOKED && hook != HOOK_PAY && hook != HOOK_REFUND) {
         push_removed_places(L, order, removed);
         removed_list = lua_gettop(L);
     }
     /* Skip the policy (number 0) if none of its rulesets has the hook. */
-    size_t start = first == 0 && rulesets == 0 ? 1 : first;
+    size_t start = first == 0 && set_count == 0 ? 1 : first;
     for (size_t turn = start; turn <= last; turn++) {
-        /* Every hook but the last gets a copy of the list, because it may modify the list. */
+        /* A hook may modify the list of removed places. The policy and each plugin therefore get
+         * their own copy, except that the last one to run gets the original. */
         if (removed_list != 0 && turn < last) {
             push_copy(L, removed_list);
         }
         int removed_arg = removed_list != 0 ? lua_gettop(L) : 0;
-        /* The policy has one function per ruleset, and a plugin has only one. */
-        for (size_t i = 0; i < (turn == 0 ? rulesets : 1); i++) {
+        /* For the policy (turn 0), call the hook function of each of the order's rulesets. For a
+         * plugin, call its single hook function. */
+        for (size_t i = 0; i < (turn == 0 ? set_count : 1); i++) {
             if (turn == 0) {
                 lua_rawgeti(L, LUA_REGISTRYINDEX, sets[i]->hooks[hook]);
             } else {
@@ -206,7 +211,8 @@ static void run_turns(lua_State *L, enum hook hook, int order, const struct plac
 }
 
 /* Runs the policy's and the plugins' `hook` for the order at stack index `order`. `removed` lists
- * the places that the order lost, and `other` is the stack index of an extra argument, or 0. */
+ * the places that the order lost, and may be NULL. `other` is the stack index of an extra argument
+ * for the hook, such as the new order of a split, or 0 for none. */
 void hooks_run(lua_State *L, enum hook hook, int order, const struct places *removed, int other)
 {
     const struct policy *p = vm_of(L);
@@ -214,19 +220,20 @@ void hooks_run(lua_State *L, enum hook hook, int order, const struct places *rem
         return;
     }
     order = lua_absindex(L, order);
-    /* Turn 0 is the policy's hook, and the following turns are the plugins' hooks. */
+    /* Run the policy's hook (number 0), and then the hook of every plugin (numbers 1 and up). */
     run_turns(L, hook, order, removed, other, 0, p->plugins.hooks_count[hook]);
 }
 
-/* Runs only the policy's order hook (if `turn` is 0) or only one plugin's. A `turn` of n selects
- * the nth plugin that has the hook. */
+/* Runs `hook` for the order at stack index `order`, but only for the policy or for one plugin.
+ * `turn` is 0 for the policy, or n for the nth plugin that has the hook. */
 void hooks_run_turn(lua_State *L, enum hook hook, int order, size_t turn)
 {
     run_turns(L, hook, lua_absindex(L, order), NULL, 0, turn, turn);
 }
 
-/* Releases the uses of limited discount codes that the order at stack index `order` no longer
- * needs, so that other orders can use the codes. */
+/* A discount or presale code can have a usage limit. This stops counting the order at stack index
+ * `order` against that limit for the places that it no longer has, so that other orders can use the
+ * code. */
 void hooks_free_codes(lua_State *L, int order)
 {
     const struct policy *p = vm_of(L);
@@ -248,12 +255,12 @@ struct hook_participant {
     size_t turn;
 };
 
-/* Runs the hook of one policy or plugin, for use with pcall. Argument 1 points to a struct
- * hook_participant, and argument 2 is the order. */
+/* Runs either the policy's hook or one plugin's hook. It is called through lua_pcall(). Argument 1
+ * points to a struct hook_participant, and argument 2 is the order. */
 static int run_one_participant(lua_State *L)
 {
     const struct hook_participant *one = lua_touserdata(L, 1);
-    /* Runs only the participant `one->turn`. */
+    /* `one->turn` selects the policy (0) or a plugin. Pass it as both ends of the range to run. */
     run_turns(L, one->hook, 2, one->removed, 0, one->turn, one->turn);
     return 0;
 }
@@ -267,8 +274,10 @@ void hooks_run_without_veto(lua_State *L, enum hook hook, int order, const struc
     if (!hooks_apply(p, p->store, hook, object_order(L, order))) {
         return;
     }
+    /* A hook normally frees the discount codes that the order no longer uses, but a failure of the
+     * hook would undo that. So free them first. */
     hooks_free_codes(L, order);
-    /* Turn 0 is the policy's hook, and turn n is the nth plugin's. */
+    /* Run the policy's hook (`turn` 0) and then each plugin's hook, in separate protected calls. */
     for (; p->active.hooks && participant.turn <= p->plugins.hooks_count[hook];
          participant.turn++) {
         size_t mark = store_tx_mark(p->store);
@@ -282,8 +291,9 @@ void hooks_run_without_veto(lua_State *L, enum hook hook, int order, const struc
     }
 }
 
-/* Pushes the function of a hook that belongs to no order, such as `tick`. `turn` is 0 for the
- * policy's function and n for the nth plugin's. Returns false if there is no such function. */
+/* Pushes the function of a hook that belongs to no order, such as `tick`. A `turn` of 0 selects the
+ * function of the policy's default ruleset. A `turn` of n selects the nth plugin that has the hook.
+ * Returns false if there is no such function. */
 bool hooks_push_global(lua_State *L, enum hook hook, size_t turn)
 {
     int policy_hook = vm_of(L)->active.sets[0].hooks[hook];

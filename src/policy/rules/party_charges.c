@@ -85,13 +85,14 @@ int charges_order_total(lua_State *L)
     luaL_checktype(L, 1, LUA_TTABLE);
     luaL_checktype(L, 2, LUA_TTABLE);
     luaL_argcheck(L, lua_rawlen(L, 2) <= ORDER_SEATS_MAX, 2, "too many tickets");
-    charges_read(L, 1, 0, &c);
+    charges_read(L, 1, 0, &c); /* Event 0 means that the charges apply to the whole order. */
     struct places *tickets = places_new(L, (uint32_t)lua_rawlen(L, 2));
     for (uint32_t i = 0; i < tickets->count; i++) {
         lua_rawgeti(L, 2, (lua_Integer)i + 1);
         int64_t price = lua_tointeger(L, -1);
         lua_pop(L, 1);
-        /* The upper limit prevents overflow when a percentage is applied. */
+        /* Limit the price, so that multiplying it by a percentage rate cannot overflow. A rate of
+         * 100% is stored as 100000. */
         luaL_argcheck(L, price >= 0 && price <= INT64_MAX / 1000000, 2, "invalid price");
         tickets->place[i] = (struct place){ .count = 1, .price = price };
         total += price;
@@ -122,8 +123,8 @@ bool charges_apply(lua_State *L, const struct places *seats)
     bool any = false;
     for (uint32_t i = 0; i < seats->count && !any; i++) {
         /* Look up the ruleset only when the event changes. */
-        any = (i == 0 || seats->place[i].event != seats->place[i - 1].event) &&
-              has_charges(ruleset_at(L, seats, i));
+        bool new_event = i == 0 || seats->place[i].event != seats->place[i - 1].event;
+        any = new_event && has_charges(ruleset_at(L, seats, i));
     }
     return any;
 }
@@ -163,8 +164,9 @@ static const struct ruleset *shared_ruleset(lua_State *L, const struct ask *ask)
     return !several_events || events_share_charges(L, ask, first) ? first : NULL;
 }
 
-/* Calls the ruleset's `charges` function for the request table on top of the stack, and pushes its
- * result without validating it. `price` is the total price of the tickets. */
+/* Calls the ruleset's function charges(tx, ask, event) without going through the engine's Lua
+ * wrapper. `ask` is the request table on top of the stack. Its field `price` is first set to
+ * `price`, the total price of the tickets. Pushes the function's result without validating it. */
 static void call_charges_directly(lua_State *L, const struct ruleset *set, const struct event *ev,
                                   int64_t price)
 {
@@ -194,17 +196,19 @@ static void call_charges_function(lua_State *L, const struct ask *ask, const str
     const struct event *ev = vm_event(L, event != 0 ? event : ask->seats->place[0].event);
     rules_push_ask(L, ask);
     if (shortcuts_allowed(p)) {
+        /* The fast path calls the function and validates its result in C. */
         call_charges_directly(L, set, ev, price);
         if (shortcuts_charges(L, event, out)) {
             lua_settop(L, top);
             return;
         }
-        /* C could not validate the returned list, so pass it to the Lua validator. */
+        /* shortcuts_charges() did not accept the returned list, so let the Lua code validate it. */
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.read_charges);
         lua_rawgeti(L, LUA_REGISTRYINDEX, set->charges_function);
         lua_pushvalue(L, -3); /* The returned list. */
         rules_call(L, 2, 1);
     } else {
+        /* The engine's Lua wrapper calls the function and validates its result. */
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.charges);
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
         lua_pushvalue(L, top + 1); /* The `ask` table. */
@@ -245,8 +249,9 @@ static bool is_first_of_event(const struct places *seats, uint32_t i)
     return k == i;
 }
 
-/* Rejects the request if a charge uses `same_base` or `skip_free` below feature level 3. Older
- * nodes ignore those flags, so they would compute other amounts. */
+/* Rejects the request if a charge has the flag `same_base` or `skip_free` and the cluster has not
+ * reached feature level 3. Until then, some nodes may run an older version that ignores these flags
+ * and would compute different amounts. */
 static void check_feature_level(lua_State *L, const struct charges *c)
 {
     for (uint32_t i = 0; i < c->count; i++) {
@@ -277,7 +282,8 @@ void charges_find(lua_State *L, const struct ask *ask, struct charges *out)
         }
     }
     check_feature_level(L, out);
-    /* An order that was split off must not get the original order's per-order fees again. */
+    /* If the request changes an order that was split off another order, do not charge the fixed
+     * per-order fees. The original order already includes them. */
     if (ask->order != 0 && order_live(object_order(L, ask->order))) {
         struct charges stored;
         charges_of_order(vm_store(L), object_order(L, ask->order), &stored);
@@ -285,9 +291,9 @@ void charges_find(lua_State *L, const struct ask *ask, struct charges *out)
     }
 }
 
-/* Calls charges_find() for use with pcall. Stack index 1 points to the request's struct ask, and
- * index 2 to the output. */
-static int find_entry(lua_State *L)
+/* Wraps charges_find() so that it can be called through lua_pcall(). Stack index 1 points to the
+ * request's struct ask, and index 2 to the struct charges to fill. */
+static int protected_charges_find(lua_State *L)
 {
     charges_find(L, lua_touserdata(L, 1), lua_touserdata(L, 2));
     return 0;
@@ -299,17 +305,20 @@ void charges_try(lua_State *L, const struct ask *ask, struct charges *out)
 {
     struct ask copy = *ask;
     int top = lua_gettop(L);
-    lua_pushcfunction(L, find_entry);
+    lua_pushcfunction(L, protected_charges_find);
     lua_pushlightuserdata(L, &copy);
     lua_pushlightuserdata(L, out);
-    if (ask->order != 0) { /* The order's stack index is different inside the protected call. */
+    /* `ask->order` is a stack index, which is not valid inside the protected call. Pass the order
+     * as the third argument, and make the copy of `ask` refer to that index. */
+    if (ask->order != 0) {
         lua_pushvalue(L, ask->order);
         copy.order = 3;
     }
     if (lua_pcall(L, lua_gettop(L) - top - 1, 0, 0) == LUA_OK) {
         lua_pushnil(L);
     } else if (lua_type(L, -1) != LUA_TTABLE) {
-        /* Rejections are tables, so this is a script error or an exhausted budget. */
+        /* A rejection is always a table. Any other error is a script error or an exhausted
+         * instruction budget, so raise it again. */
         lua_error(L);
     }
 }

@@ -1,7 +1,8 @@
 /* Keeps ticket codes valid, or voids them, when orders change. objects/orders/order_tickets.h
  * explains how tickets are identified.
  *
- * do_effect() calls this module for every effect, so no command can change a booking without it. */
+ * do_effect() calls this module for every effect (a state change recorded in the log), so no
+ * command can bypass these updates. */
 #ifndef USHER_POLICY_TICKET_CHANGES_H
 #define USHER_POLICY_TICKET_CHANGES_H
 

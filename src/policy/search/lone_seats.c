@@ -26,8 +26,8 @@
 struct view {
     const struct store *store;
     const struct event *ev;
-    /* The places that the request takes and releases. A list longer than UNSORTED_PLACES_MAX is
-     * sorted by event and number. `leaves` may be NULL. */
+    /* `gains` lists the places that the request takes. `leaves` lists the places that it releases,
+     * and may be NULL. A list longer than UNSORTED_PLACES_MAX is sorted by event and number. */
     const struct places *gains, *leaves;
 };
 
@@ -60,13 +60,13 @@ static bool is_listed(const struct places *p, uint32_t event, uint32_t seat)
 }
 
 /* Returns true if a seat would be free after the request that `arg` describes. */
-static bool is_open_after(const void *arg, uint32_t seat)
+static bool is_free_after(const void *arg, uint32_t seat)
 {
     const struct view *v = arg;
     /* The request releases the seats in `leaves`, and takes those in `gains`. */
-    bool open =
+    bool free_or_released =
         store_seat(v->store, v->ev, seat) == SEAT_FREE || is_listed(v->leaves, v->ev->number, seat);
-    return open && !is_listed(v->gains, v->ev->number, seat);
+    return free_or_released && !is_listed(v->gains, v->ev->number, seat);
 }
 
 /* Returns true if the request would leave this seat free without a free neighbor. If `ignore_ends`
@@ -74,10 +74,10 @@ static bool is_open_after(const void *arg, uint32_t seat)
 static bool is_isolated(const struct view *v, const struct chart_row *row, uint32_t seat,
                         bool ignore_ends)
 {
-    if (!is_open_after(v, seat)) {
+    if (!is_free_after(v, seat)) {
         return false;
     }
-    enum single single = classify_single(v->ev->chart, row, seat, is_open_after, v);
+    enum single single = classify_single(v->ev->chart, row, seat, is_free_after, v);
     return single == SINGLE_INSIDE || (single == SINGLE_AT_END && !ignore_ends);
 }
 
@@ -124,8 +124,9 @@ static int64_t find_isolated(lua_State *L, struct view *v, const struct places *
     return -1;
 }
 
-/* Reads the list of places in the field `name` of the request table at stack index 2, and sorts it
- * if it is long. Returns NULL if it is empty. [-0, +1 or 2] */
+/* Reads the list of places in the field `name` of the request table at stack index 2. A long list
+ * is sorted for binary search. Returns NULL if the list is missing or empty. Leaves the field's
+ * value on the stack, and above it the userdata that owns the result, if any. [-0, +1 or 2] */
 static struct places *read_list(lua_State *L, const char *name)
 {
     lua_pushstring(L, name);
@@ -148,7 +149,7 @@ int tx_single(lua_State *L)
     object_check_tx(L);
     luaL_checktype(L, 2, LUA_TTABLE);
     lua_settop(L, 3);
-    bool aisles = lua_toboolean(L, 3);
+    bool ignore_ends = lua_toboolean(L, 3);
     struct view v = { .store = vm_store(L) };
     /* `gains` are the seats that the request takes, and `leaves` are those that it gives up. In an
      * exchange between two orders, no seat becomes free, so `leaves` is ignored. */
@@ -158,9 +159,9 @@ int tx_single(lua_State *L)
     struct places *leaves = exchange ? NULL : read_list(L, "leaves");
     v.gains = gains != NULL ? gains : &none;
     v.leaves = leaves;
-    int64_t seat = gains != NULL ? find_isolated(L, &v, gains, true, aisles) : -1;
+    int64_t seat = gains != NULL ? find_isolated(L, &v, gains, true, ignore_ends) : -1;
     if (seat < 0 && leaves != NULL) {
-        seat = find_isolated(L, &v, leaves, false, aisles);
+        seat = find_isolated(L, &v, leaves, false, ignore_ends);
     }
     if (seat < 0) {
         lua_pushnil(L);
@@ -172,16 +173,18 @@ int tx_single(lua_State *L)
 
 /* ---- tx:within -------------------------------------------------------------------------- */
 
-/* Returns the distance between two points, rounded up slightly. Coordinates are stored as floats,
- * so 0.55 and 1.65 would otherwise be less than 1.1 apart and fail a rule that requires 1.1. */
-static double measure_distance(double x, double y, double ox, double oy)
+/* Returns the distance between two points, plus a small allowance for rounding errors. Coordinates
+ * are stored as floats, which are inexact. Without the allowance, seats at 0.55 and 1.65 would
+ * measure just under 1.1 apart, and violate a minimum distance of 1.1. */
+static double measure_distance(double x, double y, double other_x, double other_y)
 {
-    double magnitude = fabs(x) + fabs(y) + fabs(ox) + fabs(oy);
-    return hypot(ox - x, oy - y) + magnitude * (double)FLT_EPSILON;
+    double magnitude = fabs(x) + fabs(y) + fabs(other_x) + fabs(other_y);
+    return hypot(other_x - x, other_y - y) + magnitude * (double)FLT_EPSILON;
 }
 
 /* tx:within(seat, distance[, same_row]) returns the held or booked seats closer than `distance`.
- * With `same_row`, it searches only the seat's row and measures the distance in seats. */
+ * With `same_row`, it searches only the seat's row, and counts seats to measure distance (adjacent
+ * seats are 1 apart). */
 int tx_within(lua_State *L)
 {
     uint32_t event, seat;
@@ -204,15 +207,15 @@ int tx_within(lua_State *L)
         if (i == seat || (status != SEAT_HELD && status != SEAT_BOOKED)) {
             continue;
         }
-        /* The distance in seats, which is replaced by the distance on the chart unless
-         * `same_row`. */
-        double away = i > seat ? (double)(i - seat) : (double)(seat - i);
+        /* With `same_row`, the distance is the difference between the seat numbers. Otherwise it is
+         * measured between the seats' coordinates on the chart. */
+        double seat_distance = i > seat ? (double)(i - seat) : (double)(seat - i);
         if (!same_row) {
-            double ox, oy;
-            seat_coordinates(ev->chart, i, &ox, &oy);
-            away = measure_distance(x, y, ox, oy);
+            double other_x, other_y;
+            seat_coordinates(ev->chart, i, &other_x, &other_y);
+            seat_distance = measure_distance(x, y, other_x, other_y);
         }
-        if (away < distance) {
+        if (seat_distance < distance) {
             object_push_seat(L, event, i);
             lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
         }

@@ -6,6 +6,7 @@
 #include "policy/vm/vm.h"
 #include "policy/vm/vm_values.h"
 
+/* Returns the store. Raises an error if no command is running. */
 struct store *vm_store(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -16,14 +17,15 @@ struct store *vm_store(lua_State *L)
     return p->store;
 }
 
+/* Returns whether the Lua file `name` is part of the engine or a built-in command. */
 bool vm_is_engine_file(const char *name)
 {
     return strncmp(name, "engine/", strlen("engine/")) == 0 ||
            strncmp(name, "commands/", strlen("commands/")) == 0;
 }
 
-/* Writes a random ID for a new order to `out`. It uses the IDs that were generated in advance
- * first. */
+/* Writes a random ID for a new order to `out`. Takes one of the IDs that were generated in advance,
+ * or generates a new ID if none is left. */
 void vm_new_order_id(struct policy *p, char out[ORDER_ID_BYTES])
 {
     if (p->pregenerated.count > 0) {
@@ -33,8 +35,8 @@ void vm_new_order_id(struct policy *p, char out[ORDER_ID_BYTES])
     }
 }
 
-/* Returns the source location at which a policy's memory use was last seen to be high, or
- * "policy.lua" if there is none. */
+/* Returns the source location to report when a policy runs out of memory. This is the last location
+ * at which the sandbox saw high memory use, or "policy.lua" if it recorded none. */
 const char *vm_out_of_memory_location(lua_State *L)
 {
     const char *at = sandbox_of(L)->high_memory_at;
@@ -48,14 +50,14 @@ const char *const rule_verbs[VERBS] = { "take", "confirm", "reseat", "extend",
 
 /* Returns the policy's ruleset with this name, or NULL. An empty name selects the default
  * ruleset. */
-const struct ruleset *ruleset_find(const struct loaded_policy *a, struct span name)
+const struct ruleset *ruleset_find(const struct loaded_policy *policy, struct span name)
 {
     if (name.len == 0) {
-        return &a->sets[0];
+        return &policy->sets[0];
     }
-    for (size_t i = 1; i < a->sets_count; i++) {
-        if (span_is(name, a->sets[i].name)) {
-            return &a->sets[i];
+    for (size_t i = 1; i < policy->sets_count; i++) {
+        if (span_is(name, policy->sets[i].name)) {
+            return &policy->sets[i];
         }
     }
     return NULL;
@@ -80,7 +82,7 @@ const char *const hook_names[HOOKS] = { "take",   "confirm", "reseat", "release"
                                         "expire", "split",   "give",   "pay",     "refund",
                                         "booked", "tick",    "forget" };
 
-bool ruleset_exists(const struct loaded_policy *a, struct span name)
+bool ruleset_exists(const struct loaded_policy *policy, struct span name)
 {
-    return name.len == 0 || ruleset_find(a, name) != NULL;
+    return name.len == 0 || ruleset_find(policy, name) != NULL;
 }

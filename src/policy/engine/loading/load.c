@@ -22,8 +22,8 @@ static char *copy_name(lua_State *L, struct span name)
     return copy;
 }
 
-/* Returns a field of the table at index `table` as milliseconds. Raises an error unless it is
- * positive. */
+/* Returns the field `name` of the table at index `table`, which is a duration in milliseconds.
+ * Raises an error unless the field is a positive integer. */
 static uint64_t get_ms(lua_State *L, int table, const char *name)
 {
     lua_getfield(L, table, name);
@@ -50,7 +50,8 @@ static int ref_function_field(lua_State *L, const char *name)
 void load_rule_flags(lua_State *L, int list, struct rule_flags *out)
 {
     for (lua_Integer i = 1; lua_rawgeti(L, list, i) == LUA_TTABLE; i++) {
-        /* A rule's field `on` is the set of the verbs that it applies to. */
+        /* A rule's field `on` is a table whose keys are the kinds of request ("verbs") that the
+         * rule applies to. */
         if (lua_getfield(L, -1, "on") != LUA_TTABLE) {
             luaL_error(L, "policy: rule %d was not created with rule{...}", (int)i);
         }
@@ -64,7 +65,7 @@ void load_rule_flags(lua_State *L, int list, struct rule_flags *out)
         out->seat = out->seat || lua_isfunction(L, -1);
         lua_getfield(L, -2, "overbook");
         out->overbook = out->overbook || lua_toboolean(L, -1);
-        lua_pop(L, 3); /* The rule and its fields `seat` and `overbook`. */
+        lua_pop(L, 3); /* Pop the rule and the values of its fields `seat` and `overbook`. */
     }
     lua_pop(L, 1);
 }
@@ -92,12 +93,13 @@ static void read_charges(lua_State *L, int table, struct ruleset *set)
         if (set->charges == NULL) {
             luaL_error(L, "out of memory while loading the policy");
         }
-        charges_read(L, -1, 0, set->charges);
+        charges_read(L, -1, 0, set->charges); /* Event 0: not tied to a specific event. */
     }
     lua_pop(L, 1);
 }
 
-/* Pops a ruleset table, fills `set` from it and keeps a reference to it. [-1, +0] */
+/* Pops a ruleset's Lua table and fills `set` from it. `set->ref` gets a registry reference to the
+ * table. [-1, +0] */
 static void read_ruleset(lua_State *L, struct ruleset *set, struct span name)
 {
     int table = lua_gettop(L);
@@ -168,7 +170,8 @@ static void read_commands(lua_State *L, int policy, struct loaded_policy *out)
     if (lua_getfield(L, policy, "commands") == LUA_TTABLE) {
         int list = lua_gettop(L);
         for (lua_Integer i = 1; lua_rawgeti(L, list, i) != LUA_TNIL; i++) {
-            /* At most 3 levels of nested tables. */
+            /* The element is a command or a list of commands. Lists may be nested up to 3 levels
+             * deep. */
             command_table_add(L, commands, "policy: commands", 3);
         }
     }
@@ -191,11 +194,11 @@ static void read_policy(lua_State *L, int policy, struct loaded_policy *out)
 }
 
 /* Frees what a loaded policy owns, and leaves the struct empty. */
-void load_free(struct policy *p, struct loaded_policy *a)
+void load_free(struct policy *p, struct loaded_policy *loaded)
 {
     lua_State *L = p->sb.L;
-    for (size_t i = 0; i < a->sets_count; i++) {
-        struct ruleset *set = &a->sets[i];
+    for (size_t i = 0; i < loaded->sets_count; i++) {
+        struct ruleset *set = &loaded->sets[i];
         luaL_unref(L, LUA_REGISTRYINDEX, set->ref);
         luaL_unref(L, LUA_REGISTRYINDEX, set->price);
         luaL_unref(L, LUA_REGISTRYINDEX, set->zones);
@@ -206,11 +209,11 @@ void load_free(struct policy *p, struct loaded_policy *a)
         }
         mem_free(set->name);
     }
-    luaL_unref(L, LUA_REGISTRYINDEX, a->commands);
-    mem_free(a->sets);
-    mem_free(a->name);
-    memset(a, 0, sizeof(*a));
-    a->commands = LUA_NOREF;
+    luaL_unref(L, LUA_REGISTRYINDEX, loaded->commands);
+    mem_free(loaded->sets);
+    mem_free(loaded->name);
+    memset(loaded, 0, sizeof(*loaded));
+    loaded->commands = LUA_NOREF;
 }
 
 /* ---- Bundles ---- */
@@ -233,8 +236,9 @@ void bundle_push_files(lua_State *L, struct span bundle)
     }
 }
 
-/* Pushes the name of a policy's main file. That is policy.lua or, if the policy has only one file,
- * the name of that file. [-0, +1] */
+/* Pushes the name of a policy's main file. `files` is the stack index of a table of the files by
+ * name. The main file is policy.lua, or the policy's only file. Raises an error if neither exists.
+ * [-0, +1] */
 static void push_main_name(lua_State *L, int files)
 {
     bool found = lua_getfield(L, files, "policy.lua") == LUA_TSTRING;
@@ -247,7 +251,8 @@ static void push_main_name(lua_State *L, int files)
     if (!lua_next(L, files)) {
         luaL_error(L, "the bundle is empty");
     }
-    /* Keep the first name as the result, and use a copy of it to look for a second file. */
+    /* The stack has the first file's name and text. The name stays there as the result. Overwrite
+     * the text with a copy of the name, which lua_next() consumes to look for a second file. */
     lua_copy(L, -2, -1);
     if (lua_next(L, files)) {
         luaL_error(L, "the bundle has no policy.lua");
@@ -261,8 +266,8 @@ static void run_bundle(lua_State *L, struct span bundle)
     int files = lua_gettop(L);
     modules_require(L, "engine.bundle");
     lua_getfield(L, -1, "run");
-    /* Call run({files=, chunks=, builtin=}, main file's name). `builtin` is the `require` function
-     * for built-in modules. */
+    /* Call run({files=, chunks=, builtin=}, main file's name). `chunks` has the C functions that
+     * compile the files, and `builtin` is the `require` function for built-in modules. */
     lua_createtable(L, 0, 3);
     lua_pushvalue(L, files);
     lua_setfield(L, -2, "files");
@@ -282,6 +287,7 @@ void load_bundle(lua_State *L, struct span bundle, struct loaded_policy *out)
 {
     int top = lua_gettop(L);
     if (bundle.data == NULL) {
+        /* Run the built-in default policy, and pass "policy" as its module name. */
         modules_push_builtin(L, "policy/default/policy");
         lua_pushliteral(L, "policy");
         lua_call(L, 1, 1);
@@ -317,7 +323,7 @@ void load_defs(lua_State *L, int commands, struct load_defs *out)
         /* A command that overrides a built-in one may inherit that command's `guest`
          * declaration. */
         lua_rawgeti(L, LUA_REGISTRYINDEX, engine_of(vm_of(L))->builtin_commands);
-        builtins_inherit_guest(L, -2, -1);
+        builtins_inherit_guest(L, -2, -1); /* -2 is the command, -1 the table of built-ins. */
         lua_pop(L, 1);
         if (command_def_from_lua(L, lua_gettop(L), COMMAND_TRANSACTION, &def, &e) != 0) {
             luaL_error(L, "%s", e.message);

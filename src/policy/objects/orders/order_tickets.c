@@ -11,7 +11,8 @@ _Static_assert(TICKET_ORDER_BYTES == ORDER_ID_BYTES, "a ticket code must hold an
 /* The number of instructions charged to the budget for reading or encrypting one ticket. */
 #define INSTRUCTIONS_PER_TICKET 20
 
-/* Returns the key that encrypts the cluster's ticket codes, or NULL below feature level 3. */
+/* Returns the key that encrypts the cluster's ticket codes, or NULL if there is none yet. The key
+ * does not exist until the cluster reaches feature level 3. */
 static const uint8_t *cluster_key(const struct store *s)
 {
     struct span key = store_record(s, span_of(TICKET_KEY_RECORD));
@@ -25,11 +26,14 @@ bool tickets_enabled(const struct store *s, const struct order *o)
     return o->id_len == ORDER_ID_BYTES && cluster_key(s) != NULL;
 }
 
-/* Returns whether check-in accepts the ID of this booked order instead of its ticket codes. */
+/* Returns whether a customer may show the ID of this booked order at check-in, in place of a ticket
+ * code. */
 static bool tickets_id_admits(const struct store *s, const struct order *o)
 {
     struct order_row state;
-    if (!order_typed(o) || !tickets_enabled(s, o)) { /* An older order has no ticket codes. */
+    /* An order that is in the old storage format, or cannot have ticket codes, is checked in by its
+     * ID. */
+    if (!order_typed(o) || !tickets_enabled(s, o)) {
         return true;
     }
     (void)store_order_row(s, o, ORDER_TICKET_STATE, &state);
@@ -43,13 +47,13 @@ static void read_ticket(const struct order *o, struct span encoded, struct ticke
     struct ticket *ticket = &all->ticket[all->count++];
     struct order_row row;
     (void)order_row_next(ORDER_TICKETS, &encoded, &row);
-    bool stored = row.text[TICKET_ISSUER].len == ORDER_ID_BYTES;
-    memcpy(ticket->id.order, stored ? row.text[TICKET_ISSUER].data : order_id(o).data,
+    bool has_stored_id = row.text[TICKET_ISSUER].len == ORDER_ID_BYTES;
+    memcpy(ticket->id.order, has_stored_id ? row.text[TICKET_ISSUER].data : order_id(o).data,
            ORDER_ID_BYTES);
-    ticket->id.serial = stored ? row.number[TICKET_SERIAL] : ++all->last_serial;
+    ticket->id.serial = has_stored_id ? row.number[TICKET_SERIAL] : ++all->last_serial;
     ticket->scanned_ms = row.number[TICKET_SCANNED_AT];
     ticket->door = row.text[TICKET_DOOR];
-    all->stored = all->stored && stored;
+    all->stored = all->stored && has_stored_id;
 }
 
 /* Returns the tickets of an order, in a userdata that is left on the stack. */
@@ -59,20 +63,21 @@ struct tickets *tickets_read(lua_State *L, const struct order *o)
     uint32_t count = places_tickets(o->places, o->places_count);
     sandbox_charge(L, (uint64_t)count * INSTRUCTIONS_PER_TICKET);
     struct tickets *all = lua_newuserdatauv(L, sizeof *all + count * sizeof all->ticket[0], 0);
-    struct span *rows = lua_newuserdatauv(L, count * sizeof *rows, 0);
+    struct span *records = lua_newuserdatauv(L, count * sizeof *records, 0);
     struct order_row state;
     (void)store_order_row(s, o, ORDER_TICKET_STATE, &state);
+    /* read_ticket() clears `stored` if it finds a ticket whose ID is not stored in the order. */
     *all = (struct tickets){ .last_serial = state.number[TICKET_STATE_SERIAL] & TICKET_SERIAL_MAX,
                              .stored = true,
                              .id_admits = tickets_id_admits(s, o) };
-    order_tickets_read(store_order_field(s, o, ORDER_TICKETS), rows, count);
+    order_tickets_read(store_order_field(s, o, ORDER_TICKETS), records, count);
     for (uint32_t i = 0; i < o->places_count; i++) {
         for (uint32_t k = 0; k < o->places[i].count; k++) {
             all->ticket[all->count].place = o->places[i];
-            read_ticket(o, rows[all->count], all); /* This increments all->count. */
+            read_ticket(o, records[all->count], all); /* This increments all->count. */
         }
     }
-    lua_pop(L, 1); /* Drop `rows`. */
+    lua_pop(L, 1); /* Drop `records`. */
     return all;
 }
 
@@ -158,6 +163,8 @@ static bool keep_first_key(void *arg, const struct kv *kv)
  * first. */
 static const struct order *next_holder(const struct store *s, const char *issuer, struct span *key)
 {
+    /* Each such order has a key in the store that consists of TICKET_HOLDER_PREFIX, the issuer's ID
+     * and the receiving order's ID. */
     char prefix[sizeof TICKET_HOLDER_PREFIX - 1 + ORDER_ID_BYTES];
     memcpy(prefix, TICKET_HOLDER_PREFIX, sizeof TICKET_HOLDER_PREFIX - 1);
     memcpy(prefix + sizeof TICKET_HOLDER_PREFIX - 1, issuer, ORDER_ID_BYTES);
@@ -176,14 +183,15 @@ static const struct order *next_holder(const struct store *s, const char *issuer
     }
 }
 
-/* Implements tx:ticket(code), which returns the order that has the ticket with this code, and the
- * ticket's position in that order. If `code` is an order ID that admits the whole order, or the ID
- * of an order that is not booked, it returns only the order. Otherwise it returns nil and the
- * reason: "order_id", "unknown" or "void". */
+/* Implements tx:ticket(code). For a valid ticket code, it returns the order that has the ticket,
+ * and the ticket's position in that order. `code` may also be an order ID. If check-in accepts that
+ * ID, or the order is not booked, only the order is returned. In all other cases the results are
+ * nil and a reason: "order_id" (this order needs ticket codes), "void" (no order has the ticket any
+ * more) or "unknown". */
 int tx_ticket(lua_State *L)
 {
     object_check_tx(L);
-    struct span code = vm_check_span(L, 2, "the code"), key = SPAN_EMPTY;
+    struct span code = vm_check_span(L, 2, "the code"), cursor = SPAN_EMPTY;
     const struct store *s = vm_store(L);
     const struct order *o = store_order(s, code);
     if (o != NULL && (o->status != ORDER_BOOKED || tickets_id_admits(s, o))) {
@@ -195,11 +203,11 @@ int tx_ticket(lua_State *L)
     o = NULL;
     if (cluster_key(s) != NULL && ticket_decrypt(cluster_key(s), code, &id)) {
         o = store_order(s, span_make(id.order, ORDER_ID_BYTES));
-        o = o != NULL ? o : next_holder(s, id.order, &key);
+        o = o != NULL ? o : next_holder(s, id.order, &cursor);
     }
-    /* Look in the order that issued the ticket, and then in the orders that received its
-     * tickets. */
-    for (; o != NULL; o = next_holder(s, id.order, &key)) {
+    /* Look for the ticket in the order that issued it. Then look in each order that received
+     * tickets from the issuing order, for example by a split. */
+    for (; o != NULL; o = next_holder(s, id.order, &cursor)) {
         problem = "void";
         uint32_t position = position_in(L, o, &id);
         if (position > 0) {

@@ -25,8 +25,9 @@ static struct span replace_with_scratch(lua_State *L)
     return vm_to_span(L, -1);
 }
 
-/* Reads the value on top of the stack into column `i` of the order field record `row`. If the
- * column is text or JSON, `row` points into a string that is left on the stack. [-1, +1] */
+/* Stores the Lua value on top of the stack in column `i` of `row`, which is one record of an
+ * order's optional field. nil leaves the column unchanged. For a text or JSON column, `row` points
+ * into a string that stays on top of the stack. [-1, +1] */
 static void read_column(lua_State *L, const struct order_column *column, struct order_row *row,
                         unsigned i)
 {
@@ -59,8 +60,9 @@ static void check_column_names(lua_State *L, int index, const struct order_field
     }
 }
 
-/* Encodes the Lua value on top of the stack as one record of the order field `tag`. Replaces the
- * value with the encoded string, and returns that string. [-1, +1] */
+/* Encodes the Lua value on top of the stack as one record (a row of columns) of the optional order
+ * field that `tag` identifies. Replaces the value with the encoded string, and returns that string.
+ * [-1, +1] */
 static struct span encode_row(lua_State *L, enum order_field tag)
 {
     const struct order_field_def *def = order_field_def(tag);
@@ -100,7 +102,7 @@ static bool is_nothing(lua_State *L, int index)
 static void check_ticket_numbers(lua_State *L, int index, uint32_t tickets, const char *what)
 {
     for (lua_pushnil(L); lua_next(L, index); lua_pop(L, 1)) {
-        lua_Integer n = lua_isinteger(L, -2) ? lua_tointeger(L, -2) : 0;
+        lua_Integer n = lua_isinteger(L, -2) ? lua_tointeger(L, -2) : 0; /* The key is at -2. */
         if (n < 1 || n > tickets) {
             vm_rejectf(L, ERR_BADARG, "%s must be a list with one element per ticket, at most %u",
                        what, tickets);
@@ -109,17 +111,18 @@ static void check_ticket_numbers(lua_State *L, int index, uint32_t tickets, cons
 }
 
 /* Encodes the Lua list at `index` into the scratch buffer, as the value of the order field `tag`.
- * The field is either a plain list of records, or has one optional record for each of the order's
- * `tickets`. [-0, +2] */
-static void encode_rows(lua_State *L, int index, enum order_field tag, uint32_t tickets)
+ * The field is either a plain list of records, or has one optional record per ticket.
+ * `ticket_count` is the number of tickets in the order. Leaves two temporary values on the stack.
+ * [-0, +2] */
+static void encode_rows(lua_State *L, int index, enum order_field tag, uint32_t ticket_count)
 {
     const struct order_field_def *def = order_field_def(tag);
     bool per_ticket = def->shape == SHAPE_TICKETS;
     vm_check_type(L, index, LUA_TTABLE, def->name);
     if (per_ticket) {
-        check_ticket_numbers(L, index, tickets, def->name);
+        check_ticket_numbers(L, index, ticket_count, def->name);
     }
-    size_t count = per_ticket ? tickets : lua_rawlen(L, index);
+    size_t count = per_ticket ? ticket_count : lua_rawlen(L, index);
     struct span *rows = lua_newuserdatauv(L, count * sizeof *rows, 0);
     lua_newtable(L); /* Keeps the encoded records alive. */
     for (size_t i = 0; i < count; i++) {
@@ -130,7 +133,7 @@ static void encode_rows(lua_State *L, int index, enum order_field tag, uint32_t 
     struct buf *out = &vm_of(L)->scratch;
     buf_clear(out);
     if (per_ticket) {
-        order_tickets_put(out, rows, tickets);
+        order_tickets_put(out, rows, ticket_count);
     }
     for (size_t i = 0; !per_ticket && i < count; i++) {
         buf_put(out, rows[i].data, rows[i].len);
@@ -138,7 +141,8 @@ static void encode_rows(lua_State *L, int index, enum order_field tag, uint32_t 
 }
 
 /* Encodes the Lua value at `index` for the optional field `tag` of the order at stack index 2.
- * Returns the encoding, and pushes the value that keeps it alive. [-0, +1] */
+ * Returns the encoding, which is empty for nil, false or an empty table. Pushes one value, which
+ * keeps the encoding alive. [-0, +1] */
 static struct span push_encoded(lua_State *L, int index, enum order_field tag)
 {
     const struct order *o = object_order(L, 2);
@@ -148,7 +152,8 @@ static struct span push_encoded(lua_State *L, int index, enum order_field tag)
     if (is_nothing(L, index)) {
         return SPAN_EMPTY;
     }
-    /* In both branches, the encoding replaces the copy of the value on top of the stack. */
+    /* A copy of the Lua value is on top of the stack. Both branches replace it with the encoded
+     * string. */
     struct span value;
     if (def->shape == SHAPE_ROW) {
         value = encode_row(L, tag);
@@ -168,12 +173,14 @@ static struct span push_encoded(lua_State *L, int index, enum order_field tag)
  * order. [-0, +1] */
 static void save_and_push_order(lua_State *L, enum order_field tag, struct span value)
 {
+    /* Use the pushed object's copy of the ID, which stays valid when the stored order changes. */
     object_push_order(L, order_id(object_order(L, 2)));
     const struct object *order = object_check(L, -1, OBJECT_ORDER);
     field_save(L, span_make(order->id, order->id_len), tag, value);
 }
 
-/* Returns the tag of the field that the argument at `index` names. */
+/* Returns the tag of the optional order field whose name is at stack index `index`. Raises an error
+ * if there is no such field. Tags start at 1, and some numbers are unused. */
 static enum order_field check_field_name(lua_State *L, int index)
 {
     struct span name = vm_check_span(L, index, "the field's name");
@@ -210,12 +217,13 @@ static int tx_set_contact(lua_State *L)
 {
     object_check_tx(L);
     lua_settop(L, 3);
-    struct span value = push_encoded(L, 3, ORDER_CONTACT), rest = value;
+    struct span value = push_encoded(L, 3, ORDER_CONTACT), unread = value;
     const struct order_column *columns = order_field_def(ORDER_CONTACT)->columns;
     struct order_row row;
     bool has_details = false;
-    (void)order_row_next(ORDER_CONTACT, &rest, &row);
+    (void)order_row_next(ORDER_CONTACT, &unread, &row);
     for (unsigned i = 0; columns[i].name != NULL; i++) {
+        /* The length limit for email addresses applies to every contact detail. */
         if (row.text[i].len > CONTACT_EMAIL_BYTES_MAX || !text_is_utf8(row.text[i])) {
             vm_rejectf(L, ERR_BADARG, "contact: %s must be UTF-8 text of at most %d bytes",
                        columns[i].name, CONTACT_EMAIL_BYTES_MAX);
@@ -231,19 +239,20 @@ static int tx_set_contact(lua_State *L)
  * unchanged. */
 static int tx_set_answers(lua_State *L)
 {
+    enum { SLOT_ORDER_ANSWERS = 3, SLOT_TICKET_ANSWERS }; /* Lua stack indexes. */
     object_check_tx(L);
-    lua_settop(L, 4);
-    if (!lua_isnil(L, 3)) {
-        vm_check_type(L, 3, LUA_TTABLE, "the order's answers");
+    lua_settop(L, SLOT_TICKET_ANSWERS);
+    if (!lua_isnil(L, SLOT_ORDER_ANSWERS)) {
+        vm_check_type(L, SLOT_ORDER_ANSWERS, LUA_TTABLE, "the order's answers");
     }
     /* Encode both lists of answers before storing either, so that an encoding error leaves the
      * order unchanged. */
-    struct span answers = push_encoded(L, 3, ORDER_ANSWERS);
-    struct span ticket_answers = push_encoded(L, 4, ORDER_TICKET_ANSWERS);
-    if (!lua_isnil(L, 3)) {
+    struct span answers = push_encoded(L, SLOT_ORDER_ANSWERS, ORDER_ANSWERS);
+    struct span ticket_answers = push_encoded(L, SLOT_TICKET_ANSWERS, ORDER_TICKET_ANSWERS);
+    if (!lua_isnil(L, SLOT_ORDER_ANSWERS)) {
         save_and_push_order(L, ORDER_ANSWERS, answers);
     }
-    if (!lua_isnil(L, 4)) {
+    if (!lua_isnil(L, SLOT_TICKET_ANSWERS)) {
         save_and_push_order(L, ORDER_TICKET_ANSWERS, ticket_answers);
     }
     object_push_order(L, order_id(object_order(L, 2)));
@@ -251,7 +260,8 @@ static int tx_set_answers(lua_State *L)
 }
 
 /* tx:guest_key(customer) returns a key, signed with the cluster's secret, that identifies a guest
- * of the shop. It returns nil if the customer is not a guest. */
+ * of the shop. It returns nil if the customer is not a guest, or if the cluster has no secret
+ * yet. */
 static int tx_guest_key(lua_State *L)
 {
     char key[GUEST_KEY_BYTES + 1];
@@ -270,6 +280,7 @@ static int tx_derive(lua_State *L)
     object_check_tx(L);
     struct span secret = store_record(vm_store(L), span_of(TICKET_KEY_RECORD));
     struct span text = vm_check_span(L, 2, "the text");
+    /* The secret is not created until every node runs a version that supports it. */
     if (secret.len == 0) {
         vm_rejectf(L, ERR_CONFLICT, "tx:derive cannot be used while a node runs an older version");
     }

@@ -1,4 +1,4 @@
-/* Implements tx:pay, tx:refund, tx:waive, tx:ledger and tx:ledger_page. */
+/* Implements tx:pay, tx:refund, tx:waive, tx:reinstate, tx:ledger and tx:ledger_page. */
 #include <lauxlib.h>
 
 #include "policy/response/response_json.h"
@@ -32,8 +32,9 @@ struct money_request {
     bool owed;
 };
 
-/* Returns the ID of the order at stack index 2, or raises NOTFOUND. It also accepts the ID of a
- * deleted order that still has ledger entries. */
+/* Returns the ID of the order at stack index 2, or raises NOTFOUND. The ID of a deleted order is
+ * accepted if that order still has ledger entries. An order object at index 2 is replaced by its ID
+ * string, which keeps the result alive. */
 static struct span check_order_id(lua_State *L)
 {
     if (lua_type(L, 2) != LUA_TSTRING) {
@@ -57,16 +58,19 @@ static uint32_t check_serial(lua_State *L, int index, const char *what)
 }
 
 /* Reads the arguments (order, options) of tx:pay or tx:refund into `r`. `names` lists the allowed
- * options, and `what` names the method in error messages. Leaves five values on the stack. */
+ * options, and `what` is the Lua function's name for error messages. Afterwards the stack holds
+ * `tx`, the order's ID, the options, the payment method and the reference. */
 static void read_request(lua_State *L, const char *const *names, const char *what,
                          struct money_request *r)
 {
-    /* The order of the options in `names`. tx:pay allows only some of them. */
+    /* The position of each option in `names`. The list for tx:pay has only the first three. */
     enum { OPTION_AMOUNT, OPTION_METHOD, OPTION_REFERENCE, OPTION_OWED, OPTION_PAYMENT };
+    enum { SLOT_METHOD = 4, SLOT_REFERENCE }; /* Lua stack indexes. */
     object_check_tx(L);
     lua_settop(L, 3);
-    /* Indexes 4 and 5 will keep the method and reference strings alive. */
-    lua_settop(L, 5);
+    /* Add two empty stack slots. The method and reference strings are copied there below, so that
+     * the garbage collector does not free them. */
+    lua_settop(L, SLOT_REFERENCE);
     *r = (struct money_request){ .id = check_order_id(L) };
     money_need_ledger(L);
     if (!lua_isnil(L, 3)) {
@@ -78,9 +82,12 @@ static void read_request(lua_State *L, const char *const *names, const char *wha
                 if (r->amount <= 0 || r->amount > PRICE_MAX) {
                     vm_rejectf(L, ERR_BADARG, "the amount must be between 1 and %lld", PRICE_MAX);
                 }
-            } else if (i <= OPTION_REFERENCE) {
-                *(i == OPTION_METHOD ? &r->method : &r->reference) = vm_check_span(L, -1, names[i]);
-                lua_copy(L, -1, 3 + i); /* Index 4 or 5. */
+            } else if (i == OPTION_METHOD) {
+                r->method = vm_check_span(L, -1, names[i]);
+                lua_copy(L, -1, SLOT_METHOD);
+            } else if (i == OPTION_REFERENCE) {
+                r->reference = vm_check_span(L, -1, names[i]);
+                lua_copy(L, -1, SLOT_REFERENCE);
             } else if (i == OPTION_OWED) {
                 r->owed = lua_toboolean(L, -1);
             } else if ((r->payment = check_serial(L, -1, "payment")) == 0) {
@@ -90,15 +97,16 @@ static void read_request(lua_State *L, const char *const *names, const char *wha
     }
 }
 
-/* Updates the change time of a held or booked order, so that clients that follow changes see the
- * new ledger entry. If the order was booked before the cluster reached feature level 3, this also
- * adds the order's original payment to the ledger. */
+/* Prepares a held or booked order for a new ledger entry. Does nothing for any other order. It
+ * updates the order's modification time, so that clients that watch for changed orders notice the
+ * entry. An order that was booked before the cluster had a ledger (feature level 3) also gets a
+ * ledger entry for its original payment. */
 static void begin_change(lua_State *L, struct span id)
 {
     const struct order *o = store_order(vm_store(L), id);
     if (o != NULL && order_live(o)) {
-        /* An amendment that changes nothing. do_effect() first converts an older order to the
-         * current format, which adds that payment. */
+        /* Apply an empty amendment. If the order is in the old format, do_effect() first converts
+         * it, and the conversion adds the order's original payment to the ledger. */
         struct effect touch = { .kind = EFFECT_AMEND, .id = id };
         do_effect(L, &touch);
     }
@@ -115,8 +123,9 @@ static uint32_t find_reference(lua_State *L, const struct money_request *r, enum
     for (; serial != 0; serial = entry.previous) {
         ledger_read(vm_store(L), serial, &entry);
         /* A payment that was transferred into this order counts as a payment. */
-        if ((entry.kind == kind || (kind == LEDGER_PAYMENT && entry.kind == LEDGER_TRANSFER_IN)) &&
-            span_eq(entry.reference, r->reference) &&
+        bool kind_matches =
+            entry.kind == kind || (kind == LEDGER_PAYMENT && entry.kind == LEDGER_TRANSFER_IN);
+        if (kind_matches && span_eq(entry.reference, r->reference) &&
             (r->method.len == 0 || span_eq(entry.method, r->method))) {
             return kind == LEDGER_PAYMENT ? entry.payment : serial;
         }
@@ -125,9 +134,9 @@ static uint32_t find_reference(lua_State *L, const struct money_request *r, enum
 }
 
 /* Pushes the two results of tx:pay and tx:refund. The first is the order, or nil if it was deleted.
- * The second is the ledger entry with the number `serial`. The caller sets `already` if an earlier
- * request recorded that entry, which then gets the field `already`. */
-static int push_results(lua_State *L, struct span id, uint32_t serial, bool already)
+ * The second is the ledger entry with the number `serial`. Pass true for `is_repeat` if an earlier
+ * request recorded the entry. The entry's Lua table then gets `already = true`. */
+static int push_results(lua_State *L, struct span id, uint32_t serial, bool is_repeat)
 {
     if (store_order(vm_store(L), id) != NULL) {
         object_push_order(L, id);
@@ -135,7 +144,7 @@ static int push_results(lua_State *L, struct span id, uint32_t serial, bool alre
         lua_pushnil(L);
     }
     money_push_entry(L, serial);
-    if (already) {
+    if (is_repeat) {
         lua_pushboolean(L, 1);
         lua_setfield(L, -2, "already");
     }
@@ -143,7 +152,9 @@ static int push_results(lua_State *L, struct span id, uint32_t serial, bool alre
 }
 
 /* tx:pay(order, {method=, amount=, reference=}) records a payment. The default amount is the
- * order's unpaid balance. Any amount beyond that balance becomes a refund. */
+ * order's unpaid balance. Any amount beyond that balance is recorded as a refund that the customer
+ * is owed. If a payment with the same method and reference exists, nothing is recorded. Returns the
+ * order and the payment's ledger entry. */
 static int do_pay(lua_State *L)
 {
     static const char *const names[] = { "amount", "method", "reference", NULL };
@@ -156,11 +167,11 @@ static int do_pay(lua_State *L)
     const struct order *o = object_order(L, 2);
     uint32_t serial = find_reference(L, &r, LEDGER_PAYMENT);
     if (serial != 0) { /* The request repeats a payment that is already recorded. */
-        struct ledger_entry first;
-        ledger_read(s, serial, &first);
-        if (r.amount != 0 && r.amount != first.amount) {
+        struct ledger_entry recorded;
+        ledger_read(s, serial, &recorded);
+        if (r.amount != 0 && r.amount != recorded.amount) {
             vm_rejectf(L, ERR_CONFLICT, "this reference is already recorded with the amount %lld",
-                       (long long)first.amount);
+                       (long long)recorded.amount);
         }
         return push_results(L, r.id, serial, true);
     }
@@ -169,7 +180,8 @@ static int do_pay(lua_State *L)
     f.price = r.amount != 0 ? r.amount : order_balance(o, &account);
     f.method = r.method;
     f.text = r.reference;
-    /* The order stays marked as paid outside Usher only if this payment was made there too. */
+    /* `elsewhere` marks an order as paid outside Usher. The order keeps that mark only if the
+     * method of this payment is "elsewhere" too. */
     f.elsewhere = account.elsewhere && span_is(r.method, LEDGER_ELSEWHERE);
     if (f.price <= 0) {
         vm_rejectf(L, ERR_CONFLICT, "order %.*s has no balance to pay", SPAN_ARG(r.id));
@@ -177,7 +189,7 @@ static int do_pay(lua_State *L)
     begin_change(L, r.id);
     serial = ledger_count(s) + 1;
     money_record(L, &f);
-    money_refund_surplus(L, r.id, true);
+    money_refund_surplus(L, r.id, true); /* Record any overpayment as owed to the customer. */
     return push_results(L, r.id, serial, false);
 }
 
@@ -196,13 +208,14 @@ static struct payment_share sum_shares(const struct payment_shares *shares, uint
     return sum;
 }
 
-/* Validates r->amount, the amount to refund. If it is 0, it is set to the amount that the customer
- * is still owed. Rejects the request if there is nothing to refund, or if the amount exceeds the
- * payments in `sum`. Returns how much of the amount goes toward refunds that were already owed. */
+/* Validates r->amount, the amount to refund. An amount of 0 is replaced by the total of the refunds
+ * that the customer is still owed. Rejects the request if there is nothing to refund, or if the
+ * amount exceeds the payments in `sum`. Returns how much of the amount goes toward refunds that
+ * were already owed. */
 static int64_t check_refund(lua_State *L, struct money_request *r, struct payment_share sum)
 {
-    /* With the option `owed`, the request records a new refund as owed, so it does not pay out the
-     * refunds that are owed already. */
+    /* A refund normally pays out money, starting with what the customer is already owed. With the
+     * option `owed`, it only records a new debt to the customer, so existing debts are ignored. */
     int64_t owed = r->owed ? 0 : sum.owed;
     if (r->amount == 0 && owed == 0) {
         struct error e = { 0 };
@@ -220,18 +233,20 @@ static int64_t check_refund(lua_State *L, struct money_request *r, struct paymen
     return r->amount < owed ? r->amount : owed;
 }
 
-/* Subtracts `available` from *left, stopping at 0. Returns the amount that was actually
- * subtracted. */
-static int64_t take_amount(int64_t *left, int64_t available)
+/* Takes as much of `*remaining` as possible, but at most `limit`. Subtracts that amount from
+ * `*remaining` and returns it. */
+static int64_t take_amount(int64_t *remaining, int64_t limit)
 {
-    int64_t amount = *left < available ? *left : available;
-    *left -= amount;
+    int64_t amount = *remaining < limit ? *remaining : limit;
+    *remaining -= amount;
     return amount;
 }
 
 /* tx:refund(order, {amount=, method=, reference=, owed=, payment=}) records a refund, by default of
  * the amount that is owed to the customer. The amount is divided among the order's payments, newest
- * first, with one ledger entry for each. Returns the order and the last entry. */
+ * first, with one ledger entry for each. `payment` restricts the refund to the payment with that
+ * serial number. With `owed`, the refund is recorded as owed instead of paid out. Returns the order
+ * and the last entry. */
 static int do_refund(lua_State *L)
 {
     static const char *const names[] = { "amount", "method", "reference", "owed", "payment", NULL };
@@ -245,8 +260,8 @@ static int do_refund(lua_State *L)
     }
     begin_change(L, r.id);
     const struct payment_shares *shares = money_shares(L, ledger_newest(s, r.id));
-    /* The amount first settles refunds that are already owed. The rest comes out of what is
-     * paid. */
+    /* The amount first settles refunds that the customer is already owed (`from_owed`). The rest is
+     * taken from money that still counts as paid for the order (`from_paid`). */
     int64_t from_owed = check_refund(L, &r, sum_shares(shares, r.payment)),
             from_paid = r.amount - from_owed;
     for (uint32_t i = 0; i < shares->count; i++) {
@@ -272,7 +287,8 @@ static int do_refund(lua_State *L)
     return push_results(L, r.id, serial, false);
 }
 
-/* Calls the `tx` method `f`, and undoes its effects if it raises an error. */
+/* Calls the `tx` method `f`, and undoes its changes to the store if it raises an error. In a
+ * read-only command, this raises an error without calling `f`. */
 int money_atomic(lua_State *L, lua_CFunction f)
 {
     struct store *s = vm_store(L);
@@ -281,7 +297,7 @@ int money_atomic(lua_State *L, lua_CFunction f)
     }
     size_t mark = store_tx_mark(s);
     lua_pushcfunction(L, f);
-    lua_insert(L, 1);
+    lua_insert(L, 1); /* Move `f` below its arguments. */
     if (lua_pcall(L, lua_gettop(L) - 1, LUA_MULTRET, 0) != LUA_OK) {
         store_tx_undo_to(s, mark);
         return lua_error(L);
@@ -302,6 +318,8 @@ static int tx_ledger(lua_State *L)
     const struct store *s = vm_store(L);
     uint32_t newest = ledger_newest(s, check_order_id(L));
     struct ledger_entry entry;
+    /* The entries are linked from newest to oldest. Count them first, and then fill the list from
+     * its end. */
     lua_Integer count = 0;
     for (uint32_t serial = newest; serial != 0; serial = entry.previous, count++) {
         ledger_read(s, serial, &entry);
@@ -324,8 +342,9 @@ struct page_request {
     bool owed;
 };
 
-/* Returns the serial number of the first ledger entry after `after` that matches the filters of
- * `r`, or 0 if there is none. */
+/* Returns the serial number of the first ledger entry after `after` that lies in the time range of
+ * `r`, or 0 if there is none. If `r->owed` is set, only the newest entry of each order with an
+ * outstanding refund is considered. */
 static uint32_t next_listed(const struct store *s, const struct page_request *r, uint32_t after)
 {
     struct ledger_entry entry;
@@ -341,8 +360,10 @@ static uint32_t next_listed(const struct store *s, const struct page_request *r,
     return after;
 }
 
-/* tx:ledger_page{from=, to=, after=, limit=, owed=} returns one page of ledger entries. If there
- * are more, it also returns the value to pass as `after` for the next page. */
+/* tx:ledger_page{from=, to=, after=, limit=, owed=} returns one page of ledger entries. `from` and
+ * `to` are times in milliseconds. `owed` selects only the newest entry of each order with an
+ * outstanding refund. If there are more, it also returns the value to pass as `after` for the next
+ * page. */
 static int tx_ledger_page(lua_State *L)
 {
     enum { OPTION_FROM, OPTION_TO, OPTION_LIMIT, OPTION_AFTER, OPTION_OWED };
@@ -377,7 +398,7 @@ static int tx_ledger_page(lua_State *L)
         serial = next_listed(vm_store(L), &r, serial);
     }
     lua_pushinteger(L, r.after);
-    /* This is the last page, so return no value for `after`. */
+    /* If no entry follows, this is the last page. Drop the second result, the next `after`. */
     if (serial == 0) {
         lua_pop(L, 1);
     }
@@ -402,24 +423,26 @@ static int do_waive(lua_State *L)
     struct span id = check_order_id(L);
     amount = amount < kept ? amount : kept;
     begin_change(L, id);
-    money_record_sale(L, id, -amount);
+    money_record_sale(L, id, -amount); /* A negative amount reduces the fees that are kept. */
     if (!lua_isnil(L, 4)) {
         const struct order *to = object_order(L, 4);
         struct ledger_account account = order_account(s, to);
         int64_t balance = order_balance(to, &account);
-        /* Copy the ID to index 5, because effects can move the order. */
+        /* Keep a copy of the ID on the Lua stack, at index 5. The calls below change the store,
+         * which can invalidate the pointer `to`. */
         vm_push_span(L, order_id(to));
         begin_change(L, vm_to_span(L, 5));
         money_transfer_surplus(L, id, vm_to_span(L, 5), balance);
     }
-    money_refund_surplus(L, id, true);
+    money_refund_surplus(L, id, true); /* Record the rest as owed to the customer. */
     lua_pushinteger(L, amount);
     return 1;
 }
 
 static int tx_waive(lua_State *L) { return money_atomic(L, do_waive); }
 
-/* Runs a hook for the order `id`. The hook cannot reject the request. */
+/* Runs `hook` for the order `id`, if both exist. Errors in the hook are ignored, so it cannot
+ * reject the request. */
 static void notify_hook(lua_State *L, enum hook hook, struct span id)
 {
     if (hooks_exist(vm_of(L), hook) && store_order(vm_store(L), id) != NULL) {
@@ -429,10 +452,10 @@ static void notify_hook(lua_State *L, enum hook hook, struct span id)
     }
 }
 
-/* Implements tx:reinstate(order, event, kept), which undoes a cancellation that `remove-event`
- * made. If the order is cancelled, it is booked again. `kept` is the amount that the venue retained
- * as cancellation fees. That amount, and any refund that is still owed, then counts toward the
- * order's price again. */
+/* Implements tx:reinstate(order, event, kept), which undoes a cancellation that the command
+ * `remove-event` made. A cancelled order is booked again. `kept` is the amount that the venue
+ * retained as cancellation fees. These fees count as a payment for the order again. So does any
+ * refund that has not been paid out yet. */
 static int do_reinstate(lua_State *L)
 {
     object_check_tx(L);
@@ -449,8 +472,10 @@ static int do_reinstate(lua_State *L)
     if (cancelled) {
         do_effect(L, &f);
     }
-    money_record_sale(L, f.id, -kept);
+    money_record_sale(L, f.id, -kept); /* A negative amount waives the fees. */
     money_withdraw_refunds(L, f.id);
+    /* Refund any overpayment. The previous price is given as 0, so that an order that is paid
+     * outside Usher has its remaining balance recorded as paid. */
     money_settle(L, f.id, 0);
     if (cancelled) {
         notify_hook(L, HOOK_TAKE, f.id);
