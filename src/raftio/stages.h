@@ -33,8 +33,8 @@ enum stage {
  * without being processed. */
 #define WAITS(X)                                                                                   \
     X(TURN, "turn")         /* from the booking's arrival until it is evaluated */                 \
-    X(MAJORITY, "majority") /* from proposing its log entry until that commits */                  \
-    X(DISK, "disk")         /* from proposing its log entry until it is on the leader's disk */
+    X(MAJORITY, "majority") /* from proposing the booking until it is committed */                 \
+    X(DISK, "disk")         /* from proposing the booking until it is on the leader's disk */
 
 enum wait {
 #define X(name, text) WAIT_##name,
@@ -52,7 +52,7 @@ struct wait_times {
 };
 
 struct stage_report {
-    /* Length of the measurement, and how much of it the event loop slept. */
+    /* How long the profiler ran, and how much of that time the event loop slept. */
     uint64_t wall_ns, idle_ns;
     struct stage_times stages[STAGE_COUNT];
     struct wait_times waits[WAIT_COUNT];
@@ -60,8 +60,8 @@ struct stage_report {
 
 extern _Thread_local bool stages_measured;
 
-/* Enters the stage `to`, and returns the previous stage. stage_enter() calls this function while
- * profiling is on. The result is later passed to stage_leave(). */
+/* Enters the stage `to`. Returns the previous stage, which the caller later passes to
+ * stage_leave(). stage_enter() calls this function while profiling is on. */
 enum stage stage_switch(enum stage to);
 
 static inline enum stage stage_enter(enum stage s)
@@ -79,8 +79,8 @@ static inline void stage_leave(enum stage before)
 /* Records that `count` requests waited for a total of `ns` nanoseconds. */
 void stage_waited(enum wait w, uint64_t ns, uint64_t count);
 
-/* Copies the results since the last call to *out. Then starts a new measurement that begins with
- * the next event loop iteration and lasts `ms` milliseconds. */
+/* Stores in *out what the profiler has measured since the previous call. Then starts a new
+ * measurement, which begins with the next event loop iteration and lasts `ms` milliseconds. */
 void stages_measure(uint64_t ms, struct stage_report *out);
 /* Updates the profiler. The event loop calls this once per iteration, outside any stage. slept_ns
  * is the total time that the loop has slept since it started. */

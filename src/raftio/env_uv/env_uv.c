@@ -1,16 +1,17 @@
 /* Implements the core of the libuv env: clocks, random bytes, timers, deferred calls and the table
  * of operations.
  *
- * Work is queued during an event loop iteration and run at its end, so that the requests of one
- * iteration become one batch and their responses one send. Two libuv handles run the queues. A
- * check handle runs right after the loop has delivered I/O events. A prepare handle runs just
- * before the loop would sleep, and picks up what timers and close callbacks have queued. Both read
- * the readable streams, run the deferred calls, flush the written streams, start the jobs and run
- * the late deferred calls, and they repeat this until all queues are empty.
+ * Work is queued during an event loop iteration and run at its end. The requests of one iteration
+ * thus become one batch, and their responses need one send. Two libuv handles call
+ * run_queued_work(). A check handle calls it right after the loop has delivered I/O events. A
+ * prepare handle calls it just before the loop would sleep, to pick up what timers and close
+ * callbacks have queued. That function reads from the readable streams, runs the deferred calls,
+ * sends the queued output, starts the jobs, and finally runs the deferred calls that have the
+ * `late` flag. It repeats these steps until all queues are empty.
  *
  * uv_timer_start() counts from the loop's cached time, which is stale after a long callback, so the
- * cached time is updated first. libuv's clock may also be coarser than ours. A timer that fires
- * early by our clock is restarted for the remaining time.
+ * cached time is updated first. libuv's clock may also be coarser than mono_ms(). If a timer fires
+ * before it is due according to mono_ms(), it is restarted for the remaining time.
  *
  * libuv closes handles asynchronously. timer_free() stops the timer at once, and its memory is
  * freed in the next iteration. The I/O environment itself lives until its own handles are closed.
@@ -117,7 +118,7 @@ static void defer(struct env *env, struct env_defer *d)
     if (d->pending) {
         return;
     }
-    /* Normal and late calls have separate queues. */
+    /* Calls with the `late` flag have their own queue, because they run after all other work. */
     if (u->deferred[d->late].first == NULL) {
         /* Keep an otherwise idle loop alive until the deferred call has run. */
         uv_ref((uv_handle_t *)&u->prepare);
@@ -146,7 +147,8 @@ static void run_deferred(struct env_uv *u, struct env_defer *d)
  * until no queue has work left. */
 static void run_queued_work(struct env_uv *u)
 {
-    /* deferred[false] holds the normal deferred calls, and deferred[true] those marked `late`. */
+    /* Deferred calls with the `late` flag have the lowest priority, and are queued in
+     * deferred[true]. All other deferred calls are in deferred[false]. */
     for (;;) {
         if (u->readable.first != NULL) {
             env_uv_receive(u);
@@ -159,19 +161,20 @@ static void run_queued_work(struct env_uv *u)
         } else if (u->deferred[true].first == NULL) {
             break;
         } else {
-            /* Run all deferred calls that are marked `late` in one go, so that any work that they
-             * queue is batched too. */
+            /* Empty this lowest-priority queue before returning to the other queues, so that the
+             * work that its callbacks add is handled as one batch. */
             while (u->deferred[true].first != NULL) {
                 run_deferred(u, u->deferred[true].first);
             }
         }
     }
-    /* Nothing is queued any more, so the `prepare` handle no longer keeps the loop alive. */
+    /* All queues are empty, so let the event loop exit if it has nothing else to wait for. */
     uv_unref((uv_handle_t *)&u->prepare);
     env_uv_notify_if_idle(u);
 }
 
-/* Runs the queued work just before the event loop polls for I/O. */
+/* Runs just before the event loop waits for I/O. It runs the queued work, updates the profiler, and
+ * starts or stops busy polling. */
 static void on_prepare(uv_prepare_t *h)
 {
     run_queued_work(h->data);
@@ -182,7 +185,7 @@ static void on_prepare(uv_prepare_t *h)
 /* Runs the queued work right after the event loop has delivered I/O events. */
 static void on_check(uv_check_t *h)
 {
-    /* If the loop was busy-polling, the profiler's POLL stage ends here. */
+    /* Switch the profiler to STAGE_READ. This ends STAGE_POLL if the loop was busy-polling. */
     (void)stage_enter(STAGE_READ);
     run_queued_work(h->data);
 }
@@ -256,15 +259,16 @@ int env_uv_new(uv_loop_t *loop, struct env **out, struct error *e)
         return error_set(e, ERR_IO, "cannot create a file descriptor for the event loop's workers");
     }
     (void)uv_loop_configure(loop, UV_METRICS_IDLE_TIME); /* stages_turn() needs the idle time. */
-    /* These calls cannot fail, because they need no file descriptor. The handles are then passed to
-     * uv_unref(), so that they do not keep an otherwise idle loop running. */
+    /* These four calls cannot fail, because they need no file descriptor. Their results are
+     * combined with | so that one assertion checks them all. */
     int rc = uv_prepare_init(loop, &u->prepare) | uv_prepare_start(&u->prepare, on_prepare) |
              uv_check_init(loop, &u->check) | uv_check_start(&u->check, on_check);
     ASSERT(rc == 0);
-    /* Count the handles `prepare`, `check` and `async`. */
+    /* Count the handles `prepare`, `check` and `async` (which env_uv_jobs_open() has opened). */
     u->handles = 3;
     u->prepare.data = u;
     u->check.data = u;
+    /* These handles must not keep an otherwise idle loop running. */
     uv_unref((uv_handle_t *)&u->prepare);
     uv_unref((uv_handle_t *)&u->check);
     env_uv_awake_open(u);
@@ -282,13 +286,15 @@ void env_uv_handle_closed(uv_handle_t *h)
     }
 }
 
+/* Closes the env's libuv handles. The memory is freed later, when the event loop has finished
+ * closing them. `env` may be NULL. */
 void env_uv_free(struct env *env)
 {
     if (env == NULL) {
         return;
     }
     struct env_uv *u = (struct env_uv *)env;
-    /* No output and no deferred call, whether normal or late, may be queued. */
+    /* The output queues and both queues of deferred calls must be empty. */
     ASSERT(!env_uv_is_dirty(u) && u->deferred[false].first == NULL &&
            u->deferred[true].first == NULL);
     env_uv_jobs_close(u);

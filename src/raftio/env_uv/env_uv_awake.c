@@ -1,8 +1,8 @@
 /* Lets the event loop busy-poll for a moment instead of sleeping, when an event is expected soon.
  *
- * A sleeping core needs about 30 us to wake up, its caches are cold, and the thread that wakes it
- * loses time too. With a single client, each commit would wake the leader three times and a
- * follower twice.
+ * Sleeping is expensive: a core needs about 30 us to wake up, its caches are cold, and the thread
+ * that wakes it loses time too. With a single client, the nodes would be asleep between the steps
+ * of a commit. The leader would then have to wake up three times per commit, and a follower twice.
  *
  * The loop yields the core between polls, so polling only uses otherwise idle time. However, a loop
  * that has yielded runs again only when the other thread's time slice ends, whereas a sleeping loop
@@ -20,9 +20,9 @@
  * another node on the same machine normally goes back to sleep sooner, and so does not reach this
  * threshold. */
 #define CONTENDED_NS (UINT64_C(1000) * 1000)
-/* After a slow sched_yield(), busy polling is suspended for this multiple of the time that the call
- * took. Each slow call delays a commit. With this pause, at most one commit in several hundred is
- * delayed that way. */
+/* After a slow sched_yield(), busy polling is suspended for PAUSE_FACTOR times the duration of that
+ * call. A slow sched_yield() delays the commit that is in progress, and the suspension limits this
+ * to one commit in several hundred. */
 #define PAUSE_FACTOR 200
 #define PAUSE_NS_MAX (UINT64_C(1000) * 1000 * 1000)
 
@@ -49,8 +49,8 @@ void env_uv_awake_close(struct env_uv *u)
     uv_close((uv_handle_t *)&u->awake.idle, env_uv_handle_closed);
 }
 
-/* Makes the event loop poll instead of sleeping until the monotonic time `until_ns`, unless polling
- * is suspended. */
+/* Makes the event loop poll instead of sleeping until the monotonic time `until_ns`. Does nothing
+ * if polling is suspended until at least that time, or has already been requested for longer. */
 void env_uv_stay_awake(struct env *env, uint64_t until_ns)
 {
     struct env_uv_awake *a = &((struct env_uv *)env)->awake;

@@ -19,8 +19,9 @@ struct connecting {
     env_connect_cb cb; /* The caller's callback. It is set to NULL once it has been called. */
     void *arg;
     uv_getaddrinfo_t lookup;
-    /* Times out the name lookup or the current connection attempt. The timer also delivers
-     * immediate errors, so that the callback runs from the event loop. */
+    /* The timeout for the name lookup or the current connection attempt. After an error in
+     * env_uv_connect(), it is started with a delay of 0, so that the error is reported from the
+     * event loop. */
     uv_timer_t timer;
     struct addrinfo *addresses,
         *next_address;         /* The resolved addresses, and the next one to try. */
@@ -122,9 +123,9 @@ static int attempt_start(struct connecting *c, const struct addrinfo *a)
     return uv_poll_start(&c->stream->poll, UV_WRITABLE, attempt_done);
 }
 
-/* Handles the timer of a connection request. If connecting to one address has timed out, it tries
- * the next address. If no attempt is running, it reports a failure, because the host name was
- * invalid or could not be resolved in time. */
+/* Called when the timer of a connection request expires. If a connection attempt is in progress,
+ * that attempt has timed out, and the next address is tried. Otherwise the request fails, because
+ * the address is invalid, or the name lookup could not be started or has timed out. */
 static void connect_expired(uv_timer_t *t)
 {
     struct connecting *c = t->data;
@@ -133,9 +134,12 @@ static void connect_expired(uv_timer_t *t)
         connect_next(c);
         return;
     }
+    /* c->status is still 0 if the name lookup has timed out. */
     connect_report(c, c->status != 0 ? c->status : ERR_IO, NULL);
 }
 
+/* Starts or restarts the request's timer, so that connect_expired() runs in `after_ms`
+ * milliseconds. */
 static void start_timeout(struct connecting *c, uint64_t after_ms)
 {
     uv_update_time(c->u->loop);
@@ -184,10 +188,10 @@ static void lookup_done(uv_getaddrinfo_t *req, int rc, struct addrinfo *res)
         connect_release(c);
         return;
     }
-    const char *other = c->tried_fallback ? NULL : address_fallback(c->host);
-    if (rc != 0 && other != NULL) {
+    const char *fallback_host = c->tried_fallback ? NULL : address_fallback(c->host);
+    if (rc != 0 && fallback_host != NULL) {
         c->tried_fallback = true;
-        rc = start_lookup(c, other);
+        rc = start_lookup(c, fallback_host);
         if (rc == 0) {
             return;
         }
@@ -215,8 +219,9 @@ void env_uv_connect(struct env *env, const char *address, env_connect_cb cb, voi
     (void)snprintf(c->address, sizeof c->address, "%s", address);
 
     if (address_split(address, c->host, sizeof c->host, c->port) == 0) {
-        c->status = ERR_BADARG; /* address_split() returns 0 for an invalid address. */
-        /* The callback must run from the event loop, not from inside this call. */
+        c->status = ERR_BADARG;
+        /* The address is invalid. Report the error through a timer with no delay, because the
+         * callback must not run inside this call. */
         start_timeout(c, 0);
         return;
     }

@@ -29,7 +29,8 @@ struct env_uv {
     uv_check_t check;     /* Runs the queued work after the loop has delivered I/O events. */
     /* Number of open libuv handles: `prepare`, `check`, `async`, `writes_poll` and `awake.idle`. */
     int handles;
-    /* Deferred calls: normal ones in deferred[0], and those marked `late` in deferred[1]. */
+    /* Callbacks to run at the end of the event loop iteration. deferred[1] holds those with the
+     * `late` flag, which run after all other queued work. deferred[0] holds the rest. */
     QUEUE(struct env_defer) deferred[2];
     /* Streams to read at the end of the event loop iteration. */
     QUEUE(struct env_stream) readable;
@@ -68,8 +69,8 @@ struct env_file {
     int direct_fd; /* A second descriptor opened with O_DIRECT, or -1. */
     /* The kernel rejects asynchronous writes to this file, so a worker must do them. */
     atomic_bool direct_disabled;
-    unsigned direct_eagain_count; /* Number of consecutive asynchronous writes that failed with
-                                     EAGAIN. */
+    /* Number of consecutive asynchronous writes that failed with EAGAIN. */
+    unsigned direct_eagain_count;
     char path[];
 };
 
@@ -82,7 +83,8 @@ struct stream_chunk;
  * batch and written in one batch (socket_calls.h).
  *
  * Invariants
- *   1 The `closed` callback runs exactly once, as the last one, and only after stream_start().
+ *   1 If stream_start() was called, the `closed` callback runs exactly once, and no other callback
+ *     runs after it. Otherwise it never runs.
  *   2 `queued` is the number of bytes that were written but not yet accepted by the kernel.
  *   3 A stream is in each of the env's queues at most once, and in none once it is closing.
  *   4 A stream with queued bytes is either waiting to be flushed (`is_dirty`) or `full`. */
@@ -128,10 +130,10 @@ void env_uv_handle_closed(uv_handle_t *h);
 void env_uv_notify_if_idle(struct env_uv *u);
 
 /* ---- Background jobs (env_uv_background.c) ---- */
-/* The state with which env_uv_rest() slows down a background job. The job's field `naps` points to
- * it. */
+/* The state that env_uv_rest() uses to throttle a background job by making it sleep. env_job.naps
+ * points to this struct. */
 struct env_uv_background {
-    uint64_t woke_at_ns; /* Monotonic time at which the thread last woke up. */
+    uint64_t woke_at_ns; /* Monotonic time at which the job's thread last woke up. */
     /* Monotonic time of the last load measurement, and the CPU time that the other threads had used
      * by then. */
     uint64_t measured_at_ns, other_threads_cpu_ns;

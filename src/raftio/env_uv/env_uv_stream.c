@@ -83,8 +83,8 @@ static void handle_read_result(struct env_stream *s, const struct socket_call *c
         log_debug("read failed: %s", uv_strerror((int)call->result));
         env_uv_stream_close_with(s, ERR_IO);
     } else if (s->paused) {
-        /* While the stream is paused, buffer the data. An end of file (a result of 0) can be
-         * ignored here, because the next read reports it again. */
+        /* The stream is paused, so keep the data until it is resumed. A result of 0 (end of file)
+         * needs no handling, because the next read will return 0 again. */
         buf_put(&s->buffered, call->data, (size_t)call->result);
         if (s->buffered.failed) {
             env_uv_stream_close_with(s, ERR_NOMEM);
@@ -102,11 +102,13 @@ static bool may_read(const struct env_stream *s)
     return !s->closing && !s->paused && s->buffered.len == 0;
 }
 
-/* Reads more data from a stream if the previous read, `call`, filled its buffer. It repeats this,
- * with the whole shared buffer, until a read returns less or READS_MAX is reached. */
+/* Keeps reading from a stream for as long as each read fills its buffer completely. `call` is the
+ * read that has just been made. The further reads use the whole shared buffer. At most READS_MAX
+ * reads are made, including the first. */
 static void read_remaining(struct env_stream *s, struct socket_call call)
 {
-    for (int i = 1; i < READS_MAX && call.result == (ssize_t)call.len && may_read(s); i++) {
+    for (int reads = 1; reads < READS_MAX && call.result == (ssize_t)call.len && may_read(s);
+         reads++) {
         call = (struct socket_call){ .fd = s->fd, .data = s->u->read_buffer, .len = READ_BYTES };
         socket_calls_run(s->u->ring, SOCKET_RECV, &call, 1);
         handle_read_result(s, &call);
@@ -159,6 +161,7 @@ void env_uv_receive(struct env_uv *u)
     for (size_t i = 0; i < count; i++) {
         handle_read_result(streams[i], &calls[i]);
     }
+    /* This needs a separate loop, because read_remaining() overwrites the whole shared buffer. */
     for (size_t i = 0; i < count; i++) {
         read_remaining(streams[i], calls[i]);
     }
@@ -182,7 +185,8 @@ static void drop_sent_bytes(struct env_stream *s, size_t sent)
     s->queued -= sent;
     while (sent > 0) {
         struct stream_chunk *c = s->chunks.first;
-        /* The chunks hold exactly the bytes counted in `queued` (invariant 2). */
+        /* The queue cannot be empty yet, because s->queued is the total of the unsent bytes in its
+         * chunks. */
         ASSERT(c != NULL);
         size_t part = c->len - c->sent;
         if (sent < part) {
@@ -224,7 +228,8 @@ static void cancel_send(struct env_stream *s)
     drop_sent_bytes(s, s->queued); /* Frees everything as if it had been sent. */
 }
 
-/* Queues the bytes of `b` for sending and takes over its memory. A closing stream discards them. */
+/* Queues the bytes of `b` for sending and takes over its memory. The bytes are discarded if the
+ * stream is closing or stream_finish() has been called. */
 void env_uv_stream_write(struct env_stream *s, struct buf *b)
 {
     if (b->len == 0 || s->closing || s->finishing) {
@@ -273,13 +278,14 @@ static int send_queue(struct env_stream *s)
 void env_uv_stream_push(struct env_stream *s)
 {
     if (s->is_dirty) {
-        /* The stream stays in the flush queue, so the flush at the end of the iteration handles any
-         * error. */
+        /* An error can be ignored here. The stream stays in the flush queue, so the flush at the
+         * end of the iteration tries to send again and handles the error. */
         (void)send_queue(s);
     }
 }
 
-/* Sends the end of file once stream_finish() has been called and the send queue is empty. */
+/* Shuts down the socket's sending side if stream_finish() has been called and the send queue is
+ * empty. The peer then reads an end of file. */
 static void shutdown_if_drained(struct env_stream *s)
 {
     if (s->finishing && s->queued == 0 && shutdown(s->fd, SHUT_WR) != 0) {
@@ -292,14 +298,15 @@ void env_uv_stream_finish(struct env_stream *s)
 {
     if (!s->closing && !s->finishing) {
         s->finishing = true;
-        if (!s->is_dirty) { /* Otherwise the pending flush does this. */
+        if (!s->is_dirty) { /* If a flush is pending, the flush calls shutdown_if_drained(). */
             shutdown_if_drained(s);
         }
     }
 }
 
-/* Updates the stream after a send. `result` is -errno on failure. Otherwise it is the number of
- * sent bytes that still have to be removed from the front of the send queue. */
+/* Updates the stream after a send. A negative `result` is -errno. A positive `result` is the number
+ * of bytes sent, which this function removes from the send queue. send_queue() removes the sent
+ * bytes itself, so its result on success is 0. */
 static void handle_send_result(struct env_stream *s, ssize_t result)
 {
     /* These three errors are temporary, and count as 0 bytes sent. */
@@ -324,6 +331,8 @@ static void send_all(struct env_uv *u, struct env_stream **streams, size_t count
     for (size_t i = 0; i < count; i++) {
         struct env_stream *s = streams[i];
         const struct stream_chunk *c = s->chunks.first;
+        /* A stream is left out of the batch if it leads to another node, if its queue is not
+         * exactly one chunk, or if that chunk is too large for a batched call (2 GiB or more). */
         if (s->outgoing || c == NULL || c->next != NULL || c->len > INT32_MAX) {
             handle_send_result(s, send_queue(s));
         } else {
@@ -353,8 +362,8 @@ void env_uv_flush(struct env_uv *u)
 {
     struct env_stream *streams[SOCKET_CALLS_MAX];
     size_t count = 0;
-    /* dirty[true] lists the connections to other nodes that have output, and dirty[false] the
-     * accepted ones. */
+    /* Choose a queue. dirty[true] holds the connections that this node opened to other nodes, and
+     * has priority. dirty[false] holds the connections that this node accepted. */
     bool outgoing = u->dirty[true].first != NULL;
     enum stage before = stage_enter(outgoing ? STAGE_SEND : STAGE_ANSWER);
     for (; count < SOCKET_CALLS_MAX && u->dirty[outgoing].first != NULL; count++) {
@@ -376,7 +385,7 @@ void env_uv_flush(struct env_uv *u)
 
 int env_uv_stream_new(struct env_uv *u, int fd, struct env_stream **out)
 {
-    int on = 1;
+    int nodelay = 1;
     struct env_stream *s = mem_zalloc(sizeof *s);
     int rc = s != NULL ? uv_poll_init(u->loop, &s->poll, fd) : UV_ENOMEM;
     if (rc != 0) {
@@ -384,7 +393,7 @@ int env_uv_stream_new(struct env_uv *u, int fd, struct env_stream **out)
         return rc;
     }
     /* This fails harmlessly if the socket is not TCP. */
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &nodelay, sizeof nodelay);
     s->poll.data = s;
     s->fd = fd;
     s->u = u;
@@ -408,8 +417,9 @@ int env_uv_adopt(struct env *env, int fd, struct env_stream **out, struct error 
 static void on_ready(uv_poll_t *h, int status, int events)
 {
     struct env_stream *s = h->data;
-    /* After a socket error, keep polling. Data that arrived before the error is still read, and
-     * then the next read or write reports the error. */
+    /* libuv stops polling after a socket error. Restart it, and treat the socket as ready, so that
+     * data that arrived before the error is still read. A later read or write then reports the
+     * error. */
     if (status < 0) {
         events = s->watched;
         (void)uv_poll_start(h, events, on_ready);

@@ -19,12 +19,13 @@
 #define RING_CALLS_MIN 3
 
 struct socket_ring {
+    /* RING_NONE means that io_uring is disabled or unavailable, and is not tried again. */
     enum { RING_UNTRIED, RING_OPEN, RING_NONE } state;
     struct io_uring uring;
 };
 
-/* Allocates the state for batching socket calls with io_uring, which USHER_IO_URING=0 disables.
- * Returns NULL if memory runs out. */
+/* Allocates the state for batching socket calls with io_uring. If the environment variable
+ * USHER_IO_URING is 0, io_uring is never used. Returns NULL if memory runs out. */
 struct socket_ring *socket_ring_new(void)
 {
     struct socket_ring *r = mem_zalloc(sizeof *r);
@@ -35,6 +36,7 @@ struct socket_ring *socket_ring_new(void)
     return r;
 }
 
+/* Closes the io_uring instance if it is open. All later socket calls use plain system calls. */
 static void close_ring(struct socket_ring *r)
 {
     if (r->state == RING_OPEN) {
@@ -99,8 +101,8 @@ static size_t run_in_ring(struct socket_ring *r, enum socket_verb verb, struct s
         reap_completion(r);
     }
     if (submitted < count) {
-        /* The calls that the kernel did not accept are still queued in the ring. Close the ring, so
-         * that they cannot run later in addition to their retry. */
+        /* The calls that the kernel did not accept are still queued in the ring. The caller will
+         * retry them as plain system calls, so close the ring to keep them from running twice. */
         close_ring(r);
     }
     return submitted;

@@ -8,7 +8,7 @@
  *   journal_load.c           loading its segments and finding the end of the log
  *   journal_replay.c         reading one segment, and telling a torn write from corruption
  *   journal_inspect.c        checking a stopped node's directory without changing it
- *   journal_vote.c           the vote, mark and identity files
+ *   journal_vote.c           the files for the vote, the synced log position and the identity
  *   journal_snapshot.c       writing snapshot files
  *   journal_snapshot_read.c  reading snapshot files
  *   journal_format.c         encoding and decoding */
@@ -38,7 +38,8 @@ void journal_hint_disk(struct error *e);
 
 /* ---- The log writer (journal_segment.c) ---- */
 
-/* Batches of at most this size are encoded on the loop and written without a worker. */
+/* A batch of records up to this size is encoded on the event loop's thread, and is submitted to the
+ * kernel without a worker thread. */
 #define LOG_DIRECT_BYTES ((size_t)128 * 1024)
 
 /* Rounds a file offset down to a block boundary. round_up_to_block() rounds it up. */
@@ -64,20 +65,21 @@ struct log_writer {
     struct env_file *spare; /* The next segment (number + 1), already zeroed and synced, or NULL. */
     uint64_t spare_capacity;
     uint64_t next_index; /* Index that the next appended entry must have. */
-    uint64_t durable;    /* Everything before this position has been synced. */
-    /* The segment has been written up to this offset. The buffered records will fill the range from
-     * here to `offset`. */
+    /* The log has been synced up to this position (a segment number and an offset). */
+    uint64_t durable;
+    /* File offset up to which the current segment has been written. The buffered records belong
+     * between `range_at` and the field `offset`. */
     uint64_t range_at;
     /* The buffered records, preceded by the existing bytes of the block that contains range_at. */
     struct buf range;
-    uint8_t *direct; /* Block-aligned copy of `range`, for a direct write. */
+    uint8_t *direct; /* Block-aligned copy of `range`, for a write that needs no worker thread. */
     /* The segments of the log, oldest first. The last is the current one. */
     struct segment *segments;
     size_t segments_count, segments_cap;
 };
 
-/* Returns how many bytes of records fit after `offset` in a segment of the given capacity, leaving
- * space for the seal record. */
+/* Returns how many bytes of records fit after `offset` in a segment of the given capacity. The
+ * result excludes the space for the record that marks the end of the segment (RECORD_SEAL). */
 uint64_t log_space_left(uint64_t capacity, uint64_t offset);
 /* Buffers a record at the end of the log. If it does not fit, the writer ends the current segment
  * and switches to the preallocated next one (the spare). The caller must ensure that a large enough
@@ -88,15 +90,17 @@ int log_put(struct log_writer *w, const struct log_record *r, struct error *e);
 int log_new_segment(struct log_writer *w, struct error *e);
 /* Writes and syncs the buffered records. */
 int log_flush(struct log_writer *w, struct error *e);
-/* Fills *out with the parameters for writing the buffered records. The caller performs that write
- * itself, instead of calling log_flush(), and calls log_written() once it has succeeded. The
- * buffered records must be in one segment and must not exceed LOG_DIRECT_BYTES. */
+/* An alternative to log_flush() in which the caller does the I/O. log_prepare() fills *out with a
+ * request to write the buffered records. The caller submits the request, and calls log_written() if
+ * it succeeds. The buffered records must be in one segment and must not exceed LOG_DIRECT_BYTES. */
 int log_prepare(struct log_writer *w, struct env_write *out, struct error *e);
 void log_written(struct log_writer *w);
-/* Returns true if a batch of this size can be written with log_prepare() and log_written(). */
+/* Returns true if `bytes` bytes of records can be written without a worker thread, by using
+ * log_prepare() and log_written(). */
 bool log_is_direct(const struct log_writer *w, uint64_t bytes);
-/* Initializes the write buffer with the existing bytes of the block that contains w->offset.
- * `segment` is the verified content of the current segment. It is not used if the offset is 0. */
+/* Initializes the write buffer. Only whole disk blocks are written, so the buffer starts with the
+ * existing bytes of the block that contains w->offset. They are copied from `segment`, the verified
+ * content of the current segment. `segment` is not used if w->offset is 0. */
 int log_open_range(struct log_writer *w, const uint8_t *segment, struct error *e);
 bool log_add_segment(struct log_writer *w, uint64_t number, uint64_t first_index);
 void log_close(struct log_writer *w);
@@ -110,7 +114,7 @@ int segment_create(struct env *env, const char *dir, uint64_t number, uint64_t b
 /* The log that has been reconstructed from the records read so far. */
 struct replay {
     uint64_t node_id;
-    uint64_t mark; /* The durable mark. The log had been synced up to this position. */
+    uint64_t mark; /* The position up to which the log is known to have been synced. */
     uint64_t first_index, next_index;
     struct journal_entry *entries; /* The entries [first_index, next_index). */
     size_t *sizes;                 /* Record size of each entry. */
@@ -123,11 +127,10 @@ struct replay_segment {
     const uint8_t *data;
     size_t size;
     bool last; /* This is the last non-empty segment, the only one that can end in a torn write. */
-    /* The log index at which the segment starts. This field and the ones below it are the results
-     * of replay_segment(). */
-    uint64_t first_index;
-    uint64_t end;       /* Offset after the last valid record. */
-    bool sealed;        /* The segment ends with RECORD_SEAL. */
+    /* replay_segment() sets the remaining fields. */
+    uint64_t first_index; /* The log index at which the segment starts. */
+    uint64_t end;         /* Offset after the last valid record. */
+    bool sealed;          /* The segment ends with RECORD_SEAL. */
     bool restarted;     /* The segment contains RECORD_RESTART, so earlier segments are obsolete. */
     uint64_t cut_bytes; /* Size of the torn write at the end, or 0. */
 };
@@ -142,9 +145,10 @@ struct opening {
     struct journal *j;
     struct journal_recovery *rec;
     struct error *e;
-    struct journal_inspection *inspection; /* NULL unless called by journal_inspect(). */
-    /* The files found in the directory: the numbers of the log segments, and the names of
-     * unfinished *.part files. */
+    /* Receives the results of journal_inspect(). It is NULL when the journal is opened normally. */
+    struct journal_inspection *inspection;
+    /* The files found in the directory. `numbers` lists the numbers of the log segments, and
+     * `parts` lists the names of the unfinished *.part files. */
     uint64_t *numbers;
     size_t count, cap;
     char (*parts)[JOURNAL_NAME_BYTES];
@@ -155,15 +159,19 @@ struct opening {
     size_t begin;            /* The log consists of the segments numbers[begin..count). */
     uint64_t number, offset; /* Segment and offset where the next record goes. */
     bool dirty_tail;         /* The bytes after the end of the log must be zeroed. */
+    /* The end of the log that may not be on disk yet and must be written again: the bytes
+     * [rewrite_from, rewrite_end) of segment rewrite_number. rewrite_data is that segment's
+     * content. */
     uint64_t rewrite_number, rewrite_from, rewrite_end;
     const uint8_t *rewrite_data;
 };
 
-/* Lists the directory. Fills in the segment numbers, the partial files, has_identity and the newest
- * snapshot. */
+/* Lists the data directory. Stores in `o` the segment numbers, the names of the unfinished *.part
+ * files, whether the identity file exists, and which snapshot is the newest. */
 int opening_list(struct opening *o);
-/* Checks that the log and the newest snapshot fit together, and returns ERR_CORRUPT if they do not.
- * Sets *restart if the log must be restarted after the snapshot. */
+/* Verifies the newest snapshot, and returns ERR_CORRUPT if entries are missing between the snapshot
+ * and the log. Sets *restart if the whole log must be discarded, because it ends before the
+ * snapshot's last entry or has a different term for that entry. */
 int opening_check_snapshot(struct opening *o, bool *restart);
 int opening_lock(struct opening *o, int flags);
 /* Adds a snapshot file to the results of journal_inspect(), or returns false if out of memory.
@@ -188,8 +196,8 @@ struct slots {
 };
 
 int slots_create(struct slots *s, const char *dir, struct error *e);
-/* Opens the vote and mark files and reads their current values. Repairs a damaged or outdated vote
- * file from the other one. */
+/* Opens and reads the two vote files and the file `mark`, which records how far the log has been
+ * synced. If one vote file is damaged or outdated, it is repaired from the other. */
 int slots_open(struct slots *s, const char *dir, struct error *e);
 /* Like slots_open(), but opens the files read-only and repairs nothing. */
 int slots_read(struct slots *s, const char *dir, struct error *e);
@@ -236,10 +244,12 @@ struct op {
     struct journal_entry entries[];
 };
 
-/* Records how large the log was at one entry. journal_log_bytes() uses these samples to subtract
- * the compacted entries, which stay on disk until their whole segment can be deleted. */
+/* A sample of the log's size at the time when entry `index` was appended. Compacted entries stay on
+ * disk until their whole segment can be deleted, so journal_log_bytes() uses the samples to leave
+ * them out of the size that it reports. */
 struct size_sample {
-    uint64_t index, bytes; /* `bytes` is the total size of all records before entry `index`. */
+    /* `bytes` is the value of journal.bytes_total just before entry `index` was added. */
+    uint64_t index, bytes;
 };
 
 struct background {
@@ -261,9 +271,11 @@ struct journal {
     QUEUE(struct op) waiting;
     struct op *running; /* The operations that the write job is writing. */
     struct background write;
-    /* The current write, if it goes to the kernel without a worker thread. */
+    /* The current write request, if it is submitted to the kernel directly rather than by a worker
+     * thread. */
     struct env_write direct;
-    /* Start time of the write job, and the moving average of its duration. */
+    /* write_ns is the monotonic time at which the last write job started. write_us is the moving
+     * average of a write job's duration, in microseconds. */
     uint64_t write_ns, write_us;
     struct env_defer pump;
     /* The next log index, the term and the vote as they will be after all queued operations. */
@@ -274,7 +286,8 @@ struct journal {
     uint64_t spare_number;
     uint64_t spare_bytes; /* Capacity of the segment that is being created. */
     struct env_file *spare_file;
-    /* True if the next segment exists. Unlike log.spare, this field may be read during a write. */
+    /* True if the next segment exists. The event loop may read this field while a write job is
+     * running, whereas it must not read log.spare then. */
     bool spare_ready;
     int spare_error; /* Transient error of the last attempt to create the next segment, or 0. */
     bool spare_postponed; /* Creating the next segment is postponed until the next tick. */
@@ -283,7 +296,9 @@ struct journal {
     uint64_t compact_index;
     uint64_t removal_first, removal_end;
 
-    bool spare_wanted;       /* journal_new_segment() needs the next segment. */
+    /* True if journal_new_segment() is waiting to switch to the next segment, which must therefore
+     * be created. */
+    bool spare_wanted;
     uint64_t new_segment;    /* Number of the segment that journal_new_segment() last started. */
     struct background purge; /* The job of journal_purge(). */
     uint64_t purge_snapshot_index;
@@ -303,7 +318,8 @@ struct journal {
 
     unsigned snapshots; /* Number of snapshot writers that have not been freed yet. */
     uint64_t snapshot_counter;
-    /* Log indexes of the older snapshots that must not be deleted, or 0 in unused slots. */
+    /* Log indexes of the snapshots that are kept in addition to the newest one. Unused elements are
+     * 0. */
     uint64_t kept_snapshots[JOURNAL_OLDER_SNAPSHOTS];
     struct log_limit snapshot_log;
 
@@ -344,9 +360,9 @@ void journal_destroy(struct journal *j);
 
 /* Starts deleting the log segments that contain only entries below compact_index. */
 void journal_remove_old_segments(struct journal *j);
-/* Requests the creation of the next log segment (the spare), with a size of at least `bytes`. No
- * batch that could need the spare starts while it is being created (see batch_limit()), so the
- * current segment does not change meanwhile. */
+/* Requests the creation of the next log segment, with a size of at least `bytes`. The log writer
+ * stays in the current segment until the new one is ready, because batch_limit() holds back any
+ * batch of records that does not fit. */
 void journal_request_spare(struct journal *j, uint64_t bytes);
 void journal_start_tick(struct journal *j);
 void journal_on_timer(void *arg);

@@ -1,8 +1,9 @@
 /* Manages a node's outgoing links and incoming peer connections, and logs their state changes.
  *
  * transport_connect() creates one link per address. When its connection fails, the link redials
- * after a delay with jitter, which doubles from LINK_RETRY_MIN_MS to LINK_RETRY_MAX_MS. After a
- * rejection it uses the longest delay immediately. Frames for a link that is not up are dropped.
+ * after a randomized delay. The delay doubles with each failure, from LINK_RETRY_MIN_MS up to
+ * LINK_RETRY_MAX_MS. After a rejection, the longest delay is used immediately. Frames for a link
+ * that is not up are dropped.
  *
  * transport_accept() gives an incoming connection HANDSHAKE_MS to authenticate. If HANDSHAKES_MAX
  * handshakes are in progress, the oldest is closed. A second authenticated connection from the same
@@ -11,7 +12,7 @@
  * An authenticated peer must pass three checks. The first looks for configuration mistakes: the
  * peer is this node, shares its ID or address, or has a different address than the one dialed. The
  * second is the cluster's admit callback, and the third compares the cluster IDs. The reason for a
- * rejection is sent to the peer, so that it appears in both logs.
+ * rejection is sent to the peer, so that both nodes can log it.
  *
  * A link is freed once it is marked `removed` and no dial, connection or running callback refers to
  * it.
@@ -19,7 +20,8 @@
  * Invariants
  *   1 A link has at most one dial or connection. A peer has at most one UP connection in each
  *     direction.
- *   2 The owner's callbacks never run inside transport_connect(), _disconnect() or _accept().
+ *   2 The callbacks in transport_options never run inside transport_connect(),
+ *     transport_disconnect() or transport_accept().
  *   3 Unauthenticated peers can cause only bounded memory use and a bounded rate of log lines. */
 #include "raftio/transport/transport.h"
 
@@ -81,8 +83,8 @@ struct transport {
 
 /* ---- Logging ---- */
 
-/* Applies the log rate limits. Returns false if the same line was logged recently or too many lines
- * were logged in this second. */
+/* Decides whether the line `text` may be logged. Returns false if the same line was logged recently
+ * or too many lines were logged in this second. Otherwise remembers the line and returns true. */
 static bool may_log(struct transport *t, const char *text)
 {
     uint64_t now = t->env->ops->mono_ms(t->env);
@@ -140,6 +142,8 @@ static int admit_peer(void *arg, struct peer_conn *c, struct error *e)
     struct transport *t = arg;
     const struct link *l = c->link;
     const struct transport_peer *p = &c->peer;
+    /* First check for configuration mistakes: duplicate node IDs and wrong or duplicate
+     * addresses. */
     bool same_address = strcmp(p->address, t->shared.address) == 0;
     if (p->node_id == t->shared.node_id) {
         if (same_address) {
@@ -166,10 +170,11 @@ static int admit_peer(void *arg, struct peer_conn *c, struct error *e)
         }
         return rv;
     }
-    uint64_t own = t->o.cluster_id(t->o.arg);
-    if (own != 0 && p->cluster_id != 0 && own != p->cluster_id) {
+    /* A cluster ID of 0 means that the node has not joined a cluster yet. */
+    uint64_t own_cluster_id = t->o.cluster_id(t->o.arg);
+    if (own_cluster_id != 0 && p->cluster_id != 0 && own_cluster_id != p->cluster_id) {
         return error_set(e, ERR_CONFLICT, "%s belongs to cluster %016llx and %s to cluster %016llx",
-                         t->shared.address, (unsigned long long)own, p->address,
+                         t->shared.address, (unsigned long long)own_cluster_id, p->address,
                          (unsigned long long)p->cluster_id);
     }
     return 0;
@@ -177,6 +182,7 @@ static int admit_peer(void *arg, struct peer_conn *c, struct error *e)
 
 /* ---- Links ---- */
 
+/* Returns the link to `address`, or NULL if there is none. Links marked `removed` are skipped. */
 static struct link *link_find(const struct transport *t, const char *address)
 {
     struct link *l = t->links;
@@ -195,7 +201,8 @@ static void finish_closing(struct transport *t)
     }
 }
 
-/* Frees a removed link once it has no connection, connection attempt or running callback. */
+/* Frees the link if link_remove() has been called for it and it has no connection, connection
+ * attempt or running callback left. */
 static void link_free_if_unused(struct link *l)
 {
     struct transport *t = l->t;
@@ -209,7 +216,8 @@ static void link_free_if_unused(struct link *l)
     finish_closing(t);
 }
 
-/* Reports a link's state to the owner and remembers what was reported. */
+/* Reports a link's state through the `link` callback in transport_options, and remembers what was
+ * reported. Does nothing if the link has been removed or the transport is closing. */
 static void link_notify(struct link *l, bool up, const struct transport_peer *peer,
                         const struct error *why)
 {
@@ -224,8 +232,9 @@ static void link_notify(struct link *l, bool up, const struct transport_peer *pe
     l->callbacks_running--;
 }
 
-/* Schedules the next dial after a random delay between retry_delay_ms / 2 and retry_delay_ms, and
- * doubles retry_delay_ms up to its limit. */
+/* Schedules the next connection attempt after a random delay between retry_delay_ms / 2 and
+ * retry_delay_ms, and doubles retry_delay_ms up to its limit. Does nothing if the link has been
+ * removed or the transport is closing. */
 static void link_retry(struct link *l)
 {
     struct transport *t = l->t;
@@ -240,8 +249,8 @@ static void link_retry(struct link *l)
         l->retry_delay_ms * 2 > LINK_RETRY_MAX_MS ? LINK_RETRY_MAX_MS : l->retry_delay_ms * 2;
 }
 
-/* Marks the link as down and notifies the owner, unless the same failure has already been
- * reported. */
+/* Marks the link as down and reports that with link_notify(). The report is skipped if the link was
+ * already down and the last report had the same node ID and error message. */
 static void link_down(struct link *l, const struct transport_peer *peer, const struct error *why)
 {
     bool was_up = l->up;
@@ -255,8 +264,8 @@ static void link_down(struct link *l, const struct transport_peer *peer, const s
 
 static const struct conn_hooks hooks;
 
-/* Starts the handshake on a link's new TCP connection, or schedules a retry if connecting
- * failed. */
+/* Starts the handshake on a link's new TCP connection, or schedules a retry if connecting failed.
+ * If the link has been removed in the meantime, the new connection is closed instead. */
 static void on_connected(void *arg, int status, struct env_stream *stream)
 {
     struct link *l = arg;
@@ -273,6 +282,7 @@ static void on_connected(void *arg, int status, struct env_stream *stream)
     struct error e;
     error_clear(&e);
     if (status != 0) {
+        /* RELEASED_NO_ANSWER is the text "no answer", which clients of older releases look for. */
         (void)error_set(&e, status, status == ERR_NOTFOUND ? "no such host" : RELEASED_NO_ANSWER);
         log_debug("cannot reach %s: %s", l->address, e.message);
         link_down(l, NULL, &e);
@@ -314,7 +324,7 @@ static void on_up(void *arg, struct peer_conn *c)
         l->up = true;
         log_info("link to %s is up", l->address);
         link_notify(l, /*up=*/true, &c->peer, NULL);
-        link_free_if_unused(l);
+        link_free_if_unused(l); /* The callback may have removed the link. */
         return;
     }
     for (struct peer_conn *other = t->conns; other != NULL; other = other->next) {
@@ -336,8 +346,9 @@ static void on_frame(void *arg, struct peer_conn *c, enum transport_channel ch, 
     }
 }
 
-/* Logs why a connection failed. For an outgoing link, also adjusts the retry delay and reports the
- * link as down. */
+/* Logs why a connection failed. Network errors are routine and get a lower log level than
+ * rejections and protocol errors. For an outgoing link, also adjusts the retry delay and reports
+ * the link as down. */
 static void on_down(void *arg, struct peer_conn *c, enum conn_fault fault, bool from_peer,
                     const struct error *why)
 {
@@ -354,8 +365,8 @@ static void on_down(void *arg, struct peer_conn *c, enum conn_fault fault, bool 
     if (l != NULL) {
         /* Reset the backoff only if the link stayed up for a while, so that a link that fails
          * immediately is not redialed in a tight loop. */
-        uint64_t held_ms = t->env->ops->mono_ms(t->env) - c->up_ms;
-        if (l->up && held_ms >= LINK_RETRY_MAX_MS) {
+        uint64_t uptime_ms = t->env->ops->mono_ms(t->env) - c->up_ms;
+        if (l->up && uptime_ms >= LINK_RETRY_MAX_MS) {
             l->retry_delay_ms = LINK_RETRY_MIN_MS;
         }
         if (!network_fault) {
@@ -446,8 +457,9 @@ int transport_new(struct env *env, const struct transport_options *o, struct tra
     return 0;
 }
 
-/* Derives keys from the cluster secrets, and updates all connections. If `second` is empty, both
- * keys come from `first`. */
+/* Derives a key from each of the two cluster secrets. If `second` is empty, both keys come from
+ * `first`. Established connections then switch to the new keys, or are closed if the peer's secret
+ * is no longer accepted. */
 int transport_set_secrets(struct transport *t, struct span first, struct span second,
                           struct error *e)
 {
@@ -487,6 +499,8 @@ static void link_remove(struct link *l)
     link_free_if_unused(l);
 }
 
+/* Closes all links and connections. Later, from the event loop, the transport is freed and `cb` is
+ * called. */
 void transport_close(struct transport *t, void (*cb)(void *arg), void *arg)
 {
     ASSERT(!t->closing);
@@ -504,7 +518,8 @@ void transport_close(struct transport *t, void (*cb)(void *arg), void *arg)
     finish_closing(t);
 }
 
-/* Creates a link to `address`, which reconnects automatically, unless there already is one. */
+/* Creates a link to `address`. The link connects from the event loop and reconnects automatically.
+ * Does nothing if the link already exists or the transport is closing. */
 void transport_connect(struct transport *t, const char *address)
 {
     ASSERT(strlen(address) <= ADDRESS_BYTES_MAX);
@@ -539,6 +554,7 @@ bool transport_is_up(const struct transport *t, const char *address)
     return l != NULL && l->up;
 }
 
+/* Returns the number of bytes waiting to be sent to `address`, or 0 if there is no connection. */
 size_t transport_queued(const struct transport *t, const char *address)
 {
     const struct link *l = link_find(t, address);
@@ -569,7 +585,8 @@ void transport_push(struct transport *t, const char *address)
 }
 
 /* Starts the handshake on an incoming peer connection. If too many handshakes are in progress, the
- * oldest one is closed. */
+ * connection with the oldest one is closed. If the transport is closing, `stream` is closed
+ * instead. */
 void transport_accept(struct transport *t, struct env_stream *stream)
 {
     if (t->closing) {

@@ -9,10 +9,12 @@
  *   frames                            ->
  *                                     <-      frames: KEEP
  *
- * The acceptor sends its proof first, so a dialer never sends a proof to an unauthenticated peer. A
- * proof is an HMAC with the cluster's key over both greetings: nonces, versions, cluster IDs, node
- * IDs, addresses and feature levels. The two roles use different labels, which prevents reflection,
- * and fresh nonces prevent replay. One frame key per direction is derived from the same transcript.
+ * The dialer is the side that opened the connection. The acceptor sends its proof first, so a
+ * dialer never sends a proof to an unauthenticated peer. A proof is an HMAC, with the cluster's
+ * key, over the contents of HELLO and ANSWER: nonces, versions, cluster IDs, node IDs, addresses
+ * and feature levels. Each side also includes a label for its role, so a proof cannot be sent back
+ * to its author as a reply. Fresh nonces prevent replay. One frame key per direction is derived
+ * from the same data.
  *
  * From feature level TRANSPORT_SECRET_LEVEL on, each nonce is also an X25519 public key, and frames
  * are encrypted with the shared secret. With an older peer, frames are only authenticated. An
@@ -23,7 +25,7 @@
  * frame. A bad length, a bad MAC or a timeout closes the connection immediately.
  *
  * Invariants
- *   1 No frame reaches the owner before both sides have proved that they know the secret.
+ *   1 No frame reaches the `frame` hook before both sides have proved that they know the secret.
  *   2 Until then, a connection uses at most sizeof(struct peer_conn) bytes of memory.
  *   3 A frame is delivered only if its MAC is valid for its position in the sequence.
  *   4 The memory for a frame grows with the bytes received, not with its length field.
@@ -51,6 +53,7 @@
 #define CHANNEL_CONTROL 0
 
 #define BIT(s) (1u << CONN_##s)
+/* For each state, the states that may follow it, as a bit mask. */
 static const unsigned allowed[] = {
     [CONN_ANSWER] = BIT(VERDICT) | BIT(LINGER) | BIT(CLOSED),
     [CONN_VERDICT] = BIT(UP) | BIT(LINGER) | BIT(CLOSED),
@@ -81,6 +84,7 @@ uint64_t conn_now_ms(const struct peer_conn *c)
 /* Changes the connection's state and records the time. Asserts that the transition is allowed. */
 void conn_set_state(struct peer_conn *c, enum conn_state to)
 {
+    /* allowed[state] has one bit for each state that may follow. */
     ASSERT((allowed[c->state] & (1u << to)) != 0);
     c->state = to;
     c->state_since_ms = conn_now_ms(c);
@@ -112,6 +116,8 @@ void conn_end(struct peer_conn *c, enum conn_fault fault, bool from_peer, const 
     }
 }
 
+/* Closes the connection, and reports an error with this code and message through the `down`
+ * hook. */
 __attribute__((format(printf, 4, 5))) void conn_fail(struct peer_conn *c, enum conn_fault fault,
                                                      int code, const char *fmt, ...)
 {
@@ -137,7 +143,7 @@ void conn_linger(struct peer_conn *c, enum conn_fault fault, const struct error 
     if (!conn_is_closing(c)) {
         conn_set_state(c, CONN_LINGER);
         buf_free(&c->in);
-        c->hooks->down(c->arg, c, fault, false, why);
+        c->hooks->down(c->arg, c, fault, /*from_peer=*/false, why);
     }
 }
 
@@ -168,11 +174,12 @@ void conn_crypto_failed(struct peer_conn *c)
 static void send_frame(struct peer_conn *c, uint8_t channel, struct buf *b)
 {
     struct buf head = BUF_INIT;
-    /* A small payload is copied into `head`, after the header. A large one is sealed in place in
-     * `b`, and is written as a second buffer. */
+    /* frame_cipher_seal() writes the (possibly encrypted) payload and its MAC to `out`. For a small
+     * payload, `out` follows the header in `head`, so the frame is one buffer. A large payload is
+     * processed in place in `b`, which is then sent as a second buffer. */
     bool small = b->len <= SMALL_FRAME_BYTES;
-    size_t sealed_len = b->len + MAC_BYTES;
-    (void)buf_reserve(&head, FRAME_HEAD_BYTES + (small ? sealed_len : 0));
+    size_t payload_and_mac_len = b->len + MAC_BYTES;
+    (void)buf_reserve(&head, FRAME_HEAD_BYTES + (small ? payload_and_mac_len : 0));
     (void)buf_reserve(b, small ? 0 : MAC_BYTES);
     buf_put_u32(&head, (uint32_t)b->len);
     buf_put_u8(&head, channel);
@@ -186,7 +193,7 @@ static void send_frame(struct peer_conn *c, uint8_t channel, struct buf *b)
         conn_out_of_memory(c);
         return;
     }
-    payload_buf->len = (small ? FRAME_HEAD_BYTES : 0) + sealed_len;
+    payload_buf->len = (small ? FRAME_HEAD_BYTES : 0) + payload_and_mac_len;
     if (small) {
         buf_free(b);
     }
@@ -196,6 +203,8 @@ static void send_frame(struct peer_conn *c, uint8_t channel, struct buf *b)
     }
 }
 
+/* Queues a data frame and takes over the memory of `b`. Returns false if the connection is not
+ * established, the frame is too large, or memory runs out. */
 bool conn_send(struct peer_conn *c, enum transport_channel ch, struct buf *b)
 {
     if (c->state != CONN_UP || b->failed || b->len > FRAME_BYTES_MAX) {
@@ -221,7 +230,8 @@ void conn_send_control(struct peer_conn *c, enum control_type type, const struct
     send_frame(c, CHANNEL_CONTROL, &b);
 }
 
-/* Sends a control frame which proves that this node knows the cluster secret it has switched to. */
+/* Sends a control frame after this node's cluster secret has changed. `proof` shows the peer that
+ * this node knows the new secret. */
 void conn_send_proof(struct peer_conn *c, const uint8_t proof[PROOF_BYTES])
 {
     struct buf b = BUF_INIT;
@@ -249,13 +259,14 @@ void conn_set_up(struct peer_conn *c)
 
 /* ---- Receiving frames ---- */
 
-/* Handles a control frame: a keep-alive, the notice that the peer has accepted this node's
- * connection, the proof of a new secret, or a rejection. */
+/* Handles a control frame. CONTROL_KEEP is a keep-alive. CONTROL_WELCOME and CONTROL_REFUSE mean
+ * that the peer has accepted or rejected this node. CONTROL_PROOF shows that the peer knows a new
+ * cluster secret. A malformed or unexpected frame closes the connection. */
 static void handle_control(struct peer_conn *c, const uint8_t *data, size_t len)
 {
     struct reader r;
     reader_init(&r, data, len);
-    uint8_t type = reader_u8(&r); /* `len` includes this byte. */
+    uint8_t type = reader_u8(&r); /* The type is the first of the `len` bytes. */
     struct error e;
     error_clear(&e);
     if (type == CONTROL_KEEP && c->state == CONN_UP && len == 1) {
@@ -274,6 +285,7 @@ static void handle_control(struct peer_conn *c, const uint8_t *data, size_t len)
         struct span message = reader_bytes(&r);
         struct span hint = reader_bytes(&r);
         if (!r.failed && reader_left(&r) == 0) {
+            /* An error code that this node does not know becomes ERR_INTERNAL. */
             (void)error_set(&e, code != 0 && code < ERR_COUNT_ ? code : ERR_INTERNAL, "%.*s",
                             SPAN_ARG(message));
             error_hint(&e, "%.*s", SPAN_ARG(hint));
@@ -285,9 +297,10 @@ static void handle_control(struct peer_conn *c, const uint8_t *data, size_t len)
               conn_state_name(c->state));
 }
 
-/* Handles a frame with a different cluster ID than the peer had before. A peer that has just joined
- * a cluster goes through admission again, and a peer that switched clusters is rejected. Returns
- * true if the connection is still open. */
+/* Handles a frame whose cluster ID differs from the one recorded for the peer. If the recorded ID
+ * is 0, the peer has just joined a cluster, and the `admit` hook decides again whether to accept
+ * it. Otherwise the peer has switched clusters and is rejected. Returns true if the connection is
+ * still open. */
 static bool handle_cluster_change(struct peer_conn *c, uint64_t cluster_id)
 {
     struct error e;
@@ -333,8 +346,8 @@ static void handle_frame(struct peer_conn *c, const uint8_t *frame, size_t body_
     if (channel == CHANNEL_CONTROL) {
         handle_control(c, body, body_len);
     } else if (channel > CHANNEL_SERVICE || c->dialer || c->state != CONN_UP) {
-        /* Data frames need a known channel and an established connection, and flow only from the
-         * side that dialed. */
+        /* Data frames need a known channel (CHANNEL_SERVICE is the highest) and an established
+         * connection. Only the side that opened the connection may send them. */
         conn_fail(c, FAULT_PROTOCOL, ERR_CORRUPT, "unexpected frame on channel %u in state %s",
                   channel, conn_state_name(c->state));
     } else {
@@ -365,56 +378,57 @@ static bool frame_length(struct peer_conn *c, const uint8_t *head, size_t *len)
  * connection, all input counts as used. */
 static size_t feed_frame(struct peer_conn *c, const uint8_t *bytes, size_t len)
 {
-    size_t body;
+    size_t body_len;
     /* Fast path: nothing is buffered, and the input may hold a whole frame. */
     if (c->in.len == 0 && len >= FRAME_HEAD_BYTES) {
-        if (!frame_length(c, bytes, &body)) {
+        if (!frame_length(c, bytes, &body_len)) {
             return len;
         }
-        size_t whole = FRAME_HEAD_BYTES + body + MAC_BYTES;
-        if (len >= whole) {
+        size_t frame_len = FRAME_HEAD_BYTES + body_len + MAC_BYTES;
+        if (len >= frame_len) {
             buf_clear(&c->text);
-            if (!buf_reserve(&c->text, body)) {
+            if (!buf_reserve(&c->text, body_len)) {
                 conn_out_of_memory(c);
                 return len;
             }
-            handle_frame(c, bytes, body, c->text.data);
-            return whole;
+            handle_frame(c, bytes, body_len, c->text.data);
+            return frame_len;
         }
     }
     /* Slow path: collect `want` bytes in c->in, first for the header and then for the frame. */
     size_t want = FRAME_HEAD_BYTES;
     if (c->in.len >= FRAME_HEAD_BYTES) {
-        if (!frame_length(c, c->in.data, &body)) {
+        if (!frame_length(c, c->in.data, &body_len)) {
             return len;
         }
-        want = FRAME_HEAD_BYTES + body + MAC_BYTES;
+        want = FRAME_HEAD_BYTES + body_len + MAC_BYTES;
     }
-    size_t n = want - c->in.len < len ? want - c->in.len : len;
+    size_t used = want - c->in.len < len ? want - c->in.len : len;
     if (c->in.len == 0) {
         c->in_since_ms = c->last_received_ms;
     }
-    buf_put(&c->in, bytes, n);
+    buf_put(&c->in, bytes, used);
     if (c->in.failed) {
         conn_out_of_memory(c);
         return len;
     }
+    /* Handle the frame if all of it has arrived, rather than just its header. */
     if (c->in.len == want && want > FRAME_HEAD_BYTES) {
         /* Detach the buffer, because the frame's handler may close the connection and free
          * c->in. */
-        struct buf whole = c->in;
+        struct buf frame = c->in;
         buf_init(&c->in);
-        handle_frame(c, whole.data, want - FRAME_HEAD_BYTES - MAC_BYTES,
-                     whole.data + FRAME_HEAD_BYTES);
+        handle_frame(c, frame.data, want - FRAME_HEAD_BYTES - MAC_BYTES,
+                     frame.data + FRAME_HEAD_BYTES);
         /* Reuse a small buffer for the next frame. */
-        if (whole.cap <= KEEP_BUFFER_BYTES && c->in.data == NULL && !conn_is_closing(c)) {
-            c->in = whole;
+        if (frame.cap <= KEEP_BUFFER_BYTES && c->in.data == NULL && !conn_is_closing(c)) {
+            c->in = frame;
             buf_clear(&c->in);
         } else {
-            buf_free(&whole);
+            buf_free(&frame);
         }
     }
-    return n;
+    return used;
 }
 
 /* ---- Stream callbacks and timeouts ---- */
@@ -427,7 +441,8 @@ static void on_data(void *arg, const uint8_t *bytes, size_t len)
     enum stage before = stage_enter(STAGE_PARSE);
     c->last_received_ms = conn_now_ms(c);
     while (len > 0 && !conn_is_closing(c)) {
-        /* CONN_VERDICT is not listed, because the verdict already arrives as a frame. */
+        /* CONN_VERDICT is not listed. In that last state of the handshake, the peer's acceptance or
+         * rejection arrives as a normal frame. */
         bool in_handshake =
             c->state == CONN_ANSWER || c->state == CONN_GREETING || c->state == CONN_PROOF;
         size_t used = in_handshake ? handshake_feed(c, bytes, len) : feed_frame(c, bytes, len);
@@ -444,12 +459,13 @@ static void on_closed(void *arg, int status)
     struct error e;
     error_clear(&e);
     if (!conn_is_closing(c)) {
-        bool early = c->state != CONN_UP;
+        bool in_handshake = c->state != CONN_UP;
         conn_set_state(c, CONN_CLOSED);
-        const char *closed = early ? "the other side closed the connection during the handshake"
-                                   : "the other side closed the connection";
-        (void)error_set(&e, ERR_IO, "%s", status != 0 ? "the connection was lost" : closed);
-        c->hooks->down(c->arg, c, FAULT_LOST, false, &e);
+        const char *closed_message =
+            in_handshake ? "the other side closed the connection during the handshake"
+                         : "the other side closed the connection";
+        (void)error_set(&e, ERR_IO, "%s", status != 0 ? "the connection was lost" : closed_message);
+        c->hooks->down(c->arg, c, FAULT_LOST, /*from_peer=*/false, &e);
     }
     c->hooks->gone(c->arg, c);
     frame_cipher_free(c->cipher_out);
@@ -464,8 +480,10 @@ static void on_closed(void *arg, int status)
  * rate. */
 static bool frame_is_overdue(const struct peer_conn *c, uint64_t now)
 {
+    /* Time since the first byte of the frame arrived. */
     uint64_t ms = now - c->in_since_ms;
-    /* The rate is not checked during the first LINK_PACE_MS. LINK_FRAME_MS is the overall limit. */
+    /* After a grace period of LINK_PACE_MS, the frame must have arrived at an average of at least
+     * LINK_PACE_BYTES_PER_S. It must be complete within LINK_FRAME_MS. */
     return c->in.len > 0 && ms >= LINK_PACE_MS &&
            (ms >= LINK_FRAME_MS || c->in.len < ms * LINK_PACE_BYTES_PER_S / 1000);
 }
@@ -489,7 +507,9 @@ void conn_tick(struct peer_conn *c, uint64_t now)
         } else if (now - c->last_sent_ms >= LINK_KEEP_MS) {
             conn_send_control(c, CONTROL_KEEP, NULL);
         }
-        handshake_renew(c); /* The secrets may have changed during the handshake. */
+        /* Apply any change of the cluster secrets that happened while this connection was still in
+         * its handshake. */
+        handshake_renew(c);
         break;
     case CONN_ANSWER:
     case CONN_VERDICT:
@@ -520,11 +540,14 @@ struct peer_conn *conn_new(const struct conn_shared *shared, const struct conn_h
     c->arg = arg;
     c->stream = stream;
     c->dialer = dialer;
+    /* Each state is named after the message that the connection waits for. */
     c->state = dialer ? CONN_ANSWER : CONN_GREETING;
     c->opened_ms = c->state_since_ms = c->last_received_ms = c->last_sent_ms = conn_now_ms(c);
     return c;
 }
 
+/* Starts reading from the stream. If this node opened the connection, also sends the first
+ * handshake message. */
 void conn_start(struct peer_conn *c)
 {
     c->shared->env->ops->stream_start(c->stream, &stream_events, c);

@@ -1,14 +1,14 @@
 /* Inspects a data directory by running the steps of journal_open.c on read-only files.
  *
  * The struct journal used here is never started. It only holds the state that those steps share. If
- * the lock file exists, it is locked so that no node can start meanwhile. It is not created if it
- * is missing, as it may be in a copy of a directory.
+ * the lock file exists, it is locked so that no node can start meanwhile. A copy of a data
+ * directory may have no lock file, and then none is created.
  *
  * Invariants
  *   1 No file is written, created or deleted.
  *   2 A read error counts as damage, just like wrong content.
- *   3 Damage to one kind of file does not hide damage to another. The exception is the identity:
- *     the votes and the log cannot be verified without the node ID. */
+ *   3 Damage to one kind of file does not hide damage to another. The exception is the identity
+ *     file: it holds the node ID, without which the votes and the log cannot be verified. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -59,8 +59,8 @@ bool inspect_add_snapshot(struct opening *o, uint64_t index, uint64_t term)
  * name. */
 void inspect_add_other(struct opening *o, const char *name)
 {
-    /* The names in docs/internals/storage-formats.md that are not segments, snapshots or .part
-     * files. */
+    /* The fixed file names that Usher uses in a data directory (see
+     * docs/internals/storage-formats.md). */
     static const char *const ours[] = { "identity", "vote-0", "vote-1",     "mark",    "lock",
                                         "backups",  "files",  "hooks",      "refused", "refused.1",
                                         "webhooks", "purged", "last-backup" };
@@ -69,6 +69,7 @@ void inspect_add_other(struct opening *o, const char *name)
             return;
         }
     }
+    /* Each name in the list keeps its terminating NUL, which separates it from the next. */
     buf_put(&o->inspection->others, name, strlen(name) + 1);
 }
 
@@ -76,11 +77,14 @@ void inspect_add_other(struct opening *o, const char *name)
 static int compare_snapshots(const void *a, const void *b)
 {
     const struct inspected_snapshot *x = a, *y = b;
+    /* (a > b) - (a < b) is 1, 0 or -1. */
     return x->index != y->index ? (x->index > y->index) - (x->index < y->index)
                                 : (x->term > y->term) - (x->term < y->term);
 }
 
-/* Reads a whole snapshot file in order to verify the checksum of every block. */
+/* Reads a whole snapshot file in order to verify the checksum of every block. Sets s->bytes to the
+ * payload size read, and s->whole if there was no error. Damage is recorded in `inspection` rather
+ * than returned. */
 static int read_snapshot(struct journal_inspection *inspection, struct inspected_snapshot *s,
                          struct error *e)
 {
@@ -89,7 +93,9 @@ static int read_snapshot(struct journal_inspection *inspection, struct inspected
     uint8_t *piece = mem_alloc(SNAPSHOT_BLOCK_MAX);
     int rc = piece == NULL ? error_set(e, ERR_NOMEM, "out of memory while reading a snapshot")
                            : journal_inspect_snapshot(inspection, s, &r, &meta, e);
-    size_t got = 1; /* Size of the last piece read. It is 0 at the end of the file. */
+    /* Size of the last piece read, or 0 at the end of the file. It starts at 1 so that the loop is
+     * entered. */
+    size_t got = 1;
     while (rc == 0 && got > 0) {
         rc = journal_snapshot_read(r, piece, SNAPSHOT_BLOCK_MAX, &got, e);
         s->bytes += rc == 0 ? got : 0;
@@ -112,20 +118,21 @@ int journal_inspect_snapshot(struct journal_inspection *inspection,
                          e);
 }
 
-/* Loads the log segments into the inspection, and records any damage there. */
+/* Reads the log segments and stores their entries in `inspection`. If the log is damaged, adds the
+ * error to the inspection's list of damage. */
 static int read_log(struct opening *o, struct journal_inspection *inspection)
 {
-    bool restart = false; /* True if the snapshot supersedes the whole log. */
+    bool log_obsolete = false; /* True if the snapshot replaces the whole log. */
     int rc = load_segments(o);
     inspection->has_log = rc == 0;
     if (rc == 0) {
-        rc = opening_check_snapshot(o, &restart);
+        rc = opening_check_snapshot(o, &log_obsolete);
     }
     inspection->segments = o->count - o->begin;
     inspection->found.first_index = o->replay.first_index;
     inspection->found.entries = o->replay.entries;
-    inspection->found.entries_count = restart ? 0 : o->replay.entries_count;
-    if (restart) {
+    inspection->found.entries_count = log_obsolete ? 0 : o->replay.entries_count;
+    if (log_obsolete) {
         inspection->found.first_index = inspection->found.snapshot_index + 1;
     }
     for (size_t i = 0; i < inspection->found.entries_count; i++) {
@@ -148,7 +155,7 @@ static int inspect_files(struct opening *o, struct journal_inspection *inspectio
     if (rc == 0) {
         rc = opening_list(o);
     }
-    if (rc == ERR_CONFLICT) {
+    if (rc == ERR_CONFLICT) { /* A running node holds the lock. */
         error_hint(o->e, "stop the node first, or query it with `usher health` or `usher status`");
     }
     if (rc != 0) {
@@ -178,6 +185,8 @@ static int inspect_files(struct opening *o, struct journal_inspection *inspectio
         rc = slots_read(&j->slots, j->dir, o->e);
         inspection->has_votes = rc == 0;
         inspection->vote_bad = rc == 0 ? j->slots.vote_bad : -1;
+        /* A vote file stores the term in `a` and the vote in `b`. The mark file stores in `a` the
+         * position up to which the log has been synced. */
         inspection->found.term = j->slots.current_vote.a;
         inspection->found.vote = j->slots.current_vote.b;
         uint64_t synced_position = j->slots.current_mark.a;

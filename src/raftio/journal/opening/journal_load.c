@@ -1,8 +1,9 @@
 /* Loads the log segments when a journal is opened, and prepares the log writer.
  *
- * Segments are numbered. The log is the last run of segments whose numbers have no gap.
- * Segments before a gap were left by a deletion that a power loss interrupted. They are deleted if
- * the snapshot covers their entries. Otherwise a segment is missing, which is reported as damage.
+ * Segments are numbered. The log is the last run of segments whose numbers have no gap. A gap can
+ * appear when a power loss interrupts the deletion of old segments. If the snapshot covers all
+ * entries before the log, the segments before the gap are deleted. If it does not, the gap means
+ * that a needed segment has been lost, which is reported as damage.
  *
  * Data that can be read is not necessarily on disk. The previous process may have been killed
  * before its fsync, or after a failed one, while the page cache still holds the bytes. The end of
@@ -21,8 +22,8 @@
 #include "base/mem.h"
 #include "raftio/journal/journal_impl.h"
 
-/* Segment files above this size are rejected. Offsets within a segment must fit into 32 bits, and
- * real segments are far smaller than this limit. */
+/* Segment files above this size (1 GiB) are rejected as damaged. The limit ensures that offsets
+ * within a segment fit into 32 bits. Real segments are far smaller. */
 #define SEGMENT_FILE_MAX ((uint64_t)1024 * 1024 * 1024)
 #define ZERO_PIECE       ((size_t)1024 * 1024)
 
@@ -37,7 +38,8 @@ static int fail_missing_segment(struct opening *o, uint64_t number, const char *
     return rc;
 }
 
-/* Reads the file of segment numbers[i] into *data, which the recovered entries will point into. */
+/* Reads the file of segment o->numbers[i] into a new buffer, *data, and initializes *s to describe
+ * it. The recovered log entries will point into that buffer. */
 static int read_segment(struct opening *o, size_t i, struct replay_segment *s, uint8_t **data)
 {
     struct journal *j = o->j;
@@ -53,9 +55,10 @@ static int read_segment(struct opening *o, size_t i, struct replay_segment *s, u
     return rc;
 }
 
-/* Replays one log segment and adds it to the log writer's list. `first` is true for the log's first
- * segment, and `last` is true for its last non-empty one. A segment with a restart record is listed
- * with the first index 0, so that all earlier segments can be deleted. */
+/* Replays one log segment and adds it to the log writer's list of segments. `first` is true for the
+ * log's first segment, and `last` is true for its last non-empty one. If the segment contains
+ * RECORD_RESTART, all earlier segments are obsolete. It is then listed with a first_index of 0,
+ * which lets journal_remove_old_segments() delete them. */
 static int replay_one(struct opening *o, struct replay_segment *s, bool first, bool last)
 {
     char *path = journal_segment_path(o->j->dir, s->number);
@@ -80,14 +83,16 @@ static int replay_one(struct opening *o, struct replay_segment *s, bool first, b
     return rc;
 }
 
-/* Reads a log segment a second time before an incomplete (torn) write is dropped from its end, and
- * fails if the content differs. A single bad read must not lose an acknowledged entry. Does nothing
- * if the segment has no torn write. */
+/* Confirms that segment `s` really ends in an incomplete (torn) write, by reading its file again.
+ * Fails if the two reads differ. A faulty read can look like a torn write, and dropping that data
+ * could lose an acknowledged entry. `i` is the segment's index in o->numbers. Does nothing if the
+ * segment has no torn write. */
 static int confirm_torn_write(struct opening *o, size_t i, const struct replay_segment *s)
 {
     struct replay_segment again;
     uint8_t *data = NULL;
     int rc = s->cut_bytes > 0 ? read_segment(o, i, &again, &data) : 0;
+    /* `data` is NULL if no second read was needed. */
     if (rc == 0 && data != NULL &&
         (again.size != s->size || memcmp(again.data, s->data, s->size) != 0)) {
         rc = error_set(o->e, ERR_IO,
@@ -112,12 +117,13 @@ static int find_end(struct opening *o, const struct replay_segment *s, size_t la
     o->offset = s->end;
     o->dirty_tail = s->cut_bytes > 0;
     o->rec->cut_bytes = s->cut_bytes;
-    /* The records after the mark may not have been synced, so load_writer() writes them again. */
+    /* The records after `mark` may not have been synced, so load_writer() writes them again. If
+     * `mark` is in a different segment, this applies to all records of `s`. */
     o->rewrite_number = s->number;
     o->rewrite_data = s->data;
     o->rewrite_end = s->end;
     o->rewrite_from = position_segment(mark) == s->number ? position_offset(mark) : 0;
-    /* A sealed segment is finished, so the log continues at the start of the next one. */
+    /* If the segment ends with RECORD_SEAL, the log continues at the start of the next one. */
     if (s->sealed) {
         if (last + 1 == o->count) {
             return fail_missing_segment(o, s->number + 1, "the previous segment is sealed");
@@ -125,6 +131,7 @@ static int find_end(struct opening *o, const struct replay_segment *s, size_t la
         o->number++;
         o->offset = 0;
     }
+    /* The log was once synced beyond the end that was found, so data has been lost. */
     if (mark > position_make(o->number, o->offset)) {
         return fail_missing_segment(
             o, position_segment(mark),
@@ -146,51 +153,53 @@ int load_segments(struct opening *o)
     while (o->begin > 0 && o->numbers[o->begin - 1] + 1 == o->numbers[o->begin]) {
         o->begin--;
     }
-    size_t n = o->count - o->begin;
-    struct replay_segment *s = mem_zalloc(n * sizeof *s);
-    j->recovery_data = mem_zalloc(n * sizeof *j->recovery_data);
-    if (s == NULL || j->recovery_data == NULL) {
-        mem_free(s);
+    size_t count = o->count - o->begin;
+    struct replay_segment *segments = mem_zalloc(count * sizeof *segments);
+    j->recovery_data = mem_zalloc(count * sizeof *j->recovery_data);
+    if (segments == NULL || j->recovery_data == NULL) {
+        mem_free(segments);
         return error_set(o->e, ERR_NOMEM, "out of memory while reading the log");
     }
-    j->recovery_count = n;
-    size_t used = 0; /* Number of segments up to and including the last non-empty one. */
+    j->recovery_count = count;
+    size_t used_count = 0; /* Number of segments up to and including the last non-empty one. */
     int rc = 0;
-    for (size_t i = 0; i < n && rc == 0; i++) {
-        rc = read_segment(o, o->begin + i, &s[i], &j->recovery_data[i]);
-        if (rc == 0 && !bytes_are_zero(s[i].data, s[i].size)) {
-            used = i + 1;
+    for (size_t i = 0; i < count && rc == 0; i++) {
+        rc = read_segment(o, o->begin + i, &segments[i], &j->recovery_data[i]);
+        if (rc == 0 && !bytes_are_zero(segments[i].data, segments[i].size)) {
+            used_count = i + 1;
         }
     }
     o->replay.node_id = j->identity.node_id;
     o->replay.mark = j->slots.current_mark.a; /* The position up to which the log was synced. */
-    for (size_t i = 0; i < used && rc == 0; i++) {
-        rc = replay_one(o, &s[i], /*first=*/i == 0, /*last=*/i + 1 == used);
+    for (size_t i = 0; i < used_count && rc == 0; i++) {
+        rc = replay_one(o, &segments[i], /*first=*/i == 0, /*last=*/i + 1 == used_count);
     }
-    if (rc == 0 && used == 0) {
-        /* All segments are empty. That is valid only for a new log, which starts at segment 1. */
-        if (s[0].number != 1 || j->slots.current_mark.a > position_make(1, 0)) {
+    if (rc == 0 && used_count == 0) {
+        /* All segments are empty. That is valid only for a new log, which starts at segment 1 and
+         * whose synced position (current_mark.a) has never advanced. */
+        if (segments[0].number != 1 || j->slots.current_mark.a > position_make(1, 0)) {
             rc = journal_corrupt(o->e, j->dir, 0,
                                  "the log is empty, but it previously contained entries");
         }
-        o->number = s[0].number;
+        o->number = segments[0].number;
     } else if (rc == 0) {
-        rc = confirm_torn_write(o, o->begin + used - 1, &s[used - 1]);
+        rc = confirm_torn_write(o, o->begin + used_count - 1, &segments[used_count - 1]);
         if (rc == 0) {
-            rc = find_end(o, &s[used - 1], o->begin + used - 1);
+            rc = find_end(o, &segments[used_count - 1], o->begin + used_count - 1);
         }
     }
     if (rc == 0 && o->replay.next_index == 0) { /* No segment has a valid header yet. */
         o->replay.first_index = o->replay.next_index = 1;
     }
-    mem_free(s);
+    mem_free(segments);
     return rc;
 }
 
 /* ---- Preparing the writer ---- */
 
 /* Writes the bytes [from, to) of a log segment back to its file `f`, taking them from the copy in
- * o->rewrite_data. The write is extended to whole blocks (journal_segment.c explains why): it
+ * o->rewrite_data. The write is extended to whole disk blocks, because the kernel would otherwise
+ * read the rest of a block from disk, and a faulty read would become permanent. The write therefore
  * starts with the existing bytes before `from`, and ends with zeros after `to`. It never goes
  * beyond `size`, the final size of the file. */
 static int write_blocks(struct opening *o, struct env_file *f, uint64_t from, uint64_t to,
@@ -198,7 +207,8 @@ static int write_blocks(struct opening *o, struct env_file *f, uint64_t from, ui
 {
     const struct env_ops *ops = o->j->env->ops;
     const uint8_t *segment = o->rewrite_data;
-    /* The whole blocks end at partial_at. The rest is written as one block, padded with zeros. */
+    /* The range from `begin` to `partial_at` consists of full blocks and is written first. The
+     * bytes from `partial_at` to `to` are then padded with zeros and written as one more block. */
     uint64_t begin = round_down_to_block(from), partial_at = round_down_to_block(to);
     int rc = 0;
     if (begin < partial_at) {
@@ -251,9 +261,9 @@ static int open_segment(struct opening *o, uint64_t number, struct env_file **ou
     return rc;
 }
 
-/* Rewrites and syncs the end of the log, from the last position that is known to be synced, because
- * the data after that position may exist only in the page cache. That data may be in the segment
- * before the current one. */
+/* Writes the end of the log again and syncs it, because it may exist only in the page cache. The
+ * range is [o->rewrite_from, o->rewrite_end) in segment o->rewrite_number. That is the current
+ * segment or the previous one, which is then opened temporarily. */
 static int rewrite_end(struct opening *o)
 {
     struct env *env = o->j->env;
@@ -282,8 +292,8 @@ static int rewrite_end(struct opening *o)
 static int clear_tail(struct opening *o)
 {
     struct log_writer *w = &o->j->log;
-    /* First rewrite the block that contains the offset, with zeros after the offset. Then fill the
-     * remaining blocks. */
+    /* First rewrite the block that contains o->offset, keeping its bytes before o->offset and
+     * zeroing the rest. Then zero all following blocks. */
     int rc = write_blocks(o, w->file, o->offset, o->offset, w->capacity);
     return rc != 0
                ? rc
@@ -303,7 +313,8 @@ static void remove_leftovers(struct opening *o)
         mem_free(path);
     }
     for (size_t i = 0; i < o->count; i++) {
-        /* The segment precedes the log, or comes after the preallocated next segment. */
+        /* Delete the segment if it is older than the log's first segment, or newer than the
+         * preallocated next segment (o->number + 1). */
         if (i < o->begin || o->numbers[i] > o->number + 1) {
             char *path = journal_segment_path(j->dir, o->numbers[i]);
             if (path != NULL) {
@@ -329,6 +340,7 @@ int load_writer(struct opening *o)
         }
         w->capacity = size > j->options.segment_bytes ? size : j->options.segment_bytes;
         rc = rewrite_end(o);
+        /* Write zeros to erase an incomplete write, or to extend a file that is too short. */
         if (rc == 0 && (o->dirty_tail || size < w->capacity)) {
             rc = clear_tail(o);
         }
@@ -343,15 +355,18 @@ int load_writer(struct opening *o)
     w->env = j->env;
     w->dir = j->dir;
     w->node_id = j->identity.node_id;
+    /* Unless the offset is 0, log_open_range() needs the current segment's content in
+     * rewrite_data. */
     ASSERT(o->offset == 0 || o->rewrite_number == o->number);
     w->number = o->number;
     w->offset = w->range_at = o->offset;
     w->next_index = o->replay.next_index;
     w->durable = position_make(o->number, o->offset);
-    int opened = log_open_range(w, o->rewrite_data, o->e);
-    if (opened != 0) {
-        return opened;
+    int buffer_rc = log_open_range(w, o->rewrite_data, o->e);
+    if (buffer_rc != 0) {
+        return buffer_rc;
     }
+    /* A segment after the current one is the preallocated next segment. */
     if (o->count > 0 && o->numbers[o->count - 1] > o->number) {
         uint64_t size = 0;
         int rc = open_segment(o, o->number + 1, &w->spare, &size);

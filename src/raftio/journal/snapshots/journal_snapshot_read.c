@@ -13,7 +13,8 @@
 /* Parses a file name of the form snapshot-INDEX-TERM. Returns false for any other name. */
 bool snapshot_parse_name(const char *name, uint64_t *index, uint64_t *term)
 {
-    /* %n stores the number of characters read in `end`: "snapshot-", 16 digits, "-", 16 digits. */
+    /* %n stores the number of characters read in `end`. A valid name consists of "snapshot-" (9
+     * characters), 16 hex digits, "-" and 16 more hex digits. */
     int end = 0;
     return sscanf(name, "snapshot-%16" SCNx64 "-%16" SCNx64 "%n", index, term, &end) == 2 &&
            end == 9 + 16 + 1 + 16 && name[end] == 0;
@@ -33,7 +34,8 @@ struct journal_snapshot_reader {
     struct snapshot_header header;
     struct snapshot_trailer trailer;
     uint64_t at; /* Offset of the next block. */
-    /* Number of blocks read, and payload bytes still to read from the file. */
+    /* `blocks` counts the blocks read so far. `left` is the number of payload bytes not read
+     * yet. */
     uint64_t blocks, left;
     uint8_t *block; /* Buffer of SNAPSHOT_BLOCK_MAX bytes. */
     size_t block_len, block_used;
@@ -106,7 +108,8 @@ static int read_header_and_trailer(struct journal_snapshot_reader *r, uint64_t i
     if (!snapshot_meta_ok(head, meta->data, meta->len)) {
         return journal_corrupt(e, r->path, sizeof head, "the snapshot's configuration is damaged");
     }
-    /* The body must be exactly the payload and the block headers that the trailer counts. */
+    /* The body is the part between the metadata and the trailer. Its size must equal trailer.bytes
+     * of payload plus one block header for each of the trailer.blocks blocks. */
     uint64_t body = size - overhead;
     if (snapshot_trailer_decode(tail, sizeof tail, &r->header, &r->trailer) != FORMAT_OK ||
         r->trailer.bytes > body ||
@@ -134,7 +137,7 @@ static int reader_open(struct env *env, const char *dir, uint64_t index, uint64_
                  ? error_set(e, ERR_NOMEM, "out of memory while reading a snapshot")
                  : env->ops->file_open(env, r->path, ENV_READ, &r->file, e);
     if (rc != 0) {
-        r->file = NULL;
+        r->file = NULL; /* There is no file for journal_snapshot_close() to close. */
     } else {
         rc = read_header_and_trailer(r, index, term, meta, e);
     }
@@ -146,6 +149,8 @@ static int reader_open(struct env *env, const char *dir, uint64_t index, uint64_
     return 0;
 }
 
+/* Opens a snapshot file, reads its metadata into `meta`, and sets *bytes to the payload's
+ * length. */
 int snapshot_open(struct env *env, const char *dir, uint64_t index, uint64_t term,
                   struct journal_snapshot_reader **out, struct buf *meta, uint64_t *bytes,
                   struct error *e)
@@ -157,7 +162,8 @@ int snapshot_open(struct env *env, const char *dir, uint64_t index, uint64_t ter
     return rc;
 }
 
-/* Opens the journal's snapshot at `index` and `term` for reading. */
+/* Opens the journal's snapshot at `index` and `term` for reading. Stores its metadata in `meta` and
+ * the length of its payload in *bytes. */
 int journal_snapshot_open(struct journal *j, uint64_t index, uint64_t term,
                           struct journal_snapshot_reader **out, struct buf *meta, uint64_t *bytes,
                           struct error *e)
