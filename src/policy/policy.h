@@ -3,7 +3,7 @@
  * Each node has one sandboxed Lua state with a memory limit and an instruction budget per
  * transaction. The sandbox loads only source text, allows a fixed list of globals, iterates tables
  * in a fixed order and uses seeded random numbers. A transaction runs without interruption. It ends
- * in success, a rejection or an error, and its effects are undone unless it succeeds. */
+ * in success, a rejection or an error, and its state changes are undone unless it succeeds. */
 #ifndef USHER_POLICY_H
 #define USHER_POLICY_H
 
@@ -18,13 +18,14 @@ struct policy;
 struct policy_options {
     uint64_t seed[2];          /* Seeds order IDs and tx:random. It must be unpredictable. */
     uint64_t instructions_max; /* Budget per transaction, or 0 for 10,000,000. */
-    /* CPU time limit of an operator command, or 0 for SANDBOX_CPU_MS_MAX. */
+    /* The CPU time limit for loading a policy, and for a command that needs more than client
+     * access. 0 means SANDBOX_CPU_MS_MAX. */
     uint64_t operator_ms_max;
     size_t memory_max;   /* Memory limit in bytes, or 0 for 256 MiB. */
     const char *lua_dir; /* Folder of Lua files that override compiled-in ones, or NULL. */
     /* The time zone for events that do not specify one, or NULL. The string must outlive the VM. */
     const char *venue_zone;
-    /* How long an order keeps its contact details after its event, or 0 for no limit. */
+    /* How long after an event the contact details in its orders are erased, or 0 for never. */
     uint64_t keep_contacts_ms;
     bool in_spec; /* Makes `print` write to standard output, and gives every error a traceback. */
 };
@@ -40,7 +41,7 @@ const char *policy_venue_zone(const struct policy *p);
  * and calls. */
 void policy_reseed(struct policy *p, const uint64_t seed[2]);
 
-/* Appends the costs of the rules in the Prometheus text format. */
+/* Appends metrics about the CPU cost of each rule to `out`, in the Prometheus text format. */
 void policy_metrics(const struct policy *p, struct buf *out);
 
 struct line_profile;
@@ -91,25 +92,27 @@ struct policy_response {
     struct error error;
     /* Extra JSON members of a rejection, without braces: `"rule":"x","seat":"A1"`. */
     struct buf fields;
-    struct buf json;  /* On success, the response as JSON text. */
-    struct buf facts; /* Structured facts about `json` or `fields` (see command/answer_facts.h). */
-    uint64_t index;   /* On success, the log index of the state that the response shows. */
+    struct buf json; /* On success, the response as JSON text. */
+    /* Metadata about the response, such as its order's ID, so that the servers need not parse
+     * `json` or `fields` (see command/answer_facts.h). */
+    struct buf facts;
+    uint64_t index; /* On success, the log index of the state that the response shows. */
     /* The IDs of up to two orders in the response. They are stored with the request's result, so
      * that a retry gets the same orders. Each may be empty. */
     struct span order, order2;
-    bool wrote; /* True if the call recorded effects. */
+    bool wrote; /* True if the call made a state change. */
 };
 void policy_response_free(struct policy_response *a);
 
 /* Evaluates one call against the store and fills `out`, which also reports any error.
  *
- * A write must run after store_tx_begin(). Its effects stay in the open transaction if it succeeds
- * and is not a dry run, and are undone otherwise. A read (def->read) needs no transaction and fails
- * if it attempts an effect. */
+ * A write must run after store_tx_begin(). Its state changes stay in the open transaction if it
+ * succeeds and is not a dry run, and are undone otherwise. A read (def->read) needs no transaction
+ * and fails if it tries to change the store. */
 void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
                      const struct policy_user *user, uint64_t now_ms, uint64_t index,
                      struct policy_response *out);
-/* policy_look_ahead() prefetches the data that the next calls will look up into the CPU cache. It
+/* policy_look_ahead() loads store data into the CPU cache before the upcoming `calls` need it. It
  * works best on batches of POLICY_LOOK_AHEAD calls, and never affects their outcome. */
 #define POLICY_LOOK_AHEAD 16
 void policy_look_ahead(struct policy *p, const struct store *s, const struct call *const *calls,
@@ -125,20 +128,22 @@ int policy_check_contact(struct policy *p, struct span json, struct buf *out, st
 #define POLICY_SERVE  "serve-waiting"
 typedef bool policy_transaction_cb(void *arg, const char *command, struct span effects);
 
-/* Expires up to `most` holds that are due, and continues offering seats to one waiting list that
- * was too long to finish in the transaction that released the seats. A hold expires even if its
- * `expire` hook fails.
+/* Expires up to `most` holds that are due. A hold expires even if its `expire` hook fails. Also
+ * resumes offering seats to one waiting list, if an earlier transaction stopped partway through
+ * that list because of its length.
  *
- * Each step is a transaction in the store's open group (see store_group_begin()). `cb` receives the
- * transaction's command name and effects for the log, and returns whether there is time for
- * another. Returns the number of transactions. If the result is 0 although work was due, memory ran
- * out, and the caller should retry later. */
+ * Each step is a transaction in the store's open group (see store_group_begin()). After each one,
+ * `cb` receives the command name and the encoded state changes to write to the log. `cb` returns
+ * whether there is time for another transaction.
+ *
+ * Returns the number of transactions. If the result is 0 although work was due, memory ran out, and
+ * the caller should retry later. */
 size_t policy_expire(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index,
                      size_t most, policy_transaction_cb *cb, void *arg);
 /* policy_tick() does the once-a-minute work: it runs the `tick` hook and offers free seats to
  * waiting lists. Pass `begin` = true at the start of a minute. With false, the work resumes where
- * the last call stopped. Transactions are reported as in policy_expire(). Returns true when the
- * minute's work is complete. */
+ * the last call stopped. Each transaction is passed to `cb`, as in policy_expire(). Returns true
+ * when the minute's work is complete. */
 #define POLICY_TICK_MS 60000
 #define POLICY_TICK    "tick"
 bool policy_tick(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index, bool begin,
@@ -147,8 +152,9 @@ bool policy_tick(struct policy *p, struct store *s, uint64_t now_ms, uint64_t in
 bool policy_wants_tick(const struct policy *p, const struct store *s);
 /* Returns when the next waiting room is due to advance, in ms since 1970, or UINT64_MAX. */
 uint64_t policy_rooms_due_ms(const struct store *s);
-/* Advances some of the waiting rooms that are due, in at most one transaction, which is reported as
- * in policy_expire(). Returns false if that failed, and the caller should then retry later. */
+/* Advances some of the waiting rooms that are due, in at most one transaction. The transaction is
+ * passed to `cb`, as in policy_expire(). Returns false if the state did not change, in which case
+ * the caller should retry later. */
 bool policy_advance_rooms(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index,
                           policy_transaction_cb *cb, void *arg);
 
@@ -156,7 +162,8 @@ bool policy_advance_rooms(struct policy *p, struct store *s, uint64_t now_ms, ui
  * or while serving a waiting list. Returns false if there was none since the previous call. */
 bool policy_failed(struct policy *p, struct error *e);
 
-/* Returns whether a partly served waiting list needs policy_expire() to continue it. */
+/* Returns whether seats have been offered to only part of some waiting list, so that
+ * policy_expire() must be called to go through the rest of the list. */
 bool policy_waiting_due(const struct store *s);
 
 /* Prefix of the keys that Usher itself stores in the policy's key-value data. Key listings omit

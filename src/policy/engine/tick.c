@@ -1,9 +1,10 @@
 /* The policy's scheduled work: advancing waiting rooms, and the once-a-minute work (policy_tick()).
  *
- * The `tick` hook runs first, and house seats (seats that the venue withholds from sale) are
- * released if they are due. Then the waiting list of each event with free places is served, because
- * a sales window may have opened, a cooldown may have ended, or a new policy may allow what the old
- * one rejected. All steps depend only on the state, so it is harmless if a new leader repeats them
+ * Each minute, the `tick` hooks run first. Next, seats that the venue has withheld ("house seats")
+ * go on sale if they are due, and old personal data is erased. Then each event's free seats are
+ * offered to its waiting list, which is called serving the list. An offer that was rejected earlier
+ * may succeed now, because a sales window has opened, a cooldown has ended or the policy has
+ * changed. All steps depend only on the state, so it is harmless if a new leader repeats them
  * within the same minute. */
 #include <string.h>
 
@@ -16,7 +17,8 @@
 /* The prefix of the keys under which lua/engine/house_seats.lua records the seats that the venue
  * withholds from sale. */
 #define HOUSE_SEATS_PREFIX POLICY_INTERNAL_PREFIX "house/"
-/* The key under which lua/engine/erasures.lua stores the time of the next automatic purge. */
+/* The key under which lua/engine/erasures.lua stores the time of the next automatic purge, which
+ * removes erased personal data from the nodes' files. */
 #define PURGE_DUE_KEY      POLICY_INTERNAL_PREFIX "purge-due"
 /* The prefix of the keys under which lua/engine/room/data.lua schedules the waiting rooms. In each
  * key, the prefix is followed by a time with ROOM_DUE_DIGITS digits. */
@@ -29,6 +31,8 @@
  * must wait until the call returns. */
 #define SERVED_MAX         8
 
+/* Returns whether a plugin or the policy defines a `tick` hook. The policy's hook is stored in its
+ * default ruleset, sets[0]. */
 static bool has_tick_hook(const struct policy *p)
 {
     return p->plugins.hooks_count[HOOK_TICK] > 0 || p->active.sets[0].hooks[HOOK_TICK] != LUA_NOREF;
@@ -47,8 +51,8 @@ static int run_tick_hook(lua_State *L)
 
 static int tick_entry(lua_State *L) { return engine_catch_errors(L, run_tick_hook); }
 
-/* Runs the `tick` hooks of the policy and the plugins. If one fails, only its own effects are
- * undone. */
+/* Runs the `tick` hooks of the policy and the plugins. If one fails, only that hook's state changes
+ * are undone. */
 static void call_tick_hooks(struct policy *p)
 {
     /* Turn 0 is the policy's hook, and turn n is the nth plugin's. */
@@ -75,7 +79,8 @@ static int release_house_seats(lua_State *L)
 
 static int house_seats_entry(lua_State *L) { return engine_catch_errors(L, release_house_seats); }
 
-/* Returns whether the periodic tick may have personal data to erase or purge. */
+/* Returns whether the once-a-minute work may have personal data to remove: old contact details,
+ * erased data that is still in the nodes' files, or the network addresses of guests. */
 static bool has_retention_work(const struct policy *p, const struct store *s)
 {
     return p->keep_contacts_ms > 0 || has_keys(s, PURGE_DUE_KEY) || has_keys(s, GUESTS_PREFIX);
@@ -102,16 +107,16 @@ struct tick_args {
     void *arg;
 };
 
-/* Calls the `tick` hooks, releases the withheld seats that are due to go on sale, and erases the
- * personal data that is due. */
+/* Calls the `tick` hooks, releases the withheld seats that are due to go on sale, and erases
+ * personal data whose retention period has ended. */
 static void run_minute_work(struct policy *p)
 {
     call_tick_hooks(p);
     if (has_keys(p->store, HOUSE_SEATS_PREFIX)) {
-        engine_run_hook(p, house_seats_entry, HOOK_TICK, 0);
+        engine_run_hook(p, house_seats_entry, HOOK_TICK, /*turn=*/0);
     }
     if (has_retention_work(p, p->store)) {
-        engine_run_hook(p, retention_entry, HOOK_TICK, 0);
+        engine_run_hook(p, retention_entry, HOOK_TICK, /*turn=*/0);
     }
 }
 
@@ -134,6 +139,7 @@ static bool run_tick_transaction(struct policy *p, const struct tick_args *t,
     waiting_serve(p);
     engine_end(p);
     policy_response_free(&out);
+    /* If nothing changed, there is nothing for `cb` to log. */
     if (store_tx_effects(t->store).len == 0) {
         store_tx_undo(t->store);
         return true;
@@ -146,8 +152,8 @@ static bool run_tick_transaction(struct policy *p, const struct tick_args *t,
 
 /* ---- Events with a waiting list -------------------------------------------------------------- */
 
-/* A callback for store_keys() that saves the first key in engine->tick_cursor, where the
- * once-a-minute work continues, and stops the scan. */
+/* A callback for store_keys() that copies the first key to engine->tick_cursor and stops the scan.
+ * The cursor records how far the once-a-minute work has got through the waiting lists. */
 static bool save_cursor(void *arg, const struct kv *kv)
 {
     struct policy_engine *engine = arg;
@@ -162,40 +168,43 @@ static bool save_cursor(void *arg, const struct kv *kv)
 static bool next_list(struct policy_engine *engine, const struct store *s, struct span *event)
 {
     const size_t prefix_len = sizeof(WAIT_PREFIX) - 1;
-    char last[KV_KEY_BYTES_MAX] = { 0 };
-    memcpy(last, engine->tick_cursor, engine->tick_cursor_len);
-    struct span after = span_make(last, engine->tick_cursor_len);
+    char previous_cursor[KV_KEY_BYTES_MAX] = { 0 };
+    memcpy(previous_cursor, engine->tick_cursor, engine->tick_cursor_len);
+    struct span after = span_make(previous_cursor, engine->tick_cursor_len);
     engine->tick_cursor_len = 0;
     store_keys(s, span_of(WAIT_PREFIX), after, save_cursor, engine);
     if (engine->tick_cursor_len == 0) {
         return false;
     }
-    char *end = memchr(engine->tick_cursor + prefix_len, ':', engine->tick_cursor_len - prefix_len);
+    char *colon =
+        memchr(engine->tick_cursor + prefix_len, ':', engine->tick_cursor_len - prefix_len);
     *event = span_make(NULL, 0);
-    if (end != NULL) {
+    if (colon != NULL) {
         *event = span_make(engine->tick_cursor + prefix_len,
-                           (size_t)(end - engine->tick_cursor) - prefix_len);
-        /* Replace the ':' with ';', its successor in ASCII, so that the cursor sorts after every
-         * key of this waiting list. */
-        *end = ':' + 1;
-        engine->tick_cursor_len = (size_t)(end - engine->tick_cursor) + 1;
+                           (size_t)(colon - engine->tick_cursor) - prefix_len);
+        /* Shorten the cursor to WAIT_PREFIX EVENT followed by ';'. Because ';' follows ':' in
+         * ASCII, the cursor then sorts after every key of this event's waiting list. */
+        *colon = ':' + 1;
+        engine->tick_cursor_len = (size_t)(colon - engine->tick_cursor) + 1;
     }
     return true;
 }
 
-/* Returns whether the event is open and may have free places for its waiting list. Returns false if
- * the list is already partly served, because policy_expire() finishes serving such a list. */
+/* Returns whether the event is open and may have free seats or standing room to offer to its
+ * waiting list. Returns false if an earlier round of offers stopped partway through the list,
+ * because policy_expire() finishes such a round. */
 static bool may_serve_waiting(const struct store *s, const struct event *ev)
 {
     char key[KV_KEY_BYTES_MAX] = WAIT_PREFIX ":";
-    struct span round;
+    struct span saved_position;
     /* An event with standing areas may have space even if no numbered seat is free. */
     if (ev == NULL || !ev->open || (ev->counts[SEAT_FREE] == 0 && chart_areas(ev->chart) == 0)) {
         return false;
     }
-    /* A partly served list has its position stored under the key WAIT_PREFIX ":" EVENT. */
-    memcpy(key + sizeof(WAIT_PREFIX), ev->id.data, ev->id.len);
-    return !store_kv(s, span_make(key, sizeof(WAIT_PREFIX) + ev->id.len), &round);
+    /* An unfinished round of offers saves its position under the key WAIT_PREFIX ":" EVENT. */
+    const size_t prefix_len = sizeof(WAIT_PREFIX ":") - 1;
+    memcpy(key + prefix_len, ev->id.data, ev->id.len);
+    return !store_kv(s, span_make(key, prefix_len + ev->id.len), &saved_position);
 }
 
 /* Runs the policy's periodic work and then serves waiting lists. `begin` is true for a new tick and
@@ -219,15 +228,17 @@ bool policy_tick(struct policy *p, struct store *s, uint64_t now_ms, uint64_t in
             return true;
         }
         const struct event *ev = store_event(s, id);
-        /* Skip a list that cannot be served. Pause if time is up, or after SERVED_MAX lists. */
-        may_continue = !may_serve_waiting(s, ev) ||
-                       (run_tick_transaction(p, &t, NULL, ev) && ++served < SERVED_MAX);
+        if (may_serve_waiting(s, ev)) {
+            bool has_time = run_tick_transaction(p, &t, NULL, ev);
+            /* Pause if time is up, or after SERVED_MAX waiting lists. */
+            may_continue = has_time && ++served < SERVED_MAX;
+        }
     }
     return false;
 }
 
 /* Returns whether there may be work for the once-a-minute tick: a `tick` hook, a waiting list,
- * house seats to release, or old data to delete. */
+ * withheld seats to put on sale, or old data to delete. */
 bool policy_wants_tick(const struct policy *p, const struct store *s)
 {
     return has_tick_hook(p) || has_keys(s, WAIT_PREFIX) || has_keys(s, HOUSE_SEATS_PREFIX) ||
@@ -236,12 +247,13 @@ bool policy_wants_tick(const struct policy *p, const struct store *s)
 
 /* ---- Waiting rooms --------------------------------------------------------------------------- */
 
-/* Returns the time at which the next waiting room is due to advance, or UINT64_MAX if none is. The
- * time is part of the key, so the first key with the prefix has the earliest time. */
+/* Returns the time at which the next waiting room is due to advance, or UINT64_MAX if none is. Each
+ * scheduled room has a key that starts with ROOM_DUE_PREFIX and its due time, so the first such key
+ * in sorted order has the earliest time. */
 uint64_t policy_rooms_due_ms(const struct store *s)
 {
     const size_t prefix_len = sizeof(ROOM_DUE_PREFIX) - 1;
-    struct span key = store_key_at(s, span_of(ROOM_DUE_PREFIX), 0);
+    struct span key = store_key_at(s, span_of(ROOM_DUE_PREFIX), /*position=*/0);
     int64_t due;
     bool has_time = key.len > prefix_len + ROOM_DUE_DIGITS &&
                     text_int64(span_make(key.data + prefix_len, ROOM_DUE_DIGITS), &due);
@@ -259,7 +271,10 @@ static int call_rooms_tick(lua_State *L)
 
 static int rooms_entry(lua_State *L) { return engine_catch_errors(L, call_rooms_tick); }
 
-static void run_rooms_work(struct policy *p) { engine_run_hook(p, rooms_entry, HOOK_TICK, 0); }
+static void run_rooms_work(struct policy *p)
+{
+    engine_run_hook(p, rooms_entry, HOOK_TICK, /*turn=*/0);
+}
 
 /* Advances some of the waiting rooms that are due, in one transaction. Returns whether the state
  * changed. */

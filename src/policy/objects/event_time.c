@@ -14,11 +14,14 @@
  * the same values. */
 #define DURATION_MINUTES_MAX     1e9
 #define DURATION_MINUTES_DEFAULT 180
+#define MS_PER_MINUTE            60000
 
 struct time_attributes {
     char start[128]; /* The attribute `start` if it is a string, and "" otherwise. */
     char zone[TIME_ZONE_NAME_BYTES];
-    bool numeric; /* The attribute `start` is an integer within the limits. */
+    /* True if the attribute `start` is a whole number from START_MIN_MS to START_MAX_MS. The number
+     * is then in `start_ms`. */
+    bool numeric;
     int64_t start_ms;
     double minutes; /* The attribute `duration`, or 0 if it is not a number. */
 };
@@ -40,8 +43,9 @@ static void read_start(const struct json_scan *s, enum json_token token,
 {
     double ms = token == JSON_INT ? (double)s->integer : s->number;
     copy_string(s, token, out->start, sizeof out->start);
-    out->numeric = (token == JSON_INT || token == JSON_FLOAT) && ms >= START_MIN_MS &&
-                   ms <= START_MAX_MS && ms == (double)(int64_t)ms;
+    bool is_number = token == JSON_INT || token == JSON_FLOAT;
+    bool in_range = is_number && ms >= START_MIN_MS && ms <= START_MAX_MS;
+    out->numeric = in_range && ms == (double)(int64_t)ms; /* A fraction is not accepted. */
     out->start_ms = out->numeric ? (int64_t)ms : 0;
 }
 
@@ -96,10 +100,11 @@ void event_time_read(struct span attributes, const char *venue_zone, struct even
     }
     *out = (struct event_time){ .known = rc == 0, .start_ms = time.utc_ms };
     bool has_duration = given.minutes > 0 && given.minutes <= DURATION_MINUTES_MAX;
-    out->end_ms =
-        time.utc_ms + (int64_t)((has_duration ? given.minutes : DURATION_MINUTES_DEFAULT) * 60000);
-    /* Use the first known zone of these: the event's attribute, the zone in the start time, and the
-     * venue's zone. */
+    double minutes = has_duration ? given.minutes : DURATION_MINUTES_DEFAULT;
+    out->end_ms = time.utc_ms + (int64_t)(minutes * MS_PER_MINUTE);
+    /* Try these time zones in order: the attribute `zone`, the zone named in `start`, and the
+     * venue's zone. Move on to the next one only if a zone does not exist. If a zone exists but
+     * cannot be loaded, out->zone stays empty. */
     const struct span zones[] = { span_of(given.zone), time.zone,
                                   span_of(venue_zone != NULL ? venue_zone : "") };
     for (size_t i = 0; out->known && i < sizeof zones / sizeof zones[0]; i++) {

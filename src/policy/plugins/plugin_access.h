@@ -1,6 +1,6 @@
 /* Decides which commands a plugin's jobs, routes and timers may call. Such calls run as the user
- * plugin:NAME. The decision depends on the store, so the leader checks a forwarded request
- * again. */
+ * plugin:NAME. The decision depends on the store, and a follower's store may be out of date. The
+ * leader therefore repeats the check for a request that a follower forwards. */
 #ifndef USHER_POLICY_PLUGIN_ACCESS_H
 #define USHER_POLICY_PLUGIN_ACCESS_H
 

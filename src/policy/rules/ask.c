@@ -4,8 +4,8 @@
 #include "policy/rules/request_answers.h"
 #include "policy/vm/vm_values.h"
 
-/* Returns whether the list is not empty and all its places belong to one event, which is the usual
- * case. */
+/* Returns whether the list is not empty and all its seats and standing tickets belong to one event,
+ * which is the usual case. */
 static bool at_one_event(const struct places *p)
 {
     for (uint32_t i = 1; i < p->count; i++) {
@@ -16,7 +16,8 @@ static bool at_one_event(const struct places *p)
     return p->count > 0;
 }
 
-/* Pushes the list of the distinct events of the request's places, in order of appearance. */
+/* Pushes a list of the events that the seats in `ask` belong to. Each event is listed once, in
+ * order of first appearance. */
 static void push_events(lua_State *L, const struct ask *ask)
 {
     lua_newtable(L);
@@ -39,7 +40,9 @@ static void push_events(lua_State *L, const struct ask *ask)
  * stack. A request that spans several events gets `events` instead of `event`. */
 static void set_events(lua_State *L, const struct ask *ask)
 {
-    lua_Integer size = ask->size; /* The size of a request to join a waiting list. */
+    /* A request to join a waiting list has no seats. It gives its number of tickets in ask->size
+     * and its event in ask->wait_event. */
+    lua_Integer size = ask->size;
     for (uint32_t i = 0; i < ask->seats->count; i++) {
         size += ask->seats->place[i].count;
     }
@@ -55,8 +58,9 @@ static void set_events(lua_State *L, const struct ask *ask)
     lua_setfield(L, -2, "event");
 }
 
-/* Sets the field `name` of the `ask` table on top of the stack to a list of places. If there are no
- * places, the field stays unset, and the table creates an empty list when a rule first reads it. */
+/* Sets the field `name` of the `ask` table on top of the stack to the list of the seats and
+ * standing tickets in `p`. If `p` is NULL or empty, the field stays unset. The table's metatable
+ * then supplies an empty list when a rule first reads the field. */
 static void set_places(lua_State *L, const struct places *p, const char *name)
 {
     if (p != NULL && p->count > 0) {
@@ -69,10 +73,11 @@ static void set_places(lua_State *L, const struct places *p, const char *name)
 void rules_push_ask(lua_State *L, const struct ask *ask)
 {
     struct policy *p = vm_of(L);
-    lua_createtable(L, 0, 15);
+    lua_createtable(L, 0, 15); /* Preallocate room for the fields. */
     lua_pushstring(L, rule_verbs[ask->verb]);
     lua_setfield(L, -2, "verb");
-    /* Without a call, a hold is expiring or a waiting list is being served. */
+    /* p->call is NULL if no client sent a command, as when a hold expires or the server offers
+     * seats to a waiting list. The command name is then "expire". */
     lua_pushstring(L, p->call != NULL ? p->call->def->name : "expire");
     lua_setfield(L, -2, "command");
     if (ask->after != NULL) {
@@ -80,7 +85,9 @@ void rules_push_ask(lua_State *L, const struct ask *ask)
         lua_setfield(L, -2, "after");
     }
     set_places(L, ask->seats, "seats");
-    /* For a new order, `gains` and `seats` are the same list, so build it only once. */
+    /* `seats` lists all seats of the order after the request, `gains` the seats that the request
+     * adds, and `leaves` the seats that it releases. For a new order, `gains` and `seats` are the
+     * same list, so build that list only once. */
     if (ask->gains == ask->seats && ask->seats->count > 0) {
         lua_getfield(L, -1, "seats");
         lua_setfield(L, -2, "gains");
@@ -100,7 +107,7 @@ void rules_push_ask(lua_State *L, const struct ask *ask)
         vm_push_span(L, answers);
         lua_setfield(L, -2, "given_answers");
     }
-    if (ask->order != 0) {
+    if (ask->order != 0) { /* ask->order is a stack index. */
         lua_pushvalue(L, ask->order);
         lua_setfield(L, -2, "order");
     }
@@ -116,7 +123,8 @@ void rules_push_ask(lua_State *L, const struct ask *ask)
         lua_pushboolean(L, 1);
         lua_setfield(L, -2, "exchange");
     }
-    /* For a customer on a waiting list, `waiting` is the time at which they joined it. */
+    /* If the request is made for a customer on a waiting list, set the field `waiting` to the time
+     * at which the customer joined the list. */
     if (p->serves_waiting_list && p->waiting_ms >= 0) {
         lua_pushinteger(L, p->waiting_ms);
         lua_setfield(L, -2, "waiting");

@@ -1,5 +1,6 @@
-/* Applies effects to the store and converts its errors into rejections. It also tracks the events
- * at which the call has released seats, so that their waiting lists can be served. */
+/* Applies state changes ("effects") to the store, and converts the store's errors into rejections.
+ * This file also tracks the events at which the call has released seats, so that those seats can be
+ * offered to the events' waiting lists. */
 #include <lauxlib.h>
 
 #include "policy/objects/places.h"
@@ -19,15 +20,18 @@ static void record_event(struct policy *p, uint32_t event)
             return;
         }
     }
+    /* If the array is full, the event is not recorded, and its waiting list gets the seats
+     * later. */
     if (f->count < FREED_EVENTS_MAX) {
         f->event[f->count++] = event;
     }
 }
 
-/* Remembers that seats were released at the events of these places. */
+/* Remembers that seats were released at the event of each seat or standing ticket in `places`. */
 static void record_places(struct policy *p, const struct place *places, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
+        /* Adjacent entries usually have the same event, which needs to be recorded only once. */
         if (i == 0 || places[i].event != places[i - 1].event) {
             record_event(p, places[i].event);
         }
@@ -40,10 +44,12 @@ void freed_record_order(struct policy *p, const struct order *o)
     record_places(p, o->places, o->places_count);
 }
 
-/* Remembers the events at which the effect `f` may free seats, so that their waiting lists are
- * served afterwards. */
+/* Remembers the events at which the state change `f` may free seats, so that the seats are offered
+ * to the events' waiting lists afterwards. */
 void freed_record_effect(struct policy *p, const struct effect *f)
 {
+    /* EFFECT_FINISH releases, cancels or expires seats. EFFECT_RESEAT moves an order to other
+     * seats. */
     if (f->kind == EFFECT_FINISH || f->kind == EFFECT_RESEAT) {
         const struct order *o = store_order(p->store, f->id);
         if (o != NULL) {
@@ -67,15 +73,16 @@ static bool is_order(const struct order *o, struct span id)
     return o != NULL && span_eq(order_id(o), id);
 }
 
-/* Returns the label of the effect's first seat that is unavailable, that is, neither free nor
- * already part of the effect's order. Returns an empty span if there is none. */
+/* Returns the label of the first seat in f->places that is unavailable. A seat is unavailable if it
+ * is neither free nor already part of the order f->id. Returns an empty span if there is none. */
 static struct span find_taken_seat(struct store *s, const struct effect *f)
 {
     for (uint32_t i = 0; i < f->places_count; i++) {
         const struct event *ev = store_event_number(s, f->places[i].event);
         uint32_t n = f->places[i].number;
-        if (ev != NULL && !(n & PLACE_AREA) && n < chart_seats(ev->chart) &&
-            store_seat(s, ev, n) != SEAT_FREE && !is_order(store_seat_order(s, ev, n), f->id)) {
+        bool is_seat = ev != NULL && !(n & PLACE_AREA) && n < chart_seats(ev->chart);
+        if (is_seat && store_seat(s, ev, n) != SEAT_FREE &&
+            !is_order(store_seat_order(s, ev, n), f->id)) {
             return chart_label(ev->chart, n);
         }
     }
@@ -94,12 +101,13 @@ static void migrate_order(lua_State *L, struct span id)
     }
 }
 
-/* Converts the orders that an effect is about to change to the storage format of feature level 3,
- * if the cluster has reached that level. The code that applies the effect therefore never has to
- * change an order in the old format. */
+/* Converts the orders that the state change `f` is about to modify to the storage format of feature
+ * level 3, if the cluster has reached that level. The code that applies `f` therefore never has to
+ * modify an order in the old format. */
 static void migrate_changed_orders(lua_State *L, const struct effect *f)
 {
-    /* These effects change an existing order. `late` marks the confirmation of an expired hold. */
+    /* These kinds of change modify an existing order. The range covers CONFIRM, EXTEND, FINISH,
+     * RESEAT, SPLIT and AMEND. `late` marks the confirmation of an expired hold. */
     bool changes_order = (f->kind >= EFFECT_CONFIRM && f->kind <= EFFECT_AMEND) || f->late ||
                          f->kind == EFFECT_GIVE || f->kind == EFFECT_ORDER_FIELDS;
     if (changes_order && store_untyped_orders(vm_store(L)) > 0 &&
@@ -109,9 +117,9 @@ static void migrate_changed_orders(lua_State *L, const struct effect *f)
     }
 }
 
-/* Updates the contact field of a guest's order if the effect changes the contact details in the
- * order's metadata. Shops on older nodes, and programs written for them, store the contact details
- * only in the metadata. */
+/* Updates the contact field of a guest's order if the state change `f` alters the contact details
+ * in the order's metadata. This is needed because the shop in older versions of Usher, and programs
+ * written for those versions, store the contact details only in the metadata. */
 static int copy_guest_contact(struct store *s, const struct effect *f, struct error *e)
 {
     /* The confirmation of an expired hold (`late`) writes the whole order again. */
@@ -140,7 +148,7 @@ static int copy_guest_contact(struct store *s, const struct effect *f, struct er
     return rc;
 }
 
-/* Applies an effect to the store. If that fails, undoes its partial changes and raises a
+/* Applies the state change `f` to the store. If that fails, undoes any partial changes and raises a
  * rejection. */
 static void apply_effect(lua_State *L, const struct effect *f)
 {
@@ -148,7 +156,8 @@ static void apply_effect(lua_State *L, const struct effect *f)
     struct store *s = vm_store(L);
     struct error e;
     error_clear(&e);
-    /* Count the estimated work toward the script's instruction budget. */
+    /* Count the estimated work toward the script's instruction budget: a fixed cost, plus one
+     * instruction for every 16 bytes of data. */
     sandbox_charge(L, POLICY_INSTRUCTIONS_PER_EFFECT + (f->text.len + f->fields.len) / 16);
     if (f->kind != EFFECT_TAKE) { /* Creating an order never releases seats. */
         freed_record_effect(p, f);
@@ -167,8 +176,9 @@ static void apply_effect(lua_State *L, const struct effect *f)
     vm_reject(L, &e);
 }
 
-/* Returns whether the effect changes what the buyer of an order is paying for, or makes the order's
- * hold expire before `locked_until_ms`. */
+/* Returns whether the state change `f` would interfere with a payment for the order `o`. An
+ * amendment interferes only if it changes the price, and a new expiry time only if it is before
+ * `locked_until_ms`. Every other kind of change interferes. */
 static bool alters_purchase(const struct effect *f, const struct order *o, uint64_t locked_until_ms)
 {
     switch (f->kind) {
@@ -178,11 +188,13 @@ static bool alters_purchase(const struct effect *f, const struct order *o, uint6
     }
 }
 
-/* Raises CONFLICT if the effect would alter the order with this ID while a payment attempt is open
- * for it. The check is here so that it also covers a policy's own commands. */
+/* Raises CONFLICT if a payment is in progress for the order `id` and the state change `f` would
+ * interfere with the payment. Every state change passes through this file, so the check also covers
+ * the commands that a policy defines. */
 static void reject_if_being_paid(lua_State *L, const struct effect *f, struct span id)
 {
     const struct order *o = id.len > 0 ? store_order(vm_store(L), id) : NULL;
+    /* Starting a payment stores a lock with an expiry time in the order. */
     struct order_row lock;
     if (o == NULL || !order_live(o) ||
         !store_order_row(vm_store(L), o, ORDER_PAYMENT_LOCK, &lock)) {
@@ -198,18 +210,20 @@ static void reject_if_being_paid(lua_State *L, const struct effect *f, struct sp
     }
 }
 
-/* Applies a change to the store for Lua code, or raises the store's rejection. */
+/* Applies the state change `f` to the store on behalf of Lua code. Raises a Lua error if that code
+ * is read-only or the change is rejected. */
 void do_effect(lua_State *L, const struct effect *f)
 {
     const struct policy *p = vm_of(L);
     const struct store *s = vm_store(L);
-    if (p->rule_state.depth > 0) {
+    if (p->rule_state.depth > 0) { /* A rule, price or score function is running. */
         luaL_error(L, "rules, prices and scores are read-only and cannot change anything");
     }
     if (p->read_only) {
         luaL_error(L, "this command is read-only and cannot change anything");
     }
-    /* These kinds of effect change an existing order. */
+    /* These kinds of change could interfere with a payment for an existing order. The range covers
+     * EXTEND, FINISH, RESEAT, SPLIT and AMEND. */
     if ((f->kind >= EFFECT_EXTEND && f->kind <= EFFECT_AMEND) || f->kind == EFFECT_GIVE) {
         reject_if_being_paid(L, f, f->id);
         reject_if_being_paid(L, f, f->id2);

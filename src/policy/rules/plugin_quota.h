@@ -6,8 +6,8 @@
 
 #include "base/buf.h"
 
-/* Updates the recorded size of a plugin's data before `key` gets a value of `value_bytes` bytes. A
- * size of 0 means that the key is being deleted. Does nothing for a key that belongs to no plugin.
+/* Updates the recorded size of a plugin's data before `key` gets a value of `value_bytes` bytes. If
+ * `value_bytes` is 0, the key is being deleted. Does nothing for a key that belongs to no plugin.
  * Rejects the transaction with LIMIT if the data would grow beyond PLUGIN_DATA_BYTES_MAX.
  * MAY_RAISE */
 void plugin_quota_charge(lua_State *L, struct span key, size_t value_bytes);

@@ -4,9 +4,9 @@
 
 #include "policy/vm/vm_values.h"
 
-/* Returns whether the running code acts for the client's request. It does not if it is a hook, or
- * if it serves a customer on a waiting list. The orders that such code creates do not get the
- * request's checkout answers. */
+/* Returns whether the running code acts for the client's request. Returns false inside a hook, and
+ * while seats are being reserved for a customer on a waiting list. Orders created in those two
+ * cases must not get the checkout answers of the client's request. */
 static bool acts_for_request(const struct policy *p)
 {
     return p->call != NULL && !p->serves_waiting_list && p->rule_state.hook_depth == 0;
@@ -17,7 +17,8 @@ static bool acts_for_request(const struct policy *p)
 struct span answers_of_request(const struct policy *p)
 {
     const struct call_value *v = acts_for_request(p) ? call_value(p->call, "answers") : NULL;
-    /* A policy's own command may have an unrelated argument called `answers`. */
+    /* Accept the argument only if it is a single JSON value, because a command that a policy
+     * defines may use the name `answers` for something else. */
     return v != NULL && v->def->type == ARG_JSON && !v->def->many ? v->text : SPAN_EMPTY;
 }
 
@@ -27,10 +28,10 @@ void answers_save(lua_State *L, int order)
 {
     const struct policy *p = vm_of(L);
     struct span text = answers_of_request(p);
-    /* A booking by a guest of the shop is checked even without answers, because some questions may
-     * be required. */
-    bool guest_books = acts_for_request(p) && p->user != NULL && p->user->guest != NULL &&
-                       p->call->def->guest != NULL && p->call->def->guest->books;
+    /* If a guest (an anonymous buyer in the web shop) makes a booking, validate the answers even if
+     * none were given, because some questions may be required. */
+    bool is_guest = acts_for_request(p) && p->user != NULL && p->user->guest != NULL;
+    bool guest_books = is_guest && p->call->def->guest != NULL && p->call->def->guest->books;
     if (text.len == 0 && !guest_books) {
         return;
     }

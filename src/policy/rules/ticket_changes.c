@@ -24,13 +24,14 @@ static const struct order *booked_order(const struct store *s, struct span id)
     return o != NULL && o->status == ORDER_BOOKED && tickets_enabled(s, o) ? o : NULL;
 }
 
-/* Returns whether the effect `f` may change the tickets of a booked order that has ticket codes. */
+/* Returns whether the state change `f` may alter the tickets of a booked order that has ticket
+ * codes. */
 bool tickets_affected_by(const struct store *s, const struct effect *f)
 {
     bool changes_orders = f->kind == EFFECT_RESEAT || f->kind == EFFECT_FINISH ||
                           f->kind == EFFECT_SPLIT || f->kind == EFFECT_GIVE;
-    /* Reinstating an order makes it booked again. The other effects matter only if one of their
-     * orders is booked now. */
+    /* Reinstating an order makes it booked again. The other kinds of change matter only if f->id or
+     * f->id2 names an order that is booked now. */
     return f->kind == EFFECT_REINSTATE ||
            (changes_orders && (booked_order(s, f->id) != NULL || booked_order(s, f->id2) != NULL));
 }
@@ -41,8 +42,9 @@ static struct buf push_buffer(lua_State *L, size_t capacity)
     return (struct buf){ .data = lua_newuserdatauv(L, capacity, 0), .cap = capacity };
 }
 
-/* Stores each ticket's identity (its issuing order and serial number) and check-in record in the
- * order `id`. [-0, +0] */
+/* Stores the tickets `all` in the order `id`. For each ticket, it stores the check-in record and
+ * the identity, which is the ID of the order that issued the ticket and a serial number.
+ * [-0, +0] */
 static void save_tickets(lua_State *L, struct span id, const struct tickets *all)
 {
     size_t capacity = ROW_BYTES_MAX;
@@ -72,7 +74,7 @@ static void save_tickets(lua_State *L, struct span id, const struct tickets *all
     order_field_end(&patch, start);
     struct effect f = { .kind = EFFECT_ORDER_FIELDS, .id = id, .fields = buf_span(&patch) };
     do_effect(L, &f);
-    lua_pop(L, 3); /* The userdata behind `encoded`, `patch` and `rows`. */
+    lua_pop(L, 3); /* Pop the memory of `encoded`, `patch` and `rows`. */
 }
 
 /* Creates the index keys for the booked order `id`, or deletes them if `present` is false. There is
@@ -85,27 +87,28 @@ static void set_holder_keys(lua_State *L, struct span id, bool present)
         return;
     }
     const struct tickets *all = tickets_read(L, o);
-    const size_t prefix = sizeof TICKET_HOLDER_PREFIX - 1;
+    const size_t prefix_len = sizeof TICKET_HOLDER_PREFIX - 1;
     /* The key is the prefix, the issuing order's ID, and this order's ID. */
     char key[sizeof TICKET_HOLDER_PREFIX - 1 + ORDER_ID_BYTES + ORDER_ID_BYTES];
-    memcpy(key, TICKET_HOLDER_PREFIX, prefix);
-    memcpy(key + prefix + ORDER_ID_BYTES, id.data, ORDER_ID_BYTES);
+    memcpy(key, TICKET_HOLDER_PREFIX, prefix_len);
+    memcpy(key + prefix_len + ORDER_ID_BYTES, id.data, ORDER_ID_BYTES);
     for (uint32_t i = 0; i < all->count; i++) {
         const char *issuer = all->ticket[i].id.order;
-        memcpy(key + prefix, issuer, ORDER_ID_BYTES);
+        memcpy(key + prefix_len, issuer, ORDER_ID_BYTES);
         struct effect f = { .kind = EFFECT_KV_SET,
                             .id = span_make(key, sizeof key),
                             .text = present ? span_of("true") : SPAN_EMPTY };
         struct span value;
-        /* Skip the order's own tickets, and keys that are already in the wanted state. */
-        if (memcmp(issuer, id.data, ORDER_ID_BYTES) != 0 &&
-            store_kv(vm_store(L), f.id, &value) != present) {
+        bool from_other_order = memcmp(issuer, id.data, ORDER_ID_BYTES) != 0;
+        /* Do not create a key that exists, or delete a key that does not. */
+        if (from_other_order && store_kv(vm_store(L), f.id, &value) != present) {
             do_effect(L, &f);
         }
     }
     lua_pop(L, 1);
 }
 
+/* Returns whether `a` and `b` have the same event, seat or standing area, and ticket type. */
 static bool same_place(const struct place *a, const struct place *b)
 {
     return a->event == b->event && a->number == b->number && a->type == b->type;
@@ -118,13 +121,14 @@ static bool put_scanned_last(struct tickets *all)
 {
     bool moved = false;
     for (uint32_t i = 0; i < all->count; i++) {
-        struct ticket *early = &all->ticket[i];
-        /* If ticket i is scanned, swap it with the last unused ticket of the same area and type. */
-        for (uint32_t k = all->count - 1; k > i && early->scanned_ms != 0; k--) {
-            struct ticket late = all->ticket[k];
-            if (late.scanned_ms == 0 && same_place(&early->place, &late.place)) {
-                all->ticket[k] = *early;
-                *early = late;
+        struct ticket *current = &all->ticket[i];
+        /* If ticket i is scanned, swap it with the last unscanned ticket of the same area and type.
+         * After a swap, ticket i is unscanned, which ends this loop. */
+        for (uint32_t k = all->count - 1; k > i && current->scanned_ms != 0; k--) {
+            struct ticket candidate = all->ticket[k];
+            if (candidate.scanned_ms == 0 && same_place(&current->place, &candidate.place)) {
+                all->ticket[k] = *current;
+                *current = candidate;
                 moved = true;
             }
         }
@@ -132,9 +136,9 @@ static bool put_scanned_last(struct tickets *all)
     return moved;
 }
 
-/* Prepares a booked order for the effect `f`, which changes its tickets. Deletes the order's index
- * keys (see set_holder_keys()), which the caller creates again afterwards. Does nothing unless the
- * order is booked. [-0, +0] */
+/* Prepares the order `id` for the state change `f`, which alters its tickets. Deletes the keys that
+ * link this order to the other orders that issued its tickets. The caller creates those keys again
+ * with set_holder_keys(). Does nothing unless the order is booked. [-0, +0] */
 static void prepare_order(lua_State *L, struct span id, const struct effect *f)
 {
     const struct order *o = booked_order(vm_store(L), id);
@@ -143,9 +147,11 @@ static void prepare_order(lua_State *L, struct span id, const struct effect *f)
         return;
     }
     /* Store each ticket's issuing order and serial number, so that its code stays valid when the
-     * places change. That is unnecessary if the order ends, or is given to another customer. */
+     * order's seats change. That is unnecessary if the whole order is canceled or transferred to
+     * another customer, because all its codes then become void. */
     if (!ends_whole_order && f->kind != EFFECT_GIVE) {
         struct tickets *all = tickets_read(L, o);
+        /* Here EFFECT_FINISH cancels only some tickets, and should remove unscanned ones first. */
         bool reordered = f->kind == EFFECT_FINISH && put_scanned_last(all);
         if (reordered || !all->stored) {
             save_tickets(L, id, all);
@@ -160,6 +166,7 @@ static void prepare_order(lua_State *L, struct span id, const struct effect *f)
 static void reissue(lua_State *L, struct span id)
 {
     struct tickets *all = tickets_read(L, vm_order(L, id));
+    /* Stop at half the range, so that the new serial numbers stay far below the maximum. */
     if (all->last_serial > TICKET_SERIAL_MAX / 2) {
         vm_rejectf(L, ERR_LIMIT, "the order's tickets have been reissued too often");
     }
@@ -178,16 +185,17 @@ struct ticket_change {
     void (*apply)(lua_State *L, const struct effect *f);
 };
 
-/* Applies the struct ticket_change that stack index 1 points to, for use with pcall. */
-static int change_entry(lua_State *L)
+/* Applies a state change and updates the tickets of the one or two orders involved. It runs under
+ * lua_pcall(), and its only argument is a pointer to a struct ticket_change. */
+static int run_ticket_change(lua_State *L)
 {
     const struct ticket_change *change = lua_touserdata(L, 1);
     const struct effect *f = change->f;
-    /* Copy the IDs, because effects can move orders in memory. */
+    /* Copy the IDs, because a change to the store can move orders in memory. */
     vm_push_span(L, f->id);
     /* For EFFECT_REINSTATE, f->id2 is the ID of an event and not of an order. */
     vm_push_span(L, f->kind != EFFECT_REINSTATE ? f->id2 : SPAN_EMPTY);
-    struct span id = vm_to_span(L, 2), id2 = vm_to_span(L, 3);
+    struct span id = vm_to_span(L, 2), id2 = vm_to_span(L, 3); /* The two copies. */
     prepare_order(L, id, f);
     prepare_order(L, id2, f);
     if (change->apply != NULL) {
@@ -201,14 +209,15 @@ static int change_entry(lua_State *L)
     return 0;
 }
 
-/* Applies the effect `f` by calling `apply`, and updates the order's ticket codes. An error undoes
- * both. */
+/* Applies the state change `f` by calling `apply`, and updates the order's ticket codes. If `apply`
+ * is NULL, only the codes are updated. On an error, undoes all these changes and raises the error
+ * again. */
 void tickets_apply_effect(lua_State *L, const struct effect *f,
                           void (*apply)(lua_State *L, const struct effect *f))
 {
     struct ticket_change change = { f, apply };
     size_t mark = store_tx_mark(vm_store(L));
-    lua_pushcfunction(L, change_entry);
+    lua_pushcfunction(L, run_ticket_change);
     lua_pushlightuserdata(L, &change);
     if (lua_pcall(L, 1, 0, 0) != LUA_OK) {
         store_tx_undo_to(vm_store(L), mark);

@@ -18,8 +18,9 @@ static inline bool has_aisle_after(const struct chart *c, uint32_t left)
     return (chart_seat_flags(c, left) & CHART_AISLE_AFTER) != 0;
 }
 
-/* Classifies a seat. If it is free and has no free neighbor, the result says whether it is at an
- * aisle or row end, or between two unavailable seats. */
+/* Classifies a free seat. Returns SINGLE_NOT if it has a free neighbor. Otherwise returns
+ * SINGLE_AT_END if it is at an aisle or row end, and SINGLE_INSIDE if it is between two unavailable
+ * seats. */
 static inline enum single classify_single(const struct chart *c, const struct chart_row *row,
                                           uint32_t seat, seat_is_open_cb open, const void *arg)
 {
@@ -36,9 +37,9 @@ static inline enum single single_unless(bool has_company)
     return has_company ? SINGLE_NOT : SINGLE_INSIDE;
 }
 
-/* Returns whether taking the seats [a, b) would leave an isolated free seat next to them, and of
- * which kind. If there is such a seat on both sides, a seat in the middle of the row is reported in
- * preference to a seat at an aisle or row end. */
+/* Returns the kind of isolated free seat that taking the seats [a, b) would leave next to them, or
+ * SINGLE_NOT if there would be none. If there is such a seat on both sides, a seat in the middle of
+ * the row is reported in preference to a seat at an aisle or row end. */
 static inline enum single single_left_by_block(const struct chart *c, const struct chart_row *row,
                                                uint32_t a, uint32_t b, seat_is_open_cb open,
                                                const void *arg)

@@ -1,5 +1,6 @@
-/* The format in which the leader records rejected requests for rehearsals. Only requests without a
- * request ID are recorded this way, because the others are in the log.
+/* The format in which the leader records rejected requests, so that they can be replayed to test a
+ * new policy. A rejected request that has a request ID is not recorded this way, because it is
+ * already in the log.
  *
  * A record consists of a u32 length of the rest, a u64 checksum (XXH3 of what follows), the varints
  * index, position and time in ms, a u64 digest, a u8 error code, and the length-prefixed user and

@@ -22,12 +22,14 @@ struct request_replay {
     struct request_log *log;
     struct recorded_request request; /* The current request. */
     struct outcome_reader reader;
-    /* The error from loading the policy that was active at this point of the log, or code 0. */
+    /* The error from loading the policy that was active at this point of the log. Its code is 0 if
+     * the policy loaded. */
     struct error load_error;
     size_t argc;
     struct span argv[RECORDED_ARGUMENTS_MAX];
 };
 
+/* Pushes `s` as a Lua string. A span without data gives "". */
 static void push_span(lua_State *L, struct span s)
 {
     lua_pushlstring(L, s.data != NULL ? s.data : "", s.len);
@@ -41,8 +43,8 @@ static struct span optional_span(lua_State *L, int index)
     return s;
 }
 
-/* Returns the replay that is argument 1. Raises an error if it was opened without a snapshot, and
- * so can only list requests. */
+/* Returns the replay object at stack index 1. Raises an error if the replay was opened without a
+ * snapshot, because such a replay has no state and can only list requests. */
 static struct request_replay *check_state(lua_State *L)
 {
     struct request_replay *r = luaL_checkudata(L, 1, REPLAY_TYPE);
@@ -79,26 +81,30 @@ static int load_store(struct span snapshot, struct store **out, struct error *e)
 }
 
 /* Implements replay(log, rejections [, snapshot [, zone]]), which returns an iterator over recorded
- * requests. With a snapshot, the iterator also rebuilds the state that each request saw. */
+ * requests. With a snapshot, the iterator also rebuilds the state that each request saw. `zone` is
+ * the venue's time zone. */
 static int new_replay(lua_State *L)
 {
+    enum { SLOT_LOG = 1, SLOT_REJECTIONS, SLOT_SNAPSHOT, SLOT_ZONE }; /* The arguments. */
     struct error e = { 0 };
-    lua_settop(L, 4);
-    struct request_log_options o = { .entries = optional_span(L, 1),
-                                     .rejections = optional_span(L, 2) };
-    const struct policy_options options = { .seed = { 1, 2 }, .venue_zone = lua_tostring(L, 4) };
+    lua_settop(L, SLOT_ZONE);
+    struct request_log_options o = { .entries = optional_span(L, SLOT_LOG),
+                                     .rejections = optional_span(L, SLOT_REJECTIONS) };
+    /* The seed is arbitrary. It is fixed so that replays are repeatable. */
+    const struct policy_options options = { .seed = { 1, 2 },
+                                            .venue_zone = lua_tostring(L, SLOT_ZONE) };
     struct request_replay *r = lua_newuserdatauv(L, sizeof *r, 3);
     memset(r, 0, sizeof *r);
     luaL_setmetatable(L, REPLAY_TYPE);
-    /* The replay points into the strings of these arguments, so keep them alive as its user
-     * values. */
-    static const int borrowed[] = { 1, 2, 4 };
+    /* The replay keeps pointers into three of its string arguments. Store those strings as the
+     * userdata's three user values, so that they are not garbage collected. */
+    static const int borrowed[] = { SLOT_LOG, SLOT_REJECTIONS, SLOT_ZONE };
     for (int i = 0; i < 3; i++) {
         lua_pushvalue(L, borrowed[i]);
         lua_setiuservalue(L, -2, i + 1);
     }
-    if (!lua_isnil(L, 3)) { /* There is a snapshot. */
-        if (load_store(optional_span(L, 3), &r->copy.store, &e) != 0 ||
+    if (!lua_isnil(L, SLOT_SNAPSHOT)) {
+        if (load_store(optional_span(L, SLOT_SNAPSHOT), &r->copy.store, &e) != 0 ||
             state_copy_open(&r->copy, &options, &e) != 0) {
             return luaL_error(L, "cannot load the state: %s", e.message);
         }
@@ -123,15 +129,15 @@ static int free_replay(lua_State *L)
 
 /* ---- Requests ---- */
 
-/* Reads the effects in `in` up to the next one that creates an order, and sets *id to that order's
- * ID. Returns false if there is none. */
+/* Reads encoded state changes from `in` until one creates an order, and sets *id to that order's
+ * ID. Returns false if none does. */
 static bool next_created_order(struct request_replay *r, struct reader *in, struct span *id)
 {
     struct effect f;
     struct error ignored;
     while (reader_left(in) > 0 && effect_decode(in, &f, &r->reader.scratch, &ignored) == 0) {
         if (f.kind == EFFECT_TAKE || f.kind == EFFECT_SPLIT) {
-            *id = f.kind == EFFECT_TAKE ? f.id : f.id2;
+            *id = f.kind == EFFECT_TAKE ? f.id : f.id2; /* A split's new order is f.id2. */
             return true;
         }
     }
@@ -145,7 +151,8 @@ static void push_request(lua_State *L, struct request_replay *r)
     struct reader effects;
     struct span id;
     lua_createtable(L, 0, 8);
-    /* The ID is "INDEX.NUMBER", or "INDEX.rNUMBER" for a rejection that is not in the log. */
+    /* The ID is "INDEX.NUMBER": the log index, and the request's position among the requests with
+     * that index. A rejected request that was recorded outside the log gets "INDEX.rNUMBER". */
     lua_pushfstring(L, "%I.%s%d", (lua_Integer)request->index, request->logged ? "" : "r",
                     (int)request->number);
     lua_setfield(L, -2, "id");
@@ -187,12 +194,13 @@ static int replay_next(lua_State *L)
             return 1;
         }
     }
+    /* There is no current request any more, so make replay:run() fail. */
     r->request.rebuilt = false;
     return e.code != 0 ? luaL_error(L, "%s", e.message) : 0;
 }
 
-/* Presets the IDs of the orders that the current request creates, so that the replay produces the
- * original IDs. They are stored in reverse, because the VM uses the last ID first. */
+/* Makes the VM reuse the IDs of the orders that the current request originally created. The VM
+ * takes IDs from the end of its array, so the array is filled in reverse order of creation. */
 static void preset_order_ids(struct request_replay *r)
 {
     struct pregenerated_ids *preset = &r->copy.policy->pregenerated;
@@ -201,22 +209,23 @@ static void preset_order_ids(struct request_replay *r)
     reader_init(&effects, r->request.effects.data, r->request.effects.len);
     preset->count = 0;
     while (preset->count < POLICY_LOOK_AHEAD && next_created_order(r, &effects, &id)) {
-        /* Only a generated ID of an order that does not exist yet is preset. It is inserted at the
-         * front. */
+        /* Skip an ID that does not have the length of a generated ID, or that is already in use.
+         * Insert any other ID at the front of the array. */
         if (id.len == ORDER_ID_BYTES && store_order(r->copy.store, id) == NULL) {
-            memmove(preset->ids[1], preset->ids[0], preset->count++ * ORDER_ID_BYTES);
+            memmove(preset->ids[1], preset->ids[0], preset->count * ORDER_ID_BYTES);
+            preset->count++;
             memcpy(preset->ids[0], id.data, ORDER_ID_BYTES);
         }
     }
 }
 
-/* Evaluates the current request and undoes its effects. Returns whether the error code, places,
- * price and expiry time are the same as in the recorded outcome. */
+/* Evaluates the current request and undoes its state changes. Returns whether the error code,
+ * seats, price and expiry time are the same as in the recorded outcome. */
 static bool evaluate_request(struct request_replay *r, const struct policy_user *user)
 {
     struct state_copy *c = &r->copy;
     struct policy_response *response = &c->response;
-    struct outcome was = { 0 }, now = { 0 };
+    struct outcome recorded = { 0 }, replayed = { 0 };
     buf_clear(&response->fields);
     buf_clear(&c->changes);
     error_clear(&response->error);
@@ -230,10 +239,10 @@ static bool evaluate_request(struct request_replay *r, const struct policy_user 
         buf_put(&c->changes, effects.data, effects.len);
         store_tx_undo(c->store);
     }
-    outcome_add(&r->reader, r->request.effects, &was);
-    outcome_add(&r->reader, buf_span(&c->changes), &now);
-    return response->code == r->request.code && was.places_hash == now.places_hash &&
-           was.money == now.money && was.hold_ms == now.hold_ms;
+    outcome_add(&r->reader, r->request.effects, &recorded);
+    outcome_add(&r->reader, buf_span(&c->changes), &replayed);
+    return response->code == r->request.code && recorded.places_hash == replayed.places_hash &&
+           recorded.money == replayed.money && recorded.hold_ms == replayed.hold_ms;
 }
 
 /* Implements replay:run(user), which evaluates the current request again. Its first result says
@@ -246,8 +255,8 @@ static int replay_run(lua_State *L)
     return 1 + house_push_response(L, &r->copy.response);
 }
 
-/* Implements replay:run_new(words, user, now_ms), which runs a command that was not recorded
- * against the replayed state, and returns the command's response. */
+/* Implements replay:run_new(words, user, now_ms), which runs a new command on the replayed state
+ * and returns the command's response. `words` holds the command's name and arguments. */
 static int replay_run_new(lua_State *L)
 {
     struct request_replay *r = check_state(L);
@@ -268,7 +277,7 @@ static int replay_policy(lua_State *L)
     bool stored = version != 0 && store_policy(r->copy.store, version, &record);
     lua_pushinteger(L, version);
     push_span(L, stored ? record.bundle : SPAN_EMPTY);
-    plugins_push(L, r->copy.store, true);
+    plugins_push(L, r->copy.store, /*with_files=*/true);
     lua_pushstring(L, r->load_error.code != 0 ? r->load_error.message : NULL);
     return 4;
 }
@@ -310,8 +319,12 @@ static int bundle_files(lua_State *L)
 
 /* ---- Traces ---- */
 
-/* Implements trace(owner, builtins [, stop, query]), which starts tracing the next request. `owner`
- * is the object that will run the request: a replay, or the policy VM of a spec. */
+/* Implements trace(owner, builtins [, stop, query]), which starts tracing the next request.
+ *
+ * `owner` is the object that will run the request: a replay, or the policy VM of a test. If
+ * `builtins` is true, the trace includes the lines of Usher's built-in Lua code. `stop` is the
+ * number of the step before which to abort the request, and `query` is a JSON query to answer at
+ * that step. */
 static int new_trace(lua_State *L)
 {
     bool of_replay = luaL_testudata(L, 1, REPLAY_TYPE) != NULL;
@@ -351,6 +364,7 @@ static int trace_finish(lua_State *L)
     return 1;
 }
 
+/* Registers the replay and trace classes, and pushes the library's table of functions. */
 void replay_lib_open(lua_State *L)
 {
     static const luaL_Reg replay_methods[] = { { "next", replay_next },

@@ -11,7 +11,8 @@
 /* Creates the `tx` object. `more` is a NULL-terminated list of extra methods that the engine
  * implements. [-0, +0] */
 void tx_open(lua_State *L, const luaL_Reg *more);
-/* Makes the next access to tx.user rebuild the table. Does not raise. */
+/* Discards the cached Lua table tx.user, so that the next access builds it again. Does not
+ * raise. */
 static inline void tx_invalidate_user(struct policy *p) { p->user_table.epoch = 0; }
 
 /* ---- The C interface to tx:take -------------------------------------------------------------- */
@@ -25,7 +26,8 @@ struct hold {
 };
 
 /* Describes an order to create. The caller owns all members and has validated them: the customer is
- * a valid ID, the metadata is JSON within its size limit, and the places have no prices. */
+ * a valid ID, the metadata is JSON within its size limit, and the seats and standing tickets in
+ * `places` have no prices. */
 struct new_order {
     struct span customer, metadata;
     struct places *places;
@@ -34,8 +36,8 @@ struct new_order {
 };
 
 /* Creates an order as tx:take does: evaluates the rules, computes the price, stores the order and
- * runs its hooks. Writes the order's ID to `id`. If this raises an error, the caller must undo any
- * effects. [-0, +0] */
+ * runs its hooks. Writes the order's ID to `id`. If this raises an error, the caller must undo the
+ * state changes made so far. [-0, +0] */
 void take_new_order(lua_State *L, const struct new_order *order, char id[ORDER_ID_BYTES]);
 
 /* ---- Methods --------------------------------------------------------------------------------- */

@@ -1,5 +1,5 @@
 /* Implements tx:chart_put, which feeds a layout given as Lua tables to the store's chart builder
- * and applies the result as one effect.
+ * and stores the finished chart in a single state change.
  *
  * The builder is C memory that must not leak when an invalid field raises an error, so a userdata
  * with a finalizer owns it. (Scripts may not use __gc in the sandbox, but C code may.) */
@@ -14,9 +14,13 @@
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 
-/* The stack indexes of tx:chart_put. SLOT_SECTIONS and SLOT_TABLES map the names seen so far to
- * their numbers, SLOT_TEXTS belongs to text_field(), and SLOT_LIST is the list of rows or areas. */
+/* The Lua stack indexes that tx:chart_put uses. SLOT_SECTIONS and SLOT_TABLES map the names of the
+ * sections and seating tables seen so far to their numbers. SLOT_TEXTS is a table in which
+ * text_field() keeps strings alive. SLOT_LIST is the list of rows or areas being read. */
 enum { SLOT_LAYOUT = 3, SLOT_BOX, SLOT_TEXTS, SLOT_SECTIONS, SLOT_TABLES, SLOT_LIST };
+
+/* These convert the work of building a chart into Lua instructions, for the script's budget. */
+enum { INSTRUCTIONS_PER_LISTED_SEAT = 4, BASE64_BYTES_PER_INSTRUCTION = 16 };
 
 struct chart_box {
     struct chart_builder *builder;
@@ -59,15 +63,16 @@ static uint32_t check_added(lua_State *L, int64_t number, const struct error *e)
     return (uint32_t)number;
 }
 
-/* Returns a string field of the table on top, or an empty span if it is absent. A string that
- * __index has computed has no other owner, so the table at SLOT_TEXTS keeps it alive until the next
- * field with this name is read. */
+/* Returns the string field `name` of the table on top of the stack, or an empty span if the field
+ * is absent. The span is valid until the next call with the same `name`. */
 static struct span text_field(lua_State *L, const char *name)
 {
     struct span s = { NULL, 0 };
     int type = lua_getfield(L, -1, name);
     if (type == LUA_TSTRING) {
         s = vm_to_span(L, -1);
+        /* Keep a reference to the string. If an __index metamethod computed it, nothing else would
+         * protect it from garbage collection. */
         lua_pushvalue(L, -1);
         lua_setfield(L, SLOT_TEXTS, name);
     } else if (type != LUA_TNIL) {
@@ -95,9 +100,9 @@ static uint8_t flag_field(lua_State *L, const char *name, int flag)
     return (uint8_t)(on ? flag : 0);
 }
 
-/* Returns the chart's number for the section or seating table called `name`, and creates it with
- * `add` on first use. The Lua table at index `names` maps the names seen so far to their
- * numbers. */
+/* Returns the number of the section or seating table called `name`. If the name is new, first calls
+ * `add` to add the item to the chart. The Lua table at stack index `names` maps the names seen so
+ * far to their numbers. */
 static uint32_t find_or_add(lua_State *L, struct chart_box *box, int names, struct span name,
                             int64_t (*add)(struct chart_builder *, struct span, struct error *))
 {
@@ -153,17 +158,18 @@ static void add_seat(lua_State *L, struct chart_box *box, int tables, uint32_t r
 
 /* Adds `count` seats to a row whose definition gives a number of seats instead of a list. The row's
  * Lua table is on top of the stack. Each label is `name` followed by a number, and the numbers
- * start at the row's field `first`. The field aisles = {4, 9} puts aisles after the 4th and 9th
- * seats. */
+ * start at the row's field `first` (default 1). The field aisles = {4, 9} puts aisles after the 4th
+ * and 9th seats. */
 static void add_numbered(lua_State *L, struct chart_box *box, uint32_t row, struct span name,
                          lua_Integer count)
 {
-    char label[SEAT_LABEL_BYTES_MAX + 24];
+    char label[SEAT_LABEL_BYTES_MAX + 24]; /* 24 bytes fit any 64-bit number and a NUL. */
     struct chart_seat seat;
     struct error e;
     error_clear(&e);
     memset(&seat, 0, sizeof(seat));
     if (count < 1 || count > CHART_SEATS_MAX || name.len > SEAT_LABEL_BYTES_MAX) {
+        /* The message quotes at most 64 bytes of the name. */
         vm_rejectf(L, ERR_BADARG, "chart: row %.*s: the number of seats must be between 1 and %d",
                    (int)(name.len < 64 ? name.len : 64), name.data, CHART_SEATS_MAX);
     }
@@ -193,9 +199,12 @@ static void add_numbered(lua_State *L, struct chart_box *box, uint32_t row, stru
     lua_pop(L, 1);
 }
 
-/* Adds the row {name=, section=, seats=list or count} on top of the stack to the chart. `sections`
- * and `tables` are the stack indexes of the Lua tables that map the names seen so far to
- * numbers. */
+/* Adds a row to the chart. The row is described by the Lua table on top of the stack, which has
+ * these fields: `name`, `section` (default "main") and `seats`. `seats` is a list of seats or a
+ * count. With a count, the seat labels start with the field `prefix`, or else with the row's name.
+ *
+ * `sections` and `tables` are the stack indexes of the Lua tables that map the names of sections
+ * and of seating tables to their numbers. */
 static void add_row(lua_State *L, struct chart_box *box, int sections, int tables)
 {
     struct error e;
@@ -219,7 +228,7 @@ static void add_row(lua_State *L, struct chart_box *box, int sections, int table
     int seats = lua_gettop(L);
     lua_Integer n = (lua_Integer)lua_rawlen(L, seats);
     /* Count the estimated work toward the script's instruction budget. */
-    sandbox_charge(L, (uint64_t)n * 4);
+    sandbox_charge(L, (uint64_t)n * INSTRUCTIONS_PER_LISTED_SEAT);
     for (lua_Integer i = 1; i <= n; i++) {
         lua_rawgeti(L, seats, i);
         add_seat(L, box, tables, row);
@@ -250,14 +259,15 @@ static void add_area(lua_State *L, struct chart_box *box)
 static struct span decode_chart(lua_State *L, struct chart_box *box, struct span text)
 {
     /* Count the estimated work toward the script's instruction budget. */
-    sandbox_charge(L, text.len / 16);
+    sandbox_charge(L, text.len / BASE64_BYTES_PER_INSTRUCTION);
     if (!base64_read(&box->encoded, text)) {
         vm_rejectf(L, ERR_BADARG, "chart: \"encoded\" is not valid base64");
     }
     return buf_span(&box->encoded);
 }
 
-/* tx:chart_put(id, {rows={...}, areas={...}} or {encoded=}) creates a chart. */
+/* Implements tx:chart_put(id, layout), which creates a seating chart. `layout` is either
+ * {rows = {...}, areas = {...}}, or {encoded = TEXT} with a prebuilt chart in base64. */
 int tx_chart_put(lua_State *L)
 {
     object_check_tx(L);
@@ -280,6 +290,7 @@ int tx_chart_put(lua_State *L)
     }
     lua_newtable(L); /* The sections seen so far. */
     lua_newtable(L); /* The seating tables seen so far. */
+    /* lua_getfield() pushes the list of rows, and later the list of areas, at SLOT_LIST. */
     if (lua_getfield(L, SLOT_LAYOUT, "rows") == LUA_TTABLE) {
         for (lua_Integer i = 1; lua_rawgeti(L, SLOT_LIST, i) != LUA_TNIL; i++) {
             add_row(L, box, SLOT_SECTIONS, SLOT_TABLES);

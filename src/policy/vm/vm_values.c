@@ -37,7 +37,8 @@ int vm_script_error(lua_State *L, const char *fmt, ...)
     return lua_error(L);
 }
 
-/* Writes to `where` the "FILE:LINE" at which the Lua function at `index` is defined. */
+/* Writes to `where` the "FILE:LINE" at which the Lua function at `index` is defined. If the
+ * function has no such line, as with a C function, writes "a built-in function". */
 void vm_where_defined(lua_State *L, int index, char where[SANDBOX_WHERE_BYTES])
 {
     lua_Debug at;
@@ -56,6 +57,7 @@ void vm_push_span(lua_State *L, struct span s)
     lua_pushlstring(L, s.data != NULL ? s.data : "", s.len);
 }
 
+/* Returns the string at stack index `index`. A number is converted to a string in place. */
 struct span vm_to_span(lua_State *L, int index)
 {
     size_t len;
@@ -86,9 +88,9 @@ void vm_check_type(lua_State *L, int index, int type, const char *what)
  * which `what` is used as the value's name. */
 lua_Integer vm_check_integer(lua_State *L, int index, const char *what)
 {
-    int exact = 0;
-    lua_Integer n = lua_tointegerx(L, index, &exact);
-    if (!exact || lua_type(L, index) != LUA_TNUMBER) {
+    int is_integer = 0;
+    lua_Integer n = lua_tointegerx(L, index, &is_integer);
+    if (!is_integer || lua_type(L, index) != LUA_TNUMBER) {
         vm_script_error(L, "%s must be an integer", what);
     }
     return n;
@@ -108,6 +110,8 @@ uint64_t vm_check_duration(lua_State *L, int index, const char *what)
     return ms;
 }
 
+/* Returns the string at stack index `index`. Rejects the request if the string is too long, or is
+ * neither empty nor valid JSON. Error messages call the value `what`. */
 struct span vm_check_json(lua_State *L, int index, const char *what)
 {
     struct span text = vm_check_span(L, index, what);
@@ -124,8 +128,9 @@ struct span vm_check_json(lua_State *L, int index, const char *what)
     return text;
 }
 
-/* Advances to the next field of a Lua table, like lua_next(). Returns the position of the field's
- * name in `names`, or -1 at the end. Raises an error for an unknown name. */
+/* Advances to the next field of the Lua table at stack index `table`, like lua_next(). Returns the
+ * position of the field's name in the NULL-terminated list `names`, or -1 after the last field.
+ * Raises an error for a name that is not in the list. Error messages call the table `what`. */
 int vm_fields_next(lua_State *L, int table, const char *const *names, const char *what)
 {
     if (!lua_next(L, table)) {
@@ -134,6 +139,7 @@ int vm_fields_next(lua_State *L, int table, const char *const *names, const char
     if (lua_type(L, -2) == LUA_TSTRING) {
         const char *key = lua_tostring(L, -2);
         for (int i = 0; names[i] != NULL; i++) {
+            /* Comparing the first characters avoids most calls of strcmp(). */
             if (names[i][0] == key[0] && strcmp(names[i], key) == 0) {
                 return i;
             }
@@ -170,7 +176,8 @@ int vm_reject(lua_State *L, const struct error *e)
     return lua_error(L);
 }
 
-/* Raises the error `e` as a rejection, with the label `seat` as its field `seat`. Never returns. */
+/* Rejects the request by raising `e` as a Lua error. The error table also gets the field `seat`,
+ * the label of the seat that caused the rejection. Never returns. */
 int vm_reject_seat(lua_State *L, const struct error *e, struct span seat)
 {
     push_rejection(L, e);

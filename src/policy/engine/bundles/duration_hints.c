@@ -51,6 +51,7 @@ static bool read_number(struct span line, size_t at, uint64_t *value)
     /* The number must be the whole expression, unlike in `10 * 60`. A '-' is accepted because it
      * may start a comment. */
     bool ends_expression = next >= line.len || strchr(",;})-", line.data[next]) != NULL;
+    /* A letter or a further digit must not follow the digits directly, as in `0x10`. */
     return digits > 0 && ends_expression && (at >= line.len || !is_name_char(line.data[at]));
 }
 
@@ -71,6 +72,7 @@ static void check_line(struct span file, size_t line_number, struct span line,
             continue;
         }
         uint64_t ms = value * setting->unit_ms;
+        /* Zero is never reported, because it is the same in every unit. */
         if (value > 0 && (ms < setting->min_ms || ms > setting->max_ms)) {
             char text[160];
             (void)snprintf(text, sizeof text,
@@ -89,11 +91,11 @@ void duration_hints(struct span bundle, duration_hint_cb *cb, void *arg)
     struct span file, text;
     reader_init(&r, bundle.data, bundle.len);
     while (policy_bundle_next(&r, &file, &text) == 0) {
-        for (size_t number = 1; text.len > 0; number++) {
+        for (size_t line_number = 1; text.len > 0; line_number++) {
             const char *end = memchr(text.data, '\n', text.len);
             size_t len = end != NULL ? (size_t)(end - text.data) : text.len;
             for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++) {
-                check_line(file, number, span_make(text.data, len), &settings[i], cb, arg);
+                check_line(file, line_number, span_make(text.data, len), &settings[i], cb, arg);
             }
             len += end != NULL; /* Skip the newline too. */
             text = span_make(text.data + len, text.len - len);

@@ -2,12 +2,13 @@
  * ID of the order that issued it and a serial number.
  *
  * A booking stores no identities. Tickets without a stored identity are numbered as they appear in
- * the order's list of places, starting at the next unused serial number. Just before that list
- * changes in a booked order, rules/ticket_changes.c stores the identities, so that each ticket
- * keeps its own. Serial numbers are never reused, so a code that is void stays void.
+ * the order's list of seats and standing tickets, starting at the next unused serial number. Just
+ * before that list changes in a booked order, rules/ticket_changes.c stores the identities, so that
+ * each ticket keeps its own. Serial numbers are never reused, so a code that is void stays void.
  *
- * A ticket that is split off into another order keeps its identity. A key that starts with
- * TICKET_HOLDER_PREFIX leads from the issuing order to the order that now holds the ticket. */
+ * A ticket that is split off into another order keeps its identity. To find the order that now
+ * holds the ticket, look up the keys that start with TICKET_HOLDER_PREFIX and the ID of the issuing
+ * order. */
 #ifndef USHER_POLICY_ORDER_TICKETS_H
 #define USHER_POLICY_ORDER_TICKETS_H
 
@@ -21,7 +22,7 @@
 
 struct ticket {
     struct ticket_id id;
-    struct place place; /* The seat or standing area of the order that the ticket is for. */
+    struct place place; /* The seat or standing area that the ticket is for. */
     int64_t scanned_ms; /* When the ticket was accepted at the door, or 0. */
     /* The name of the door at which the ticket was scanned. It points into the order. */
     struct span door;
@@ -29,8 +30,8 @@ struct ticket {
 
 struct tickets {
     int64_t last_serial; /* The highest serial number that the order has issued. */
-    /* True if the order stores every ticket's ID. False if some ticket's ID had to be derived from
-     * the ticket's position. */
+    /* True if the order stores the `id` of every ticket. False if the `id` of some ticket had to be
+     * derived from the ticket's position in the order. */
     bool stored;
     bool id_admits; /* The order's ID can be scanned as a ticket, and admits everyone in the order.
                      */
@@ -46,10 +47,13 @@ struct tickets *tickets_read(lua_State *L, const struct order *o);
 /* Pushes order.tickets, which is empty unless the order is booked. [-0, +1] */
 void tickets_push(lua_State *L, const struct order *o);
 
-/* Implements tx:ticket(code). For a valid ticket code, returns the order that has the ticket, and
- * the ticket's position in that order. If `code` is an order ID, returns just the order. A booked
- * order whose ID is not valid for admission is the exception, and gives nil, "order_id". A voided
- * code gives nil, "void", and anything else gives nil, "unknown". */
+/* Implements tx:ticket(code).
+ *
+ * For a valid ticket code, returns the order that has the ticket, and the ticket's position in that
+ * order. For an order ID, returns just the order.
+ *
+ * On failure, returns nil and a reason. The reason is "order_id" for the ID of a booked order that
+ * does not accept its ID as a ticket, "void" for a voided code, and "unknown" for anything else. */
 int tx_ticket(lua_State *L);
 
 #endif

@@ -46,8 +46,8 @@ static void check_fits_in_note(lua_State *L, struct span patch)
     }
 }
 
-/* Stores the changed fields in `patch` in the order's note, the JSON value that holds its fields
- * below feature level 3. Also sets the booking time, unless `booked_ms` is 0. */
+/* Applies the field changes in `patch` to the order's note. The note is the JSON value that holds
+ * an order's fields below feature level 3. Also sets the booking time, unless `booked_ms` is 0. */
 static void save_in_note(lua_State *L, struct span id, struct span patch, uint64_t booked_ms)
 {
     int top = lua_gettop(L);
@@ -60,11 +60,11 @@ static void save_in_note(lua_State *L, struct span id, struct span patch, uint64
     /* Decode the existing note, merge the patch into it, and encode it again. Each step writes to
      * the scratch buffer, so its input is first copied to the Lua stack. */
     bool exists = store_kv(vm_store(L), f.id, &note);
-    uint64_t noted_ms = exists ? order_note_parse(note, false, empty_scratch(L)) : 0;
+    uint64_t old_booked_ms = exists ? order_note_parse(note, /*patch=*/false, empty_scratch(L)) : 0;
     struct span fields = exists ? push_copy(L, fields_built(L, scratch)) : SPAN_EMPTY;
     order_fields_merge(empty_scratch(L), fields, patch);
     fields = push_copy(L, fields_built(L, scratch));
-    order_note_put(empty_scratch(L), fields, booked_ms != 0 ? booked_ms : noted_ms);
+    order_note_put(empty_scratch(L), fields, booked_ms != 0 ? booked_ms : old_booked_ms);
     f.text = fields_built(L, scratch);
     if (exists || f.text.len > 0) {
         do_effect(L, &f);
@@ -102,18 +102,19 @@ void notes_drop(lua_State *L, struct span id)
  * are stored as JSON under a separate key.) */
 static const struct order *typed_order_of_key(lua_State *L, struct span key)
 {
-    size_t prefix = sizeof ORDER_NOTE_PREFIX - 1;
-    if (key.len <= prefix || memcmp(key.data, ORDER_NOTE_PREFIX, prefix) != 0) {
+    size_t prefix_len = sizeof ORDER_NOTE_PREFIX - 1;
+    if (key.len <= prefix_len || memcmp(key.data, ORDER_NOTE_PREFIX, prefix_len) != 0) {
         return NULL;
     }
     const struct order *o =
-        store_order(vm_store(L), span_make(key.data + prefix, key.len - prefix));
+        store_order(vm_store(L), span_make(key.data + prefix_len, key.len - prefix_len));
     return o != NULL && order_typed(o) ? o : NULL;
 }
 
-/* Emulates tx:get for the legacy key of an order's fields. (Below feature level 3, the fields are
- * stored as JSON under a separate key.) Returns false and pushes nothing, unless `key` is such a
- * key and the order now stores its fields itself. */
+/* Emulates tx:get for the legacy key under which an order's fields were stored as JSON below
+ * feature level 3. If `key` is such a key and the order now stores its fields itself, pushes the
+ * fields as a table (nil if there are none) and returns true. Otherwise pushes nothing and returns
+ * false. */
 bool order_key_push(lua_State *L, struct span key)
 {
     const struct order *o = typed_order_of_key(L, key);
@@ -134,15 +135,14 @@ bool order_key_push(lua_State *L, struct span key)
     return true;
 }
 
-/* Emulates tx:set for the legacy key of an order's fields. (Below feature level 3, the fields are
- * stored as JSON under a separate key.) If `key` is such a key and the order now stores its fields
- * itself, sets the fields from `json` and returns true. Otherwise does nothing and returns
- * false. */
+/* Emulates tx:set for the legacy key under which an order's fields were stored as JSON below
+ * feature level 3. If `key` is such a key and the order now stores its fields itself, sets the
+ * fields from `json` and returns true. Otherwise does nothing and returns false. */
 bool order_key_set(lua_State *L, struct span key, struct span json)
 {
     const struct order *o = typed_order_of_key(L, key);
     if (o != NULL) {
-        uint64_t booked_ms = order_note_parse(json, true, empty_scratch(L));
+        uint64_t booked_ms = order_note_parse(json, /*patch=*/true, empty_scratch(L));
         fields_save(L, order_id(o), fields_built(L, &vm_of(L)->scratch), booked_ms);
     }
     return o != NULL;
@@ -199,8 +199,9 @@ static void end_field(struct buf *patch, size_t start, bool deletes)
     }
 }
 
-/* Appends the field ORDER_TICKET_DATA, with the custom JSON data of each place. Adjacent places
- * with equal data are stored once, with their number of tickets. */
+/* Appends the field ORDER_TICKET_DATA, which holds the custom JSON data of each seat or standing
+ * ticket. Each run of adjacent entries of `places` with equal data is written as the number of
+ * tickets in the run, followed by one copy of the data. */
 static void put_ticket_data(struct buf *patch, const struct places *places)
 {
     size_t field = order_field_begin(patch, ORDER_TICKET_DATA);
@@ -222,16 +223,18 @@ static void put_ticket_data(struct buf *patch, const struct places *places)
     order_field_end(patch, field);
 }
 
-/* Applies the effect that creates an order or moves it to other seats, and stores the order's
- * charges, discount codes and ticket data. */
+/* Applies the state change `f`, which creates an order or moves one to other seats. Also stores the
+ * order's charges, discount codes and ticket data. */
 void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale)
 {
     /* `typed` means that orders store their own fields. Below feature level 3, the fields are kept
      * in a separate JSON value, the order's note. */
-    bool typed = fields_are_typed(L), is_new = f->kind == EFFECT_TAKE && !f->late;
+    bool typed = fields_are_typed(L);
+    /* f->late means that an expired hold is being confirmed. The order then exists already, but the
+     * charges and codes of this sale replace the hold's, even if the sale has none. */
+    bool is_new = f->kind == EFFECT_TAKE && !f->late;
     int top = lua_gettop(L);
-    /* Confirming a hold that has already expired (f->late) counts as a new sale, so it replaces the
-     * hold's charges and codes. */
+    /* An order that moves to other seats keeps its stored codes, in addition to the request's. */
     struct span codes = codes_encode(L, f->kind == EFFECT_RESEAT ? vm_order(L, f->id) : NULL);
     struct buf *patch = empty_scratch(L);
     if (sale->charges != NULL || f->late) {
@@ -239,12 +242,14 @@ void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale)
         if (sale->charges != NULL) {
             charges_put(patch, sale->charges);
         }
-        end_field(patch, start, !is_new); /* An empty field deletes the old charges. */
+        /* For an existing order, an empty field deletes the old charges. */
+        end_field(patch, start, /*deletes=*/!is_new);
     }
     if (codes.len > 0 || f->late) {
         buf_put_u8(patch, ORDER_CODES);
         buf_put_span(patch, codes);
     }
+    /* Copy a guest's contact details from the order's metadata, f->text, to their own field. */
     if (typed && is_new && f->text.len > 0) {
         (void)order_put_guest_contact(patch, f->customer, f->text);
     }
@@ -264,38 +269,43 @@ void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale)
     lua_settop(L, top);
 }
 
-/* The passes in which an order's new places are matched with its old places when the order moves to
- * other seats. The strictest comparison comes first. */
+/* When an order moves to other seats, its new tickets are matched with its old tickets in these
+ * passes. The strictest comparison comes first. A place is a seat or a standing area. */
 enum data_pass { OWN_DATA, SAME_PLACE_AND_TYPE, SAME_PLACE, ANY_PLACE, DATA_PASSES };
 
-/* Returns whether place i of `after` (the order after a move) may inherit the custom data of place
- * k of `before`. `pass` selects how closely the two must match. */
-static bool continues(const struct places *after, uint32_t i, const struct places *before,
-                      uint32_t k, enum data_pass pass)
+/* Returns whether entry `i` of `after` may inherit the custom data of entry `k` of `before`. The
+ * two lists hold the seats and standing tickets of an order after and before a move. `pass` selects
+ * how closely the entries must match. */
+static bool may_inherit_data(const struct places *after, uint32_t i, const struct places *before,
+                             uint32_t k, enum data_pass pass)
 {
     const struct place *a = &after->place[i], *b = &before->place[k];
-    bool same = a->event == b->event && a->number == b->number;
+    bool same_place = a->event == b->event && a->number == b->number;
     switch (pass) {
-    /* The new place already has the same data as the old one. */
+    /* OWN_DATA matches if the new entry already has the same data as the old entry. */
     case OWN_DATA: return after->data[i].len > 0 && span_eq(after->data[i], before->data[k]);
-    case SAME_PLACE_AND_TYPE: return same && span_eq(after->type[i], before->type[k]);
-    case SAME_PLACE: return same;
+    case SAME_PLACE_AND_TYPE: return same_place && span_eq(after->type[i], before->type[k]);
+    case SAME_PLACE: return same_place;
     default: return true;
     }
 }
 
-/* Carries the tickets' custom data over when an order moves to other seats. Each new place (in
- * `after`) that has no data gets the data of the matching old place (in `before`). [-0, +1] */
+/* Carries the tickets' custom data over when an order moves to other seats. Each new seat or
+ * standing ticket (in `after`) that has no data gets the data of the matching old one (in
+ * `before`). Pushes the userdata that holds after->data, or nil if `before` has no data.
+ * [-0, +1] */
 void places_inherit_data(lua_State *L, struct places *after, const struct places *before)
 {
     if (before->data == NULL) {
         lua_pushnil(L);
         return;
     }
-    size_t counts = (size_t)after->count + before->count;
+    /* One userdata holds three arrays: `data`, `unmatched_new` and `unmatched_old`. */
+    size_t counters = (size_t)after->count + before->count;
     struct span *data =
-        lua_newuserdatauv(L, after->count * sizeof *data + counts * sizeof(uint32_t), 0);
-    /* For each new and each old place, the number of its tickets that are still unmatched. */
+        lua_newuserdatauv(L, after->count * sizeof *data + counters * sizeof(uint32_t), 0);
+    /* For each entry of `after` and of `before`, the number of its tickets that are still
+     * unmatched. An entry for a standing area can have several tickets. */
     uint32_t *unmatched_new = (uint32_t *)(data + after->count),
              *unmatched_old = unmatched_new + after->count;
     for (uint32_t i = 0; i < after->count; i++) {
@@ -306,15 +316,16 @@ void places_inherit_data(lua_State *L, struct places *after, const struct places
         unmatched_old[k] = before->place[k].count;
     }
     after->data = data;
-    /* Each pass pairs tickets by a less strict comparison than the previous one. */
+    /* Pair the new tickets with the old ones. Each pass uses a less strict comparison than the
+     * previous pass. */
     for (enum data_pass pass = OWN_DATA; pass < DATA_PASSES; pass++) {
         for (uint32_t i = 0; i < after->count; i++) {
             for (uint32_t k = 0; k < before->count && unmatched_new[i] > 0; k++) {
-                if (unmatched_old[k] > 0 && continues(after, i, before, k, pass)) {
-                    uint32_t count =
+                if (unmatched_old[k] > 0 && may_inherit_data(after, i, before, k, pass)) {
+                    uint32_t matched =
                         unmatched_new[i] < unmatched_old[k] ? unmatched_new[i] : unmatched_old[k];
-                    unmatched_new[i] -= count;
-                    unmatched_old[k] -= count;
+                    unmatched_new[i] -= matched;
+                    unmatched_old[k] -= matched;
                     data[i] = data[i].len > 0 ? data[i] : before->data[k];
                 }
             }
@@ -324,7 +335,8 @@ void places_inherit_data(lua_State *L, struct places *after, const struct places
 
 /* ---- Giving an order away ---- */
 
-/* Returns true if `name` is a valid member of an order's contact details. */
+/* Returns whether a JSON member called `name` is part of a buyer's contact details. These are the
+ * columns of the field ORDER_CONTACT, and `consent`, the buyer's agreement to storing them. */
 static bool is_contact_member(struct span name)
 {
     const struct order_column *column = order_field_def(ORDER_CONTACT)->columns;
@@ -351,14 +363,17 @@ static void put_without_contact(struct buf *out, struct span object)
         struct span value = SPAN_EMPTY;
         more = json_skip(&scan, json_next(&scan), from, &value);
         buf_put(out, value.data, value.len);
-        out->len = more && is_kept ? out->len : start; /* Removes an unwanted member again. */
+        if (!more || !is_kept) {
+            /* Discard the member just written, because it is malformed or a contact detail. */
+            out->len = start;
+        }
     }
     buf_put_str(out, out->len > 0 ? "}" : "");
     json_scan_free(&scan);
 }
 
 /* Returns whether an order's metadata contains a person's name or contact details. */
-static bool names_person(struct span metadata)
+static bool has_personal_details(struct span metadata)
 {
     struct span value;
     return json_find(metadata, "name", &value) || json_find(metadata, "email", &value) ||
@@ -369,13 +384,14 @@ static bool names_person(struct span metadata)
 void give_apply(lua_State *L, const struct effect *f)
 {
     const struct order *o = vm_order(L, f->id);
-    /* The metadata may identify the previous customer. If so, those details are removed after the
-     * transfer. */
-    bool has_contact =
+    /* Check whether the metadata has personal details of the previous customer, which must be
+     * removed after the transfer. Only the result of order_put_guest_contact() is used, not its
+     * output. */
+    bool must_clean_metadata =
         order_put_guest_contact(empty_scratch(L), order_customer(o), order_metadata(o)) ||
-        (fields_are_typed(L) && names_person(order_metadata(o)));
+        (fields_are_typed(L) && has_personal_details(order_metadata(o)));
     do_effect(L, f);
-    if (has_contact) {
+    if (must_clean_metadata) {
         put_without_contact(empty_scratch(L), order_metadata(vm_order(L, f->id)));
         struct effect amend = { .kind = EFFECT_AMEND, .id = f->id, .set = SET_METADATA };
         amend.text = fields_built(L, &vm_of(L)->scratch);

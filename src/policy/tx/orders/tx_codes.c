@@ -20,26 +20,26 @@ static const char codes_key;
 static bool request_has_codes(const struct policy *p)
 {
     const struct call *call = p->call;
-    bool any = p->serves_waiting_list;
+    bool any = p->serves_waiting_list; /* This flag is set while tx:with_codes() is active. */
     for (size_t i = 0; call != NULL && i < call->values_count && !any; i++) {
         any = call_value_is_code(&call->values[i]);
     }
     return any;
 }
 
-/* Pops a set of discount and presale codes, {code = true}, and merges it into the table below it.
- * [-1, +0] */
+/* Pops a set of discount and presale codes, {code = true}, and adds its codes to the table that is
+ * then on top of the stack. If the popped value is not a table, nothing is added. [-1, +0] */
 static void add_codes(lua_State *L)
 {
-    int from = lua_gettop(L);
+    int from = lua_gettop(L), to = from - 1;
     lua_pushnil(L);
     while (lua_istable(L, from) && lua_next(L, from)) {
         /* Store the pair, and keep the key on the stack for lua_next(). */
         lua_pushvalue(L, -2);
         lua_insert(L, -2);
-        lua_rawset(L, from - 1);
+        lua_rawset(L, to);
     }
-    lua_settop(L, from - 1);
+    lua_settop(L, to);
 }
 
 /* Pushes the request's discount and presale codes as a new table {code = true}. They come from
@@ -70,12 +70,13 @@ static void add_stored_codes(lua_State *L, const struct order *o)
     struct span codes = store_order_field(vm_store(L), o, ORDER_CODES);
     struct order_row row;
     while (order_row_next(ORDER_CODES, &codes, &row)) {
-        vm_push_span(L, row.text[0]);
+        vm_push_span(L, row.text[0]); /* The code is the row's only column. */
         lua_pushboolean(L, 1);
         lua_rawset(L, -3);
     }
 }
 
+/* Compares two spans bytewise, for qsort(). A prefix sorts before the longer span. */
 static int compare_codes(const void *a, const void *b)
 {
     const struct span *x = a, *y = b;
@@ -83,8 +84,9 @@ static int compare_codes(const void *a, const void *b)
     return order != 0 ? order : (x->len > y->len) - (x->len < y->len);
 }
 
-/* Encodes the request's discount and presale codes, merged with those stored in the order `o`, as a
- * sorted list. Returns an empty span if the request has no codes. */
+/* Encodes the request's discount and presale codes as a sorted list. Unless `o` is NULL, the list
+ * includes the codes stored in that order. Returns an empty span if the request has no codes. The
+ * result points into values that are left on the Lua stack, which the caller must pop. */
 struct span codes_encode(lua_State *L, const struct order *o)
 {
     if (!request_has_codes(vm_of(L))) {
@@ -95,6 +97,7 @@ struct span codes_encode(lua_State *L, const struct order *o)
         add_stored_codes(L, o);
     }
     int set = lua_gettop(L);
+    /* Count the keys of the set, and then copy them to an array for sorting. */
     size_t count = 0;
     for (lua_pushnil(L); lua_next(L, set); lua_pop(L, 1)) {
         count++;
@@ -113,9 +116,9 @@ struct span codes_encode(lua_State *L, const struct order *o)
     return vm_to_span(L, -1);
 }
 
-/* tx:codes([order]) returns {code = true} for the request's discount and presale codes and those
- * stored with the order. While the engine tests the effect of codes, it omits the codes being
- * tested. */
+/* Implements tx:codes([order]). Returns a set, {code = true}, of the request's discount and presale
+ * codes and the codes stored with `order`. To find out whether a code made a difference, the engine
+ * runs the policy again with that code hidden. The set omits such hidden codes. */
 static int tx_codes(lua_State *L)
 {
     object_check_tx(L);
@@ -133,32 +136,36 @@ static int tx_codes(lua_State *L)
     return 1;
 }
 
-/* tx:with_codes(list|nil[, since]) replaces the request's discount and presale codes with `list`,
- * until it is called with nil. A command uses this method while it reserves seats for a customer on
- * a waiting list. `since` tells the rules when that customer started waiting. Meanwhile tx.user is
- * anonymous, so that the waiting customer does not get the privileges of the caller, such as a box
- * office. */
+/* Implements tx:with_codes(list|nil[, since]), which a command calls before it reserves seats for a
+ * customer on a waiting list.
+ *
+ * Until the method is called with nil, `list` replaces the request's discount and presale codes,
+ * and tx.user is anonymous. The waiting customer therefore does not get the privileges of the
+ * caller, who may be box office staff. `since` tells the rules when the customer started
+ * waiting. */
 static int tx_with_codes(lua_State *L)
 {
+    /* Stack indexes. The set of codes takes the slot of `since` after that has been read. */
+    enum { SLOT_LIST = 2, SLOT_SINCE = 3, SLOT_SET = 3 };
     struct policy *p = vm_of(L);
     object_check_tx(L);
-    lua_settop(L, 3);
-    p->waiting_ms = lua_isnil(L, 3) ? -1 : luaL_checkinteger(L, 3);
-    lua_settop(L, 2);
-    p->serves_waiting_list = !lua_isnil(L, 2);
+    lua_settop(L, SLOT_SINCE);
+    p->waiting_ms = lua_isnil(L, SLOT_SINCE) ? -1 : luaL_checkinteger(L, SLOT_SINCE);
+    lua_settop(L, SLOT_LIST);
+    p->serves_waiting_list = !lua_isnil(L, SLOT_LIST);
     tx_invalidate_user(p);
     if (!p->serves_waiting_list) {
         return 0;
     }
-    luaL_checktype(L, 2, LUA_TTABLE);
-    /* Convert the list to a set at stack index 3, and store that in the registry. */
+    luaL_checktype(L, SLOT_LIST, LUA_TTABLE);
+    /* Convert the list to a set, and store the set in the registry. */
     lua_newtable(L);
-    for (lua_Integer i = 1; lua_rawgeti(L, 2, i) != LUA_TNIL; i++) {
+    for (lua_Integer i = 1; lua_rawgeti(L, SLOT_LIST, i) != LUA_TNIL; i++) {
         (void)vm_check_span(L, -1, "a code");
         lua_pushboolean(L, 1);
-        lua_rawset(L, 3);
+        lua_rawset(L, SLOT_SET);
     }
-    lua_settop(L, 3);
+    lua_settop(L, SLOT_SET);
     lua_rawsetp(L, LUA_REGISTRYINDEX, &codes_key);
     return 0;
 }

@@ -9,10 +9,15 @@
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 
-#define GIVE_FEATURE_LEVEL 2 /* The lowest feature level at which EFFECT_GIVE may be written. */
+/* The lowest feature level (the version of the log format that all nodes understand) at which
+ * EFFECT_GIVE may be written. */
+#define GIVE_FEATURE_LEVEL 2
 
-/* Evaluates the "give" rules for the order at stack index 2 and the new customer at index 3, and
- * raises any rejection. */
+/* The stack indexes of the arguments of tx:give. */
+enum { SLOT_ORDER_ARG = 2, SLOT_NEW_CUSTOMER, SLOT_OPTIONS };
+
+/* Evaluates the "give" rules for transferring the order `o`, and raises any rejection. The order
+ * object must be at SLOT_ORDER_ARG, and the new customer at SLOT_NEW_CUSTOMER. */
 static void enforce_give_rules(lua_State *L, const struct order *o)
 {
     bool has_rules, has_prices;
@@ -20,14 +25,15 @@ static void enforce_give_rules(lua_State *L, const struct order *o)
     const struct places *seats = places_of_order(L, o);
     rules_applicable(L, seats, VERB_GIVE, &has_rules, &has_prices);
     if (has_rules) {
+        /* The new customer gains all of the order's seats. */
         struct ask ask = { .verb = VERB_GIVE,
-                           .customer = vm_to_span(L, 3),
+                           .customer = vm_to_span(L, SLOT_NEW_CUSTOMER),
                            .metadata = order_metadata(o),
-                           .order = 2,
+                           .order = SLOT_ORDER_ARG,
                            .seats = seats,
                            .gains = seats };
         rules_push_ask(L, &ask);
-        rules_try(L, -1, true);
+        rules_try(L, -1, /*traced=*/true); /* Pushes the rejection, or nil. */
         if (!lua_isnil(L, -1)) {
             lua_error(L);
         }
@@ -35,37 +41,39 @@ static void enforce_give_rules(lua_State *L, const struct order *o)
     lua_settop(L, top);
 }
 
-/* tx:give(order, customer[, {rules=}]) transfers the order and returns it. */
+/* Implements tx:give(order, customer[, options]), which transfers the order to `customer` and
+ * returns the order. The option {rules = false} skips the "give" rules. */
 static int do_give(lua_State *L)
 {
-    bool rules = true;
+    bool check_rules = true;
     object_check_tx(L);
-    lua_settop(L, 4);
-    if (!lua_isnil(L, 4)) {
-        luaL_checktype(L, 4, LUA_TTABLE);
+    lua_settop(L, SLOT_OPTIONS);
+    if (!lua_isnil(L, SLOT_OPTIONS)) {
+        luaL_checktype(L, SLOT_OPTIONS, LUA_TTABLE);
         /* The default is true. */
-        rules = lua_getfield(L, 4, "rules") == LUA_TNIL || lua_toboolean(L, -1);
-        lua_settop(L, 4);
+        check_rules = lua_getfield(L, SLOT_OPTIONS, "rules") == LUA_TNIL || lua_toboolean(L, -1);
+        lua_settop(L, SLOT_OPTIONS);
     }
     if (store_feature_level(vm_store(L)) < GIVE_FEATURE_LEVEL) {
         vm_rejectf(L, ERR_CONFLICT,
                    "an order cannot be transferred while a node runs an older version");
     }
-    struct span customer = vm_check_span(L, 3, "the new customer");
+    struct span customer = vm_check_span(L, SLOT_NEW_CUSTOMER, "the new customer");
     if (!text_is_id(customer)) {
         vm_rejectf(L, ERR_BADARG, "the new customer must be a valid ID of at most %d bytes",
                    ID_BYTES_MAX);
     }
-    const struct order *o = object_order(L, 2);
+    const struct order *o = object_order(L, SLOT_ORDER_ARG);
     /* The caller may have passed the order's ID, but rules need the order object. */
     object_push_order(L, order_id(o));
-    lua_replace(L, 2);
-    enum { SLOT_ID = 5, SLOT_OLD_CUSTOMER, SLOT_ORDER }; /* The values pushed below. */
-    /* Copy the strings, because effects can move the order in memory. */
+    lua_replace(L, SLOT_ORDER_ARG);
+    /* The stack indexes of the values pushed below. */
+    enum { SLOT_ID = SLOT_OPTIONS + 1, SLOT_OLD_CUSTOMER, SLOT_ORDER };
+    /* Copy the strings, because a change to the store can move the order in memory. */
     vm_push_span(L, order_id(o));
     vm_push_span(L, order_customer(o));
     struct effect f = { .kind = EFFECT_GIVE, .id = vm_to_span(L, SLOT_ID), .customer = customer };
-    if (rules && order_live(o)) {
+    if (check_rules && order_live(o)) {
         enforce_give_rules(L, o);
     }
     purchase_save_booking_time(L, f.id);
@@ -76,5 +84,5 @@ static int do_give(lua_State *L)
 }
 
 /* Implements tx:give, which transfers an order to another customer. If an error is raised, all
- * effects of the method are undone. */
+ * state changes made by the method are undone. */
 int tx_give(lua_State *L) { return hooks_atomic(L, do_give); }
