@@ -2,8 +2,8 @@
  *
  * Ordinary compaction ignores a file that it cannot delete. A purge must guarantee that the files
  * are gone, so it reports every failure. It also lists the directory, to find files that earlier
- * runs left behind. The files may be deleted in any order, because journal_open() ignores the
- * segments before a gap in the numbering. */
+ * runs left behind. The files may be deleted in any order, even though a crash may then leave a gap
+ * in the segment numbers. journal_open() ignores the segments before such a gap. */
 #include <string.h>
 
 #define LOG_MODULE "journal"
@@ -28,6 +28,7 @@ static void collect_obsolete(void *arg, const char *name)
     }
 }
 
+/* Deletes the file `name` from the data directory. A file that is already gone is not an error. */
 static int remove_file(const struct journal *j, const char *name, struct error *e)
 {
     char *path = journal_path(j->dir, name);
@@ -56,6 +57,8 @@ static void purge_run(struct env_job *job)
     j->purge.status = rc != 0 ? rc : j->env->ops->sync_dir(j->env, j->dir, e);
 }
 
+/* Runs on the event loop after purge_run(). Reports the result to the caller's callback, and
+ * resumes closing the journal if that was waiting for the purge. */
 static void purge_done(struct env_job *job)
 {
     struct journal *j = job->arg;
@@ -67,8 +70,8 @@ static void purge_done(struct env_job *job)
     journal_continue_close(j);
 }
 
-/* Starts a job that deletes the snapshots below `snapshot_index`, and the log segments before the
- * one that journal_new_segment() last started. */
+/* Starts a job that deletes the snapshots whose log index is less than `snapshot_index`, and the
+ * log segments before the one that journal_new_segment() last started. */
 void journal_purge(struct journal *j, uint64_t snapshot_index, journal_cb cb, void *arg)
 {
     ASSERT(!j->closing && !j->purge.running);

@@ -1,5 +1,5 @@
-/* Reads and writes the journal's small files: the two vote files, the durable mark and the
- * identity.
+/* Reads and writes the journal's small files: the two vote files, the mark file (which records how
+ * far the log has been synced) and the file with the node's identity.
  *
  * The term and vote are written and synced to one vote file, then to the other, and only then
  * acknowledged. If one file is torn by a power loss or corrupted later, the other still holds the
@@ -53,8 +53,8 @@ void journal_hint_disk(struct error *e)
 
 static const char *const vote_names[2] = { "vote-0", "vote-1" };
 
-/* Opens the file `name` in the data directory. A missing file counts as corruption, unless it is to
- * be created. */
+/* Opens the file `name` in the data directory. A missing file counts as corruption, unless `flags`
+ * includes ENV_CREATE. */
 static int open_named(struct env *env, const char *dir, const char *name, int flags,
                       struct env_file **out, struct error *e)
 {
@@ -93,6 +93,7 @@ static int write_slot(struct slots *s, struct env_file *f, uint64_t at, enum slo
 /* Writes and syncs the Raft term and vote to both vote files, one after the other. */
 int slots_write_vote(struct slots *s, uint64_t term, uint64_t vote, struct error *e)
 {
+    /* In a vote record, `a` holds the term and `b` holds the ID of the node voted for. */
     struct file_slot next = { .sequence = s->current_vote.sequence + 1, .a = term, .b = vote };
     int rc = write_slot(s, s->vote[0], 0, SLOT_VOTE, &next, e);
     if (rc == 0) {
@@ -108,6 +109,7 @@ int slots_write_vote(struct slots *s, uint64_t term, uint64_t vote, struct error
  * are written alternately. */
 int slots_write_mark(struct slots *s, uint64_t position, struct error *e)
 {
+    /* In a mark record, `a` holds the position. */
     struct file_slot next = { .sequence = s->current_mark.sequence + 1, .a = position };
     uint64_t at = (next.sequence & 1) * MARK_SLOT_STRIDE;
     int rc = write_slot(s, s->mark, at, SLOT_MARK, &next, e);
@@ -191,7 +193,9 @@ static int read_vote(struct slots *s, const char *dir, struct error *e)
     }
     s->current_vote = slot[best];
     int other = !best;
-    /* The other file is bad if damaged, and stale if damaged or older. -1 means no file. */
+    /* Set `vote_bad` to the index of the other file if that file is damaged. Set `vote_stale` to
+     * its index if it needs repair, because it is damaged or has an older vote. Each is -1
+     * otherwise. */
     s->vote_bad = status[other] == FORMAT_OK ? -1 : other;
     s->vote_stale =
         status[other] == FORMAT_OK && slot[other].sequence == slot[best].sequence ? -1 : other;
@@ -266,6 +270,7 @@ int slots_open(struct slots *s, const char *dir, struct error *e)
     return rc != 0 ? rc : repair_vote(s, dir, e);
 }
 
+/* Closes *f if it is open, and sets it to NULL. */
 static void close_file(struct slots *s, struct env_file **f)
 {
     if (*f != NULL) {
@@ -315,6 +320,7 @@ int identity_write(struct env *env, const char *dir, const struct journal_identi
     return rc;
 }
 
+/* Reads the whole file `path` into memory. The caller frees *data with mem_free(). */
 int journal_read_file(struct env *env, const char *path, uint8_t **data, size_t *len,
                       struct error *e)
 {
@@ -343,6 +349,8 @@ int journal_read_file(struct env *env, const char *path, uint8_t **data, size_t 
     return 0;
 }
 
+/* Reads the node's identity file. Returns ERR_NOTFOUND if the file does not exist, and ERR_CORRUPT
+ * if it is damaged or has an unsupported format version. */
 int identity_read(struct env *env, const char *dir, struct journal_identity *out, struct error *e)
 {
     char *path = journal_path(dir, "identity");

@@ -1,8 +1,9 @@
 /* Reads a stopped node's data directory without modifying it, for `usher check` and similar tools.
  *
- * The inspection locks and lists the directory. Then it reads the identity, the votes, the mark,
- * the segments and every block of every snapshot. It continues after damage where possible, and
- * records each finding as an error with the file, the offset and a hint. */
+ * The inspection locks and lists the directory. Then it reads the node's identity, the vote files,
+ * the file `mark` (which records how far the log is synced), the log segments and every block of
+ * every snapshot. It continues after damage where possible, and records each finding as an error
+ * with the file, the offset and a hint. */
 #ifndef USHER_RAFTIO_JOURNAL_INSPECT_H
 #define USHER_RAFTIO_JOURNAL_INSPECT_H
 
