@@ -8,13 +8,14 @@
 #include "base/env.h"
 
 int env_uv_new(uv_loop_t *loop, struct env **out, struct error *e);
-/* Calls cb once, at the end of the first event loop iteration that leaves no job outstanding. If
- * there is no job now, that is the current iteration. Only one callback can be registered at a
- * time. */
+/* Calls cb once, at the end of the first event loop iteration after which no job is queued or
+ * running. If there is no job now, cb is called at the end of the current iteration. Only one
+ * callback can be registered at a time. */
 void env_uv_when_idle(struct env *env, void (*cb)(void *arg), void *arg);
 /* Frees the I/O environment. All of its timers, jobs, files, connection attempts and streams must
- * be finished first. Run the loop once more (uv_run(loop, UV_RUN_DEFAULT)) before uv_loop_close(),
- * because libuv closes handles on the loop and the memory is freed with the last handle. */
+ * be finished first. Afterwards, call uv_run(loop, UV_RUN_DEFAULT) before uv_loop_close(). libuv
+ * closes handles only while the loop runs, and the memory is not freed until the last handle has
+ * closed. */
 void env_uv_free(struct env *env);
 /* Wraps an accepted socket in a stream, which then owns fd. On error the caller still owns fd. */
 int env_uv_adopt(struct env *env, int fd, struct env_stream **out, struct error *e);

@@ -1,10 +1,11 @@
-/* Runs background jobs: long work that no request waits for, such as a policy rehearsal.
+/* Runs background jobs: long work that no request waits for, such as testing a new booking policy
+ * against past requests.
  *
  * A background job works in bursts and sleeps between them. The busier the process is, the longer
- * the job sleeps. A low priority alone is not enough: while any thread runs on a core, the kernel
- * does not move waiting threads from another core to it. On two cores, that tripled the p99 booking
- * latency, even in the idle scheduling class. A thread in that class also starves on a fully loaded
- * machine, so the job's priority is low, but not the lowest.
+ * the job sleeps. A low priority alone is not enough. While the job occupies a core, the kernel
+ * does not move threads that are waiting on other cores to that core. On a two-core machine, this
+ * tripled the p99 booking latency, even with the job in the idle scheduling class. That class would
+ * also starve the job on a fully loaded machine, so the job's priority is low, but not the lowest.
  *
  *   idle node:  work for 400 us, sleep for 400 us
  *   busy node:  work for 100 us, sleep for 1600 us
@@ -33,6 +34,7 @@ static uint64_t clock_ns(clockid_t clock)
     return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
 }
 
+/* Returns the total CPU time used by all threads of the process except the calling thread. */
 static uint64_t other_threads_cpu_ns(void)
 {
     uint64_t all = clock_ns(CLOCK_PROCESS_CPUTIME_ID), own = clock_ns(CLOCK_THREAD_CPUTIME_ID);
@@ -42,14 +44,15 @@ static uint64_t other_threads_cpu_ns(void)
 /* Adds the CPU use of the other threads since the last measurement to the moving average. */
 static void measure_load(struct env_uv_background *b, uint64_t now_ns)
 {
-    uint64_t others = other_threads_cpu_ns(), elapsed_ns = now_ns - b->measured_at_ns;
-    uint64_t load = others > b->other_threads_cpu_ns && elapsed_ns > 0
-                        ? (others - b->other_threads_cpu_ns) * 1000 / elapsed_ns
+    uint64_t others_cpu_ns = other_threads_cpu_ns(), elapsed_ns = now_ns - b->measured_at_ns;
+    /* The load since the last measurement, in thousandths of a core. */
+    uint64_t load = others_cpu_ns > b->other_threads_cpu_ns && elapsed_ns > 0
+                        ? (others_cpu_ns - b->other_threads_cpu_ns) * 1000 / elapsed_ns
                         : 0;
     /* Adding half the divisor rounds to the nearest integer. */
     b->load_permille =
         (b->load_permille * (AVERAGE_SAMPLES - 1) + load + AVERAGE_SAMPLES / 2) / AVERAGE_SAMPLES;
-    b->other_threads_cpu_ns = others;
+    b->other_threads_cpu_ns = others_cpu_ns;
     b->measured_at_ns = now_ns;
 }
 
@@ -73,17 +76,17 @@ static void *run_background_thread(void *arg)
 }
 
 /* Runs a job on a new low-priority thread and waits for it. If no thread can be created, the job
- * runs on the calling thread. job->naps holds the state with which env_uv_rest() throttles the
- * job. */
+ * runs on the calling thread. */
 void env_uv_background_run(struct env_job *job)
 {
-    struct env_uv_background b;
+    struct env_uv_background throttle;
     pthread_t thread;
-    job->naps = &b;
+    /* env_uv_rest() uses this state to decide when the job sleeps, and for how long. */
+    job->naps = &throttle;
     if (pthread_create(&thread, NULL, run_background_thread, job) == 0) {
         (void)pthread_join(thread, NULL);
     } else {
-        start_measuring(&b);
+        start_measuring(&throttle);
         job->run(job);
     }
 }
@@ -98,8 +101,8 @@ static uint64_t interpolate(uint64_t idle_value, uint64_t busy_value, uint64_t l
     if (load >= BUSY_PERMILLE) {
         return busy_value;
     }
-    uint64_t part = load - IDLE_PERMILLE;
-    return (idle_value * (range - part) + busy_value * part) / range;
+    uint64_t above_idle = load - IDLE_PERMILLE;
+    return (idle_value * (range - above_idle) + busy_value * above_idle) / range;
 }
 
 /* Returns how long a background job works between pauses: from 0.4 ms on an idle node down to 0.1
@@ -109,7 +112,8 @@ uint64_t env_uv_background_burst_ns(uint64_t load_permille)
     return interpolate(400000, 100000, load_permille);
 }
 
-/* Returns how long background work pauses at a given load: between 0.4 and 1.6 ms. */
+/* Returns how long a background job sleeps in each pause: from 0.4 ms on an idle node up to 1.6 ms
+ * on a busy one. `load_permille` is the CPU use of the other threads, in thousandths of a core. */
 uint64_t env_uv_background_sleep_ns(uint64_t load_permille)
 {
     return interpolate(400000, 1600000, load_permille);

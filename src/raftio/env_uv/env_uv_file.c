@@ -33,6 +33,8 @@
  * high. */
 #define ZERO_BYTES ((size_t)64 * 1024)
 
+/* Maps the errno value `err` to an ERR_* code and returns that code. Also stores the code in `e`,
+ * with the message "cannot <what> <path>: <reason>". */
 int env_uv_sys_error(struct error *e, const char *what, const char *path, int err)
 {
     int code = ERR_IO;
@@ -95,6 +97,7 @@ int env_uv_file_open(struct env *env, const char *path, int flags, struct env_fi
         return env_uv_sys_error(e, (flags & ENV_CREATE) != 0 ? "create" : "open", path, err);
     }
     if ((flags & ENV_DIRECT) != 0) {
+        /* A failure leaves direct_fd at -1, and all writes then go through the page cache. */
         f->direct_fd = open_retry(path, O_WRONLY | O_DIRECT);
     }
     *out = f;
@@ -169,8 +172,8 @@ int env_uv_file_sync(struct env_file *f, struct error *e)
         return env_uv_sys_error(e, "sync", f->path, errno);
     }
     if (f->direct_fd >= 0 && !atomic_load_explicit(&f->direct_disabled, memory_order_relaxed)) {
-        /* Drop the file's cached pages, because a cached page would make later direct writes to it
-         * fail with EAGAIN. */
+        /* Drop the file's pages from the page cache. Otherwise, a later O_DIRECT write to a cached
+         * part of the file would fail with EAGAIN. */
         (void)posix_fadvise(f->fd, 0, 0, POSIX_FADV_DONTNEED);
     }
     return 0;
@@ -207,14 +210,15 @@ static int write_zeros(struct env_file *f, uint64_t at, const void *zeros, size_
         if (n == (ssize_t)len) {
             return 0;
         }
-        /* EINVAL means that direct I/O is not possible here, so fall back to a buffered write. */
+        /* Fall back to a buffered write after a short write, EINTR, or EINVAL (direct I/O is not
+         * possible). Report any other error. */
         if (n < 0 && errno != EINVAL && errno != EINTR) {
             return env_uv_sys_error(e, "write", f->path, errno);
         }
     }
     int rc = env_uv_file_write(f, at, zeros, len, e);
-    /* Check for write errors here. The kernel reports such an error only once, so the later fsync
-     * would not report it again. */
+    /* Write the dirty pages to the disk, and wait for the result. EIO and ENOSPC must be reported
+     * here. The kernel reports a write error only once, so the later fsync would miss it. */
     if (rc == 0 &&
         sync_file_range(f->fd, (off_t)at, (off_t)len,
                         SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER) != 0 &&

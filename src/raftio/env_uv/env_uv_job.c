@@ -1,16 +1,18 @@
 /* Runs the jobs of the libuv env, which do blocking work off the event loop.
  *
- * Jobs are queued and start at the end of the event loop iteration, after the streams have been
- * flushed. This way a leader sends a log entry to its followers, which is the slower path, before
- * it starts writing to its own disk.
+ * Jobs are queued and start at the end of the event loop iteration, after the network streams have
+ * been flushed. A leader therefore sends a log entry to its followers before it writes the entry to
+ * its own disk. Replication takes longer than the local write, so it should start first.
  *
  * A job runs in one of four ways:
  *   - A single durable write is submitted to the kernel, if possible (env_uv_write.c).
- *   - An urgent job (the journal's large writes and votes) runs on a dedicated thread. libuv's
- *     pool threads contend for a mutex, and may all be busy zeroing a segment or resolving a
- *     name. If the dedicated thread is busy or could not be created, the job goes to the pool.
+ *   - An urgent job (a large log write, or saving a Raft vote) runs on a dedicated thread. libuv's
+ *     pool could delay it: the pool's threads contend for a mutex, and may all be busy zeroing a
+ *     log file or resolving a host name. If the dedicated thread is busy or could not be created,
+ *     the job goes to the pool anyway.
  *   - A background job gets a new low-priority thread while a pool thread waits for it
- *     (env_uv_background.c), because an unprivileged thread cannot raise its priority again.
+ *     (env_uv_background.c). Lowering the pool thread's own priority would not work, because an
+ *     unprivileged thread cannot raise its priority again.
  *   - Any other job runs in libuv's thread pool.
  *
  * The event loop and the dedicated thread communicate like this:
@@ -39,6 +41,7 @@ struct pool_work {
 _Static_assert(sizeof(struct pool_work) <= sizeof((struct env_job *)0)->impl,
                "env_job.impl holds a pool_work");
 
+/* Stops counting the job as pending, and calls its done() callback. Runs on the event loop. */
 void env_uv_job_finish(struct env_uv *u, struct env_job *job)
 {
     ASSERT(u->jobs_pending > 0);
@@ -63,7 +66,9 @@ static void pool_run(uv_work_t *work)
 static void pool_done(uv_work_t *work, int status)
 {
     ASSERT(status == 0); /* Jobs are never canceled. */
-    env_uv_job_finish(((struct pool_work *)(void *)work)->u, work->data);
+    struct env_uv *u = ((struct pool_work *)(void *)work)->u;
+    struct env_job *job = work->data;
+    env_uv_job_finish(u, job);
 }
 
 /* Queues a job in libuv's thread pool. */
@@ -78,8 +83,9 @@ static void pool_start(struct env_uv *u, struct env_job *job)
 
 /* ---- The dedicated thread for urgent jobs ---- */
 
-/* Runs the thread that is reserved for urgent jobs. It waits on an eventfd, runs one job and wakes
- * the event loop. */
+/* The main function of the thread that is reserved for urgent jobs. Each time the thread is woken
+ * through its eventfd, it runs the job in u->todo, puts the job in u->done and wakes the event
+ * loop. The thread exits when u->thread_stop is set. */
 static void *run_urgent_thread(void *arg)
 {
     struct env_uv *u = arg;
@@ -125,8 +131,8 @@ static void on_async(uv_async_t *h)
     }
 }
 
-/* Creates the dedicated thread with all signals blocked, so that the event loop's thread handles
- * them. */
+/* Creates the thread for urgent jobs. All signals are blocked in the new thread, so that signals
+ * are handled by the event loop's thread. */
 static int thread_create(struct env_uv *u)
 {
     sigset_t all, before;
@@ -152,8 +158,8 @@ static bool thread_ready(struct env_uv *u)
     return u->thread_state == THREAD_RUNNING && !u->thread_busy;
 }
 
-/* Sets up the handle through which the worker thread wakes the event loop. Returns a libuv
- * status. */
+/* Sets up the handle through which the thread for urgent jobs wakes the event loop. Returns 0 or a
+ * libuv error code. */
 int env_uv_jobs_open(struct env_uv *u)
 {
     atomic_init(&u->todo, NULL);
@@ -167,7 +173,7 @@ int env_uv_jobs_open(struct env_uv *u)
     return rc;
 }
 
-/* Stops and joins the worker thread, if it was started. No job may be pending. */
+/* Stops and joins the thread for urgent jobs, if it was started. No job may be pending. */
 void env_uv_jobs_close(struct env_uv *u)
 {
     ASSERT(u->jobs_pending == 0);
@@ -233,6 +239,7 @@ void env_uv_when_idle(struct env *env, void (*cb)(void *arg), void *arg)
     uv_ref((uv_handle_t *)&u->prepare); /* Makes even an idle loop run one more iteration. */
 }
 
+/* If no job is pending, unregisters and calls the callback that env_uv_when_idle() registered. */
 void env_uv_notify_if_idle(struct env_uv *u)
 {
     void (*cb)(void *arg) = u->idle;

@@ -4,13 +4,14 @@
  *   disk:        write and flush, then the kernel signals an eventfd
  *   event loop:  io_getevents(), set the status, call done()
  *
- * Every commit waits for such a write. Using a worker would add the work of the page cache and two
- * thread switches, which are expensive on a machine with few, sleeping cores.
+ * Every commit waits for such a write. Using a worker thread would add the overhead of the page
+ * cache and two thread switches. Those switches are expensive if the machine has few cores and has
+ * to wake one from sleep.
  *
  * The event loop must not block, so RWF_NOWAIT makes the kernel return EAGAIN instead of waiting,
  * for example if the block is not allocated yet or is in the page cache. In that case, and if the
  * kernel or file system does not support these writes at all, a worker runs the job. Any other
- * error is the result of the write, which is not retried.
+ * error is reported to the caller, and the write is not retried.
  *
  * RWF_NOWAIT does not cover everything. A frozen file system (fsfreeze, a volume snapshot) blocks
  * every submission until it is thawed, and ext4 may wait for its own journal to update the file's
@@ -47,12 +48,13 @@ _Static_assert(sizeof(struct async_write) <= sizeof((struct env_job *)0)->impl,
 /* Returns true if a write's offset, length and buffer are aligned as O_DIRECT requires. */
 static bool is_aligned(const struct env_write *w)
 {
+    /* Combining the three values with OR checks that each is a multiple of ENV_BLOCK_BYTES. */
     return ((w->at | w->len | (uintptr_t)w->data) & (ENV_BLOCK_BYTES - 1)) == 0;
 }
 
-/* Returns true if the errno value `err` only means that the kernel cannot do this write
- * asynchronously, so a worker thread should do it. It also disables asynchronous writes for the
- * file if the problem is permanent. */
+/* Returns true if a worker thread should retry a write that failed with the errno value `err`. That
+ * is the case if the error just means that the kernel cannot do the write asynchronously. If the
+ * problem is permanent, this function also disables asynchronous writes for the file. */
 static bool should_retry_on_worker(struct env_file *f, int err)
 {
     if (err == EAGAIN && ++f->direct_eagain_count < EAGAIN_MAX) {
@@ -66,8 +68,9 @@ static bool should_retry_on_worker(struct env_file *f, int err)
     return true;
 }
 
-/* Completes an asynchronous write with the kernel's result `res`, or passes it to a worker if the
- * kernel could not do it. */
+/* Completes an asynchronous write. `res` is the kernel's result: the number of bytes written, or a
+ * negated errno value. If the kernel could not do the write asynchronously, the job is passed to a
+ * worker thread instead. */
 static void finish_write(struct env_uv *u, struct env_job *job, long res)
 {
     struct env_write *w = job->write;
@@ -100,7 +103,8 @@ static void on_writes_completed(uv_poll_t *poll, int status, int events)
     int n = io_getevents(u->writes, 0, WRITES_MAX, done, &no_wait);
     ASSERT(n >= 0 || n == -EINTR);
     if (n == -EINTR) {
-        uint64_t again = 1; /* Signal the eventfd again to retry in the next iteration. */
+        /* Signal the eventfd, so that the event loop calls this function again. */
+        uint64_t again = 1;
         ssize_t put = write(u->writes_fd, &again, sizeof again);
         ASSERT(put == (ssize_t)sizeof again);
         return;
@@ -114,7 +118,8 @@ static void on_writes_completed(uv_poll_t *poll, int status, int events)
     }
 }
 
-/* Creates and polls the eventfd that signals completed writes. Returns false on failure. */
+/* Creates the eventfd through which the kernel signals completed writes, and makes the event loop
+ * watch it. Returns false on failure. */
 static bool open_poll(struct env_uv *u)
 {
     u->writes_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -129,6 +134,7 @@ static bool open_poll(struct env_uv *u)
     u->handles++;
     int rc = uv_poll_start(&u->writes_poll, UV_READABLE, on_writes_completed);
     ASSERT(rc == 0);
+    /* The handle must keep the event loop alive only while a write is pending. */
     uv_unref((uv_handle_t *)&u->writes_poll);
     return true;
 }
@@ -137,7 +143,7 @@ static bool open_poll(struct env_uv *u)
 static bool ensure_aio_context(struct env_uv *u)
 {
     if (u->writes_state == WRITES_NONE) {
-        u->writes_state = WRITES_FAILED;
+        u->writes_state = WRITES_FAILED; /* Stays set unless both steps below succeed. */
         if (io_setup(WRITES_MAX, &u->writes) == 0) {
             if (open_poll(u)) {
                 u->writes_state = WRITES_READY;
@@ -178,13 +184,14 @@ bool env_uv_write_start(struct env_uv *u, struct env_job *job)
         u->writes_paused_until_ns = now_ns + SLOW_PAUSE_NS;
     }
     if (rc != 1) {
-        /* A worker runs the job in any case. This call only disables asynchronous writes for the
-         * file if the error is permanent. */
+        /* The submission failed, so a worker thread runs the job whatever the error was. This call
+         * is made for its side effect: after a permanent error, it disables asynchronous writes for
+         * the file. */
         (void)should_retry_on_worker(w->file, -rc);
         return false;
     }
     if (u->writes_pending++ == 0) {
-        uv_ref((uv_handle_t *)&u->writes_poll);
+        uv_ref((uv_handle_t *)&u->writes_poll); /* Keep the loop alive while writes are pending. */
     }
     return true;
 }

@@ -1,18 +1,20 @@
-/* Performs the journal's maintenance: it creates the next segment, deletes old segments and runs a
- * periodic tick.
+/* Performs the journal's maintenance: it creates the next log segment, deletes old segments and
+ * runs a periodic job (the tick).
  *
  * The next segment (the spare) is created in the background once a quarter of the current one is
- * used. A batch that needs the spare waits for it, and the write job never creates a file. A full
- * disk or a lack of file descriptors can therefore only prevent the creation of a segment. Nothing
- * is half written, the queue waits, and every tick tries again. On a full disk, journal_has_space()
- * also returns false.
+ * used. A batch of log writes that needs the spare waits for it, so the job that writes the log
+ * never creates a file. A full disk or a lack of file descriptors can therefore prevent the
+ * creation of a segment, but cannot leave a record half written. The queued writes wait, and every
+ * tick tries again. On a full disk, journal_has_space() also returns false.
  *
- * The tick runs once a second. It measures the free disk space and, if the log is idle, updates the
- * durable mark. A busy log needs no mark, because every record states how far the log had been
- * synced before it. Closing also writes the mark.
+ * The tick runs once a second and measures the free disk space. If the log is idle, the tick also
+ * updates the mark: the position up to which the log has been synced, stored in the file `mark`. A
+ * busy log needs no mark, because every record stores the synced position at the time of writing.
+ * Closing the journal also writes the mark.
  *
  * Invariants
- *   1 The spare is segment number + 1, and no batch that needs it runs while it is created.
+ *   1 The spare's number is the current segment's number + 1. While the spare is being created, no
+ *     batch that needs it is written.
  *   2 Segments are deleted oldest first, and only when a later, durable segment begins at or
  *     below the compaction index.
  *   3 The mark never exceeds a value that `log.durable` had while no write job was running. */
@@ -54,9 +56,10 @@ static void removal_done(struct env_job *job)
 {
     struct journal *j = job->arg;
     j->removal.running = false;
-    if (j->removal.status == ERR_BUSY) { /* No file descriptor was available. */
-        /* The failed directory sync is harmless. If a deleted segment reappears after a power loss,
-         * the snapshot already covers its entries. */
+    if (j->removal.status == ERR_BUSY) {
+        /* The directory could not be synced after the deletion, because no file descriptor was
+         * available. This is harmless. A deleted segment may reappear after a power loss, but a
+         * snapshot already covers its entries. */
         log_warn("%s; the directory will be synced when the next segment is deleted",
                  j->removal.error.message);
     } else if (j->removal.status != 0) {
@@ -66,15 +69,16 @@ static void removal_done(struct env_job *job)
     journal_continue_close(j);
 }
 
-/* Starts a job that deletes the log segments whose entries have all been compacted, unless a write
- * or another deletion is running. */
+/* Starts a job that deletes the log segments whose entries have all been compacted. Does nothing if
+ * a write or another deletion is running, or if the journal has failed. */
 void journal_remove_old_segments(struct journal *j)
 {
     struct log_writer *w = &j->log;
     if (j->removal.running || j->write.running || j->failed != 0) {
         return;
     }
-    /* Find the last segment that starts at or before compact_index. All earlier ones can go. */
+    /* Find the last segment whose first entry has an index of at most compact_index. All segments
+     * before that one can be deleted. */
     size_t first_kept = 0;
     for (size_t i = 1; i < w->segments_count; i++) {
         if (w->segments[i].first_index <= j->compact_index) {
@@ -108,6 +112,7 @@ static void spare_run(struct env_job *job)
 static void postpone_spare(struct journal *j)
 {
     int status = j->spare.status;
+    /* Do not repeat the warning if the previous attempt failed with the same error. */
     if (j->spare_error != status) {
         log_warn("no %s for the next log segment: %s; retrying every second",
                  status == ERR_NOSPACE ? "space" : "file descriptor", j->spare.error.message);
@@ -140,8 +145,11 @@ static void spare_done(struct env_job *job)
     journal_continue_close(j);
 }
 
-/* Starts creating the next log segment in the background, with a size of at least `bytes`, unless a
- * large enough one exists or creation must wait. */
+/* Starts creating the next log segment (the spare) in the background, unless a large enough one
+ * exists. Its size is at least `bytes`, and at least the configured segment size. The required size
+ * is remembered for a later call, but nothing is started, if any of these holds: a spare is already
+ * being created, a failed attempt is waiting for its retry, a log write is running, or the journal
+ * has failed. */
 void journal_request_spare(struct journal *j, uint64_t bytes)
 {
     struct log_writer *w = &j->log;
@@ -190,8 +198,9 @@ bool journal_space_is_low(const struct journal *j, uint64_t free_bytes)
     return free_bytes < j->options.reserve_bytes + (has_spare ? 0 : j->options.segment_bytes);
 }
 
-/* Updates the low-space flag from the periodic measurement, tries again to create the next log
- * segment if that has failed, and schedules the next tick. */
+/* Completes the periodic job on the event loop. Updates the low-space flag from the measured free
+ * space. Unless the journal is closing, it then retries a failed creation of the next log segment,
+ * and schedules the next run. */
 static void tick_done(struct env_job *job)
 {
     struct journal *j = job->arg;
@@ -226,11 +235,13 @@ static void tick_done(struct env_job *job)
  * synced. */
 void journal_start_tick(struct journal *j)
 {
-    /* Write the synced position to the file `mark` only if the log is idle. During a write, only
-     * the worker thread may read that position (`log.durable`). A busy log also does not need the
-     * file, because each log record stores the position. */
+    /* The file `mark` records the position up to which the log has been synced (`log.durable`).
+     * Update the file only while the log is idle, because during a write that field belongs to the
+     * worker thread. A busy log does not need the file, because each log record also stores the
+     * position. */
     bool idle = !j->write.running && j->waiting.first == NULL && j->failed == 0;
     j->tick_mark = idle ? j->log.durable : 0;
+    /* current_mark.a is the position that the file already contains. */
     j->tick_writes_mark = idle && j->tick_mark != j->slots.current_mark.a;
     j->tick.running = true;
     j->tick.job = (struct env_job){ .run = tick_run, .done = tick_done, .arg = j };

@@ -1,4 +1,6 @@
-/* Encodes and decodes the headers, records and slots of the journal's files. */
+/* Encodes and decodes the binary structures in the journal's files: file headers, log records,
+ * snapshot blocks, and the fixed-size records (slots) that hold the vote and the synced
+ * position. */
 #include "raftio/journal/journal_format.h"
 
 #include <string.h>
@@ -9,19 +11,24 @@
 #define RECORD_MAGIC 0x5543u     /* "CU" on disk */
 #define BLOCK_MAGIC  0x4b4c4255u /* "UBLK" on disk */
 
-/* ---- The byte offsets of fields. record_encode() lists those of a log record. ---- */
+/* ---- The byte offsets of fields ---- */
 
-/* Every file header and other fixed-size record starts with an 8-byte magic number. */
+/* Offset of the format version in a file header or other fixed-size record. The version follows the
+ * 8-byte magic number. */
 enum { VERSION_AT = 8 };
 /* Segment header. */
 enum { SEGMENT_NODE_AT = 16, SEGMENT_NUMBER_AT = 24, SEGMENT_FIRST_INDEX_AT = 32 };
-/* Slot. */
+/* Log record. Its checksum is at offset 0, and covers everything from RECORD_LEN_AT on. */
+enum { RECORD_LEN_AT = 8, RECORD_KIND_AT = 12, RECORD_TYPE_AT = 13, RECORD_MAGIC_AT = 14 };
+enum { RECORD_TERM_AT = 16, RECORD_INDEX_AT = 24, RECORD_DURABLE_AT = 32 };
+/* Record in a vote file or in the file `mark`. */
 enum { SLOT_NODE_AT = 16, SLOT_SEQUENCE_AT = 24, SLOT_A_AT = 32, SLOT_B_AT = 40 };
 /* Identity file. */
 enum { IDENTITY_NODE_AT = 16, IDENTITY_CLUSTER_AT = 24, IDENTITY_ADDRESS_AT = 32 };
 /* Snapshot header. */
 enum { META_LEN_AT = 12, SNAPSHOT_INDEX_AT = 16, SNAPSHOT_TERM_AT = 24, META_SUM_AT = 32 };
-/* Header of a snapshot block, which starts with a 4-byte magic number. */
+/* Offsets of the length and the checksum in a snapshot block's header. They follow a 4-byte magic
+ * number. */
 enum { BLOCK_LEN_AT = 4, BLOCK_SUM_AT = 8 };
 /* Snapshot trailer. */
 enum { TRAILER_BYTES_AT = 8, TRAILER_BLOCKS_AT = 16, TRAILER_SUM_AT = 24 };
@@ -149,14 +156,14 @@ void record_encode(struct buf *out, uint64_t node_id, uint64_t position, const s
     /* Zero the record's last 8 bytes, which contain any padding. This must precede writing the
      * fields, because in a record without a payload those bytes are the `durable` field. */
     memset(p + size - 8, 0, 8);
-    put32(p + 8, (uint32_t)r->len);
-    p[12] = r->kind;
-    p[13] = r->type;
-    p[14] = (uint8_t)RECORD_MAGIC;
-    p[15] = (uint8_t)(RECORD_MAGIC >> 8);
-    put64(p + 16, r->term);
-    put64(p + 24, r->index);
-    put64(p + 32, r->durable);
+    put32(p + RECORD_LEN_AT, (uint32_t)r->len);
+    p[RECORD_KIND_AT] = r->kind;
+    p[RECORD_TYPE_AT] = r->type;
+    p[RECORD_MAGIC_AT] = (uint8_t)RECORD_MAGIC;
+    p[RECORD_MAGIC_AT + 1] = (uint8_t)(RECORD_MAGIC >> 8);
+    put64(p + RECORD_TERM_AT, r->term);
+    put64(p + RECORD_INDEX_AT, r->index);
+    put64(p + RECORD_DURABLE_AT, r->durable);
     if (r->len > 0) {
         memcpy(p + RECORD_HEADER_BYTES, r->data, r->len);
     }
@@ -172,25 +179,27 @@ enum format_status record_decode(const uint8_t *p, size_t len, uint64_t node_id,
     if (len < RECORD_HEADER_BYTES) {
         return bytes_are_zero(p, len) ? FORMAT_BLANK : FORMAT_BAD;
     }
-    /* Bytes 14 and 15 hold the magic number. */
-    if (p[14] != (uint8_t)RECORD_MAGIC || p[15] != (uint8_t)(RECORD_MAGIC >> 8)) {
+    if (p[RECORD_MAGIC_AT] != (uint8_t)RECORD_MAGIC ||
+        p[RECORD_MAGIC_AT + 1] != (uint8_t)(RECORD_MAGIC >> 8)) {
         return bytes_are_zero(p, RECORD_HEADER_BYTES) ? FORMAT_BLANK : FORMAT_BAD;
     }
-    size_t payload = get32(p + 8);
-    /* The payload must fit, and byte 12 must be a known record kind. */
-    if (payload > ENTRY_BYTES_MAX || record_bytes(payload) > len || p[12] < RECORD_ENTRY ||
-        p[12] > RECORD_SEAL) {
+    size_t payload = get32(p + RECORD_LEN_AT);
+    /* The payload must be within the size limit and within the `len` available bytes. The record
+     * kind must be known. */
+    if (payload > ENTRY_BYTES_MAX || record_bytes(payload) > len ||
+        p[RECORD_KIND_AT] < RECORD_ENTRY || p[RECORD_KIND_AT] > RECORD_SEAL) {
         return FORMAT_BAD;
     }
     size_t whole = record_bytes(payload);
+    /* The first 8 bytes hold the checksum of the rest of the record. */
     if (get64(p) != hash64_seed(p + 8, whole - 8, hash_mix(node_id, position))) {
         return FORMAT_BAD;
     }
-    *out = (struct log_record){ .kind = p[12],
-                                .type = p[13],
-                                .term = get64(p + 16),
-                                .index = get64(p + 24),
-                                .durable = get64(p + 32),
+    *out = (struct log_record){ .kind = p[RECORD_KIND_AT],
+                                .type = p[RECORD_TYPE_AT],
+                                .term = get64(p + RECORD_TERM_AT),
+                                .index = get64(p + RECORD_INDEX_AT),
+                                .durable = get64(p + RECORD_DURABLE_AT),
                                 .data = p + RECORD_HEADER_BYTES,
                                 .len = payload };
     *size = whole;
@@ -204,9 +213,10 @@ void slot_encode(uint8_t out[SLOT_BYTES], enum slot_kind kind, uint64_t node_id,
                  const struct file_slot *s)
 {
     fixed_record_begin(out, SLOT_BYTES, slot_magic[kind]);
-    /* See struct file_slot for the meaning of `a` and `b`. */
     put64(out + SLOT_NODE_AT, node_id);
     put64(out + SLOT_SEQUENCE_AT, s->sequence);
+    /* In a vote file, `a` is the term and `b` is the node voted for. In the file `mark`, `a` is the
+     * position up to which the log has been synced and `b` is 0. */
     put64(out + SLOT_A_AT, s->a);
     put64(out + SLOT_B_AT, s->b);
     fixed_record_end(out, SLOT_BYTES);
@@ -309,6 +319,7 @@ void snapshot_block_encode(uint8_t out[SNAPSHOT_BLOCK_HEADER], const struct snap
     put64(out + BLOCK_SUM_AT, block_sum(h, number, data, len));
 }
 
+/* Returns the payload length in a snapshot block's header, or 0 if the header is invalid. */
 size_t snapshot_block_len(const uint8_t p[SNAPSHOT_BLOCK_HEADER])
 {
     size_t len = get32(p + BLOCK_LEN_AT);
@@ -326,7 +337,8 @@ bool snapshot_block_ok(const uint8_t p[SNAPSHOT_BLOCK_HEADER], const struct snap
  * trailer is not valid for any other snapshot. */
 static uint64_t trailer_sum(const uint8_t *p, const struct snapshot_header *h)
 {
-    /* The last 8 bytes hold the checksum itself. No real block has the number UINT64_MAX. */
+    /* Skip the last 8 bytes, which hold the checksum itself. The seed uses the block number
+     * UINT64_MAX, which no data block has. */
     return hash64_seed(p, SNAPSHOT_TRAILER_BYTES - 8, block_seed(h, UINT64_MAX));
 }
 

@@ -32,8 +32,8 @@
 #define SNAPSHOT_META_MAX      ((size_t)1024 * 1024)
 
 /* Returns a log position, which combines a segment number and an offset so that positions can be
- * compared with <. Positions only grow and are never reused, because a truncation is also appended
- * as a record. */
+ * compared with <. Positions only grow and are never reused. Even discarding log entries does not
+ * move the position back, because it is done by appending a RECORD_TRUNCATE record. */
 static inline uint64_t position_make(uint64_t segment, uint64_t offset)
 {
     return segment << 32 | offset;
@@ -65,7 +65,7 @@ enum format_status segment_header_decode(const uint8_t *p, size_t len, uint64_t 
 enum record_kind {
     RECORD_ENTRY = 1,    /* The log entry with `index` and `term`. */
     RECORD_TRUNCATE = 2, /* Discards the entries from `index` on. */
-    RECORD_RESTART = 3,  /* Discards all entries. The next one is index + 1. */
+    RECORD_RESTART = 3,  /* Discards all entries. The log continues with entry `index` + 1. */
     RECORD_SEAL = 4,     /* Ends a segment. The log continues in the next one. */
 };
 
@@ -95,7 +95,8 @@ enum format_status record_decode(const uint8_t *p, size_t len, uint64_t node_id,
 enum slot_kind { SLOT_VOTE, SLOT_MARK };
 
 struct file_slot {
-    uint64_t sequence; /* The slot with the highest sequence number is the current one. */
+    /* The record is stored in two copies. The copy with the higher sequence number is current. */
+    uint64_t sequence;
     /* In a vote file, `a` is the term and `b` is the ID of the node voted for. In the file `mark`,
      * `a` is the position up to which the log has been synced and `b` is 0. */
     uint64_t a, b;

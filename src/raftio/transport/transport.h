@@ -14,9 +14,9 @@
  * No frame is delivered before the handshake is complete. A node that is still bootstrapping or
  * joining uses cluster ID 0. The `admit` callback decides which peers are accepted.
  *
- * Both sides reject frames larger than FRAME_BYTES_MAX. Frames sent while a link is down are
- * dropped, and Raft and the service retry. Links reconnect with exponential backoff and jitter (20
- * ms to 1 s). */
+ * Both sides reject frames larger than FRAME_BYTES_MAX. A frame that is sent while its link is down
+ * is dropped. The senders (Raft and the request service) do their own retries. Links reconnect with
+ * exponential backoff and jitter (20 ms to 1 s). */
 #ifndef USHER_RAFTIO_TRANSPORT_H
 #define USHER_RAFTIO_TRANSPORT_H
 
@@ -30,9 +30,9 @@ struct transport;
 #define TRANSPORT_MAGIC       "\0USHER1\n"
 #define TRANSPORT_MAGIC_BYTES 8
 
-/* Frames are encrypted if both nodes have at least this feature level. With an older node they are
- * only authenticated. Once the cluster writes entries of this level, older nodes are no longer
- * admitted. */
+/* Frames are encrypted if both nodes support at least this feature level. Otherwise, frames are
+ * authenticated but not encrypted. Once the cluster has been upgraded to this level, it rejects
+ * nodes that do not support the level. */
 #define TRANSPORT_SECRET_LEVEL 2
 
 /* Peers with at least this feature level can switch an open connection to a new cluster secret. */
@@ -45,7 +45,8 @@ struct transport_peer {
     uint32_t feature_level;
 };
 
-/* Channels let several modules share a link. The transport does not interpret their frames. */
+/* Each frame is tagged with a channel, so that several modules can share one link between two
+ * nodes. The transport does not interpret the contents of a frame. */
 enum transport_channel {
     CHANNEL_RAFT = 1,    /* Raft messages. */
     CHANNEL_CLUSTER = 2, /* Bootstrap, leadership checks, clocks, digests and snapshot chunks. */
@@ -60,9 +61,9 @@ struct transport_options {
     uint32_t version, feature_level;
     /* Returns this node's current cluster ID, or 0 if it is not in a cluster. */
     uint64_t (*cluster_id)(void *arg);
-    /* Decides whether to accept a peer that has proved that it knows the cluster secret. It is
-     * called at both ends of a connection. Returns 0, or an error whose text is sent to the peer
-     * and logged there once. */
+    /* Decides whether to accept a peer that has proved that it knows the cluster secret. Both ends
+     * of a connection call this function. Returns 0 to accept the peer. Otherwise, the error text
+     * is sent to the peer, which logs it once. */
     int (*admit)(void *arg, const struct transport_peer *peer, struct error *e);
     /* Delivers a complete, authenticated frame. The data is valid only during the call. */
     void (*frame)(void *arg, const struct transport_peer *peer, enum transport_channel ch,
@@ -80,15 +81,15 @@ int transport_new(struct env *env, const struct transport_options *o, struct tra
  * fails. */
 int transport_set_secrets(struct transport *t, struct span first, struct span second,
                           struct error *e);
-/* Returns a fingerprint of the secret, or 0 if libcrypto fails. Authenticated peers use it to check
- * that they have the same secret. Never show it to clients, because it allows guessing the secret
- * offline. */
+/* Returns a fingerprint of the secret, or 0 if libcrypto fails. Authenticated peers compare
+ * fingerprints to check that they have the same secret. Never show a fingerprint to clients,
+ * because they could use it to brute-force the secret offline. */
 uint64_t transport_secret_id(struct span secret);
 /* Closes all links and connections, frees the transport and then calls cb. */
 void transport_close(struct transport *t, void (*cb)(void *arg), void *arg);
 
-/* Starts maintaining a link to `address`, which reconnects automatically. transport_disconnect()
- * closes the link. Both functions are idempotent. */
+/* transport_connect() opens a link to `address`, and reconnects automatically whenever the
+ * connection is lost. transport_disconnect() closes the link. Both functions are idempotent. */
 void transport_connect(struct transport *t, const char *address);
 void transport_disconnect(struct transport *t, const char *address);
 bool transport_is_up(const struct transport *t, const char *address);

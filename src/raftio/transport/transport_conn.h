@@ -40,15 +40,15 @@ enum conn_fault {
     FAULT_PROTOCOL, /* The peer violated the protocol, for example with a bad length or MAC. */
     FAULT_VERSION,  /* The peer uses a different protocol version. */
     FAULT_SECRET,   /* The peer has a different secret. */
-    FAULT_REJECTED, /* One side did not admit the other after authentication. */
+    FAULT_REJECTED, /* Authentication succeeded, but one node then rejected the other. */
 };
 
 struct peer_conn;
 
 struct conn_hooks {
-    /* Decides whether to admit a peer that has proved that it knows the cluster secret. It is
-     * called again when a peer that had no cluster (ID 0) joins one. Returns 0, or an error that is
-     * sent to the peer. */
+    /* Decides whether to accept a peer that has proved that it knows the cluster secret. If the
+     * peer was not in a cluster (cluster ID 0), this hook is called again when the peer joins a
+     * cluster. Returns 0, or an error that is sent to the peer. */
     int (*admit)(void *arg, struct peer_conn *c, struct error *e);
     void (*up)(void *arg, struct peer_conn *c);
     void (*frame)(void *arg, struct peer_conn *c, enum transport_channel ch, const uint8_t *data,
@@ -66,7 +66,8 @@ struct conn_hooks {
 /* State shared by all connections of one transport. */
 struct conn_shared {
     struct env *env;
-    /* The keys derived from the two cluster secrets. With only one secret, both are the same. */
+    /* The keys derived from the two cluster secrets. A node authenticates itself with keys[0], and
+     * accepts either key from peers. If there is only one secret, the two keys are equal. */
     uint8_t keys[SECRETS_MAX][KEY_BYTES];
     uint64_t node_id;
     uint32_t version, feature_level;
@@ -75,11 +76,12 @@ struct conn_shared {
     void *arg;
 };
 
-/* Maximum size of a greeting. The terms are the magic bytes with the header, the nonce, the cluster
- * ID, the node ID, the version, the feature level, the address length and the address. */
+/* Maximum size of a greeting, the handshake message in which a node identifies itself. The sum
+ * lists its parts in order: magic bytes plus header, nonce, cluster ID, node ID, version, feature
+ * level, address length and address. */
 #define GREETING_BYTES_MAX  (12 + NONCE_BYTES + 8 + 8 + 4 + 4 + 1 + 255)
-/* Maximum size of a handshake message. It must fit the two longest types: MESSAGE_ANSWER, and
- * MESSAGE_PROOF with the text of a rejection. */
+/* Maximum size of a handshake message. This limit must be large enough for the two longest
+ * messages: MESSAGE_ANSWER, and a MESSAGE_PROOF that includes the reason for rejecting the peer. */
 #define HANDSHAKE_BYTES_MAX 1024
 
 struct peer_conn {
@@ -90,20 +92,23 @@ struct peer_conn {
     void *link;
     struct env_stream *stream;
     enum conn_state state;
-    /* `authenticated` is set once the peer has proved that it knows the cluster secret. */
+    /* `dialer` is true if this node opened the connection. `authenticated` is set once the peer has
+     * proved that it knows the cluster secret. */
     bool dialer, authenticated;
     struct transport_peer peer;
     /* When the connection was opened, and when it entered its current state. */
     uint64_t opened_ms, state_since_ms;
     uint64_t up_ms, last_received_ms, last_sent_ms;
-    /* Handshake state: both sides' greetings exactly as they were sent, and the partly received
-     * next message. */
+    /* The greetings in which the two nodes identified themselves, exactly as they were sent.
+     * `hello` is from the node that opened the connection, and `answer` is from the other node. */
     uint8_t hello[GREETING_BYTES_MAX], answer[GREETING_BYTES_MAX];
     size_t hello_len, answer_len;
     uint8_t private_key[KEY_BYTES]; /* Ephemeral X25519 private key. Its public key is our nonce. */
-    /* The keys of the cluster secrets with which this node and the peer last authenticated. During
-     * the handshake, both are the key of the secret that the accepting side uses. */
+    /* This node last authenticated itself with `own_key`, and the peer with `peer_key`. Each key is
+     * derived from a cluster secret. The handshake sets both to the key used by the node that
+     * accepted the connection. They can differ later, while the secret is being changed. */
     uint8_t own_key[KEY_BYTES], peer_key[KEY_BYTES];
+    /* The part of the next handshake message that has been received so far. */
     uint8_t handshake_in[HANDSHAKE_BYTES_MAX];
     size_t handshake_in_len;
     /* State for sending and receiving frames. */
@@ -111,20 +116,21 @@ struct peer_conn {
     struct buf in; /* The incomplete incoming frame. */
     /* Scratch buffer for decrypting a frame that arrived in one read. */
     struct buf text;
-    uint64_t in_since_ms;          /* When the first byte of `in` arrived. */
+    uint64_t in_since_ms;          /* When the incomplete frame in `in` began to arrive. */
     struct peer_conn *prev, *next; /* Links in the transport's list of connections. */
 };
 
 /* Creates a connection that owns `stream`. If out of memory, closes the stream and returns NULL. */
 struct peer_conn *conn_new(const struct conn_shared *shared, const struct conn_hooks *hooks,
                            void *arg, struct env_stream *stream, bool dialer);
-/* Starts reading the stream and, on the dialing side, sends the greeting. Call it once, right after
- * conn_new(). */
+/* Starts reading the stream. If this node opened the connection, it also sends the first handshake
+ * message. Call this function once, right after conn_new(). */
 void conn_start(struct peer_conn *c);
 /* Queues a frame, taking over b's memory. Returns false if the connection is not UP, the frame is
  * too large, or memory runs out. */
 bool conn_send(struct peer_conn *c, enum transport_channel ch, struct buf *b);
-/* Closes the connection without calling the `down` hook. The `gone` hook is called later. */
+/* Closes the connection without reporting a failure through the `down` callback. The `gone`
+ * callback is still called later, when the stream has closed. */
 void conn_close(struct peer_conn *c);
 /* Sends the peer the reason for rejecting it and calls the `down` hook. The peer must already be
  * authenticated. */
@@ -157,9 +163,10 @@ void conn_set_up(struct peer_conn *c);
 /* ---- The handshake (transport_handshake.c) ---- */
 
 void handshake_greet(struct peer_conn *c);
-/* Updates an established connection after this node's cluster secrets have changed. It closes the
- * connection if the peer uses neither secret. Otherwise it proves to the peer that this node knows
- * the secret that it now uses, unless it has already done so. */
+/* Updates an established connection after this node's two cluster secrets have changed. Closes the
+ * connection if the peer uses neither of them. Otherwise, if this node now authenticates itself
+ * with a different secret and the peer supports switching, sends the peer a proof of that
+ * secret. */
 void handshake_renew(struct peer_conn *c);
 /* Handles the proof that a peer sends on an established connection when it switches to a new
  * cluster secret. */

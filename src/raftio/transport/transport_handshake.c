@@ -30,7 +30,7 @@ static void send_reject(struct peer_conn *c, enum conn_fault fault, const struct
     struct buf b = BUF_INIT;
     size_t len = strlen(why->message);
     len = len > 255 ? 255 : len;
-    /* The body is one byte for the fault, followed by at most 255 bytes of the error message. */
+    /* The body is the one-byte `fault` code, followed by at most 255 bytes of the error message. */
     put_head(&b, MESSAGE_REJECT, 1 + len);
     buf_put_u8(&b, (uint8_t)fault);
     buf_put(&b, why->message, len);
@@ -40,9 +40,9 @@ static void send_reject(struct peer_conn *c, enum conn_fault fault, const struct
 
 /* ---- Identity ---- */
 
-/* Generates the connection's key pair, and writes this node's greeting to `out`: the public key,
- * which also serves as the nonce, followed by its IDs, versions and address. Returns the length, or
- * 0 on failure. */
+/* Generates the connection's key pair, and writes the greeting that identifies this node to `out`.
+ * The greeting starts with the public key, which also serves as the nonce. The cluster ID, node ID,
+ * version, feature level and address follow. Returns the length, or 0 on failure. */
 static size_t put_identity(struct peer_conn *c, uint8_t *out)
 {
     const struct conn_shared *s = c->shared;
@@ -74,7 +74,7 @@ static int peer_decode(const uint8_t *data, size_t len, struct transport_peer *p
     struct reader r;
     reader_init(&r, data, len);
     memset(peer, 0, sizeof *peer);
-    (void)reader_raw(&r, NONCE_BYTES);
+    (void)reader_raw(&r, NONCE_BYTES); /* Skip the nonce. */
     peer->cluster_id = reader_u64(&r);
     peer->node_id = reader_u64(&r);
     peer->version = reader_u32(&r);
@@ -93,7 +93,8 @@ static int peer_decode(const uint8_t *data, size_t len, struct transport_peer *p
     return 0;
 }
 
-/* Computes the HMAC of `label`, the handshake transcript and the extra data `extra`. */
+/* Computes an HMAC with `key` over `label`, the greetings that the two nodes exchanged (c->hello
+ * and c->answer), and `extra`. Stores the result in `out`. Returns false on failure. */
 static bool derive_with(const struct peer_conn *c, const uint8_t key[KEY_BYTES], const char *label,
                         struct span extra, uint8_t out[PROOF_BYTES])
 {
@@ -102,8 +103,9 @@ static bool derive_with(const struct peer_conn *c, const uint8_t key[KEY_BYTES],
     return crypto_derive(key, label, parts, 3, out);
 }
 
-/* Computes an HMAC like derive_with(), using the key of the cluster secret that this node uses on
- * the connection. */
+/* Computes an HMAC over `label`, the greetings that the two nodes exchanged, and `extra`. The HMAC
+ * key comes from the cluster secret that this node uses on the connection. Returns false on
+ * failure. */
 static bool derive(const struct peer_conn *c, const char *label, struct span extra,
                    uint8_t out[PROOF_BYTES])
 {
@@ -137,24 +139,24 @@ static void use_key(struct peer_conn *c, const uint8_t key[KEY_BYTES])
 
 /* Creates the cipher for one direction of a connection. `of_dialer` is true for the frames sent by
  * the node that opened the connection, and false for the opposite direction. `shared_secret` is the
- * X25519 shared secret, or NULL for an older peer, whose frames are only authenticated. Returns
- * NULL on failure. */
+ * X25519 shared secret. It is NULL if either node does not support encryption, in which case frames
+ * are authenticated but not encrypted. Returns NULL on failure. */
 static struct frame_cipher *create_cipher(const struct peer_conn *c, bool of_dialer,
                                           const struct span *shared_secret)
 {
     uint8_t key[KEY_BYTES];
-    /* The row depends on whether frames are encrypted, and the column on the direction. */
+    /* Labels for deriving the key, indexed by [frames are encrypted][of_dialer]. */
     static const char *const labels[2][2] = {
         { "frames of the acceptor", "frames of the dialer" },
         { "secret frames of the acceptor", "secret frames of the dialer" },
     };
     const char *label = labels[shared_secret != NULL][of_dialer];
-    struct frame_cipher *s = NULL;
+    struct frame_cipher *cipher = NULL;
     if (derive(c, label, shared_secret != NULL ? *shared_secret : SPAN_EMPTY, key)) {
-        s = frame_cipher_new(key, shared_secret != NULL ? CIPHER_ENCRYPT : CIPHER_AUTH_ONLY);
+        cipher = frame_cipher_new(key, shared_secret != NULL ? CIPHER_ENCRYPT : CIPHER_AUTH_ONLY);
     }
     crypto_wipe(key, sizeof key);
-    return s;
+    return cipher;
 }
 
 /* Derives the frame keys for both directions once the peer is authenticated, and wipes the private
@@ -166,8 +168,9 @@ static bool create_ciphers(struct peer_conn *c)
     /* Frames are encrypted if both nodes support that, and otherwise only authenticated. */
     bool encrypted = c->shared->feature_level >= TRANSPORT_SECRET_LEVEL &&
                      c->peer.feature_level >= TRANSPORT_SECRET_LEVEL;
-    /* The peer's greeting starts with its public key. c->hello also holds the magic bytes and the
-     * header. */
+    /* The peer's public key is the first field of its greeting. That greeting is in c->answer if
+     * this node opened the connection. Otherwise it is in c->hello, after the magic bytes and the
+     * message header. */
     const uint8_t *peer_public_key =
         c->dialer ? c->answer : c->hello + TRANSPORT_MAGIC_BYTES + HEAD_BYTES;
     if (!encrypted || crypto_shared_secret(c->private_key, peer_public_key, shared_secret)) {
@@ -179,6 +182,7 @@ static bool create_ciphers(struct peer_conn *c)
     return c->cipher_out != NULL && c->cipher_in != NULL;
 }
 
+/* Closes the connection because the peer sent an invalid or unexpected handshake message. */
 static void fail_malformed(struct peer_conn *c)
 {
     conn_fail(c, FAULT_PROTOCOL, ERR_CORRUPT, "malformed handshake (state %s)",
@@ -188,7 +192,8 @@ static void fail_malformed(struct peer_conn *c)
 /* ---- Handshake messages ---- */
 
 /* Starts the handshake on an outgoing connection by sending the HELLO message. A copy is kept in
- * c->hello, because the proofs of the cluster secret cover it. */
+ * c->hello, because the message is an input to the HMACs with which both nodes prove that they know
+ * the cluster secret. */
 void handshake_greet(struct peer_conn *c)
 {
     uint8_t identity[GREETING_BYTES_MAX];
@@ -209,17 +214,21 @@ void handshake_greet(struct peer_conn *c)
     conn_write(c, &b);
 }
 
-/* On the accepting side, responds to the dialer's HELLO with our identity and proof. */
+/* Handles the HELLO message on the side that accepted the connection. Responds with this node's
+ * identity and a proof that this node knows the cluster secret. */
 static void handle_hello(struct peer_conn *c, const uint8_t *body, size_t len)
 {
     if (peer_decode(body, len, &c->peer) != 0) {
         fail_malformed(c);
         return;
     }
+    /* Keep the whole message, including the magic bytes and the header, as input to the proofs. */
     memcpy(c->hello, c->handshake_in, TRANSPORT_MAGIC_BYTES + HEAD_BYTES + len);
     c->hello_len = TRANSPORT_MAGIC_BYTES + HEAD_BYTES + len;
     c->answer_len = put_identity(c, c->answer);
-    use_key(c, c->shared->keys[0]); /* The accepting side always uses its first secret. */
+    /* A node can have two cluster secrets. The side that accepted the connection always
+     * authenticates itself with the first one. */
+    use_key(c, c->shared->keys[0]);
     uint8_t proof[PROOF_BYTES];
     if (c->answer_len == 0 || !derive(c, LABEL_ANSWER, SPAN_EMPTY, proof)) {
         conn_crypto_failed(c);
@@ -238,7 +247,8 @@ static void handle_hello(struct peer_conn *c, const uint8_t *body, size_t len)
  * or reject the peer. */
 static void handle_answer(struct peer_conn *c, const uint8_t *body, size_t len)
 {
-    /* The body is the peer's greeting, followed by its proof. */
+    /* The body is the peer's identity, followed by PROOF_BYTES bytes that prove that the peer knows
+     * the cluster secret. */
     if (len <= PROOF_BYTES || len - PROOF_BYTES > sizeof c->answer ||
         peer_decode(body, len - PROOF_BYTES, &c->peer) != 0) {
         fail_malformed(c);
@@ -266,18 +276,19 @@ static void handle_answer(struct peer_conn *c, const uint8_t *body, size_t len)
     if (conn_is_closing(c)) {
         return;
     }
-    /* The proof is followed by the verdict, which it also covers: 0 to admit the peer, or an error
-     * code and its message. */
-    struct buf extra = BUF_INIT;
-    buf_put_u8(&extra, (uint8_t)verdict);
-    buf_put(&extra, e.message, verdict != 0 ? strlen(e.message) : 0);
+    /* After the proof, the message carries this node's verdict: 0 to accept the peer, or an error
+     * code and its text. The verdict is an input to the proof's HMAC, so it cannot be forged. */
+    struct buf verdict_bytes = BUF_INIT;
+    buf_put_u8(&verdict_bytes, (uint8_t)verdict);
+    buf_put(&verdict_bytes, e.message, verdict != 0 ? strlen(e.message) : 0);
     struct buf b = BUF_INIT;
     bool ok =
-        !extra.failed && derive(c, LABEL_PROOF, span_make((char *)extra.data, extra.len), proof);
-    put_head(&b, MESSAGE_PROOF, PROOF_BYTES + extra.len);
+        !verdict_bytes.failed &&
+        derive(c, LABEL_PROOF, span_make((char *)verdict_bytes.data, verdict_bytes.len), proof);
+    put_head(&b, MESSAGE_PROOF, PROOF_BYTES + verdict_bytes.len);
     buf_put(&b, proof, PROOF_BYTES);
-    buf_put(&b, extra.data, extra.len);
-    buf_free(&extra);
+    buf_put(&b, verdict_bytes.data, verdict_bytes.len);
+    buf_free(&verdict_bytes);
     if (!ok) {
         buf_free(&b);
         conn_crypto_failed(c);
@@ -301,16 +312,18 @@ static void handle_proof(struct peer_conn *c, const uint8_t *body, size_t len)
         fail_malformed(c);
         return;
     }
-    struct span extra = span_make((const char *)body + PROOF_BYTES, len - PROOF_BYTES);
-    if (!derive(c, LABEL_PROOF, extra, proof)) {
+    /* The body is the peer's proof, followed by the peer's decision to accept or reject this
+     * node. */
+    struct span verdict_bytes = span_make((const char *)body + PROOF_BYTES, len - PROOF_BYTES);
+    if (!derive(c, LABEL_PROOF, verdict_bytes, proof)) {
         conn_crypto_failed(c);
         return;
     }
     struct error e;
     error_clear(&e);
     if (!crypto_equal(proof, body, PROOF_BYTES)) {
-        /* This is a protocol violation and not just a wrong secret. An Usher node with a different
-         * secret would have rejected our proof, and never sent its own. */
+        /* A wrong proof at this step is a protocol violation. If the peer merely had a different
+         * secret, it would already have rejected our proof instead of sending its own. */
         conn_fail(c, FAULT_PROTOCOL, ERR_NOAUTH, "its proof of the cluster secret is wrong");
         return;
     }
@@ -324,7 +337,7 @@ static void handle_proof(struct peer_conn *c, const uint8_t *body, size_t len)
     uint8_t verdict = body[PROOF_BYTES];
     if (verdict != 0) {
         (void)error_set(&e, verdict < ERR_COUNT_ ? verdict : ERR_INTERNAL, "%.*s",
-                        (int)(extra.len - 1), extra.data + 1);
+                        (int)(verdict_bytes.len - 1), verdict_bytes.data + 1);
         conn_end(c, FAULT_REJECTED, /*from_peer=*/true, &e);
         return;
     }
@@ -348,8 +361,8 @@ static void handle_reject(struct peer_conn *c, const uint8_t *body, size_t len)
         fail_malformed(c);
         return;
     }
-    /* The body is one byte for the fault, followed by the error message. Only two faults are taken
-     * from the peer, and any other value counts as a protocol error. */
+    /* The body is a one-byte fault code, followed by the error message. Any code other than
+     * FAULT_VERSION or FAULT_SECRET is treated as FAULT_PROTOCOL. */
     enum conn_fault fault = FAULT_PROTOCOL;
     if (body[0] == FAULT_VERSION || body[0] == FAULT_SECRET) {
         fault = (enum conn_fault)body[0];
@@ -360,8 +373,8 @@ static void handle_reject(struct peer_conn *c, const uint8_t *body, size_t len)
     conn_end(c, fault, /*from_peer=*/true, &e);
 }
 
-/* Dispatches a handshake message, or fails the connection if its state does not allow that
- * message. */
+/* Calls the handler for a handshake message. Closes the connection with an error if the message
+ * type is not expected in the connection's current state. */
 static void handle_message(struct peer_conn *c, uint8_t type, const uint8_t *body, size_t len)
 {
     bool expected = (type == MESSAGE_HELLO && c->state == CONN_GREETING) ||
@@ -384,33 +397,35 @@ static void handle_message(struct peer_conn *c, uint8_t type, const uint8_t *bod
  * Returns the number of bytes consumed. Invalid input ends the connection. */
 size_t handshake_feed(struct peer_conn *c, const uint8_t *bytes, size_t len)
 {
-    /* Only the first message to the accepting side starts with the magic bytes. The header after
-     * them has one byte each for the version and the type, and two for the body's length. */
+    /* On the side that accepted the connection, the first message starts with magic bytes. All
+     * other messages start directly with the header. */
     size_t magic_len = c->state == CONN_GREETING ? TRANSPORT_MAGIC_BYTES : 0;
     size_t head_len = magic_len + HEAD_BYTES;
     size_t used = 0;
     for (;;) {
+        /* Collect the header first. Once it is complete, collect the whole message. */
         size_t want = head_len;
         if (c->handshake_in_len >= head_len) {
-            size_t body_len =
-                c->handshake_in[magic_len + 2] | (size_t)c->handshake_in[magic_len + 3] << 8;
-            if (c->handshake_in[magic_len + 1] < MESSAGE_HELLO ||
-                c->handshake_in[magic_len + 1] > MESSAGE_REJECT) {
+            const uint8_t *header = c->handshake_in + magic_len;
+            uint8_t version = header[0], type = header[1];
+            size_t body_len = header[2] | (size_t)header[3] << 8;
+            if (type < MESSAGE_HELLO || type > MESSAGE_REJECT) {
                 /* The other side is not an Usher node. It may be a web server, for example. */
                 fail_malformed(c);
                 return len;
             }
-            if (c->handshake_in[magic_len] != PROTOCOL_VERSION) {
+            if (version != PROTOCOL_VERSION) {
                 struct error e;
                 error_clear(&e);
                 (void)error_set(&e, ERR_CONFLICT,
                                 "the nodes use different peer protocol versions (%u and %u)",
-                                PROTOCOL_VERSION, c->handshake_in[magic_len]);
+                                PROTOCOL_VERSION, version);
                 error_hint(&e, "run the same major version on every node");
                 send_reject(c, FAULT_VERSION, &e);
                 return len;
             }
-            /* The message must fit the buffer, and a greeting has a lower limit. */
+            /* Every message must fit in the buffer. The first message, which starts with the magic
+             * bytes, must also be no longer than GREETING_BYTES_MAX. */
             if (head_len + body_len > sizeof c->handshake_in ||
                 (magic_len > 0 && head_len + body_len > GREETING_BYTES_MAX)) {
                 fail_malformed(c);
@@ -419,8 +434,7 @@ size_t handshake_feed(struct peer_conn *c, const uint8_t *bytes, size_t len)
             want = head_len + body_len;
             if (c->handshake_in_len == want) {
                 c->handshake_in_len = 0;
-                handle_message(c, c->handshake_in[magic_len + 1], c->handshake_in + head_len,
-                               body_len);
+                handle_message(c, type, c->handshake_in + head_len, body_len);
                 return used;
             }
         }
@@ -450,9 +464,10 @@ static const char *new_proof_label(bool of_dialer)
     return of_dialer ? "dialer's new proof" : "acceptor's new proof";
 }
 
-/* Updates an established connection after this node's cluster secrets have changed. It closes the
- * connection if the peer's secret is no longer accepted, and otherwise proves to the peer that this
- * node knows the new secret. */
+/* Updates an established connection after this node's two cluster secrets have changed. Closes the
+ * connection if the peer uses neither of them. Otherwise, if this node now authenticates itself
+ * with a different secret and the peer supports switching, sends the peer a proof of that
+ * secret. */
 void handshake_renew(struct peer_conn *c)
 {
     const struct conn_shared *s = c->shared;
@@ -466,7 +481,8 @@ void handshake_renew(struct peer_conn *c)
     } else if (!crypto_equal(c->own_key, s->keys[0], KEY_BYTES) &&
                c->peer.feature_level >= TRANSPORT_ROTATION_LEVEL &&
                derive_with(c, s->keys[0], new_proof_label(c->dialer), SPAN_EMPTY, proof)) {
-        /* This node's first secret has changed, and the peer supports switching to it. */
+        /* The secret with which this node authenticates itself (keys[0]) has changed, and the peer
+         * supports changing secrets on an open connection. */
         memcpy(c->own_key, s->keys[0], KEY_BYTES);
         conn_send_proof(c, proof);
     }

@@ -1,14 +1,15 @@
-/* Opens a data directory at startup, with blocking calls. It locks and lists the directory, reads
- * the identity, the votes, the mark and the segments, checks the newest snapshot, and prepares the
- * log writer.
+/* Opens a data directory at startup, with blocking calls. It locks and lists the directory, and
+ * reads the identity file, the vote files, the file `mark` (how far the log has been synced) and
+ * the log segments. It then checks the newest snapshot and prepares the log writer.
  *
  * A directory without an identity file is treated as new if it holds no real data, because a first
  * start may have been interrupted. The identity is written last, so if it exists, all other files
  * must exist too.
  *
- * The snapshot may extend past the end of the log, or disagree with the log about the term of its
- * last entry. This happens if the node stopped after installing a leader's snapshot but before
- * writing the restart record. The log is then restarted after the snapshot.
+ * The snapshot's last entry may be past the end of the log, or have a different term than the log's
+ * entry at the same index. This happens if the node stopped after it installed a leader's snapshot,
+ * but before it recorded that the old log is discarded (RECORD_RESTART). Opening then discards the
+ * log, and starts a new one at the index that follows the snapshot.
  *
  * Invariants
  *   1 Nothing is modified until everything has been read and verified.
@@ -32,11 +33,14 @@
 /* Returns true if `name` is "log-" followed by 16 hexadecimal digits, and stores their value. */
 bool segment_parse_name(const char *name, uint64_t *number)
 {
-    int end = 0; /* %n stores the number of characters read: 4 for "log-", and 16 digits. */
+    /* %n stores the number of characters read in `end`. A valid name has 4 ("log-") + 16. */
+    int end = 0;
     return sscanf(name, "log-%16" SCNx64 "%n", number, &end) == 1 && end == 4 + 16 &&
            name[end] == 0;
 }
 
+/* Remembers the number of a log segment that was found in the data directory. Sets o->no_memory if
+ * memory runs out. */
 static void add_segment_number(struct opening *o, uint64_t number)
 {
     if (o->count == o->cap) {
@@ -65,8 +69,10 @@ static void add_part_file(struct opening *o, const char *name)
     (void)snprintf(o->parts[o->parts_count++], JOURNAL_NAME_BYTES, "%s", name);
 }
 
-/* Records one directory entry as the identity, a segment, a snapshot, a partial file or something
- * else. */
+/* Classifies one entry of the data directory by its name, and records it in the `struct opening`
+ * that `arg` points to. The entry can be the identity file, a log segment, a snapshot or an
+ * unfinished .part file. If journal_inspect() is examining the directory, snapshots and unknown
+ * files are also added to its report (o->inspection). */
 static void classify_file(void *arg, const char *name)
 {
     struct opening *o = arg;
@@ -104,7 +110,8 @@ static int compare_numbers(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* Lists the data directory that is being opened, and records its files in `o`. */
+/* Lists the data directory that is being opened, and records its files in `o`. The numbers of the
+ * log segments (o->numbers) are sorted in ascending order. */
 int opening_list(struct opening *o)
 {
     struct journal *j = o->j;
@@ -151,7 +158,7 @@ static int check_no_data(struct opening *o)
     bool has_data = o->rec->snapshot_index != 0;
     char name[JOURNAL_NAME_BYTES];
     int rc = 0;
-    /* Check each log segment, and then the two vote files. */
+    /* Check each of the o->count log segments, and then the two vote files. */
     for (size_t i = 0; i < o->count + 2 && rc == 0 && !has_data; i++) {
         if (i < o->count) {
             (void)snprintf(name, sizeof name, "log-%016" PRIx64, o->numbers[i]);
@@ -167,6 +174,8 @@ static int check_no_data(struct opening *o)
         if (rc == 0 && i < o->count) {
             has_data = !bytes_are_zero(data, len);
         } else if (rc == 0) {
+            /* Without an identity file the node ID is unknown, so pass 0 and accept
+             * FORMAT_FOREIGN. */
             enum format_status status = slot_decode(data, len, SLOT_VOTE, 0, &s);
             /* A vote file counts as data if its format is unknown or its term (s.a) is above 0. */
             has_data = status == FORMAT_VERSION ||
@@ -191,6 +200,7 @@ static int create_files(struct opening *o)
     if (rc != 0) {
         return rc;
     }
+    /* Choose a random, nonzero node ID. */
     while (j->identity.node_id == 0) {
         j->env->ops->random(j->env, &j->identity.node_id, sizeof j->identity.node_id);
     }
@@ -223,9 +233,9 @@ static int create_files(struct opening *o)
 
 /* ---- Matching the log with the snapshot ---- */
 
-/* Checks that the newest snapshot is valid and that no entries are missing between it and the log.
- * Sets *restart if the log must be discarded, because it ends before the snapshot or disagrees with
- * it. */
+/* Checks that the newest snapshot is valid, and that there is no gap between the snapshot's last
+ * entry and the log's first entry. Sets *restart if the log must be discarded. That is the case if
+ * the log does not reach the snapshot's last index, or has a different term at that index. */
 int opening_check_snapshot(struct opening *o, bool *restart)
 {
     const struct journal_recovery *rec = o->rec;
@@ -247,7 +257,8 @@ int opening_check_snapshot(struct opening *o, bool *restart)
     if (rec->snapshot_index >= r->next_index) {
         *restart = true; /* The log ends before the snapshot's last entry. */
     } else if (rec->snapshot_index >= r->first_index) {
-        /* The log contains the snapshot's last entry, so their terms must match. */
+        /* The log has an entry at the snapshot's last index. Discard the log if that entry's term
+         * differs from the snapshot's term. */
         uint64_t term = r->entries[rec->snapshot_index - r->first_index].term;
         *restart = term != rec->snapshot_term;
     }
@@ -260,7 +271,8 @@ static int restart_log(struct opening *o)
     struct journal *j = o->j;
     struct log_writer *w = &j->log;
     int rc = 0;
-    /* If the restart record does not fit into the current segment, the next one is needed. */
+    /* The entries are discarded by appending a RECORD_RESTART record. Create the next segment first
+     * if the record does not fit in the current one. */
     if (w->spare == NULL && record_bytes(0) > log_space_left(w->capacity, w->offset)) {
         rc = segment_create(j->env, j->dir, w->number + 1, j->options.segment_bytes, &w->spare,
                             o->e);
@@ -360,16 +372,17 @@ int journal_open(struct env *env, const char *dir, const struct journal_options 
     j->env = j->slots.env = j->log.env = env;
     j->dir = copy;
     j->options = *options;
-    uint64_t segment = options->segment_bytes;
-    segment = segment == 0 ? SEGMENT_BYTES_DEFAULT : segment;
-    segment = segment < SEGMENT_BYTES_MIN ? SEGMENT_BYTES_MIN : segment;
-    j->options.segment_bytes = segment;
+    uint64_t segment_bytes = options->segment_bytes;
+    segment_bytes = segment_bytes == 0 ? SEGMENT_BYTES_DEFAULT : segment_bytes;
+    segment_bytes = segment_bytes < SEGMENT_BYTES_MIN ? SEGMENT_BYTES_MIN : segment_bytes;
+    j->options.segment_bytes = segment_bytes;
     if (options->reserve_bytes == 0) {
         j->options.reserve_bytes = RESERVE_BYTES_DEFAULT;
     }
     struct error local = { 0 };
     struct opening o = { .j = j, .rec = rec, .e = e != NULL ? e : &local };
     int rc = open_files(&o);
+    /* An existing data directory could not be loaded. Tell the operator how to recover. */
     if (rc == ERR_IO && o.has_identity) {
         journal_hint_disk(o.e);
     }

@@ -6,9 +6,11 @@
  * was once durable. If X is the position of the first invalid record, it is corruption when any of
  * these holds:
  *
- *   - The segment is sealed or a later segment is not empty, so all of it had been synced.
- *   - A valid record after X has `durable` > X, so X had been synced before that record.
- *   - The durable mark is after X.
+ *   - The segment has an end record (RECORD_SEAL), or a later segment is not empty. In both cases,
+ *     the whole segment had been synced.
+ *   - A valid record after X has `durable` > X, so X was synced before that record was written.
+ *   - The mark is after X. The mark is a position up to which the log is known to have been synced,
+ *     and is stored in a separate file.
  *
  * Otherwise it is a torn write, and the log is cut at X. Corruption of the very last write cannot
  * be detected until the mark has been updated, which happens within about a second on an idle log,
@@ -50,6 +52,7 @@ static int replay_record(struct replay *r, struct replay_segment *s, uint64_t of
 {
     switch (rec->kind) {
     case RECORD_ENTRY:
+        /* Indexes must be consecutive. UINT64_MAX is rejected because next_index would overflow. */
         if (rec->index != r->next_index || rec->index == UINT64_MAX) {
             return journal_corrupt(e, s->path, offset,
                                    "found entry %" PRIu64 " where entry %" PRIu64 " was expected",
@@ -71,8 +74,8 @@ static int replay_record(struct replay *r, struct replay_segment *s, uint64_t of
                                    "truncation at %" PRIu64 " is past the end of the log",
                                    rec->index);
         }
-        /* The truncation can reach into segments that have since been deleted. No entries remain in
-         * that case. */
+        /* The record discards the entries from rec->index on. That index can lie in a segment that
+         * has since been deleted. All entries read so far are then discarded. */
         if (rec->index < r->first_index) {
             r->first_index = rec->index;
         }
@@ -91,13 +94,15 @@ static int replay_record(struct replay *r, struct replay_segment *s, uint64_t of
     }
 }
 
-/* Checks whether the invalid bytes at offset `bad` are corruption and not an incomplete (torn)
- * write. The proof is a valid record later in the segment that was written after those bytes had
- * been synced. Returns that record's offset, or 0 if there is none. */
+/* Looks for evidence that the invalid bytes at offset `bad` are corruption and not an incomplete
+ * (torn) write. The evidence is a valid record, later in the segment, whose `durable` field shows
+ * that those bytes had already been synced. Returns the offset of that record, or 0 if there is
+ * none. */
 static uint64_t find_durability_proof(const struct replay *r, const struct replay_segment *s,
                                       uint64_t bad)
 {
-    /* Records start at multiples of 8 bytes. An offset of 0 means that the header is invalid. */
+    /* Search in steps of 8 bytes, because records are aligned to 8 bytes. If `bad` is 0, the
+     * segment's header is invalid, so start right after the header. */
     uint64_t at = bad == 0 ? SEGMENT_HEADER_BYTES : bad + 8;
     while (at + RECORD_HEADER_BYTES <= s->size) {
         struct log_record rec;
@@ -115,9 +120,10 @@ static uint64_t find_durability_proof(const struct replay *r, const struct repla
 }
 
 /* Checks the rest of a log segment after its last valid record, which ends at s->end (0 if even the
- * header is invalid). Returns 0 if the rest is all zeros or an incomplete (torn) write, and stores
- * the size of that write in s->cut_bytes. Returns ERR_CORRUPT if data that had been synced is
- * damaged. */
+ * segment's header is invalid). Returns 0 if the rest is all zeros or an incomplete (torn) write,
+ * and stores the size of that write in s->cut_bytes. Returns ERR_CORRUPT if data that had been
+ * synced is damaged or missing. That is always the case if `s` is not the log's last non-empty
+ * segment, because an earlier segment must end with RECORD_SEAL. */
 static int check_tail(const struct replay *r, struct replay_segment *s, struct error *e)
 {
     const uint64_t bad = s->end;
@@ -136,6 +142,7 @@ static int check_tail(const struct replay *r, struct replay_segment *s, struct e
                                " shows that it had been synced",
                                proof);
     }
+    /* r->mark is a position up to which the log is known to have been synced. */
     if (r->mark > position) {
         return journal_corrupt(e, s->path, bad,
                                "the log ends here, but was durable up to offset %" PRIu64
@@ -143,7 +150,7 @@ static int check_tail(const struct replay *r, struct replay_segment *s, struct e
                                position_offset(r->mark), position_segment(r->mark));
     }
     if (!zero) {
-        /* The torn write ends at the last nonzero byte. */
+        /* Measure the incomplete write, which is taken to end at the last nonzero byte. */
         size_t cut = left;
         while (rest[cut - 1] == 0) {
             cut--;
@@ -153,9 +160,11 @@ static int check_tail(const struct replay *r, struct replay_segment *s, struct e
     return 0;
 }
 
+/* Offsets of the fields in a segment's header, for error messages. */
+enum { VERSION_OFFSET = 8, NODE_ID_OFFSET = 16, NUMBER_OFFSET = 24, FIRST_INDEX_OFFSET = 32 };
+
 /* Verifies the records of the log segment `s` and applies them to the log in `r`. Sets s->end to
- * the offset after the last valid record. The numbers passed to journal_corrupt() are the offsets
- * of the header fields that are wrong. */
+ * the offset after the last valid record. */
 int replay_segment(struct replay *r, struct replay_segment *s, struct error *e)
 {
     struct segment_header h;
@@ -163,24 +172,24 @@ int replay_segment(struct replay *r, struct replay_segment *s, struct error *e)
     enum format_status status = segment_header_decode(s->data, s->size, r->node_id, &h);
     if (status == FORMAT_VERSION) {
         return journal_corrupt(
-            e, s->path, 8,
+            e, s->path, VERSION_OFFSET,
             "the segment's format version is not supported by this version of usher");
     }
     if (status == FORMAT_FOREIGN) {
-        return journal_corrupt(e, s->path, 16, "the segment belongs to another node");
+        return journal_corrupt(e, s->path, NODE_ID_OFFSET, "the segment belongs to another node");
     }
     if (status != FORMAT_OK) {
         return check_tail(r, s, e);
     }
     if (h.number != s->number || h.first_index == 0) {
-        return journal_corrupt(e, s->path, 24,
+        return journal_corrupt(e, s->path, NUMBER_OFFSET,
                                "the segment's header is invalid or has the wrong number %" PRIx64,
                                h.number);
     }
     if (r->next_index == 0) { /* This is the first segment. */
         r->first_index = r->next_index = h.first_index;
     } else if (h.first_index != r->next_index) {
-        return journal_corrupt(e, s->path, 32,
+        return journal_corrupt(e, s->path, FIRST_INDEX_OFFSET,
                                "the segment starts at entry %" PRIu64
                                ", but the previous segment ends before entry %" PRIu64,
                                h.first_index, r->next_index);

@@ -11,7 +11,8 @@
  *
  * Invariants
  *   1 No byte of a block is returned before the whole block has been verified.
- *   2 The end is reported only at the end of the file, if the trailer matches what was read. */
+ *   2 The reader reports the end of the data only after it has read every block, and has checked
+ *     that the numbers of blocks and bytes match the trailer. */
 #include "raftio/journal/snapshots/backup_format.h"
 
 #include <stdio.h>
@@ -83,6 +84,7 @@ static enum format_status decode_header(const uint8_t *p, size_t len, struct bac
     (void)reader_u32(&r); /* Unused. */
     const uint8_t *address = reader_raw(&r, sizeof out->address);
     memcpy(out->address, address, sizeof out->address - 1);
+    /* A backup covers at least one log entry, so neither its index nor its term can be 0. */
     return out->index == 0 || out->term == 0 ? FORMAT_BAD : FORMAT_OK;
 }
 
@@ -126,6 +128,7 @@ struct backup_reader {
     struct env_file *file; /* NULL if the backup is in `memory`. */
     struct span memory;
     char *path;
+    /* The index and term that seed the checksums of the blocks and the trailer. */
     struct snapshot_header frame;
     struct snapshot_trailer seen, trailer;
     uint64_t at, end; /* Offsets of the next block and of the end of the last block. */
@@ -146,6 +149,8 @@ void backup_close(struct backup_reader *r)
     }
 }
 
+/* Stores in `e` that the backup is damaged at byte offset `at`, and returns ERR_CORRUPT. `what`
+ * describes the damage. */
 static int fail_damaged(const struct backup_reader *r, uint64_t at, const char *what,
                         struct error *e)
 {
@@ -155,6 +160,8 @@ static int fail_damaged(const struct backup_reader *r, uint64_t at, const char *
     return ERR_CORRUPT;
 }
 
+/* Reads up to `len` bytes at offset `at` of the backup, which is in a file or in memory. Stores the
+ * number of bytes read in *got. */
 static int read_at(struct backup_reader *r, uint64_t at, void *out, size_t len, size_t *got,
                    struct error *e)
 {
@@ -213,8 +220,9 @@ static int read_header_and_trailer(struct backup_reader *r, uint64_t size, struc
     r->at = sizeof bytes;
     r->end = size - sizeof tail;
     rc = read_exact(r, r->end, tail, sizeof tail, e);
-    /* The trailer's totals must add up to the space between the header and the trailer. Comparing
-     * each with `size` first rules out absurd values. */
+    /* The trailer holds the numbers of payload bytes and blocks. The payload plus one header per
+     * block must exactly fill the space between the file's header and its trailer. Each number is
+     * first compared with `size`, so that the sum cannot overflow. */
     if (rc == 0 &&
         (snapshot_trailer_decode(tail, sizeof tail, &r->frame, &r->trailer) != FORMAT_OK ||
          r->trailer.bytes > size || r->trailer.blocks > size ||
@@ -244,7 +252,7 @@ int backup_open(struct env *env, const char *path, const struct span *contents,
         size = contents->len;
     } else if (rc == 0) {
         rc = env->ops->file_open(env, path, ENV_READ, &r->file, e);
-        r->file = rc == 0 ? r->file : NULL;
+        r->file = rc == 0 ? r->file : NULL; /* backup_close() must not close an unopened file. */
         rc = rc != 0 ? rc : env->ops->file_size(r->file, &size, e);
     }
     if (rc == 0) {
@@ -258,7 +266,8 @@ int backup_open(struct env *env, const char *path, const struct span *contents,
     return 0;
 }
 
-/* Reads the next block into r->block, and verifies its checksum. */
+/* Reads the next block into r->block, verifies its checksum, and adds it to the totals in r->seen.
+ * The checksum is seeded with the backup's index and term (r->frame) and the block's number. */
 static int next_block(struct backup_reader *r, struct error *e)
 {
     uint8_t head[SNAPSHOT_BLOCK_HEADER];

@@ -35,9 +35,10 @@ static int put_blocks(struct import *import, const uint8_t *data, size_t len, st
     int rc = 0;
     for (size_t at = 0; at < len && rc == 0;) {
         size_t part = len - at < SNAPSHOT_BLOCK_MAX ? len - at : SNAPSHOT_BLOCK_MAX;
-        uint8_t block[SNAPSHOT_BLOCK_HEADER];
-        snapshot_block_encode(block, &import->header, import->written.blocks, data + at, part);
-        buf_put(&import->out, block, sizeof block);
+        uint8_t block_header[SNAPSHOT_BLOCK_HEADER];
+        snapshot_block_encode(block_header, &import->header, import->written.blocks, data + at,
+                              part);
+        buf_put(&import->out, block_header, sizeof block_header);
         buf_put(&import->out, data + at, part);
         rc = write_out(import, e);
         import->written.blocks++;
@@ -71,6 +72,9 @@ static int write_all(struct import *import, struct span meta, journal_import_nex
     return rc != 0 ? rc : import->env->ops->file_sync(import->file, e);
 }
 
+/* Durably writes a complete snapshot file, whose data comes from repeated calls to `next`. The data
+ * goes to the temporary file import.part, which is renamed on success and deleted on failure. This
+ * function blocks. */
 int journal_import_snapshot(struct journal *j, uint64_t index, uint64_t term, struct span meta,
                             journal_import_next next, void *arg, struct error *e)
 {

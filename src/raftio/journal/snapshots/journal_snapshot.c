@@ -1,17 +1,18 @@
 /* Writes snapshot files, off the event loop and with bounded memory.
  *
- * Chunks are queued in the writer. One job at a time writes all queued chunks to
+ * The caller queues chunks of data in a writer. One job at a time writes all queued chunks to
  * snapshot-INDEX-TERM.N.part. The last job adds the trailer, syncs and renames the file, syncs the
- * directory, and deletes old snapshots. It keeps the two newest ones and those needed for replays.
- * A writer that fails or is abandoned deletes its .part file. After a crash, the next open deletes
- * it.
+ * directory, and deletes old snapshots. The two newest snapshots are kept, and so are those needed
+ * for replaying past requests. A writer that fails or is abandoned deletes its .part file. After a
+ * crash, journal_open() deletes the leftover file.
  *
  * A full disk (ERR_NOSPACE) or a lack of file descriptors (ERR_BUSY) fails only the snapshot. Any
  * other write or fsync error indicates a broken disk and is fatal for the journal.
  *
  * Invariants
  *   1 A file gets the name snapshot-INDEX-TERM only after it is complete and synced.
- *   2 Callbacks run on the event loop in the order of the calls, never from inside a call. */
+ *   2 Callbacks run on the event loop, in the order in which they were passed to the writer. A
+ *     callback never runs inside the function that it was passed to. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -62,6 +63,7 @@ struct journal_snapshot_writer {
 
 /* ---- Functions that run on the worker ---- */
 
+/* Appends `len` bytes to the snapshot file. */
 static int write_at_end(struct journal_snapshot_writer *w, const void *data, size_t len,
                         struct error *e)
 {
@@ -99,9 +101,9 @@ static int put_chunk(struct journal_snapshot_writer *w, const struct buf *data, 
     for (size_t at = 0; at < data->len && rc == 0;) {
         size_t len = data->len - at;
         len = len < SNAPSHOT_BLOCK_MAX ? len : SNAPSHOT_BLOCK_MAX;
-        uint8_t block[SNAPSHOT_BLOCK_HEADER];
-        snapshot_block_encode(block, &w->header, w->written.blocks, data->data + at, len);
-        buf_put(&w->out, block, sizeof block);
+        uint8_t block_header[SNAPSHOT_BLOCK_HEADER];
+        snapshot_block_encode(block_header, &w->header, w->written.blocks, data->data + at, len);
+        buf_put(&w->out, block_header, sizeof block_header);
         buf_put(&w->out, data->data + at, len);
         rc = write_out(w, e);
         w->written.blocks++;
@@ -111,7 +113,8 @@ static int put_chunk(struct journal_snapshot_writer *w, const struct buf *data, 
     return rc;
 }
 
-#define FOUND_MAX 64 /* Further snapshot files are ignored when old ones are deleted. */
+/* Maximum number of snapshot files that are examined when old snapshots are deleted. */
+#define FOUND_MAX 64
 
 struct found_snapshots {
     uint64_t index[FOUND_MAX], term[FOUND_MAX];
@@ -129,27 +132,31 @@ static void find_snapshot(void *arg, const char *name)
     }
 }
 
-/* Deletes all but the newest SNAPSHOTS_KEPT snapshots and those in w->kept. A failure only wastes
- * space, and the next snapshot tries again. */
+/* Deletes old snapshot files. Keeps the newest SNAPSHOTS_KEPT snapshots, and also every snapshot
+ * whose index is in w->kept. A failure only wastes space, and the deletion is tried again after the
+ * next snapshot. */
 static void remove_old_snapshots(const struct journal_snapshot_writer *w)
 {
     struct journal *j = w->j;
-    struct found_snapshots f = { .n = 0 };
+    struct found_snapshots found = { .n = 0 };
     struct error e = { 0 };
-    if (j->env->ops->list_dir(j->env, j->dir, find_snapshot, &f, &e) != 0) {
+    if (j->env->ops->list_dir(j->env, j->dir, find_snapshot, &found, &e) != 0) {
         log_warn("cannot delete old snapshots: %s", e.message);
         return;
     }
-    for (size_t i = 0; i < f.n; i++) {
+    for (size_t i = 0; i < found.n; i++) {
+        /* Count the snapshots that are newer than snapshot i, comparing by index and then by
+         * term. */
         size_t newer = 0;
-        for (size_t k = 0; k < f.n; k++) {
-            newer += f.index[k] > f.index[i] || (f.index[k] == f.index[i] && f.term[k] > f.term[i]);
+        for (size_t k = 0; k < found.n; k++) {
+            newer += found.index[k] > found.index[i] ||
+                     (found.index[k] == found.index[i] && found.term[k] > found.term[i]);
         }
         bool keep = newer < SNAPSHOTS_KEPT;
         for (size_t k = 0; k < JOURNAL_OLDER_SNAPSHOTS; k++) {
-            keep = keep || w->kept[k] == f.index[i];
+            keep = keep || w->kept[k] == found.index[i];
         }
-        char *path = keep ? NULL : snapshot_path(j->dir, f.index[i], f.term[i]);
+        char *path = keep ? NULL : snapshot_path(j->dir, found.index[i], found.term[i]);
         if (path != NULL && j->env->ops->remove(j->env, path, &e) != 0) {
             log_warn("cannot delete an old snapshot: %s", e.message);
         }
@@ -192,8 +199,8 @@ static void discard_file(struct journal_snapshot_writer *w)
     (void)w->j->env->ops->remove(w->j->env, w->part, NULL);
 }
 
-/* Writes the queued chunks on a worker thread, and finishes the file after the last one. After an
- * error, or if w->discard is set, the file is deleted instead. */
+/* Writes the chunks in w->running to the snapshot file, on a worker thread. If w->last is set, it
+ * then completes the file. After an error, or if w->discard is set, the file is deleted instead. */
 static void writer_run(struct env_job *job)
 {
     struct journal_snapshot_writer *w = job->arg;
@@ -220,6 +227,8 @@ static void writer_run(struct env_job *job)
 
 /* ---- Functions that run on the event loop ---- */
 
+/* Frees a snapshot writer. If the journal is waiting for its writers in order to close, closing
+ * continues. */
 static void writer_free(struct journal_snapshot_writer *w)
 {
     struct journal *j = w->j;
@@ -255,8 +264,8 @@ static void writer_pump(struct journal_snapshot_writer *w)
     if (w->job.running || !more) {
         return;
     }
-    /* The job takes all queued chunks. `last` tells it to complete the file afterwards, and
-     * `discard` tells it to delete the file instead. */
+    /* Move all queued chunks to w->running, the list that the job writes. `last` tells the job to
+     * complete the file afterwards. `discard` tells it to delete the file and write nothing. */
     w->running = w->waiting.first;
     w->waiting.first = w->waiting.last = NULL;
     w->last = w->finishing && w->failed == 0;
@@ -272,9 +281,10 @@ static void writer_done(struct env_job *job)
 {
     struct journal_snapshot_writer *w = job->arg;
     struct journal *j = w->j;
-    /* The job was the last one if it completed the file, or deleted it after the caller had asked
-     * to finish. */
-    bool was_last = w->last || (w->discard && w->finishing), was_discard = w->discard;
+    /* `was_last` is true if the job ended the work that journal_snapshot_finish() requested, either
+     * by trying to complete the file or by deleting it after an earlier error. */
+    bool was_last = w->last || (w->discard && w->finishing);
+    bool was_discard = w->discard;
     if (w->job.status != 0 && w->failed == 0) {
         w->failed = w->job.status;
         if (journal_error_is_transient(w->failed)) {
@@ -289,8 +299,8 @@ static void writer_done(struct env_job *job)
     }
     struct snapshot_chunk *done = w->running;
     w->running = NULL;
-    /* Run the chunks' callbacks before clearing job.running, so that they cannot start another job
-     * yet. */
+    /* Run the chunks' callbacks while job.running is still set, so that a callback cannot start
+     * another job. Chunks that were discarded without an error are reported as canceled. */
     complete_chunks(done, was_discard && w->failed == 0 ? ERR_CANCELED : w->failed);
     w->job.running = false;
     if (was_last && w->waiting.first == NULL) {
@@ -299,6 +309,7 @@ static void writer_done(struct env_job *job)
         }
         writer_free(w);
     } else if (was_discard && w->abandoned && w->waiting.first == NULL) {
+        /* The caller abandoned the snapshot, and its file has now been deleted. */
         writer_free(w);
     } else {
         writer_pump(w);
@@ -335,10 +346,12 @@ struct journal_snapshot_writer *journal_snapshot_create(struct journal *j, uint6
     w->part = part;
     w->path = path;
     w->job.job = (struct env_job){ .run = writer_run, .done = writer_done, .arg = w };
-    j->snapshots++;
+    j->snapshots++; /* Counts the writers that have not been freed yet. */
     return w;
 }
 
+/* Queues a chunk of snapshot data, taking over b's memory and leaving b empty. `cb` is called when
+ * the chunk has been written or has failed. */
 void journal_snapshot_write(struct journal_snapshot_writer *w, struct buf *b, journal_cb cb,
                             void *arg)
 {
@@ -350,6 +363,8 @@ void journal_snapshot_write(struct journal_snapshot_writer *w, struct buf *b, jo
     writer_pump(w);
 }
 
+/* Requests that the snapshot file be completed after all queued chunks have been written. `cb` is
+ * then called with the result, and the writer is freed. */
 void journal_snapshot_finish(struct journal_snapshot_writer *w, journal_cb cb, void *arg)
 {
     ASSERT(!w->finishing && !w->abandoned);
@@ -360,7 +375,7 @@ void journal_snapshot_finish(struct journal_snapshot_writer *w, journal_cb cb, v
 }
 
 /* Protects the `count` snapshots in `ids` from deletion. This list replaces the one from the
- * previous call. */
+ * previous call. Only the first JOURNAL_OLDER_SNAPSHOTS entries are used. */
 void journal_keep_snapshots(struct journal *j, const struct snapshot_id *ids, size_t count)
 {
     for (size_t i = 0; i < JOURNAL_OLDER_SNAPSHOTS; i++) {
@@ -368,6 +383,7 @@ void journal_keep_snapshots(struct journal *j, const struct snapshot_id *ids, si
     }
 }
 
+/* Cancels the snapshot. A background job deletes the partial file, and the writer is then freed. */
 void journal_snapshot_abandon(struct journal_snapshot_writer *w)
 {
     ASSERT(!w->finishing && !w->abandoned);
