@@ -1,7 +1,7 @@
-/* Implements the event loop profiler. Each change of stage reads both the monotonic clock and the
- * thread's CPU clock, because a busy machine can preempt the thread in the middle of any stage.
- * Reading the clocks takes as long as a small stage, so that overhead is measured once and
- * subtracted. */
+/* Implements the event loop profiler, which divides the loop's work into stages such as parsing and
+ * sending. Each change of stage reads both the monotonic clock and the thread's CPU clock. The two
+ * differ when the thread is preempted, which can happen in any stage. Reading the clocks takes as
+ * long as the shortest stages do, so that cost is measured in advance and subtracted. */
 #include "raftio/stages.h"
 
 #include <time.h>
@@ -11,7 +11,8 @@ struct stage_clock {
     enum stage now;
     struct stage_times at;       /* Clock values when the current stage began. */
     struct stage_times overhead; /* Cost of reading both clocks once. */
-    uint64_t began_ns, slept_ns; /* slept_ns is the total time that the event loop has slept. */
+    uint64_t began_ns;           /* Monotonic time at which the measurement began. */
+    uint64_t slept_ns;           /* Total time that the event loop has slept. */
     struct stage_report sum;
 };
 
@@ -32,14 +33,15 @@ static struct stage_times read_clocks(void)
 
 static uint64_t saturating_sub(uint64_t a, uint64_t b) { return a > b ? a - b : 0; }
 
-/* Adds the time since the last switch to the current profiler stage, and enters the stage `to`.
- * Returns the previous stage. */
+/* Ends the current profiler stage and enters the stage `to`. The time spent in the ended stage is
+ * added to that stage's total. Returns the ended stage. */
 enum stage stage_switch(enum stage to)
 {
     struct stage_clock *c = &stage_clock;
     enum stage before = c->now;
     struct stage_times clocks = read_clocks(), *sum = &c->sum.stages[before];
-    /* c->at holds the clocks at the last switch. c->overhead is the cost of reading them. */
+    /* c->at holds the clock values from the start of the stage. Subtract c->overhead, the time that
+     * it takes to read the clocks. */
     sum->ns += saturating_sub(clocks.ns - c->at.ns, c->overhead.ns);
     sum->cpu_ns += saturating_sub(clocks.cpu_ns - c->at.cpu_ns, c->overhead.cpu_ns);
     c->at = clocks;
@@ -71,7 +73,8 @@ static struct stage_times measure_overhead(void)
     return least;
 }
 
-/* Copies the profiler's results to *out, and requests a new measurement of `ms` milliseconds. */
+/* Copies the results collected since the last call to *out, and clears them. Then requests a new
+ * measurement that ends `ms` milliseconds from now. */
 void stages_measure(uint64_t ms, struct stage_report *out)
 {
     struct stage_clock *c = &stage_clock;
@@ -105,6 +108,7 @@ void stages_turn(uint64_t slept_ns)
         begin_measurement(c, slept_ns);
         return;
     }
+    /* Bring the totals up to date. Time outside any other stage counts as STAGE_READ. */
     (void)stage_switch(STAGE_READ);
     uint64_t slept = slept_ns - c->slept_ns;
     c->slept_ns = slept_ns;

@@ -7,8 +7,9 @@
  *
  * A small batch is encoded on the event loop and submitted as one direct write (env_write in
  * base/env.h). That needs no thread switch and no metadata update, because the segment's blocks
- * already exist. A batch goes to a worker if it exceeds LOG_DIRECT_BYTES, switches segments or
- * contains a vote, because it would block the loop or needs more than one write.
+ * already exist. A batch that exceeds LOG_DIRECT_BYTES goes to a worker thread, because encoding it
+ * would block the loop. A batch that switches segments or contains a vote also goes to a worker,
+ * because it needs more than one write.
  *
  * A batch that needs the next segment waits until journal_background.c has created it. Votes
  * overtake a waiting batch, because they need no new space and no leader can be elected without
@@ -18,9 +19,11 @@
  * all queued and later callbacks receive the error, in order.
  *
  * Invariants (continued from journal.h)
- *   5 At most one write job runs. It owns `log` and `slots.vote` while it runs, except that a
- *     direct write owns only `direct`.
- *   6 A batch switches segments at most once, and only to a spare that is already durable. */
+ *   5 At most one write job runs at a time. A job that encodes its batch on a worker has exclusive
+ *     use of the journal's fields `log` and `slots.vote`. A direct write has exclusive use of the
+ *     field `direct` and of no other field.
+ *   6 A batch switches segments at most once. The file of the next segment (the spare) has been
+ *     created and synced before the switch. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -63,8 +66,9 @@ void journal_fail(struct journal *j, const struct error *e)
 
 /* ---- Tracking the size of the log ---- */
 
-/* Adds an entry's record size to the size of the log, and takes a size sample every
- * SAMPLE_BYTES. */
+/* Adds `bytes`, the size of the record for entry `index`, to the size of the log. Each time the log
+ * has grown by SAMPLE_BYTES, this function also stores a sample: the index and the total bytes
+ * before that entry. Compaction uses the samples to estimate how many bytes it has removed. */
 void journal_track_entry_size(struct journal *j, uint64_t index, size_t bytes)
 {
     uint64_t bytes_before = j->bytes_total;
@@ -77,7 +81,7 @@ void journal_track_entry_size(struct journal *j, uint64_t index, size_t bytes)
         size_t cap = n * 2 + 64;
         struct size_sample *grown = mem_realloc(j->samples, cap * sizeof *grown);
         if (grown == NULL) {
-            return; /* Skipping a sample only makes the size less accurate. */
+            return; /* Out of memory. This only makes journal_log_bytes() less accurate. */
         }
         j->samples = grown;
         j->samples_cap = cap;
@@ -85,7 +89,8 @@ void journal_track_entry_size(struct journal *j, uint64_t index, size_t bytes)
     j->samples[j->samples_count++] = (struct size_sample){ .index = index, .bytes = bytes_before };
 }
 
-/* Drops the log size samples that were taken at entry `index` or later, after a truncation. */
+/* Drops the samples of the log's size that belong to entry `index` or a later entry. It is called
+ * when those entries are truncated. */
 static void truncate_samples(struct journal *j, uint64_t index)
 {
     while (j->samples_count > 0 && j->samples[j->samples_count - 1].index >= index) {
@@ -93,7 +98,9 @@ static void truncate_samples(struct journal *j, uint64_t index)
     }
 }
 
-/* Stops counting the entries below `index` toward the size of the log. */
+/* Stops counting the entries below `index` toward the size of the log. Each sample holds an entry's
+ * index and the total bytes before that entry. The last sample at or below `index` thus gives
+ * j->bytes_base, the number of bytes that no longer count. */
 static void compact_samples(struct journal *j, uint64_t index)
 {
     size_t drop = 0;
@@ -101,8 +108,8 @@ static void compact_samples(struct journal *j, uint64_t index)
         j->bytes_base = j->samples[drop].bytes;
         drop++;
     }
-    /* The log now starts at `index`, so keep the last size sample that was taken at or before
-     * it. */
+    /* `drop` is the number of samples at or below `index`. Remove all of them but the last, which
+     * marks the new start of the log. */
     if (drop > 1) {
         drop--;
         j->samples_count -= drop;
@@ -133,6 +140,7 @@ static void complete_ops(struct op *op, int status)
     }
 }
 
+/* Empties the queue of waiting operations, and calls their callbacks with the error `status`. */
 void journal_fail_queued(struct journal *j, int status)
 {
     struct op *op = j->waiting.first;
@@ -174,6 +182,7 @@ static int write_op(struct journal *j, const struct op *op, struct error *e)
     return 0;
 }
 
+/* Adds the records of all operations in the current batch to the log writer. */
 static int write_ops(struct journal *j, struct error *e)
 {
     int rc = 0;
@@ -215,8 +224,8 @@ static void direct_run(struct env_job *job)
     w->status = rc != 0 ? rc : ops->file_sync(w->file, &w->error);
 }
 
-/* Finishes a write job on the event loop: starts the next batch and runs the callbacks of this
- * one. */
+/* Finishes a write job on the event loop, and runs the callbacks of its batch. On success, it first
+ * starts the next batch. If the journal has failed, the queued operations fail too. */
 static void write_done(struct env_job *job)
 {
     struct journal *j = job->arg;
@@ -224,6 +233,7 @@ static void write_done(struct env_job *job)
     struct op *done = j->running;
     j->running = NULL;
     j->write.running = false;
+    /* j->write_ns is the time at which the write started. */
     uint64_t us = (j->env->ops->mono_ns(j->env) - j->write_ns) / 1000;
     /* Update the moving average, in which the new duration has a weight of 1/16. */
     j->write_us = j->write_us == 0 ? us : (15 * j->write_us + us) / 16;
@@ -232,8 +242,9 @@ static void write_done(struct env_job *job)
     if (status != 0) {
         journal_fail(j, &j->write.error);
     }
-    /* If this write or another job has failed, journal_pump() fails the rest of the queue. */
     if (j->failed != 0) {
+        /* The journal has failed, in this write or in another job. Report the result of this batch
+         * first, and then let journal_pump() fail the queued operations. */
         complete_ops(done, status);
         journal_pump(j);
     } else {
@@ -264,14 +275,14 @@ static void direct_done(struct env_job *job)
 }
 
 /* Returns the maximum size of the next batch: the free space of the current log segment or of the
- * preallocated next one, whichever is larger. A batch can thus span these two segments, but never
- * needs a third. */
+ * preallocated next one, whichever is larger. A batch of that size fits completely into at least
+ * one of the two segments, so it switches segments at most once. */
 static uint64_t batch_limit(const struct journal *j)
 {
     const struct log_writer *w = &j->log;
     uint64_t current_space = log_space_left(w->capacity, w->offset);
-    uint64_t spare = w->spare != NULL ? log_space_left(w->spare_capacity, 0) : 0;
-    return current_space > spare ? current_space : spare;
+    uint64_t spare_space = w->spare != NULL ? log_space_left(w->spare_capacity, 0) : 0;
+    return current_space > spare_space ? current_space : spare_space;
 }
 
 /* Moves the queued vote operations to j->running, keeping their order. The votes thus overtake the
@@ -303,9 +314,12 @@ static bool dequeue_batch(struct journal *j, bool *direct)
         j->running = j->waiting.first;
         QUEUE_POP(&j->waiting, next);
         j->running->next = NULL;
-        j->spare_wanted = *direct = false;
+        *direct = false;
+        j->spare_wanted = false;
         return true;
     }
+    /* Take operations while they fit into the available space. After the first one, also stop at
+     * BATCH_WRITE_MAX bytes and before an OP_NEW_SEGMENT. */
     for (struct op *op; (op = j->waiting.first) != NULL && bytes + op->bytes <= limit;) {
         if (batch.first != NULL &&
             (bytes + op->bytes > BATCH_WRITE_MAX || op->kind == OP_NEW_SEGMENT)) {
@@ -318,8 +332,9 @@ static bool dequeue_batch(struct journal *j, bool *direct)
     }
     *direct = !has_vote && log_is_direct(&j->log, bytes);
     if (batch.first == NULL) {
-        /* Not even the first operation fits. Request a segment with space for it, a header and the
-         * final record. Until then, only votes can be written. */
+        /* Not even the first operation fits. Request a segment that is large enough for this
+         * operation, the segment header and the empty record that ends every segment. Until that
+         * segment exists, only votes can be written. */
         journal_request_spare(j, j->waiting.first->bytes + SEGMENT_HEADER_BYTES + record_bytes(0));
         *direct = false;
         return dequeue_votes(j);
@@ -329,7 +344,8 @@ static bool dequeue_batch(struct journal *j, bool *direct)
 }
 
 /* Encodes the batch on the event loop and returns the job for its direct write. If encoding fails,
- * the returned job only reports the error. */
+ * the returned job only reports the error. The write is marked as urgent because requests are
+ * waiting for it. */
 static struct env_job direct_job(struct journal *j)
 {
     struct error *e = &j->write.error;
@@ -351,7 +367,7 @@ static struct env_job direct_job(struct journal *j)
 static void start_write(struct journal *j, bool direct)
 {
     j->write.running = true;
-    j->write_ns = j->env->ops->mono_ns(j->env);
+    j->write_ns = j->env->ops->mono_ns(j->env); /* The start time of this write. */
     j->write.job =
         direct ? direct_job(j)
                : (struct env_job){ .run = write_run, .done = write_done, .arg = j, .urgent = true };
@@ -381,7 +397,8 @@ void journal_pump(struct journal *j)
         journal_request_spare(j, 0);
     }
     struct op *first = j->waiting.first;
-    /* A request for a new segment fails if there is no spare yet. Its caller tries again. */
+    /* OP_NEW_SEGMENT fails with ERR_BUSY if the file for the next segment does not exist yet. The
+     * caller of journal_new_segment() can try again later. */
     if (first != NULL && first->kind == OP_NEW_SEGMENT && j->log.spare == NULL) {
         QUEUE_POP(&j->waiting, next);
         first->next = NULL;
@@ -408,6 +425,8 @@ static struct op *add_op(struct journal *j, enum op_kind kind, size_t entries, j
     return op;
 }
 
+/* Queues a write of `n` log entries, the first of which has the log index `index`. The array is
+ * copied, but the data that the entries point to must stay valid until `cb` is called. */
 void journal_append(struct journal *j, uint64_t index, const struct journal_entry *entries,
                     size_t n, journal_cb cb, void *arg)
 {
@@ -426,6 +445,7 @@ void journal_append(struct journal *j, uint64_t index, const struct journal_entr
     j->next_index += n;
 }
 
+/* Queues a record that removes the log entries from `index` on, if there are any. */
 void journal_truncate(struct journal *j, uint64_t index)
 {
     ASSERT(index > 0);
@@ -434,7 +454,7 @@ void journal_truncate(struct journal *j, uint64_t index)
     }
     struct op *op = add_op(j, OP_TRUNCATE, /*entries=*/0, /*cb=*/NULL, /*arg=*/NULL);
     op->index = index;
-    op->bytes = record_bytes(0);
+    op->bytes = record_bytes(0); /* The record has no payload. */
     truncate_samples(j, index);
     j->next_index = index;
 }
@@ -444,7 +464,7 @@ void journal_restart(struct journal *j, uint64_t index, journal_cb cb, void *arg
 {
     struct op *op = add_op(j, OP_RESTART, /*entries=*/0, cb, arg);
     op->index = index;
-    op->bytes = record_bytes(0);
+    op->bytes = record_bytes(0); /* The record has no payload. */
     /* Nothing that was written so far counts toward the size of the log any more. */
     j->samples_count = 0;
     j->bytes_base = j->bytes_total;
@@ -456,7 +476,7 @@ void journal_restart(struct journal *j, uint64_t index, journal_cb cb, void *arg
 void journal_new_segment(struct journal *j, journal_cb cb, void *arg)
 {
     j->spare_wanted = true;
-    (void)add_op(j, OP_NEW_SEGMENT, 0, cb, arg);
+    (void)add_op(j, OP_NEW_SEGMENT, /*entries=*/0, cb, arg);
 }
 
 /* Marks the entries below `index` as no longer needed, and deletes the segments that contain only
@@ -474,7 +494,7 @@ void journal_compact(struct journal *j, uint64_t index)
 }
 
 /* Asserts that the term does not decrease and that the vote does not change within a term.
- * Repeating the same vote is allowed. */
+ * Repeating the same vote is allowed. A vote of 0 means that the node has not voted yet. */
 static void check_vote(const struct journal *j, uint64_t term, uint64_t vote)
 {
     ASSERT(term > j->term || (term == j->term && (j->vote == 0 || j->vote == vote)));
@@ -484,7 +504,7 @@ static void check_vote(const struct journal *j, uint64_t term, uint64_t vote)
 void journal_set_vote(struct journal *j, uint64_t term, uint64_t vote, journal_cb cb, void *arg)
 {
     check_vote(j, term, vote);
-    struct op *op = add_op(j, OP_VOTE, 0, cb, arg);
+    struct op *op = add_op(j, OP_VOTE, /*entries=*/0, cb, arg);
     op->term = j->term = term;
     op->vote = j->vote = vote;
 }
@@ -502,6 +522,7 @@ int journal_set_vote_now(struct journal *j, uint64_t term, uint64_t vote, struct
     return rc;
 }
 
+/* Writes the node's identity to disk synchronously, and on success updates the copy in memory. */
 int journal_set_identity(struct journal *j, const struct journal_identity *id, struct error *e)
 {
     int rc = identity_write(j->env, j->dir, id, e);
@@ -513,8 +534,8 @@ int journal_set_identity(struct journal *j, const struct journal_identity *id, s
 
 /* ---- Starting and closing ---- */
 
-/* Starts writing the queued operations at the end of the event loop iteration, and continues a
- * pending close. */
+/* Runs at the end of an event loop iteration. It starts writing the queued operations. If the
+ * journal is being closed, it also performs the next step of closing. */
 static void on_deferred_pump(void *arg)
 {
     struct journal *j = arg;
@@ -533,7 +554,7 @@ int journal_start(struct journal *j, struct error *e)
     if (rc != 0) {
         return rc;
     }
-    j->spare_ready = j->log.spare != NULL;
+    j->spare_ready = j->log.spare != NULL; /* Whether the next segment already exists. */
     j->free_bytes = free_bytes;
     j->low_space = journal_space_is_low(j, free_bytes);
     j->timer = j->env->ops->timer_new(j->env, journal_on_timer, j);
@@ -541,6 +562,7 @@ int journal_start(struct journal *j, struct error *e)
     return 0;
 }
 
+/* Closes the journal's files and frees all of its memory. */
 void journal_destroy(struct journal *j)
 {
     log_close(&j->log);
@@ -575,8 +597,8 @@ void journal_continue_close(struct journal *j)
         return;
     }
     if (j->spare_postponed && !j->write.running) {
-        /* The queued operations need a new log segment, and the last attempt to create it has
-         * failed. */
+        /* The last attempt to create the next log segment has failed, and a closing journal does
+         * not try again. Any operations that are still queued need that segment, so they fail. */
         journal_fail_queued(j, j->spare_error);
     }
     if (!is_idle(j)) {
@@ -612,8 +634,9 @@ void journal_close(struct journal *j, void (*cb)(void *arg), void *arg)
     j->spare_postponed = false; /* Allow one last attempt to create the next segment. */
     j->close_cb = cb;
     j->close_arg = arg;
-    /* Defer the close, because the caller may be inside one of the journal's callbacks. This reuses
-     * j->pump, the deferred call that normally starts writes. */
+    /* Close later, from the event loop, because the caller may be inside one of the journal's
+     * callbacks. j->pump is the deferred call that starts writes. Cancel it, and schedule it again
+     * with a callback that also closes the journal. */
     j->env->ops->undefer(j->env, &j->pump);
     j->pump.cb = on_deferred_close;
     pump_later(j);

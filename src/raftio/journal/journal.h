@@ -11,16 +11,17 @@
  *                         been synced. Only data after it can be dropped as a torn write.
  *   log-XXXXXXXXXXXXXXXX  Log segments, numbered from 1. They are preallocated with zeros and
  *                         are append-only (a truncation is also a record).
- *   snapshot-INDEX-TERM   Complete snapshots (written as .part, synced, then renamed).
+ *   snapshot-INDEX-TERM   Complete snapshots. Each is written to a temporary .part file, which is
+ *                         synced and then renamed.
  *
  * All asynchronous operations go through one ordered queue. One job at a time writes everything
- * that is queued with a single fsync (group commit). Callbacks run on the event loop, never from
- * inside the call.
+ * that is queued with a single fsync (group commit). A callback always runs later,
+ * from the event loop, and never inside the function that queued its operation.
  *
  * A failed write or fsync is never retried. The fatal callback is called once, all current and
  * later operations fail with the error, and the process must exit. A full disk is not fatal:
  * appends that need a new segment wait for free space, while votes are still written.
- * journal_has_space() returns false long before that happens.
+ * journal_has_space() returns false long before appends have to wait.
  *
  * Invariants
  *   1 A callback with status 0 means that the data is durable.
@@ -77,7 +78,8 @@ struct journal_recovery {
 
 struct journal_options {
     uint64_t segment_bytes; /* Size of a log segment, or 0 for 64 MiB. */
-    /* Disk space to keep free for Raft barrier and membership entries, or 0 for 16 MiB. */
+    /* Disk space to keep free for the log entries that Raft itself needs: the empty entry of a new
+     * leader (a barrier) and membership changes. 0 selects the default of 16 MiB. */
     uint64_t reserve_bytes;
     void (*fatal)(void *arg, const struct error *e);
     void *arg;
@@ -111,17 +113,19 @@ void journal_append(struct journal *j, uint64_t index, const struct journal_entr
 void journal_truncate(struct journal *j, uint64_t index);
 /* Deletes the segments that contain only entries below `index`. Call it after a snapshot. */
 void journal_compact(struct journal *j, uint64_t index);
-/* Discards the whole log, which then continues at index + 1. Call it after installing a snapshot
- * from the leader. */
+/* Discards the whole log. The next entry will have the index `index` + 1. Call this after
+ * installing a snapshot from the leader, with the index of the last entry that the snapshot
+ * covers. */
 void journal_restart(struct journal *j, uint64_t index, journal_cb cb, void *arg);
 /* Starts a new segment after all queued operations, so that the entries so far can be deleted
  * without waiting for their segment to fill. Appends are never delayed by the switch. If the next
  * segment's file does not exist yet, the call starts creating it, and cb gets ERR_BUSY. The caller
  * can try again once cb has run. */
 void journal_new_segment(struct journal *j, journal_cb cb, void *arg);
-/* Durably deletes the segments before the one that journal_new_segment() last started, and the
- * snapshots below `snapshot_index`. A snapshot must cover all entries of those segments. cb gets 0
- * only if all of those files are gone. Only one purge may run at a time. */
+/* Durably deletes old files: all segments that precede the one started by the last
+ * journal_new_segment(), and all snapshots whose index is less than `snapshot_index`. A snapshot
+ * must cover all entries of the deleted segments. cb gets the status 0 only if every such file is
+ * gone. Only one purge may run at a time. */
 void journal_purge(struct journal *j, uint64_t snapshot_index, journal_cb cb, void *arg);
 
 /* Returns false if the disk is nearly full, in which case requests that grow the state must be
@@ -161,9 +165,10 @@ void journal_keep_snapshots(struct journal *j, const struct snapshot_id *ids, si
 /* Deletes the partial file and frees w. */
 void journal_snapshot_abandon(struct journal_snapshot_writer *w);
 
-/* Reads a snapshot file, to restore it or send it to a peer. These calls block, so run them in a
- * job. Opening verifies the header and the length, stores the metadata in `meta` and sets *bytes to
- * the payload's length. Each block is verified before any of its bytes are returned. */
+/* A reader for a snapshot file, used to restore the snapshot or send it to a peer. Its functions
+ * block, so call them on a worker thread. journal_snapshot_open() verifies the file's header and
+ * length, stores the metadata in `meta` and sets *bytes to the payload's length. The reader
+ * verifies each block before it returns any of the block's bytes. */
 struct journal_snapshot_reader;
 int journal_snapshot_open(struct journal *j, uint64_t index, uint64_t term,
                           struct journal_snapshot_reader **out, struct buf *meta, uint64_t *bytes,
@@ -175,9 +180,9 @@ void journal_snapshot_close(struct journal_snapshot_reader *r);
 /* Callback that provides the next part of a snapshot's payload. It sets *len to 0 at the end. */
 typedef int (*journal_import_next)(void *arg, const uint8_t **data, size_t *len, struct error *e);
 
-/* Writes a complete snapshot file durably, to restore a backup. This call blocks, and must come
- * directly after journal_open(). When the node next starts, its log continues after the
- * snapshot. */
+/* Writes and syncs a complete snapshot file, in order to restore a backup. This function blocks.
+ * Call it after journal_open() and before any other operation on the journal. When the node next
+ * starts, its log continues with the entry that follows `index`. */
 int journal_import_snapshot(struct journal *j, uint64_t index, uint64_t term, struct span meta,
                             journal_import_next next, void *arg, struct error *e);
 

@@ -6,15 +6,15 @@
  * holds the next log index. Sealing costs one extra fsync per segment, but it gives recovery a
  * simple rule: if a segment is not empty, the previous segment must be complete.
  *
- * Every record stores the start of its range in `durable`. Everything before that position had been
- * synced when the record was written. Recovery uses this to tell corruption from a torn write
- * (journal_replay.c), at no extra cost.
+ * The field `durable` of every record holds the log position at which the record's write began.
+ * Everything before that position had already been synced, so damage there cannot be a torn write.
+ * Recovery reports such damage as corruption (journal_replay.c).
  *
- * Only whole blocks are written, so the block in which the log ends is written again with the same
- * leading bytes. Those bytes are kept in memory. Writing a partial block would make the kernel read
- * the rest from disk, since it caches no pages of these files, and a single bad read would then
- * become permanent. We assume that a rewritten sector holds either its old or its new content after
- * a power loss. The existing records are the same in both.
+ * Only whole blocks are written. The writer keeps the log's last, partly filled block in memory,
+ * and writes that block again with the new records added. The kernel does not cache these files, so
+ * for a partial write it would read the rest of the block from disk and write it back. A single bad
+ * read would then damage the log permanently. We assume that a rewritten sector holds either its
+ * old or its new content after a power loss. The existing records are the same in both.
  *
  * Invariants
  *   1 Only zeros follow the last record, and acknowledged bytes never change.
@@ -31,6 +31,7 @@
 /* The write buffer is freed after a batch that has grown it beyond this size. */
 #define RANGE_KEEP_BYTES ((size_t)4 * 1024 * 1024)
 
+/* Returns "dir/name", which the caller frees, or NULL if memory runs out. */
 char *journal_path(const char *dir, const char *name)
 {
     size_t len = strlen(dir) + strlen(name) + 2; /* Includes the slash and the NUL. */
@@ -49,6 +50,8 @@ char *journal_segment_path(const char *dir, uint64_t number)
     return journal_path(dir, name);
 }
 
+/* Creates the file for log segment `number`, preallocates `bytes` bytes, and syncs the file and its
+ * directory. On success, *out is the open file. */
 int segment_create(struct env *env, const char *dir, uint64_t number, uint64_t bytes,
                    struct env_file **out, struct error *e)
 {
@@ -81,8 +84,9 @@ done:
     return rc;
 }
 
-/* Returns how many bytes of records fit into a log segment of size `capacity` after `offset`. It
- * leaves space for the header, if that is not written yet, and for the final (seal) record. */
+/* Returns how many bytes of records fit into a log segment of size `capacity` after `offset`. If
+ * `offset` is 0, space is reserved for the segment header. Space is always reserved for the seal
+ * record, which ends the segment and has no payload. */
 uint64_t log_space_left(uint64_t capacity, uint64_t offset)
 {
     uint64_t used = (offset == 0 ? SEGMENT_HEADER_BYTES : offset) + record_bytes(0);
@@ -127,11 +131,12 @@ static uint64_t range_end(const struct log_writer *w)
     return w->offset > w->capacity ? w->offset : w->capacity;
 }
 
-/* Allocates the log writer's buffers. Only whole blocks are written, so it also copies the existing
- * bytes of the last, partial block from `segment`, the current segment's content. */
+/* Allocates the log writer's buffers. `segment` is the content of the current segment file. If the
+ * log ends in the middle of a block, the used part of that block is copied into the write buffer,
+ * because the next write must rewrite the whole block. */
 int log_open_range(struct log_writer *w, const uint8_t *segment, struct error *e)
 {
-    /* The number of bytes that the last block already holds. */
+    /* The number of bytes in the last block that come before the end of the log. */
     size_t before = (size_t)(w->offset - round_down_to_block(w->offset));
     /* The two extra blocks leave space for the existing bytes, a segment header and padding. */
     w->direct = mem_alloc_aligned(ENV_BLOCK_BYTES, (size_t)round_up_to_block(LOG_DIRECT_BYTES) +
@@ -146,6 +151,8 @@ int log_open_range(struct log_writer *w, const uint8_t *segment, struct error *e
  * the current segment. */
 bool log_is_direct(const struct log_writer *w, uint64_t bytes)
 {
+    /* The last condition checks that the write still ends inside the file after a segment header
+     * has been added and the write has been padded to whole blocks. */
     return bytes > 0 && bytes <= LOG_DIRECT_BYTES &&
            bytes <= log_space_left(w->capacity, w->offset) &&
            round_up_to_block(w->offset + SEGMENT_HEADER_BYTES + bytes) <= w->capacity;
@@ -159,6 +166,8 @@ int log_prepare(struct log_writer *w, struct env_write *out, struct error *e)
         return no_memory(e);
     }
     size_t used = w->range.len, len = (size_t)(range_end(w) - range_begin(w));
+    /* The buffer holds at most one batch, a segment header and the earlier part of the first
+     * block. */
     ASSERT(used <= LOG_DIRECT_BYTES + SEGMENT_HEADER_BYTES + ENV_BLOCK_BYTES);
     memcpy(w->direct, w->range.data, used);
     memset(w->direct + used, 0, len - used);
@@ -215,14 +224,15 @@ int log_flush(struct log_writer *w, struct error *e)
 static void buffer_record(struct log_writer *w, const struct log_record *r)
 {
     struct log_record placed = *r;
-    /* Each record stores how far the log had been synced, which is where the buffer starts. */
+    /* Each record stores the position up to which the log has been synced. That position is
+     * w->range_at, the file offset of the first record that has not been written yet. */
     placed.durable = position_make(w->number, w->range_at);
     record_encode(&w->range, w->node_id, position_make(w->number, w->offset), &placed);
     w->offset += record_bytes(r->len);
 }
 
-/* Buffers the header of the current segment, which is still empty, and adds the segment to the
- * list. */
+/* Buffers the header of the current segment, which is still empty, and adds the segment to
+ * w->segments. */
 static int begin_segment(struct log_writer *w, struct error *e)
 {
     uint8_t header[SEGMENT_HEADER_BYTES];
@@ -260,7 +270,7 @@ static int switch_to_spare(struct log_writer *w, struct error *e)
  * buffer. */
 int log_new_segment(struct log_writer *w, struct error *e)
 {
-    /* At offset 0, the current segment is still empty and can be used itself. */
+    /* If nothing has been written to the current segment yet, there is no need to switch. */
     int rc = w->offset > 0 ? switch_to_spare(w, e) : 0;
     return rc != 0 ? rc : begin_segment(w, e);
 }
@@ -286,8 +296,9 @@ int log_put(struct log_writer *w, const struct log_record *r, struct error *e)
     case RECORD_TRUNCATE: w->next_index = r->index; break;
     case RECORD_RESTART:
         w->next_index = r->index + 1;
-        /* A restart record discards the whole log, so all earlier segments are obsolete. Setting
-         * this segment's first index to 0 lets journal_remove_old_segments() delete them. */
+        /* A restart record discards the whole log, so all earlier segments are obsolete.
+         * journal_remove_old_segments() deletes every segment that precedes one whose first index
+         * has been compacted. A first index of 0 always meets that condition. */
         w->segments[w->segments_count - 1].first_index = 0;
         break;
     default: break;

@@ -66,12 +66,14 @@ bool crypto_derive(const uint8_t key[KEY_BYTES], const char *label, const struct
     return ok;
 }
 
+/* Derives `key` from the cluster secret. All connection keys are later derived from this key.
+ * Returns false if libcrypto fails. */
 bool crypto_base_key(struct span secret, uint8_t key[KEY_BYTES])
 {
-    /* An HMAC with a fixed key is the extract step of HKDF (RFC 5869, section 2.2). It also works
-     * for an empty secret. */
-    static const uint8_t fixed[KEY_BYTES] = "usher transport 1";
-    return crypto_derive(fixed, "cluster secret", &secret, 1, key);
+    /* This is the extract step of HKDF (RFC 5869, section 2.2): the secret is the HMAC's message,
+     * and a public constant (the salt) is the HMAC's key. The secret may therefore be empty. */
+    static const uint8_t salt[KEY_BYTES] = "usher transport 1";
+    return crypto_derive(salt, "cluster secret", &secret, 1, key);
 }
 
 /* Compares two byte strings in constant time, and returns true if they are equal. */
@@ -85,6 +87,7 @@ void crypto_wipe(void *p, size_t len) { OPENSSL_cleanse(p, len); }
 
 /* ---- Key agreement (X25519, RFC 7748) ---- */
 
+/* Writes the X25519 public key for `private_key` to `out`. Returns false if libcrypto fails. */
 bool crypto_public_key(const uint8_t private_key[KEY_BYTES], uint8_t out[KEY_BYTES])
 {
     size_t len = KEY_BYTES;
@@ -94,6 +97,8 @@ bool crypto_public_key(const uint8_t private_key[KEY_BYTES], uint8_t out[KEY_BYT
     return ok;
 }
 
+/* Writes the X25519 shared secret of the two keys to `out`. Returns false if libcrypto fails or the
+ * peer's key is invalid. */
 bool crypto_shared_secret(const uint8_t private_key[KEY_BYTES],
                           const uint8_t peer_public_key[KEY_BYTES], uint8_t out[KEY_BYTES])
 {
@@ -113,6 +118,8 @@ bool crypto_shared_secret(const uint8_t private_key[KEY_BYTES],
 
 /* ---- Frames ---- */
 
+/* Creates the AES-256-GCM state for one direction of a connection, or returns NULL on failure.
+ * begin_frame() later sets the nonce and chooses between encrypting and decrypting. */
 struct frame_cipher *frame_cipher_new(const uint8_t key[KEY_BYTES], enum frame_cipher_mode mode)
 {
     struct frame_cipher *s = mem_zalloc(sizeof *s);
@@ -164,11 +171,13 @@ static bool cipher_update(struct frame_cipher *s, uint8_t *to, const uint8_t *te
     return len == 0 || EVP_CipherUpdate(s->ctx, to, &done, text, (int)len) == 1;
 }
 
-/* Writes the next outgoing frame's `text`, encrypted if the mode requires it, and its MAC to `out`.
- * The MAC also covers `head`. */
+/* Writes the next outgoing frame to `out`: the `len` bytes of `text`, followed by a MAC. The text
+ * is encrypted if the mode is CIPHER_ENCRYPT, and copied otherwise. The MAC covers both `head` and
+ * the text, but `head` is not written. Returns false if libcrypto fails. */
 bool frame_cipher_seal(struct frame_cipher *s, struct span head, const uint8_t *text, size_t len,
                        uint8_t *out)
 {
+    /* EVP_CipherFinal_ex() requires an output buffer, but writes nothing to it for GCM. */
     uint8_t unused_out[16];
     int unused_len;
     if (s->mode == CIPHER_AUTH_ONLY && out != text && len > 0) {
@@ -180,11 +189,14 @@ bool frame_cipher_seal(struct frame_cipher *s, struct span head, const uint8_t *
            EVP_CIPHER_CTX_ctrl(s->ctx, EVP_CTRL_AEAD_GET_TAG, MAC_BYTES, out + len) == 1;
 }
 
-/* Verifies the next incoming frame, which is `len` bytes at `sealed` followed by the MAC. Returns
- * its plaintext, or NULL if the MAC is wrong. */
+/* Verifies the next incoming frame, which is `len` bytes at `sealed` followed by a MAC. The MAC
+ * also covers `head`. If the frame is encrypted, it is decrypted into the buffer `plaintext`.
+ * Returns a pointer to the readable text, or NULL if the MAC is wrong or libcrypto fails. */
 const uint8_t *frame_cipher_open(struct frame_cipher *s, struct span head, const uint8_t *sealed,
                                  size_t len, uint8_t *plaintext)
 {
+    /* EVP_CipherFinal_ex() checks the MAC. It requires an output buffer, but writes nothing to
+     * it. */
     uint8_t unused_out[16], tag[MAC_BYTES];
     int unused_len;
     memcpy(tag, sealed + len, MAC_BYTES);
