@@ -3,8 +3,8 @@
 
 #include "sandbox/sandbox.h"
 
-/* Implements compile(text, name, env), which returns the chunk as a function whose globals are
- * `env`. */
+/* Implements compile(text, name, env), which compiles `text` and returns a function whose globals
+ * are the table `env`. It raises an error if the text does not compile. */
 static int chunks_compile(lua_State *L)
 {
     size_t len;
@@ -33,29 +33,31 @@ static int chunks_lock(lua_State *L)
 /* Implements globals(), which returns a shallow copy of the sandbox's globals. */
 static int chunks_globals(lua_State *L)
 {
+    enum { GLOBALS = 1, COPY = 2 }; /* Stack indices. */
     lua_settop(L, 0);
     lua_rawgeti(L, LUA_REGISTRYINDEX, sandbox_of(L)->globals);
     lua_newtable(L);
-    for (lua_pushnil(L); lua_next(L, 1) != 0;) {
+    for (lua_pushnil(L); lua_next(L, GLOBALS) != 0;) {
         /* copy[key] = value, keeping the key on the stack for lua_next(). */
         lua_pushvalue(L, -2);
         lua_insert(L, -2);
-        lua_rawset(L, 2);
+        lua_rawset(L, COPY);
     }
     return 1;
 }
 
-/* Calls the function in upvalue 1, which has up to three results: `ok`, a value and a flag. If `ok`
- * is true, returns the value. Otherwise raises the value as an error. If the flag is true, the
- * error is prefixed with the caller's file and line. */
+/* Calls the function in upvalue 1 with all arguments. That function returns `ok`, `value` and
+ * optionally `add_location`. If `ok` is true, this wrapper returns `value`. Otherwise it raises
+ * `value` as an error, prefixed with the caller's file and line if `add_location` is true. */
 static int call_and_raise(lua_State *L)
 {
     lua_pushvalue(L, lua_upvalueindex(1));
     lua_insert(L, 1);
     lua_call(L, lua_gettop(L) - 1, 3);
     bool ok = lua_toboolean(L, 1), add_location = lua_toboolean(L, 3);
-    lua_settop(L, 2);
+    lua_settop(L, 2); /* Leave `value` on top of the stack. */
     if (!ok && add_location) {
+        /* value = location .. value */
         luaL_where(L, 1);
         lua_insert(L, 2);
         lua_concat(L, 2);
@@ -63,8 +65,9 @@ static int call_and_raise(lua_State *L)
     return ok ? 1 : lua_error(L);
 }
 
-/* Implements raising(f). `f` is a function that returns a success flag and a value. The result is a
- * wrapper that returns the value on success, and otherwise raises it as an error. */
+/* Implements raising(f), which returns a wrapper around the function `f`. If `f` returns true and a
+ * value, the wrapper returns the value. If `f` returns false and a message, the wrapper raises the
+ * message as an error. See call_and_raise(). */
 static int chunks_raising(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TFUNCTION);

@@ -59,8 +59,8 @@ static int compare_keys(lua_State *L, int a, int b)
     }
 }
 
-/* Counts the keys of the table at index `t`. Returns true if every key is an integer from 1 to the
- * table's length. */
+/* Returns true if every key of the table at stack index `t` is an integer from 1 to the table's
+ * length. In either case, sets *count to the number of keys. */
 static bool is_list(lua_State *L, int t, lua_Integer *count)
 {
     lua_Integer length = (lua_Integer)lua_rawlen(L, t), n = 0;
@@ -105,8 +105,9 @@ static unsigned bit_width(uint64_t n)
     return bits;
 }
 
-/* The iterator for lists: given (t, i), it returns the next index and its value. It skips holes up
- * to the length that the list had at the start of the loop (upvalue 1). */
+/* The iterator of pairs() for lists. Given (t, i), it returns the next index after `i` whose value
+ * is not nil, and that value. It stops at the length that the list had when the loop started, which
+ * is upvalue 1. */
 static int list_step(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TTABLE);
@@ -125,7 +126,8 @@ static int list_step(lua_State *L)
 }
 
 /* The iterator of pairs() for tables that are not lists. Its upvalues are the table's sorted keys
- * and the current position among them. */
+ * and the current position among them. It returns the next key and its value, or nil after the last
+ * key. */
 static int keys_step(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TTABLE);
@@ -159,8 +161,10 @@ int sandbox_pairs(lua_State *L)
     lua_settop(L, 1);
     lua_Integer n;
     bool list = is_list(L, 1, &n);
+    /* Scanning the keys costs one instruction per 8 keys. */
     sandbox_charge(L, (uint64_t)n / 8);
     if (list) {
+        /* Return the iterator, the table and the initial index 0. */
         lua_pushinteger(L, (lua_Integer)lua_rawlen(L, 1));
         lua_pushcclosure(L, list_step, 1);
         lua_pushvalue(L, 1);
@@ -168,6 +172,7 @@ int sandbox_pairs(lua_State *L)
         return 3;
     }
     sandbox_charge(L, (uint64_t)n * bit_width((uint64_t)n)); /* Sorting costs n log n. */
+    /* Return the iterator, the table and nil. The iterator holds the sorted keys and a position. */
     push_keys(L, 1, n);
     lua_pushinteger(L, 0);
     lua_pushcclosure(L, keys_step, 2);
@@ -180,38 +185,39 @@ int sandbox_pairs(lua_State *L)
  * functions and userdata cannot be compared, so such keys come last, in the table's own order. */
 int sandbox_next(lua_State *L)
 {
-    luaL_checktype(L, 1, LUA_TTABLE);
+    /* Stack indices. BEST is the smallest key after KEY that has been found so far, and CURRENT is
+     * the key that the loop is examining. */
+    enum { TABLE = 1, KEY = 2, BEST = 3, CURRENT = 4 };
+    luaL_checktype(L, TABLE, LUA_TTABLE);
     lua_settop(L, 2);
-    bool key_is_object = !lua_isnil(L, 2) && rank_type(lua_type(L, 2)) == RANK_OBJECT;
-    /* Whether the loop has passed `key`. It is needed only if `key` is a table, function or
-     * userdata, which have no sort order. */
-    bool seen = false;
-    /* Stack index 3 holds the smallest key after `key` that has been found so far. Index 4 is the
-     * loop's current key. */
-    lua_pushnil(L);
+    bool key_is_object = !lua_isnil(L, KEY) && rank_type(lua_type(L, KEY)) == RANK_OBJECT;
+    /* Whether lua_next() has already returned `key`. If `key` is a table, function or userdata, it
+     * has no sort order, so its successor is the next such key that lua_next() returns. */
+    bool key_seen = false;
+    lua_pushnil(L); /* BEST starts as nil. */
     uint64_t keys_scanned = 0;
     lua_pushnil(L);
-    while (lua_next(L, 1)) {
+    while (lua_next(L, TABLE)) {
         lua_pop(L, 1);
         keys_scanned++;
-        bool is_object = rank_type(lua_type(L, 4)) == RANK_OBJECT;
+        bool is_object = rank_type(lua_type(L, CURRENT)) == RANK_OBJECT;
         bool follows_key;
         if (key_is_object) {
-            follows_key = is_object && seen;
-            seen = seen || lua_rawequal(L, 4, 2);
+            follows_key = is_object && key_seen;
+            key_seen = key_seen || lua_rawequal(L, CURRENT, KEY);
         } else {
-            follows_key = lua_isnil(L, 2) || compare_keys(L, 4, 2) > 0;
+            follows_key = lua_isnil(L, KEY) || compare_keys(L, CURRENT, KEY) > 0;
         }
-        if (follows_key && (lua_isnil(L, 3) || compare_keys(L, 4, 3) < 0)) {
-            lua_copy(L, 4, 3);
+        if (follows_key && (lua_isnil(L, BEST) || compare_keys(L, CURRENT, BEST) < 0)) {
+            lua_copy(L, CURRENT, BEST);
         }
     }
-    /* Count the estimated work toward the script's instruction budget. */
+    /* Charge the script's budget one instruction per 4 keys. */
     sandbox_charge(L, keys_scanned / 4);
-    if (lua_isnil(L, 3)) {
+    if (lua_isnil(L, BEST)) {
         return 1;
     }
-    lua_pushvalue(L, 3);
-    lua_rawget(L, 1);
+    lua_pushvalue(L, BEST);
+    lua_rawget(L, TABLE);
     return 2;
 }

@@ -25,10 +25,13 @@ static int s_rep(lua_State *L)
         lua_pushliteral(L, "");
         return 1;
     }
+    /* The result may be at most half as large as the largest allowed memory block. Dividing the
+     * limit, instead of multiplying by n, avoids an overflow. */
     if ((lua_Unsigned)n > SANDBOX_BLOCK_BYTES_MAX / 2 / (len + sep_len)) {
         return luaL_error(L, "resulting string too large");
     }
     size_t total = (size_t)n * len + (size_t)(n - 1) * sep_len;
+    /* Charge one instruction per 8 repetitions, plus one per 64 bytes of the result. */
     sandbox_charge(L, (uint64_t)n / 8 + total / 64);
     luaL_Buffer b;
     char *p = luaL_buffinitsize(L, &b, total);
@@ -61,7 +64,7 @@ static size_t start_of(lua_Integer at, size_t len)
 static int find_plain(lua_State *L, const char *s, size_t len, size_t at, const char *p,
                       size_t plen)
 {
-    /* Count the estimated work toward the script's instruction budget. */
+    /* Charge the script's budget one instruction per 64 bytes to be searched. */
     sandbox_charge(L, (len - at) / 64);
     const char *hit = plen == 0 ? s + at : memmem(s + at, len - at, p, plen);
     if (hit == NULL) {
@@ -74,7 +77,7 @@ static int find_plain(lua_State *L, const char *s, size_t len, size_t at, const 
 }
 
 /* Returns true if `p` has a character that is special in Lua patterns, so that a plain search is
- * not enough. */
+ * not enough. A NUL byte also counts as special. */
 static bool has_specials(const char *p, size_t len)
 {
     for (size_t i = 0; i < len; i++) {
@@ -156,14 +159,16 @@ static int s_gmatch(lua_State *L)
     size_t at = start_of(luaL_optinteger(L, 3, 1), len);
     lua_settop(L, 2);
     /* The iterator's upvalues are the string, the pattern, the offset at which to start, and the
-     * end of the last match (-1 for none). */
+     * end of the last match (-1 for none). An offset past the end is clamped to len + 1, where the
+     * iterator finds nothing. */
     lua_pushinteger(L, at > len ? (lua_Integer)len + 1 : (lua_Integer)at);
     lua_pushinteger(L, -1);
     lua_pushcclosure(L, gmatch_step, 4);
     return 1;
 }
 
-/* Appends gsub's replacement string to `b`, expanding %0 to %9. */
+/* Appends the replacement string (argument 3 of gsub) to `b` for the match from `s` to `e`. %0
+ * expands to the whole match, %1 to %9 to the captures, and %% to a percent sign. */
 static void add_template(struct pattern *m, luaL_Buffer *b, const char *s, const char *e)
 {
     size_t len;
@@ -180,6 +185,8 @@ static void add_template(struct pattern *m, luaL_Buffer *b, const char *s, const
             luaL_addlstring(b, s, (size_t)(e - s));
         } else if (i < len && t[i] >= '1' && t[i] <= '9') {
             pattern_push(m, t[i] - '1', s, e);
+            /* Replace the capture with its string form, because a position capture is an
+             * integer. */
             (void)luaL_tolstring(m->L, -1, NULL);
             lua_remove(m->L, -2);
             luaL_addvalue(b);
@@ -256,9 +263,10 @@ static int s_gsub(lua_State *L)
     return 2;
 }
 
-/* Validates one format specifier, advances *p past it, and returns its conversion letter. The width
- * and the precision may have at most two digits each. */
-static char conversion(lua_State *L, const char **p)
+/* Validates one format specifier and returns its conversion letter. *p must point just after the
+ * '%', and is advanced past the specifier. The width and the precision may have at most two digits
+ * each. An invalid specifier raises an error. */
+static char read_specifier(lua_State *L, const char **p)
 {
     const char *s = *p;
     s += strspn(s, "-+ #0");
@@ -292,10 +300,11 @@ static void add_digits(luaL_Buffer *out, lua_Unsigned value, bool is_hex, size_t
     luaL_addlstring(out, text + at, sizeof text - at);
 }
 
-/* Formats the common cases without Lua's own format, which calls snprintf() for every number. These
- * cases are %s with a string, and %d or %x with an integer that is not negative and an optional
- * width such as 016. Pushes the result and returns true, or returns false for any other case, and
- * may then leave values on the stack. `p` to `end` is the format. */
+/* Implements the common cases of string.format, for the format string from `p` to `end`. It is
+ * faster than Lua's own version, which calls snprintf() for every number. It supports %s with a
+ * string, and %d or %x with a non-negative integer and optional zero padding, as in %016x. On
+ * success, it pushes the result and returns true. For anything else it returns false, and may leave
+ * extra values on the stack. */
 static bool format_simple(lua_State *L, const char *p, const char *end)
 {
     int top = lua_gettop(L), arg = 1;
@@ -306,6 +315,7 @@ static bool format_simple(lua_State *L, const char *p, const char *end)
         p = percent + 1;
         size_t width = 0;
         if (*p == '0') {
+            /* Read at most two digits of width after the "%0". */
             for (p++; *p >= '0' && *p <= '9' && p - percent < 4; p++) {
                 width = width * 10 + (size_t)(*p - '0');
             }
@@ -329,8 +339,9 @@ static bool format_simple(lua_State *L, const char *p, const char *end)
     return true;
 }
 
-/* Implements string.format. It validates the specifiers and converts %s arguments to strings, then
- * calls Lua's own format (upvalue 1). */
+/* Implements string.format. It tries format_simple() first. If that cannot handle the format, it
+ * validates the specifiers, converts %s arguments to strings, and calls Lua's own string.format
+ * (upvalue 1). */
 static int s_format(lua_State *L)
 {
     size_t len;
@@ -344,7 +355,7 @@ static int s_format(lua_State *L)
         if (*p++ != '%') {
             continue;
         }
-        char letter = conversion(L, &p);
+        char letter = read_specifier(L, &p);
         if (letter == '%') {
             continue;
         }
@@ -367,21 +378,24 @@ static int s_format(lua_State *L)
  * replaced by versions with limits, and the rest are Lua's own. */
 void sandbox_string_lib(lua_State *L)
 {
-    static const char *const stock[] = { "byte",    "char", "len",   "lower",
-                                         "reverse", "sub",  "upper", NULL };
-    static const luaL_Reg own[] = {
+    static const char *const unchanged[] = { "byte",    "char", "len",   "lower",
+                                             "reverse", "sub",  "upper", NULL };
+    static const luaL_Reg replacements[] = {
         { "rep", s_rep },       { "find", s_find }, { "match", s_match },
         { "gmatch", s_gmatch }, { "gsub", s_gsub }, { NULL, NULL },
     };
     lua_newtable(L);
     luaL_requiref(L, LUA_STRLIBNAME, luaopen_string, 0);
-    for (const char *const *name = stock; *name != NULL; name++) {
+    /* The stack now holds the new library, with Lua's own library above it. Copy the functions that
+     * are used unchanged. */
+    for (const char *const *name = unchanged; *name != NULL; name++) {
         lua_getfield(L, -1, *name);
         lua_setfield(L, -3, *name);
     }
+    /* s_format() gets Lua's own format function as its upvalue. */
     lua_getfield(L, -1, "format");
     lua_pushcclosure(L, s_format, 1);
     lua_setfield(L, -3, "format");
     lua_pop(L, 1);
-    luaL_setfuncs(L, own, 0);
+    luaL_setfuncs(L, replacements, 0);
 }

@@ -38,6 +38,7 @@ static int t_insert(lua_State *L)
     if (top == 3) { /* insert(list, position, value) */
         at = luaL_checkinteger(L, 2);
         luaL_argcheck(L, at >= 1 && at <= n + 1, 2, "position out of bounds");
+        /* Charge one instruction per 4 elements that move up. */
         sandbox_charge(L, (uint64_t)(n - at + 1) / 4);
         for (lua_Integer i = n; i >= at; i--) {
             lua_rawgeti(L, 1, i);
@@ -59,6 +60,7 @@ static int t_remove(lua_State *L)
         luaL_argcheck(L, (n == 0 && at == 0) || (at >= 1 && at <= n + 1), 2,
                       "position out of bounds");
     }
+    /* Charge one instruction per 4 elements that move down. */
     sandbox_charge(L, at < n ? (uint64_t)(n - at) / 4 : 0);
     lua_rawgeti(L, 1, at); /* The result. */
     for (lua_Integer i = at; i < n; i++) {
@@ -93,20 +95,21 @@ static int t_concat(lua_State *L)
         if (i < last) {
             luaL_addlstring(&b, sep, sep_len);
         } else {
-            break; /* Incrementing i could overflow. */
+            break; /* Stop before i++, which would overflow if `last` is the largest integer. */
         }
     }
     luaL_pushresult(&b);
     return 1;
 }
 
-/* Returns the number of elements from `first` to `last`, and raises an error if it exceeds
- * `max`. */
+/* Returns the number of elements from `first` to `last`, and raises an error if it exceeds `max`.
+ * `what` is the verb for the error message, such as "unpack". */
 static uint64_t count_range(lua_State *L, lua_Integer first, lua_Integer last, uint64_t max,
                             const char *what)
 {
     uint64_t n = first > last ? 0 : (uint64_t)last - (uint64_t)first + 1;
-    if (first <= last && (n == 0 || n > max)) { /* Here, 0 means that n overflowed. */
+    /* If first <= last, n can be 0 only because the addition overflowed. */
+    if (first <= last && (n == 0 || n > max)) {
         luaL_error(L, "too many elements to %s (the limit is %d)", what, (int)max);
     }
     return n;
@@ -118,7 +121,7 @@ static int t_unpack(lua_State *L)
     lua_Integer n = list_length(L, 1);
     lua_Integer first = luaL_optinteger(L, 2, 1), last = luaL_optinteger(L, 3, n);
     uint64_t count = count_range(L, first, last, SANDBOX_UNPACK_MAX, "unpack");
-    /* Count the estimated work toward the script's instruction budget. */
+    /* Charge the script's budget one instruction per 8 elements. */
     sandbox_charge(L, count / 8);
     luaL_checkstack(L, (int)count, "too many elements to unpack");
     for (uint64_t i = 0; i < count; i++) {
@@ -141,7 +144,8 @@ static int t_pack(lua_State *L)
     return 1;
 }
 
-/* Implements table.move without metamethods, charging the budget for each element. */
+/* Implements table.move(source, first, last, to [, target]) without metamethods, charging the
+ * budget for each element. The target table defaults to the source. */
 static int t_move(lua_State *L)
 {
     lua_Integer first = luaL_checkinteger(L, 2), last = luaL_checkinteger(L, 3);
@@ -175,7 +179,9 @@ static void merge_halves(lua_State *L, int from, int to, lua_Integer low, lua_In
         if (a < mid && b < high) {
             lua_rawgeti(L, from, b);
             lua_rawgeti(L, from, a);
-            take_left = !less(L); /* Prefer the left element on ties, for stability. */
+            /* less() tests right < left, so on a tie the left element comes first and the sort is
+             * stable. */
+            take_left = !less(L);
             lua_pop(L, 2);
         }
         lua_rawgeti(L, from, take_left ? a++ : b++);
@@ -206,18 +212,20 @@ void sandbox_merge_sort(lua_State *L, lua_Integer n, sandbox_less less, bool cha
     lua_settop(L, from);
 }
 
-/* Compares the two values on top of the stack with the function at index 2, or with `<` if that is
- * nil. */
+/* Returns true if the value at stack index -2 is less than the value at -1. It calls the comparison
+ * function of table.sort, which is at stack index 2, or uses `<` if no function was given. */
 static bool value_less(lua_State *L)
 {
     if (lua_isnil(L, 2)) {
-        /* The budget hook does not run during a string comparison, so charge for it here. */
+        /* The budget hook does not run during a string comparison, so charge for it here. The cost
+         * is one instruction per 64 bytes. */
         if (lua_type(L, -1) == LUA_TSTRING) {
             sandbox_charge(L, lua_rawlen(L, -1) / 64);
         }
         return lua_compare(L, -2, -1, LUA_OPLT) != 0;
     }
-    /* Call the function with copies of the two values. */
+    /* Push the comparison function and copies of the two values. Each push shifts the relative
+     * indices by one, so both values are found at -3. */
     lua_pushvalue(L, 2);
     lua_pushvalue(L, -3);
     lua_pushvalue(L, -3);

@@ -14,22 +14,27 @@
 #include "sandbox/secret.h"
 
 #define RANDOM_BYTES_MAX 1024
-/* Signing with a larger RSA key would block the event loop for too long. */
+/* The maximum key size. Signing with an RSA key above this size would block the event loop for too
+ * long. */
 #define KEY_BITS_MAX     4096
 #define PEM_BYTES_MAX    16384
 /* The number of instructions charged for one public-key operation, which takes about a
  * millisecond. */
 #define SIGNATURE_COST   100000
 
-/* Returns the hash function that argument 1 names. */
+/* Returns the hash function whose name is Lua argument 1. Raises an error for an unknown name. */
 static const EVP_MD *check_hash(lua_State *L)
 {
     static const char *const names[] = { "sha1", "sha256", "sha512", NULL };
+    enum { USE_SHA1, USE_SHA256 }; /* Indices into `names`. */
     int choice = luaL_checkoption(L, 1, NULL, names);
-    return choice == 0 ? EVP_sha1() : choice == 1 ? hash_sha256_algorithm() : EVP_sha512();
+    return choice == USE_SHA1     ? EVP_sha1()
+           : choice == USE_SHA256 ? hash_sha256_algorithm()
+                                  : EVP_sha512();
 }
 
-/* Returns the bytes of a string or secret argument, and charges the budget for reading them. */
+/* Returns the bytes of a string or secret argument. It charges the script's budget for processing
+ * them: 100 instructions, plus one per 8 bytes. */
 static struct span check_bytes(lua_State *L, int index)
 {
     struct span bytes = secret_or_string(L, index);
@@ -72,6 +77,7 @@ static int crypto_hex(lua_State *L)
     size_t len;
     const char *bytes = luaL_checklstring(L, 1, &len);
     luaL_Buffer out;
+    /* Charge the script's budget 10 instructions, plus one per 4 bytes. */
     lua_codecs_charge(L, 10 + len / 4);
     hash_put_hex(bytes, len, luaL_buffinitsize(L, &out, 2 * len));
     luaL_pushresultsize(&out, 2 * len);
@@ -86,7 +92,8 @@ static int crypto_equal(lua_State *L)
     return 1;
 }
 
-/* Implements random(count). */
+/* Implements random(count), which returns `count` cryptographically secure random bytes. Each call
+ * costs 200 instructions of the script's budget. */
 static int crypto_random(lua_State *L)
 {
     unsigned char out[RANDOM_BYTES_MAX];
@@ -105,6 +112,7 @@ static int crypto_base64(lua_State *L)
 {
     luaL_Buffer result;
     struct span bytes = check_bytes(L, 1);
+    /* Each started group of 3 bytes becomes 4 characters, and OpenSSL appends a NUL. */
     char *out = luaL_buffinitsize(L, &result, (bytes.len + 2) / 3 * 4 + 1);
     int len =
         EVP_EncodeBlock((unsigned char *)out, (const unsigned char *)bytes.data, (int)bytes.len);
@@ -121,7 +129,8 @@ static int crypto_unbase64(lua_State *L)
 {
     luaL_Buffer result;
     struct span text = check_bytes(L, 1);
-    /* Lua owns this memory. It is large enough for the result, so `out` never grows. */
+    /* `out` writes into the Lua buffer `result`, so it must never be reallocated. Its capacity is
+     * always enough, because 4 characters decode to at most 3 bytes. */
     struct buf out = { .cap = text.len / 4 * 3 };
     out.data = (uint8_t *)luaL_buffinitsize(L, &result, out.cap);
     if (!base64_read(&out, text)) {
@@ -138,9 +147,12 @@ static int crypto_unbase64(lua_State *L)
  * or Ed25519 key of an accepted size. The caller frees it. */
 static EVP_PKEY *read_key(struct span pem, bool private_key)
 {
-    static char no_password[] = ""; /* Without a password, OpenSSL would prompt on the terminal. */
+    /* Pass an empty password. With NULL, OpenSSL would prompt on the terminal for an encrypted
+     * key. */
+    static char no_password[] = "";
     BIO *in = pem.len <= PEM_BYTES_MAX ? BIO_new_mem_buf(pem.data, (int)pem.len) : NULL;
     EVP_PKEY *key = NULL;
+    /* The PEM headers of a password-protected key contain the word ENCRYPTED. Reject such a key. */
     if (in != NULL && memmem(pem.data, pem.len, "ENCRYPTED", 9) == NULL) {
         key = private_key ? PEM_read_bio_PrivateKey(in, NULL, NULL, no_password)
                           : PEM_read_bio_PUBKEY(in, NULL, NULL, no_password);
@@ -181,7 +193,7 @@ static int crypto_sign(lua_State *L)
     if (done) {
         lua_pushlstring(L, (const char *)signature, len);
     }
-    return done;
+    return done; /* The number of Lua results: 1 or 0. */
 }
 
 /* Implements verify(public_key, data, signature), which returns nothing if the key is unusable. */

@@ -23,6 +23,9 @@
 #include "base/text.h"
 #include "sandbox/sandbox.h"
 
+/* The number of Lua stack slots to reserve for temporary values. */
+#define SCRATCH_SLOTS 10
+
 static const char list_key; /* its address is the registry key of the list metatable */
 static const char scan_name[] = "usher.json.scan";
 
@@ -38,12 +41,14 @@ static void push_list_mark(lua_State *L)
     lua_createtable(L, 0, 2);
     lua_pushliteral(L, "list");
     lua_setfield(L, -2, "__name");
-    lua_pushboolean(L, 0); /* Scripts can neither read nor change this metatable. */
+    /* Setting __metatable to false stops scripts from reading or replacing this metatable. */
+    lua_pushboolean(L, 0);
     lua_setfield(L, -2, "__metatable");
     lua_pushvalue(L, -1);
     lua_rawsetp(L, LUA_REGISTRYINDEX, &list_key);
 }
 
+/* Marks the table on top of the stack as a JSON list, by setting its metatable. */
 void lua_json_mark_list(lua_State *L)
 {
     push_list_mark(L);
@@ -64,9 +69,11 @@ static bool is_marked(lua_State *L, int index)
 
 /* ---- Encoding ------------------------------------------------------------ */
 
-struct frame { /* the path to the current value, for error messages */
+/* One step of the path from the root to the value being encoded, for error messages. `up` is the
+ * step for the enclosing table. */
+struct frame {
     const struct frame *up;
-    const char *key; /* NULL in a list */
+    const char *key; /* The value's key in its object, or NULL if the value is a list element. */
     lua_Integer index;
     unsigned depth;
 };
@@ -93,12 +100,18 @@ struct encoder {
     size_t values, bytes_paid, values_paid;
 };
 
-/* Charges the output to the instruction budget and enforces the size limits. Tables can share
- * subtables, so a few lines of Lua can describe more JSON than fits in memory. */
+/* The encoder checks its limits and charges the budget after this many values or output bytes. */
+#define CHARGE_EVERY_VALUES 64
+#define CHARGE_EVERY_BYTES  4096
+
+/* Counts one encoded value. At intervals, it enforces the size limits and, in a sandbox, charges
+ * the budget one instruction per value plus one per 16 bytes of output. The limits are needed
+ * because tables can share subtables, so a few lines of Lua can describe more JSON than fits in
+ * memory. */
 static void charge_encoder(struct encoder *c)
 {
     size_t bytes = c->out->len - c->bytes_paid;
-    if (++c->values < 64 && bytes < 4096) {
+    if (++c->values < CHARGE_EVERY_VALUES && bytes < CHARGE_EVERY_BYTES) {
         return;
     }
     size_t cost = c->values + bytes / 16;
@@ -121,17 +134,18 @@ static void charge_encoder(struct encoder *c)
 
 static void encode_value(struct encoder *c, int index, const struct frame *at);
 
-/* Writes the path of the value being encoded, such as ".seats[2]", for an error message. Returns
- * its length. */
+/* Writes the path of the value being encoded, such as ".seats[2]", for an error message. Each key
+ * is cut to 40 bytes, and the whole path is cut to fit into `cap` bytes. Returns the length
+ * written. */
 static size_t put_path(char *out, size_t cap, const struct frame *at)
 {
     if (at == NULL || at->depth == 0) {
         return 0;
     }
     size_t n = put_path(out, cap, at->up);
-    int more = at->key != NULL ? snprintf(out + n, cap - n, ".%.40s", at->key)
-                               : snprintf(out + n, cap - n, "[%lld]", (long long)at->index);
-    n += more > 0 ? (size_t)more : 0;
+    int step_len = at->key != NULL ? snprintf(out + n, cap - n, ".%.40s", at->key)
+                                   : snprintf(out + n, cap - n, "[%lld]", (long long)at->index);
+    n += step_len > 0 ? (size_t)step_len : 0;
     return n < cap ? n : cap - 1;
 }
 
@@ -147,7 +161,9 @@ _Noreturn static void raise_unencodable(struct encoder *c, const struct frame *a
 
 #define FLOAT_TEXT_BYTES 40
 
-/* Writes the shortest text that reads back as the same number, unless a precision is set. */
+/* Writes `v` as decimal text. If the cjson settings specify a precision, it uses that many
+ * significant digits. Otherwise it tries 15, 16 and 17 digits, and keeps the first text that parses
+ * back to `v`. 17 digits are enough for any double. */
 static void format_float(const struct encoder *c, double v, char text[FLOAT_TEXT_BYTES])
 {
     int precision = c->cjson != NULL ? (int)c->cjson->precision : 0;
@@ -171,6 +187,7 @@ static void put_float(struct encoder *c, double v, const struct frame *at)
     char text[FLOAT_TEXT_BYTES];
     const struct cjson_settings *cjson = c->cjson;
     if (!isfinite(v) && cjson != NULL && (cjson->write_invalid || cjson->null_invalid)) {
+        /* Write nan, inf or -inf if `write_invalid` is set, and null otherwise. */
         const char *word = isnan(v) ? "nan" : "inf";
         buf_put_str(c->out, cjson->write_invalid && v < 0 ? "-" : "");
         buf_put_str(c->out, cjson->write_invalid ? word : "null");
@@ -180,6 +197,7 @@ static void put_float(struct encoder *c, double v, const struct frame *at)
         raise_unencodable(c, at, isnan(v) ? "NaN" : "an infinite number");
     }
     format_float(c, v, text);
+    /* The text looks like an integer if it has only digits and a sign. */
     bool integral = text[strspn(text, "-0123456789")] == 0;
     buf_put_str(c->out, text);
     buf_put_str(c->out, integral && cjson == NULL ? ".0" : "");
@@ -230,6 +248,7 @@ static void encode_list(struct encoder *c, int index, lua_Integer max, const str
 /* Appends a JSON string. Raises an error that describes the text as `what` if it is not UTF-8. */
 static void put_text(struct encoder *c, struct span text, const struct frame *at, const char *what)
 {
+    /* Fast path: no character needs escaping or UTF-8 validation. */
     if (json_plain_length(text) == text.len) {
         buf_put_u8(c->out, '"');
         buf_put(c->out, text.data, text.len);
@@ -246,10 +265,11 @@ static void put_text(struct encoder *c, struct span text, const struct frame *at
 #define FEW_MEMBERS 16
 
 struct member {
-    struct span key; /* Valid as long as it is a key of the table. */
+    struct span key; /* Points into a Lua string, which stays alive while the table has this key. */
     int value;       /* The stack index of the value, or 0 if it must be looked up. */
 };
 
+/* Compares two object members bytewise by key, for qsort(). */
 static int compare_members(const void *a, const void *b)
 {
     struct span x = ((const struct member *)a)->key, y = ((const struct member *)b)->key;
@@ -257,14 +277,16 @@ static int compare_members(const void *a, const void *b)
     return order != 0 ? order : (x.len > y.len) - (x.len < y.len);
 }
 
-/* Fills `members` from the table at `index`, which has at most FEW_MEMBERS string keys, and sorts
- * them by insertion. Leaves the values on the stack, and returns their number. */
+/* Fills `members` from the table at `index`, in key order (an insertion sort). The table must have
+ * only string keys, and at most FEW_MEMBERS of them. The values are left on the Lua stack, and each
+ * member records the stack index of its value. Returns the number of members. */
 static size_t read_few_members(lua_State *L, int index, struct member *members)
 {
-    luaL_checkstack(L, FEW_MEMBERS + 10, "JSON");
+    luaL_checkstack(L, FEW_MEMBERS + SCRATCH_SLOTS, "JSON");
     size_t n = 0;
     lua_pushnil(L);
     for (; n < FEW_MEMBERS && lua_next(L, index); n++) {
+        /* The value is now on top of the stack, but lua_insert() below moves it down by one. */
         struct member member = { .value = lua_gettop(L) - 1 };
         member.key.data = lua_tolstring(L, -2, &member.key.len);
         lua_insert(L, -2); /* lua_next() needs the key on top. */
@@ -277,8 +299,9 @@ static size_t read_few_members(lua_State *L, int index, struct member *members)
     return n;
 }
 
-/* Pushes a userdata with the sorted members of the table at `index`, which has at most `*count`
- * string keys, and returns it. Sets *count to the number of members. */
+/* Returns an array of the members of the table at `index`, sorted by key. The array is a userdata
+ * that this function pushes. The table must have only string keys, and at most *count of them. Sets
+ * *count to the actual number of members. */
 static struct member *push_many_members(lua_State *L, int index, size_t *count)
 {
     struct member *members = lua_newuserdatauv(L, *count * sizeof *members, 0);
@@ -286,7 +309,7 @@ static struct member *push_many_members(lua_State *L, int index, size_t *count)
     lua_pushnil(L);
     for (; lua_next(L, index) && n < *count; n++) {
         lua_pop(L, 1);
-        members[n].value = 0;
+        members[n].value = 0; /* The value is not kept on the stack. */
         members[n].key.data = lua_tolstring(L, -1, &members[n].key.len);
     }
     qsort(members, n, sizeof *members, compare_members);
@@ -318,6 +341,7 @@ static void encode_object(struct encoder *c, int index, size_t count, const stru
         if (members[i].value != 0) {
             encode_value(c, members[i].value, &here);
         } else {
+            /* The value is not on the stack, so look it up by its key. */
             lua_pushlstring(L, members[i].key.data, members[i].key.len);
             lua_rawget(L, index);
             encode_value(c, lua_gettop(L), &here);
@@ -357,12 +381,13 @@ static void encode_mixed(struct encoder *c, int index, const struct frame *at)
     int copy = lua_gettop(L);
     lua_pushnil(L);
     while (lua_next(L, index)) {
-        push_string_key(c, copy + 1, at);
+        push_string_key(c, copy + 1, at); /* Stack: copy, key, value, key as a string. */
         lua_pushvalue(L, -1);
         /* Two keys, such as 1 and "1", may convert to the same string. The error for that is raised
          * after the loop, so that it does not depend on the order of the keys. */
         collides = lua_rawget(L, copy) != LUA_TNIL || collides;
         lua_pop(L, 1);
+        /* copy[key as a string] = value */
         lua_insert(L, -2);
         lua_rawset(L, copy);
         count++;
@@ -375,7 +400,7 @@ static void encode_mixed(struct encoder *c, int index, const struct frame *at)
 }
 
 /* Returns true if a list has too many holes to be encoded as an array. `cjson` holds the lua-cjson
- * limits, or is NULL. */
+ * limits. If it is NULL, the highest index may be at most twice the number of elements plus 64. */
 static bool is_too_sparse(const struct cjson_settings *cjson, const struct keys *k)
 {
     if (cjson == NULL) {
@@ -385,14 +410,15 @@ static bool is_too_sparse(const struct cjson_settings *cjson, const struct keys 
            k->max > (lua_Integer)k->integers * cjson->ratio + cjson->slack;
 }
 
-/* Encodes a table as an array or an object according to its keys, and raises an error if it is
- * neither. */
+/* Encodes a table as an array or an object according to its keys. A table with mixed kinds of keys,
+ * or a list with too many holes, raises an error. With cjson settings, a mixed table becomes an
+ * object instead, and so does a list with too many holes if `convert_sparse` is set. */
 static void encode_table(struct encoder *c, int index, const struct frame *at)
 {
     if (at->depth >= JSON_DEPTH_MAX || (c->cjson != NULL && at->depth >= c->cjson->max_depth)) {
         raise_unencodable(c, NULL, "a table nested too deeply (or into itself)");
     }
-    luaL_checkstack(c->L, 10, "JSON");
+    luaL_checkstack(c->L, SCRATCH_SLOTS, "JSON");
     struct keys k = count_keys(c->L, index);
     bool list = k.integers > 0 || is_marked(c->L, index);
     bool mixed = k.others > 0 || (list && k.strings > 0);
@@ -420,6 +446,7 @@ static void encode_value(struct encoder *c, int index, const struct frame *at)
     case LUA_TNIL: buf_put_str(c->out, "null"); break;
     case LUA_TBOOLEAN: buf_put_str(c->out, lua_toboolean(L, index) ? "true" : "false"); break;
     case LUA_TNUMBER:
+        /* A cjson precision applies to integers too, so they are then formatted as floats. */
         if (lua_isinteger(L, index) && (c->cjson == NULL || c->cjson->precision == 0)) {
             json_put_int(c->out, lua_tointeger(L, index));
         } else {
@@ -431,13 +458,14 @@ static void encode_value(struct encoder *c, int index, const struct frame *at)
         put_text(c, text, at, "text that is not UTF-8");
         break;
     case LUA_TTABLE: encode_table(c, index, at); break;
-    case LUA_TLIGHTUSERDATA:
+    case LUA_TLIGHTUSERDATA: /* A NULL light userdata is cjson.null. */
         if (lua_touserdata(L, index) != NULL) {
             raise_unencodable(c, at, "a userdata");
         }
         buf_put_str(c->out, "null");
         break;
     default:
+        /* Of the remaining types, only a userdata can be encoded, by the callback c->other. */
         if (lua_type(L, index) != LUA_TUSERDATA || c->other == NULL ||
             !c->other(L, index, c->out)) {
             char what[60];
@@ -448,8 +476,9 @@ static void encode_value(struct encoder *c, int index, const struct frame *at)
     }
 }
 
-/* Appends the JSON for the value at `index` to `out`. `other` encodes userdata and `cjson` selects
- * lua-cjson behavior; both may be NULL. */
+/* Appends the JSON for the value at `index` to `out`. `other` is a callback that encodes userdata,
+ * or NULL. `cjson` holds the settings for lua-cjson behavior, or is NULL for json.encode. In a
+ * sandbox, the work is charged to the script's budget. */
 static void encode_root(lua_State *L, int index, struct buf *out, lua_json_other_cb other,
                         const struct cjson_settings *cjson)
 {
@@ -460,13 +489,15 @@ static void encode_root(lua_State *L, int index, struct buf *out, lua_json_other
                          .guarded = sandbox_is_sandboxed(L),
                          .bytes_paid = out->len };
     struct frame root = { 0 };
-    luaL_checkstack(L, 10, "JSON");
+    luaL_checkstack(L, SCRATCH_SLOTS, "JSON");
     encode_value(&c, lua_absindex(L, index), &root);
     if (out->failed) {
         (void)luaL_error(L, "JSON: out of memory");
     }
 }
 
+/* Appends the value at `index` to `out` as JSON. `other` is a callback that encodes userdata, or
+ * NULL. Raises an error if the value cannot be encoded. */
 void lua_json_encode(lua_State *L, int index, struct buf *out, lua_json_other_cb other)
 {
     encode_root(L, index, out, other, NULL);
@@ -474,14 +505,15 @@ void lua_json_encode(lua_State *L, int index, struct buf *out, lua_json_other_cb
 
 /* ---- Decoding ------------------------------------------------------------ */
 
+/* The __gc metamethod of a userdata that holds a JSON scanner. */
 static int scan_gc(lua_State *L)
 {
     json_scan_free(lua_touserdata(L, 1));
     return 0;
 }
 
-/* Pushes a JSON scanner for `text` as a userdata, so that the garbage collector frees it even after
- * an error, and returns it. [-0, +1] */
+/* Creates and returns a JSON scanner for `text`. The scanner is pushed as a userdata, so that the
+ * garbage collector frees it even after an error. [-0, +1] */
 static struct json_scan *push_scan(lua_State *L, struct span text)
 {
     struct json_scan *s = lua_newuserdatauv(L, sizeof *s, 0);
@@ -514,9 +546,10 @@ static void push_scalar(lua_State *L, const struct json_scan *s, enum json_token
     }
 }
 
-/* Pops a decoded value and stores it in its parent table. If the parent is a list, *next is the
- * next index. If the parent is an object, *next is 0 and the key is on the stack below the value. A
- * top-level value stays on the stack. [-1, +0] */
+/* Stores the decoded value on top of the stack in its parent table. If the parent is a list, *next
+ * is the index to store at, and is incremented. If the parent is an object, *next is 0 and the key
+ * is on the stack below the value. The value and any key are popped. At `depth` 0 there is no
+ * parent, so the value stays on the stack. */
 static void store_value(lua_State *L, unsigned depth, lua_Integer *next)
 {
     if (depth == 0) {
@@ -529,8 +562,8 @@ static void store_value(lua_State *L, unsigned depth, lua_Integer *next)
     }
 }
 
-/* Charges the instruction budget for the input that the scanner has read since the position *paid,
- * once that is at least 4 KiB, and advances *paid. */
+/* Charges the script's budget one instruction per 4 bytes that the scanner has read since the
+ * position *paid, and advances *paid. It does nothing until at least 4 KiB have accumulated. */
 static void charge_input(lua_State *L, const struct json_scan *s, const char **paid)
 {
     size_t bytes = (size_t)(s->p - *paid);
@@ -547,7 +580,8 @@ static void charge_input(lua_State *L, const struct json_scan *s, const char **p
  * values on the stack. [-0, +1] */
 static bool decode_value(lua_State *L, struct json_scan *s, bool nulls)
 {
-    lua_Integer next[JSON_DEPTH_MAX + 1] = { 0 };
+    /* For the open table at each depth: the next index if it is a list, or 0 if it is an object. */
+    lua_Integer next_index[JSON_DEPTH_MAX + 1] = { 0 };
     const char *charged_to = s->p;
     for (;;) {
         charge_input(L, s, &charged_to);
@@ -563,16 +597,16 @@ static bool decode_value(lua_State *L, struct json_scan *s, bool nulls)
              * and growing a table is slow. Lists are not preallocated, because that would change
              * the result of `#` for a list with nulls. */
             lua_createtable(L, 0, depth == 0 && token == JSON_OBJECT ? 8 : 0);
-            next[s->depth] = token == JSON_LIST;
+            next_index[s->depth] = token == JSON_LIST ? 1 : 0;
             if (token == JSON_LIST) {
                 lua_json_mark_list(L);
             }
             break;
         case JSON_LIST_END:
-        case JSON_OBJECT_END: store_value(L, s->depth, &next[s->depth]); break;
+        case JSON_OBJECT_END: store_value(L, s->depth, &next_index[s->depth]); break;
         default:
             push_scalar(L, s, token, nulls);
-            store_value(L, depth, &next[depth]);
+            store_value(L, depth, &next_index[depth]);
             break;
         }
     }
@@ -582,10 +616,12 @@ static bool decode_value(lua_State *L, struct json_scan *s, bool nulls)
  * false. If `nulls` is true, null becomes a NULL light userdata instead of nil. [-0, +1] */
 static bool decode_text(lua_State *L, struct span text, bool nulls)
 {
-    luaL_checkstack(L, 3 * JSON_DEPTH_MAX + 10, "JSON");
+    /* Reserve room for a table, a key and a value at each level of nesting. */
+    luaL_checkstack(L, 3 * JSON_DEPTH_MAX + SCRATCH_SLOTS, "JSON");
     int top = lua_gettop(L);
-    /* A short text needs no userdata with a finalizer, because the scanner's buffer can be on the C
-     * stack. That buffer never holds more than the text and a NUL, so it does not grow. */
+    /* The scanner needs a buffer for unescaped strings, which never holds more than the text and a
+     * NUL. For a short text, that buffer is on the C stack. For a long text it is on the heap, so
+     * the scanner is a userdata whose finalizer frees the buffer after an error. */
     uint8_t short_buffer[1024];
     struct json_scan short_scan, *s = &short_scan;
     bool is_short = text.len < sizeof short_buffer;
@@ -595,19 +631,20 @@ static bool decode_text(lua_State *L, struct span text, bool nulls)
     } else {
         s = push_scan(L, text);
     }
-    int result = lua_gettop(L) + 1;
+    int result_index = lua_gettop(L) + 1;
     bool ok = decode_value(L, s, nulls);
     if (!ok) {
-        lua_settop(L, result - 1);
+        lua_settop(L, result_index - 1); /* Drop any partly decoded values. */
         lua_pushstring(L, s->error.message);
     }
     if (!is_short) {
         json_scan_free(s);
-        lua_remove(L, top + 1);
+        lua_remove(L, top + 1); /* The scanner's userdata. */
     }
     return ok;
 }
 
+/* Decodes JSON text and pushes the value, or raises an error if the text is invalid. */
 void lua_json_decode(lua_State *L, struct span text)
 {
     if (!decode_text(L, text, false)) {
@@ -617,7 +654,8 @@ void lua_json_decode(lua_State *L, struct span text)
 
 /* ---- The library --------------------------------------------------------- */
 
-/* json.decode(text [, nulls]). With `nulls`, a null is decoded as cjson.null instead of nil. */
+/* Implements json.decode(text [, nulls]). If `nulls` is true, a null is decoded as cjson.null
+ * instead of nil. For invalid text, it returns nil, an error message and "BADARG". */
 static int l_decode(lua_State *L)
 {
     struct span text;
@@ -631,6 +669,7 @@ static int l_decode(lua_State *L)
     return 3;
 }
 
+/* The __gc metamethod of a userdata that holds a struct buf. */
 static int buf_gc(lua_State *L)
 {
     buf_free(lua_touserdata(L, 1));
@@ -674,8 +713,8 @@ static bool read_settings(lua_State *L, int index, struct cjson_settings *out)
     return true;
 }
 
-/* json.encode(value [, settings]). Only `cjson` passes settings; any other second argument is
- * ignored. */
+/* Implements json.encode(value [, settings]). The second argument is ignored unless it is a
+ * settings table of the lua-cjson compatibility module (lua/engine/cjson.lua). */
 static int l_encode(lua_State *L)
 {
     struct cjson_settings settings;
@@ -690,7 +729,7 @@ static int l_encode(lua_State *L)
         lua_setfield(L, -2, "__gc");
     }
     lua_setmetatable(L, -2);
-    /* The upvalue holds the bytes of a pointer to the function that encodes userdata. */
+    /* Copy the callback that encodes userdata out of upvalue 1, where lua_json_open() stored it. */
     lua_json_other_cb encode_userdata = NULL;
     memcpy(&encode_userdata, lua_touserdata(L, lua_upvalueindex(1)), sizeof encode_userdata);
     encode_root(L, 1, out, encode_userdata, is_cjson ? &settings : NULL);
@@ -719,21 +758,24 @@ static int l_list(lua_State *L)
     return 1;
 }
 
-/* Implements json.is_list(v), which is true for a table that is marked as a list or has array
- * elements. */
+/* Implements json.is_list(v), which is true for a table that is marked as a list or whose raw
+ * length is not 0. */
 static int l_is_list(lua_State *L)
 {
     lua_pushboolean(L, lua_istable(L, 1) && (is_marked(L, 1) || lua_rawlen(L, 1) > 0));
     return 1;
 }
 
+/* Pushes the `json` library. `other` is the callback with which json.encode encodes userdata, or
+ * NULL. */
 int lua_json_open(lua_State *L, lua_json_other_cb other)
 {
     static const luaL_Reg functions[] = {
         { "decode", l_decode }, { "list", l_list }, { "is_list", l_is_list }, { NULL, NULL }
     };
     luaL_newlib(L, functions);
-    /* C has no portable way to put a function pointer into a light userdata. */
+    /* Pass `other` to l_encode() as an upvalue. The pointer is copied into a full userdata, because
+     * C cannot portably convert a function pointer to the void * of a light userdata. */
     memcpy(lua_newuserdatauv(L, sizeof other, 0), &other, sizeof other);
     lua_pushcclosure(L, l_encode, 1);
     lua_setfield(L, -2, "encode");

@@ -7,11 +7,12 @@
 #include "base/buf.h"
 
 #define QR_TEXT_BYTES_MAX 2331 /* The capacity of the largest code at error correction level M. */
-#define QR_SCALE_MAX      16   /* The maximum number of pixels per module of a PNG image. */
+/* The maximum width, in pixels, of one square of the QR code in a PNG image. */
+#define QR_SCALE_MAX      16
 
 /* Each of these functions appends an image of the QR code for `text`, with a white border. They
- * return false if the text is empty or too long, or if memory runs out. `scale` is the number of
- * pixels per module, from 1 to QR_SCALE_MAX. */
+ * return false if the text is empty or too long, or if memory runs out. `scale` is the width in
+ * pixels of each black or white square of the code, from 1 to QR_SCALE_MAX. */
 bool qr_svg_put(struct buf *out, struct span text);
 bool qr_png_put(struct buf *out, struct span text, int scale);
 

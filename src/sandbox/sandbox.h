@@ -6,10 +6,11 @@
  * string.rep, table.move and others) are replaced by versions that charge the script's budget. The
  * allocator enforces a memory limit.
  *
- * Code runs in a coroutine with a count hook. When the budget is exhausted, the hook yields and the
- * host never resumes the coroutine. The host does not reset it either, because that would run its
- * __close handlers. Where yielding is impossible, as in a callback of sort or gsub, the hook raises
- * an error at every instruction until it can yield.
+ * Code runs in a coroutine with a hook that counts instructions. When the script has used up its
+ * budget of instructions or CPU time, the hook yields and the host never resumes the coroutine. The
+ * host does not reset the coroutine either, because a reset would run the script's __close
+ * handlers. Where yielding is impossible, as in a callback of sort or gsub, the hook raises an
+ * error at every instruction until yielding is possible again.
  *
  * A single instruction can scan a whole string (for example in a comparison or in utf8.len), and
  * the hook cannot interrupt it. The sandbox therefore checks the budget more often while large
@@ -28,7 +29,7 @@
 struct sandbox_pool;
 
 /* If sb->counts_exactly is set, this many instructions at the start of a run are counted one by
- * one. That takes a few milliseconds. */
+ * one. Counting this many adds a few milliseconds to the run. */
 #define SANDBOX_EXACT_MAX     20000
 #define SANDBOX_QUANTUM       1000 /* The maximum number of instructions between two budget checks. */
 #define SANDBOX_WHERE_BYTES   (LUA_IDSIZE + 16) /* The buffer size for "FILE:LINE". */
@@ -37,7 +38,7 @@ struct sandbox_pool;
 #define SANDBOX_LARGE_CLASSES 11
 
 struct sandbox {
-    lua_State *L; /* The main thread. It loads code, but never runs a script without a budget. */
+    lua_State *L; /* The main Lua thread. Scripts may run on it only while a budget is enforced. */
     size_t memory_bytes, memory_max;
     struct sandbox_pool *pool;
     uint64_t spent, budget; /* The instructions used and allowed in the current run. */
@@ -79,10 +80,11 @@ struct sandbox {
     /* An optional hook for a debugger, which runs at each call and before each line. */
     void (*on_line)(lua_State *L, lua_Debug *event, void *arg);
     void *on_line_arg;
-    /* The source of random numbers for math.random. It returns 0, or a nonzero value if none are
-     * available. */
+    /* The source of random numbers for math.random. It stores a random number in *out and returns
+     * 0, or returns a nonzero value if it cannot provide one. */
     int (*random)(lua_State *L, uint64_t *out);
-    /* The number of live large blocks in each size class. */
+    /* The number of allocated large memory blocks, counted separately for each size class (a power
+     * of two, starting at 64 KiB). */
     uint32_t large_blocks[SANDBOX_LARGE_CLASSES];
     int globals;  /* A Lua registry reference to the writable table of globals. */
     int env_meta; /* A registry reference to the metatable of every chunk's _ENV. */
@@ -100,14 +102,14 @@ bool sandbox_is_sandboxed(lua_State *L); /* Returns false for a Lua state withou
  * (docs/internals/sandbox.md). Call this while no function runs in the thread. Returns false if
  * memory ran out. */
 bool sandbox_reserve_stack(lua_State *thread);
-/* Pushes and returns a new coroutine with a reserved stack. Use it instead of lua_newthread().
- * [-0, +1] MAY_RAISE */
+/* Pushes and returns a new coroutine whose stack has been enlarged by sandbox_reserve_stack(). Use
+ * this function instead of lua_newthread(). [-0, +1] MAY_RAISE */
 lua_State *sandbox_new_thread(lua_State *L);
 
-/* Starts a run with the given budget and sets the hook on its coroutine. If sb->slice is not 0, the
- * coroutine yields as soon as possible after that many instructions, and sb->sliced is set. To
- * continue, the caller calls sandbox_arm() again and resumes the coroutine. Node scripts run this
- * way. */
+/* Starts a run of Lua code that may use `budget` instructions, by installing the counting hook on
+ * the coroutine `co`. If sb->slice is not 0, the hook pauses the run as soon as possible after
+ * sb->slice instructions: it sets sb->sliced and yields. To continue, call sandbox_arm() again and
+ * resume the coroutine. Scripts that run inside a server node are paused in this way. */
 void sandbox_arm(struct sandbox *sb, lua_State *co, uint64_t budget);
 void sandbox_disarm(lua_State *co);
 /* Writes "FILE:LINE" of the innermost running Lua function, or "" if there is none. It never raises
@@ -116,7 +118,8 @@ void sandbox_where(lua_State *L, char where[SANDBOX_WHERE_BYTES]);
 /* Makes the budget hook run more often if a large allocation has lowered sb->quantum. The allocator
  * may call this at any time. */
 void sandbox_shorten_interval(struct sandbox *sb);
-/* Makes the hook check the budget at the next instruction. The allocator may call this too. */
+/* Makes the hook check the budget at the next instruction. It is safe to call this from the Lua
+ * allocator. */
 void sandbox_check_soon(struct sandbox *sb);
 /* Charges work done in C as `n` instructions, and raises an error if the budget is exhausted.
  * MAY_RAISE */
@@ -124,8 +127,9 @@ void sandbox_charge(lua_State *L, uint64_t n);
 /* Returns how much of its budget the current run has used, in percent. This is the higher of the
  * percentages for instructions and for CPU time. */
 unsigned sandbox_used(const struct sandbox *sb);
-/* Like lua_pcall(L, args, LUA_MULTRET, 0), but the call also fails once the run has used `percent`
- * of its budget. The remaining budget is left for the caller. */
+/* Like lua_pcall(L, args, LUA_MULTRET, 0), but with the running script's instruction and CPU time
+ * limits lowered to `percent` percent. What the script used before this call counts too. If the
+ * called function reaches a lowered limit, the call fails and the caller can use the rest. */
 int sandbox_pcall(lua_State *L, int args, unsigned percent);
 
 /* Compiles a text chunk with its own read-only _ENV. On success it pushes the function and returns
@@ -159,7 +163,8 @@ void sandbox_merge_sort(lua_State *L, lua_Integer n, sandbox_less less, bool cha
 int sandbox_pairs(lua_State *L);
 int sandbox_next(lua_State *L);
 
-/* The Lua allocator, which pools small blocks and enforces `memory_max` (sandbox_memory.c). */
+/* sandbox_alloc() is the Lua allocator, which enforces `memory_max`. It takes small blocks from a
+ * pool, which the other two functions create and free. See sandbox_memory.c. */
 struct sandbox_pool *sandbox_pool_new(void);
 void sandbox_pool_free(struct sandbox_pool *pool);
 void *sandbox_alloc(void *sandbox, void *ptr, size_t osize, size_t nsize);

@@ -1,5 +1,5 @@
 /* Implements secrets as userdata whose two user values are the name and the bytes. The sandbox has
- * no debug library, so Lua code cannot read them. */
+ * no debug library, so Lua code cannot read user values. */
 #include "sandbox/secret.h"
 
 #include <lauxlib.h>
@@ -56,9 +56,10 @@ static void make_secret(lua_State *L)
     static const luaL_Reg methods[] = { { "__tostring", secret_tostring },
                                         { "__concat", secret_concat },
                                         { NULL, NULL } };
-    (void)lua_newuserdatauv(L, 0, 2);
+    (void)lua_newuserdatauv(L, /*size=*/0, /*nuvalue=*/2);
     if (luaL_newmetatable(L, SECRET_TYPE)) {
         luaL_setfuncs(L, methods, 0);
+        /* Setting __metatable hides the metatable from scripts. */
         lua_pushliteral(L, SECRET_TYPE);
         lua_setfield(L, -2, "__metatable");
     }
@@ -120,8 +121,9 @@ static void redact_one(lua_State *L, int index, struct span bytes, const char *n
 void secret_redact(lua_State *L)
 {
     int text = lua_gettop(L);
+    int names = text + 1; /* The stack index of the table that maps secret bytes to names. */
     if (lua_getfield(L, LUA_REGISTRYINDEX, SECRET_NAMES) == LUA_TTABLE) {
-        for (lua_pushnil(L); lua_next(L, text + 1) != 0; lua_pop(L, 1)) {
+        for (lua_pushnil(L); lua_next(L, names) != 0; lua_pop(L, 1)) {
             struct span bytes;
             bytes.data = lua_tolstring(L, -2, &bytes.len);
             redact_one(L, text, bytes, lua_tostring(L, -1));
