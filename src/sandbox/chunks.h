@@ -4,9 +4,12 @@
  *   compile(text, name, env) -> function    compiles source text, or raises the syntax error
  *   lock(t) -> table                        returns a read-only view of t
  *   globals() -> table                      returns a copy of the sandbox's globals
- *   raising(f) -> function                  wraps f, which returns ok, value[, add_location]. The
- *                                           wrapper returns or raises the value. Because it is C,
- *                                           errors point to its caller, even after a tail call. */
+ *   raising(f) -> function                  returns a wrapper that turns f's failures into errors
+ *
+ * For raising(), f must return ok, value[, add_location]. If `ok` is true, the wrapper returns the
+ * value. Otherwise it raises the value as an error, prefixed with the caller's file and line if
+ * `add_location` is true. The wrapper is written in C, so that Lua still knows the caller's line
+ * after a tail call. */
 #ifndef USHER_SANDBOX_CHUNKS_H
 #define USHER_SANDBOX_CHUNKS_H
 

@@ -1,9 +1,9 @@
-/* Lua bindings for decoding seating plans, drawing QR codes and computing edit distances. See
- * lua_codecs.h.
+/* Lua bindings for decoding text and spreadsheet files (such as imported seating plans), drawing QR
+ * codes and computing edit distances. See lua_codecs.h.
  *
  * Malformed input is reported through return values and never raises an error. All work is charged
- * to the sandbox's budget. Lua is never called from inside a library, so a Lua error cannot skip a
- * library's cleanup. */
+ * to the sandbox's budget. The callbacks of C libraries such as expat never call Lua, so a Lua
+ * error cannot skip a library's cleanup. */
 #include "sandbox/lua_codecs.h"
 
 #include <expat.h>
@@ -19,12 +19,14 @@
 #include "sandbox/qr_code.h"
 #include "sandbox/sandbox.h"
 
-/* Longer text is not normalised. Normalisation takes quadratic time for a run of combining marks,
- * and no real name is this long. */
+/* The longest text to which Unicode normalisation is applied. The limit exists because
+ * normalisation takes quadratic time for a run of combining marks. The texts are names, which are
+ * far shorter in practice. */
 #define UNICODE_TEXT_BYTES_MAX 1024
 /* expat gets this much input at a time. */
 #define XML_CHUNK_BYTES        16384
-/* These limits are far above what any spreadsheet program writes. */
+/* Limits on an XML document's nesting depth, its number of distinct tag and attribute names, and
+ * the length of one tag. They are far above what any spreadsheet program writes. */
 #define XML_DEPTH_MAX          256
 #define XML_NAMES_MAX          4096
 #define XML_TAG_BYTES_MAX      (256 * 1024)
@@ -50,6 +52,8 @@ static int push_buffer(lua_State *L)
  * out-of-memory error. */
 static bool return_buffer(lua_State *L, struct buf *b, bool valid)
 {
+    /* Push the string in a protected call, so that an error cannot skip buf_free(). If `valid` is
+     * false, these two values stay on the stack unused. */
     lua_pushcfunction(L, push_buffer);
     lua_pushlightuserdata(L, b);
     int status = valid ? lua_pcall(L, 1, 1, 0) : LUA_OK;
@@ -68,19 +72,21 @@ static int codec_text(lua_State *L)
 {
     size_t len;
     const char *bytes = luaL_checklstring(L, 1, &len);
-    /* Count the estimated work toward the script's instruction budget. */
+    /* Charge the script's budget one instruction per 16 bytes. */
     lua_codecs_charge(L, len / 16);
     struct buf text = BUF_INIT;
     struct error e;
     buf_put(&text, bytes, len);
-    return return_buffer(
-        L, &text, !text.failed && text_decode(&text, "the text", TEXT_REFUSE_LEGACY, &e) == 0);
+    bool decoded = !text.failed && text_decode(&text, "the text", TEXT_REFUSE_LEGACY, &e) == 0;
+    return return_buffer(L, &text, decoded);
 }
 
 /* Returns argument 1 to Lua, normalized by utf8proc with `options`. Text that is invalid UTF-8 or
  * longer than UNICODE_TEXT_BYTES_MAX is returned unchanged. */
 static int map_unicode(lua_State *L, utf8proc_option_t options)
 {
+    /* Decomposition can turn one character into several, so allow 4 code points per input byte.
+     * utf8proc_reencode() needs one more element for the terminating NUL. */
     utf8proc_int32_t points[4 * UNICODE_TEXT_BYTES_MAX + 1];
     const utf8proc_ssize_t capacity = sizeof points / sizeof points[0] - 1;
     size_t len;
@@ -94,6 +100,7 @@ static int map_unicode(lua_State *L, utf8proc_option_t options)
                                             points, capacity, options);
     /* Convert the code points back to UTF-8 in the same buffer. `n` becomes a number of bytes. */
     n = n >= 0 && n <= capacity ? utf8proc_reencode(points, n, options) : -1;
+    /* After a failure, nothing is pushed, so the result is the unchanged argument 1. */
     if (n >= 0) {
         lua_pushlstring(L, (const char *)points, (size_t)n);
     }
@@ -103,7 +110,8 @@ static int map_unicode(lua_State *L, utf8proc_option_t options)
 static int codec_nfc(lua_State *L) { return map_unicode(L, UTF8PROC_STABLE | UTF8PROC_COMPOSE); }
 
 /* Implements fold(text), which normalizes Unicode text for comparison by folding case and removing
- * accents. */
+ * accents. It also replaces compatibility characters such as ligatures, and drops invisible
+ * characters such as soft hyphens. */
 static int codec_fold(lua_State *L)
 {
     return map_unicode(L, UTF8PROC_COMPOSE | UTF8PROC_COMPAT | UTF8PROC_CASEFOLD |
@@ -122,7 +130,7 @@ static int codec_inflate(lua_State *L)
     lua_Integer size = luaL_checkinteger(L, 2);
     luaL_argcheck(L, len <= SANDBOX_BLOCK_BYTES_MAX, 1, "too long");
     luaL_argcheck(L, size >= 0 && size <= SANDBOX_BLOCK_BYTES_MAX, 2, "out of range");
-    /* Count the estimated work toward the script's instruction budget. */
+    /* Charge the script's budget one instruction per 64 bytes of input and output. */
     lua_codecs_charge(L, (len + (size_t)size) / 64);
     z_stream z = { .next_in = (const Bytef *)packed,
                    .avail_in = (uInt)len,
@@ -145,7 +153,7 @@ static int codec_crc32(lua_State *L)
 {
     size_t len;
     const char *bytes = luaL_checklstring(L, 1, &len);
-    /* Count the estimated work toward the script's instruction budget. */
+    /* Charge the script's budget one instruction per 64 bytes. */
     lua_codecs_charge(L, len / 64);
     lua_pushinteger(L, (lua_Integer)crc32_z(0, (const Bytef *)bytes, len));
     return 1;
@@ -171,6 +179,7 @@ struct xml_scanner {
     const char *failure; /* the reason why parsing failed (a static string), or NULL */
 };
 
+/* Aborts parsing from inside an expat callback, and records the reason. */
 static void xml_fail(struct xml_scanner *s, const char *why)
 {
     s->failure = why;
@@ -186,7 +195,8 @@ static void on_open(void *arg, const XML_Char *name, const XML_Char **attributes
     }
     buf_put_u8(&s->events, XML_EVENT_OPEN);
     buf_put_span(&s->events, span_of(name));
-    /* Expat counts the name and the value of an attribute separately. */
+    /* Write the number of attributes. Expat's count is twice that, because it includes both names
+     * and values. */
     buf_put_varint(&s->events, (uint64_t)XML_GetSpecifiedAttributeCount(s->parser) / 2);
     for (; *attributes != NULL; attributes++) {
         buf_put_span(&s->events, span_of(*attributes));
@@ -219,12 +229,14 @@ static void on_doctype(void *arg, const XML_Char *name, const XML_Char *system_i
     xml_fail(arg, "document type declarations are not supported");
 }
 
+/* Frees the expat parser, if there still is one. The queued events remain readable. */
 static void xml_stop(struct xml_scanner *s)
 {
     XML_ParserFree(s->parser);
     s->parser = NULL;
 }
 
+/* The __gc metamethod of a struct xml_scanner. */
 static int xml_gc(lua_State *L)
 {
     struct xml_scanner *s = lua_touserdata(L, 1);
@@ -236,7 +248,8 @@ static int xml_gc(lua_State *L)
 /* Parses the next chunk of the document and replaces the buffered events. */
 static void xml_feed(struct xml_scanner *s, struct span document)
 {
-    size_t left = document.len - s->offset, n = left < XML_CHUNK_BYTES ? left : XML_CHUNK_BYTES;
+    size_t left = document.len - s->offset;
+    size_t n = left < XML_CHUNK_BYTES ? left : XML_CHUNK_BYTES;
     bool is_last = n == left;
     buf_clear(&s->events);
     if (XML_Parse(s->parser, document.data + s->offset, (int)n, is_last) != XML_STATUS_OK &&
@@ -244,7 +257,8 @@ static void xml_feed(struct xml_scanner *s, struct span document)
         s->failure = XML_ErrorString(XML_GetErrorCode(s->parser));
     }
     s->offset += n;
-    /* A long stretch of input without any event means that one tag is very long. */
+    /* Count the bytes parsed since expat last reported a tag or text. A high count means that one
+     * tag is very long. */
     s->quiet_bytes = s->events.len > 0 ? 0 : s->quiet_bytes + n;
     if (s->events.failed) {
         s->failure = "out of memory";
@@ -257,8 +271,9 @@ static void xml_feed(struct xml_scanner *s, struct span document)
     reader_init(&s->unread, buf_span(&s->events).data, s->events.len);
 }
 
-/* Pushes the next queued XML tag or attribute name without its namespace prefix. A name such as
- * xmlns:r keeps its prefix, so that it does not overwrite an attribute named r. [-0, +1] */
+/* Reads the name of an XML tag or attribute from the scanner's queue of parsed events, and pushes
+ * it without its namespace prefix. The prefix "xmlns:" is kept, so that xmlns:r does not overwrite
+ * an attribute named r. Sets s->failure if the document has too many distinct names. [-0, +1] */
 static void push_name(lua_State *L, struct xml_scanner *s)
 {
     struct span name = reader_bytes(&s->unread);
@@ -275,6 +290,7 @@ static void push_name(lua_State *L, struct xml_scanner *s)
     size_t prefix = colon != NULL ? (size_t)(colon - name.data) + 1 : 0;
     prefix = span_is(span_make(name.data, prefix), "xmlns:") ? 0 : prefix;
     lua_pushlstring(L, name.data + prefix, name.len - prefix);
+    /* Set cache[full name] = result, and leave the result on the stack. */
     lua_pushlstring(L, name.data, name.len);
     lua_pushvalue(L, -2);
     lua_rawset(L, lua_upvalueindex(UP_NAMES));
@@ -296,7 +312,7 @@ static int xml_next(lua_State *L)
     while (reader_left(&s->unread) == 0 && s->parser != NULL && s->failure == NULL) {
         struct span document;
         document.data = lua_tolstring(L, lua_upvalueindex(UP_DOCUMENT), &document.len);
-        /* Count the estimated work toward the script's instruction budget. */
+        /* Charge the script's budget one instruction per 16 bytes. */
         lua_codecs_charge(L, XML_CHUNK_BYTES / 16);
         xml_feed(s, document);
     }
@@ -366,7 +382,8 @@ static int codec_qr(lua_State *L)
     lua_Integer scale = luaL_checkinteger(L, 2);
     luaL_argcheck(L, text.len > 0 && text.len <= QR_TEXT_BYTES_MAX, 1, "out of range");
     luaL_argcheck(L, scale >= 0 && scale <= QR_SCALE_MAX, 2, "out of range");
-    /* The cost grows with the code's area in pixels. */
+    /* Charge the script's budget an estimate of the work. The first factor stands for the number of
+     * dots in the code. The second is the cost per dot, which grows with its area in pixels. */
     lua_codecs_charge(L, (text.len + 64) * (size_t)(200 + 4 * scale * scale));
     struct buf image = BUF_INIT;
     bool done = scale == 0 ? qr_svg_put(&image, text) : qr_png_put(&image, text, (int)scale);
@@ -383,7 +400,7 @@ static int codec_distance(lua_State *L)
     a.data = luaL_checklstring(L, 1, &a.len);
     b.data = luaL_checklstring(L, 2, &b.len);
     if (a.len <= TEXT_DISTANCE_MAX && b.len <= TEXT_DISTANCE_MAX) {
-        /* Count the estimated work toward the script's instruction budget. */
+        /* Charge the script's budget one instruction per 16 pairs of bytes compared. */
         lua_codecs_charge(L, a.len * b.len / 16 + 1);
     }
     lua_pushinteger(L, text_distance(a, b, TEXT_DISTANCE_MAX));

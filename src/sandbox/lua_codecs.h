@@ -11,7 +11,7 @@
 void lua_codecs_open(lua_State *L);
 /* Pushes the table `codecs.crypto` (lua_crypto.c). [-0, +1] MAY_RAISE */
 void lua_crypto_open(lua_State *L);
-/* Calls sandbox_charge() unless `L` is a plain Lua state. MAY_RAISE */
+/* Calls sandbox_charge() if `L` belongs to a sandbox, and otherwise does nothing. MAY_RAISE */
 void lua_codecs_charge(lua_State *L, size_t instructions);
 
 #endif

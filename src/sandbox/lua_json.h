@@ -1,8 +1,8 @@
 /* The `json` library, which every Lua state has.
  *
- *   json.decode(text) -> value      integers stay integers, null is nil, lists are marked
+ *   json.decode(text) -> value      integers stay integers, null is nil, arrays are marked as lists
  *   json.encode(value) -> text      keys are sorted; an empty table is {} unless it is a list
- *   json.list(t) -> t               marks a list; json.list() makes an empty one
+ *   json.list(t) -> t               marks t as a list (JSON array); without t, makes a new one
  *   json.is_list(t) -> boolean
  *
  * Functions marked MAY_RAISE must be called inside a protected call. */

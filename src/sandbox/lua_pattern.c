@@ -1,4 +1,4 @@
-/* A matcher for Lua patterns that the budget can interrupt.
+/* A matcher for Lua patterns that stops when the script's instruction budget runs out.
  *
  * Lua's own matcher backtracks in C, where no hook runs: matching ("a"):rep(30) against
  * ("a*"):rep(30).."b" would take years. This matcher accepts the same patterns and has the same
@@ -26,7 +26,8 @@
 
 static const char *match(struct pattern *m, const char *s, const char *p);
 
-/* Counts one matching step, and charges the budget for the steps in batches. */
+/* Counts one matching step, and charges the script's budget after every STEPS_BATCH steps. Four
+ * steps cost one instruction. */
 static void charge_step(struct pattern *m)
 {
     if (++m->steps % STEPS_BATCH == 0) {
@@ -65,7 +66,9 @@ static const char *class_end(struct pattern *m, const char *p)
     if (p < m->pat_end && *p == '^') {
         p++;
     }
-    do { /* A ']' at the start of a set is a literal. */
+    /* Find the ']' that closes the set. The first character is always consumed, because a ']' there
+     * is a literal. If the pattern ends first, the loop continues and raises the error. */
+    do {
         charge_step(m);
         if (p >= m->pat_end) {
             luaL_error(m->L, "malformed pattern (missing ']')");
@@ -167,16 +170,17 @@ static const char *match_balance(struct pattern *m, const char *s, const char *p
     return NULL;
 }
 
-/* Matches the pattern item from `p` to `end` as often as possible, backtracking until the rest
- * matches. Returns the end of the match, or NULL. */
+/* Matches the pattern item from `p` to `end` as often as possible, and backtracks until the rest of
+ * the pattern matches. `end` points to the item's suffix, '*' or '+'. Returns the end of the match,
+ * or NULL. */
 static const char *expand_max(struct pattern *m, const char *s, const char *p, const char *end)
 {
-    ptrdiff_t i = 0;
-    while (matches_single(m, s + i, p, end)) {
-        i++;
+    ptrdiff_t repeats = 0;
+    while (matches_single(m, s + repeats, p, end)) {
+        repeats++;
     }
-    for (; i >= 0; i--) {
-        const char *rest = match(m, s + i, end + 1);
+    for (; repeats >= 0; repeats--) {
+        const char *rest = match(m, s + repeats, end + 1);
         if (rest != NULL) {
             return rest;
         }
@@ -184,8 +188,8 @@ static const char *expand_max(struct pattern *m, const char *s, const char *p, c
     return NULL;
 }
 
-/* Matches the pattern item from `p` to `end` as few times as the rest of the pattern allows.
- * Returns the end of the match, or NULL. */
+/* Matches the pattern item from `p` to `end` as few times as the rest of the pattern allows. `end`
+ * points to the item's suffix '-'. Returns the end of the match, or NULL. */
 static const char *expand_min(struct pattern *m, const char *s, const char *p, const char *end)
 {
     for (;; s++) {
@@ -243,7 +247,7 @@ static const char *back_reference(struct pattern *m, const char *s, int digit)
         luaL_error(m->L, "invalid capture index %%%d", i + 1);
     }
     size_t len = (size_t)m->capture[i].len;
-    /* Count the estimated work toward the script's instruction budget. */
+    /* Charge the script's budget one instruction per 64 bytes compared. */
     sandbox_charge(m->L, len / 64);
     if ((size_t)(m->src_end - s) >= len && memcmp(m->capture[i].start, s, len) == 0) {
         return s + len;
@@ -251,16 +255,19 @@ static const char *back_reference(struct pattern *m, const char *s, int digit)
     return NULL;
 }
 
-/* Matches %f[set], the position between a character outside the set and one inside it. */
+/* Matches %f[set], the position between a character outside the set and one inside it, and then the
+ * rest of the pattern. `p` points to the '['. The start and the end of the text count as the
+ * character 0. */
 static const char *match_frontier(struct pattern *m, const char *s, const char *p)
 {
     if (p >= m->pat_end || *p != '[') {
         luaL_error(m->L, "missing '[' after '%%f' in pattern");
     }
     const char *end = class_end(m, p);
-    int before = s == m->src ? 0 : byte_of(s - 1);
-    int here = s < m->src_end ? byte_of(s) : 0;
-    return !in_set(m, before, p, end - 1) && in_set(m, here, p, end - 1) ? match(m, s, end) : NULL;
+    int previous = s == m->src ? 0 : byte_of(s - 1);
+    int current = s < m->src_end ? byte_of(s) : 0;
+    bool at_frontier = !in_set(m, previous, p, end - 1) && in_set(m, current, p, end - 1);
+    return at_frontier ? match(m, s, end) : NULL;
 }
 
 /* Matches a character class with an optional repetition suffix (?, +, * or -) against the text at
@@ -333,12 +340,14 @@ static const char *match(struct pattern *m, const char *s, const char *p)
         if (p == m->pat_end) {
             break;
         }
-        /* Captures, '$', %b, %f and back references are not character classes. These items, and any
-         * class with a repetition suffix, need match_item(). */
+        /* An item is special if it is not a character class: a parenthesis, '$', %b, %f or a back
+         * reference. */
         bool special = strchr("()$", *p) != NULL ||
                        (*p == ESCAPE && p + 1 < m->pat_end &&
                         (p[1] == 'b' || p[1] == 'f' || isdigit((unsigned char)p[1])));
         const char *end = special ? NULL : class_end(m, p);
+        /* For a special item, or a class with a repetition suffix, match_item() matches the item
+         * and the rest of the pattern. */
         if (special || (end < m->pat_end && strchr("?+*-", *end) != NULL)) {
             result = match_item(m, s, p);
             break;
@@ -354,6 +363,7 @@ static const char *match(struct pattern *m, const char *s, const char *p)
     return result;
 }
 
+/* Clears the captures and matches `pat` at `s`. Returns the end of the match, or NULL. */
 const char *pattern_match(struct pattern *m, const char *s, const char *pat)
 {
     ASSERT(s != NULL);

@@ -31,6 +31,7 @@ static int zone_check(lua_State *L)
     struct span zone = check_span(L, 1);
     struct tzif file;
     struct error e;
+    /* If `zone` is not a valid TZif file, treat it as a zone's name. */
     if (!tzif_read(zone, &file) && time_zone_check(zone, &e) != 0) {
         return push_error(L, &e);
     }
@@ -76,8 +77,10 @@ static int zone_utc(lua_State *L)
     return 2;
 }
 
-/* Implements parse(text[, zone]), which parses a date and time and returns the table { ms,
- * is_local, skipped, zone }. */
+/* Implements parse(text[, zone]), which parses a date and time. The argument `zone` (default UTC)
+ * applies if the text has neither an offset nor a zone name. Returns a table with the fields `ms`
+ * (the time in UTC), `is_local` (the text has neither of the two), `skipped` (a clock change skips
+ * that time) and `zone` (the zone name in the text, if any). */
 static int zone_parse(lua_State *L)
 {
     struct span zone = lua_isnoneornil(L, 2) ? SPAN_EMPTY : check_span(L, 2);

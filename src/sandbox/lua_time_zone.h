@@ -1,4 +1,5 @@
-/* The Lua binding of base/time_zone.h, which lua/engine/time_zone.lua loads as "engine.tzdata". */
+/* Exposes the functions of base/time_zone.h to Lua as the module "engine.tzdata". That module is
+ * used by lua/engine/time_zone.lua. */
 #ifndef USHER_SANDBOX_LUA_TIME_ZONE_H
 #define USHER_SANDBOX_LUA_TIME_ZONE_H
 

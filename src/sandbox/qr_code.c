@@ -6,12 +6,14 @@
 
 #include "base/mem.h"
 
-#define QUIET_ZONE 4 /* Width of the white border that scanners need, in modules. */
+/* Width of the white border that scanners need, in modules (the code's square dots). */
+#define QUIET_ZONE 4
 
 /* Encodes `text`, or returns NULL. Error correction level M keeps the code readable when about 15%
  * of it is creased or dirty. */
 static QRcode *encode(struct span text)
 {
+    /* Version 0 lets the library choose the smallest code that fits. */
     return text.len <= QR_TEXT_BYTES_MAX
                ? QRcode_encodeData((int)text.len, (const unsigned char *)text.data, 0, QR_ECLEVEL_M)
                : NULL;
@@ -19,18 +21,20 @@ static QRcode *encode(struct span text)
 
 /* ---- SVG ---- */
 
-/* Appends one rectangle to the SVG path for each run of dark modules in row `y`. */
+/* Appends one rectangle to the SVG path for each run of dark modules (square dots) in row `y`.
+ * `row` has one byte per module, whose lowest bit is set if the module is dark. */
 static void put_row(struct buf *out, const unsigned char *row, int width, int y)
 {
     for (int x = 0; x < width;) {
-        int from = x;
+        int run_start = x;
         while (x < width && (row[x] & 1) != 0) {
             x++;
         }
-        if (x > from) {
-            /* A rectangle that is x - from modules wide and one module high. */
-            buf_printf(out, "M%d %dh%dv1h-%dz", from + QUIET_ZONE, y + QUIET_ZONE, x - from,
-                       x - from);
+        if (x > run_start) {
+            /* Draw the run as a rectangle of height 1: move to its top left corner (M), then go
+             * right (h), down (v) and left (h), and close the path (z). */
+            buf_printf(out, "M%d %dh%dv1h-%dz", run_start + QUIET_ZONE, y + QUIET_ZONE,
+                       x - run_start, x - run_start);
         } else {
             x++;
         }
@@ -73,6 +77,7 @@ static void put_chunk(struct buf *out, const char *type, const void *data, size_
     put_big_endian(out, (uint32_t)len);
     buf_put(out, type, 4);
     buf_put(out, data, len);
+    /* The checksum covers the type followed by the data. */
     put_big_endian(out, (uint32_t)crc32_z(crc32_z(0, (const Bytef *)type, 4), data, len));
 }
 
@@ -82,6 +87,7 @@ static bool is_dark(const QRcode *code, int x, int y)
 {
     x -= QUIET_ZONE;
     y -= QUIET_ZONE;
+    /* The lowest bit of a module's byte is set if the module is dark. */
     return x >= 0 && y >= 0 && x < code->width && y < code->width &&
            (code->data[y * code->width + x] & 1) != 0;
 }
@@ -92,9 +98,9 @@ static void put_scanlines(struct buf *out, const QRcode *code, int side, int sca
 {
     for (int y = 0; y < side; y++) {
         buf_put_u8(out, 0);
-        for (int first = 0; first < side; first += 8) {
+        for (int byte_start_x = 0; byte_start_x < side; byte_start_x += 8) {
             unsigned bits = 0;
-            for (int x = first; x < first + 8; x++) {
+            for (int x = byte_start_x; x < byte_start_x + 8; x++) {
                 bits = bits << 1 | (is_dark(code, x / scale, y / scale) ? 0U : 1U);
             }
             buf_put_u8(out, (uint8_t)bits);
@@ -102,8 +108,8 @@ static void put_scanlines(struct buf *out, const QRcode *code, int side, int sca
     }
 }
 
-/* Appends a PNG image of the QR code for `text`, with `scale` pixels per module. Returns false on
- * failure. */
+/* Appends a PNG image of the QR code for `text`, in which each of the code's square dots is `scale`
+ * pixels wide. Returns false on failure. */
 bool qr_png_put(struct buf *out, struct span text, int scale)
 {
     QRcode *code = encode(text);
@@ -112,6 +118,7 @@ bool qr_png_put(struct buf *out, struct span text, int scale)
     }
     int side = (code->width + 2 * QUIET_ZONE) * scale;
     struct buf header = BUF_INIT, pixels = BUF_INIT;
+    /* The header holds the width, the height and five bytes that describe the pixel format. */
     put_big_endian(&header, (uint32_t)side);
     put_big_endian(&header, (uint32_t)side);
     buf_put(&header, "\1\0\0\0\0", 5); /* 1-bit grayscale, not interlaced */

@@ -33,6 +33,7 @@ static inline void quarter_rounds(lanes x[4])
  * if `back` is set. */
 static inline void rotate_rows(lanes x[4], bool back)
 {
+    /* Rows 1 and 3, each rotated by one word to the left and to the right. */
     lanes left1 = __builtin_shufflevector(x[1], x[1], 1, 2, 3, 0);
     lanes right1 = __builtin_shufflevector(x[1], x[1], 3, 0, 1, 2);
     lanes left3 = __builtin_shufflevector(x[3], x[3], 1, 2, 3, 0);
@@ -51,8 +52,8 @@ static void next_block(struct random *r)
     memcpy(in + 4, r->key, sizeof(r->key));
     in[12] = (uint32_t)r->counter;
     in[13] = (uint32_t)(r->counter >> 32);
-    lanes x[4], first[4];
-    memcpy(first, in, sizeof(in));
+    lanes x[4], initial[4];
+    memcpy(initial, in, sizeof(in));
     memcpy(x, in, sizeof(in));
     for (int i = 0; i < ROUNDS / 2; i++) {
         quarter_rounds(x);
@@ -61,7 +62,7 @@ static void next_block(struct random *r)
         rotate_rows(x, true);
     }
     for (int i = 0; i < 4; i++) {
-        x[i] += first[i];
+        x[i] += initial[i];
     }
     memcpy(r->block, x, sizeof(x));
     r->counter++;
@@ -72,7 +73,8 @@ static void next_block(struct random *r)
 void random_init(struct random *r, const uint64_t seed[2])
 {
     memset(r, 0, sizeof(*r));
-    /* The 256-bit key is the seed followed by its complement. */
+    /* The first half of the 256-bit key is the seed, split into four 32-bit words with the low word
+     * of each seed value first. The second half is the same words with all bits inverted. */
     for (int i = 0; i < 4; i++) {
         r->key[i] = (uint32_t)(seed[i / 2] >> (i % 2 * 32));
         r->key[i + 4] = ~r->key[i];
@@ -99,11 +101,12 @@ void random_order_id(struct random *r, char out[ORDER_ID_BYTES])
     if (r->used == 16) { /* All 16 words of the block are used up. */
         next_block(r);
     }
-    uint32_t more = r->block[r->used++];
+    uint32_t extra_word = r->block[r->used++];
     for (int i = 0; i < ORDER_ID_BYTES - 1; i++) {
         out[i] = digits[bits & 31];
         bits >>= 5;
     }
-    /* Only 4 of the 64 bits are left for the last character, so its fifth bit comes from `more`. */
-    out[ORDER_ID_BYTES - 1] = digits[(bits | (uint64_t)more << 4) & 31];
+    /* The first 12 characters have used 60 of the 64 bits in `bits`. The last character takes the
+     * remaining 4 bits, and one bit from `extra_word`. */
+    out[ORDER_ID_BYTES - 1] = digits[(bits | (uint64_t)extra_word << 4) & 31];
 }

@@ -25,6 +25,7 @@
 /* Returns true if the Lua state belongs to a sandbox. */
 bool sandbox_is_sandboxed(lua_State *L) { return lua_getallocf(L, NULL) == sandbox_alloc; }
 
+/* Returns the sandbox that `L` belongs to. sandbox_open() has stored the pointer in the state. */
 struct sandbox *sandbox_of(lua_State *L)
 {
     struct sandbox *sb;
@@ -36,13 +37,14 @@ struct sandbox *sandbox_of(lua_State *L)
  * functions, and take 8 KiB. */
 #define RESERVED_STACK_SLOTS 512
 
-/* Reserves stack space for a Lua thread. Call it while no function is running in the thread. The
- * garbage collector then never takes the reserved space back. */
+/* Reserves stack space for a Lua thread, and returns false if memory runs out. Call it while no
+ * function is running in the thread, so that the garbage collector never releases the space. */
 bool sandbox_reserve_stack(lua_State *thread)
 {
     return lua_checkstack(thread, RESERVED_STACK_SLOTS) != 0;
 }
 
+/* Pushes and returns a new coroutine whose stack space is already reserved. */
 lua_State *sandbox_new_thread(lua_State *L)
 {
     lua_State *co = lua_newthread(L);
@@ -54,6 +56,7 @@ lua_State *sandbox_new_thread(lua_State *L)
 
 /* ---- Budget ---------------------------------------------------------------- */
 
+/* Returns the CPU time that the calling thread has used, in nanoseconds. */
 static uint64_t cpu_ns(void)
 {
     struct timespec t;
@@ -77,37 +80,41 @@ static uint64_t monotonic_ns(void)
 #define BUSY_NS              2000000
 
 /* Once a script uses more than 1/HIGH_MEMORY_DIVISOR of its memory limit, each budget check records
- * the current source line for a possible out-of-memory error. The threshold is low because a script
- * that keeps doubling a string reaches the limit within few checks. */
+ * the current source line for a possible out-of-memory error. The threshold is low because memory
+ * use can grow very fast, for example when a script keeps doubling a string. With a higher
+ * threshold, the script could reach the limit before any check has recorded a line. */
 #define HIGH_MEMORY_DIVISOR 32
 /* The budget hook cannot run inside C functions, so sandbox_charge() checks the time limit itself
  * after this many charged instructions. */
 #define CHARGES_PER_CHECK   50000
 
+/* Returns the CPU time limit of a run in milliseconds: the sandbox's own, or else the default. */
 static uint64_t cpu_ms_max(const struct sandbox *sb)
 {
     return sb->cpu_ms_max != 0 ? sb->cpu_ms_max : SANDBOX_CPU_MS_MAX;
 }
 
 /* Returns true if the running code has exceeded its instruction or CPU time limit. It also calls
- * the `busy` callback periodically. */
+ * sb->busy about every BUSY_NS, so that the sandbox's owner can do urgent work during a long
+ * run. */
 static bool over_budget(struct sandbox *sb)
 {
     if (sb->over) {
         return true;
     }
-    uint64_t wall = monotonic_ns();
+    uint64_t now_ns = monotonic_ns();
     sb->spent_at_check = sb->spent;
-    if (sb->busy != NULL && wall - sb->busy_ns >= BUSY_NS) {
-        sb->busy_ns = wall;
+    if (sb->busy != NULL && now_ns - sb->busy_ns >= BUSY_NS) {
+        sb->busy_ns = now_ns;
         sb->busy(sb->busy_arg);
     }
     /* Reading the CPU clock is slow, so do it only at the first check and then at intervals. */
-    if (sb->cpu_start_ns == 0 || wall - sb->cpu_read_ns >= CPU_READ_INTERVAL_NS) {
-        sb->cpu_read_ns = wall;
+    if (sb->cpu_start_ns == 0 || now_ns - sb->cpu_read_ns >= CPU_READ_INTERVAL_NS) {
+        sb->cpu_read_ns = now_ns;
         sb->cpu_now_ns = cpu_ns();
         sb->cpu_start_ns = sb->cpu_start_ns != 0 ? sb->cpu_start_ns : sb->cpu_now_ns;
     }
+    /* Compare the instructions with their limit, and the CPU time (ns) with its limit (ms). */
     sb->over =
         sb->spent > sb->budget || sb->cpu_now_ns - sb->cpu_start_ns > cpu_ms_max(sb) * 1000000u;
     return sb->over;
@@ -115,7 +122,8 @@ static bool over_budget(struct sandbox *sb)
 
 static void budget_hook(lua_State *L, lua_Debug *ar);
 
-/* Returns the number of instructions until the hook should run again. */
+/* Returns the number of instructions until the budget hook should run again. This is normally
+ * sb->quantum. It is 1 for the first SANDBOX_EXACT_MAX instructions if an exact count is wanted. */
 static int next_interval(const struct sandbox *sb)
 {
     return sb->counts_exactly && sb->spent < SANDBOX_EXACT_MAX ? 1 : sb->quantum;
@@ -129,9 +137,10 @@ static void arm_hook(struct sandbox *sb, lua_State *L, int quantum)
     lua_sethook(L, budget_hook, LUA_MASKCOUNT | debugger_events, quantum);
 }
 
-/* Makes the budget hook run more often if sb->quantum has decreased. Lua allows setting a hook at
- * any time, even from a signal handler. This function never lengthens the interval, because a
- * script that allocates and frees long strings could then postpone the hook forever. */
+/* Reinstalls the budget hook if the wanted interval between checks (sb->quantum) is shorter than
+ * the installed one. It never lengthens the interval: installing a hook restarts its countdown, so
+ * a script could postpone the hook forever by allocating and freeing long strings. The allocator
+ * may call this function, because Lua allows setting a hook at any time. */
 void sandbox_shorten_interval(struct sandbox *sb)
 {
     if (sb->running != NULL && sb->quantum < sb->quantum_armed) {
@@ -153,14 +162,16 @@ void sandbox_where(lua_State *L, char where[SANDBOX_WHERE_BYTES])
     lua_Debug at;
     where[0] = 0;
     for (int level = 0; where[0] == 0 && lua_getstack(L, level, &at); level++) {
+        /* "Sl" requests the source name and the line. A C function has no line and is skipped. */
         if (lua_getinfo(L, "Sl", &at) && at.currentline > 0) {
             (void)snprintf(where, SANDBOX_WHERE_BYTES, "%s:%d", at.short_src, at.currentline);
         }
     }
 }
 
-/* Records where the budget ran out. Only the first location is kept, because later calls come from
- * code that the error is only propagating through. */
+/* Records the source line at which the budget ran out, unless a line is already recorded. This
+ * function may be called again while the error unwinds the stack, but the first line is the
+ * cause. */
 static void record_overrun_location(struct sandbox *sb, lua_State *L)
 {
     if (sb->where[0] == 0) {
@@ -168,6 +179,7 @@ static void record_overrun_location(struct sandbox *sb, lua_State *L)
     }
 }
 
+/* Raises a stack overflow error, prefixed with the file and line of the running function. */
 static void raise_too_deep(lua_State *L)
 {
     luaL_where(L, 0);
@@ -176,10 +188,13 @@ static void raise_too_deep(lua_State *L)
     lua_error(L);
 }
 
-/* The Lua count hook. It enforces the budget and the call depth, and yields when the time slice is
- * used up. If the budget is exhausted where Lua cannot yield, it raises an error at every
- * instruction until Lua can. It passes hook events other than the count event to the debugger's
- * hook. */
+/* The hook that Lua calls after a set number of instructions.
+ *
+ * While the script is within its budget, the hook limits the call depth, and yields when the time
+ * slice is used up. Once the budget is exhausted, the hook stops the script by yielding. Where Lua
+ * cannot yield, the hook instead raises an error at every instruction until a yield is possible.
+ *
+ * If a debugger is attached, the hook also receives call and line events, and passes them on. */
 static void budget_hook(lua_State *L, lua_Debug *ar)
 {
     struct sandbox *sb = sandbox_of(L);
@@ -205,6 +220,8 @@ static void budget_hook(lua_State *L, lua_Debug *ar)
         if (next_interval(sb) != sb->quantum_armed) {
             arm_hook(sb, L, next_interval(sb));
         }
+        /* A time slice is limited in instructions and in CPU time. If sb->slice is 0, the run is
+         * not divided into slices. */
         bool slice_used =
             sb->spent >= sb->slice || sb->cpu_now_ns - sb->cpu_start_ns > sb->slice_ns;
         if (sb->slice != 0 && slice_used && lua_isyieldable(L)) {
@@ -253,8 +270,9 @@ void sandbox_charge(lua_State *L, uint64_t n)
     struct sandbox *sb = sandbox_of(L);
     sb->spent += n;
     bool check_due = sb->spent > sb->budget || sb->spent - sb->spent_at_check > CHARGES_PER_CHECK;
-    /* The budget hook is installed only while a script runs. Set it to fire at the next
-     * instruction, so that the script cannot continue by catching the error. */
+    /* Raise the error only if a script is running, which is the case if the budget hook is
+     * installed. Also make the hook fire at the next instruction, so that the script cannot
+     * continue by catching the error. */
     if (check_due && over_budget(sb) && lua_gethook(L) == budget_hook) {
         record_overrun_location(sb, L);
         arm_hook(sb, L, 1);
@@ -263,12 +281,13 @@ void sandbox_charge(lua_State *L, uint64_t n)
 }
 
 /* Returns the percentage of its budget that the running script has used: of its CPU time or of its
- * instructions, whichever is higher. */
+ * instructions, whichever is higher. The result is at most 100. */
 unsigned sandbox_used(const struct sandbox *sb)
 {
     uint64_t ns = sb->cpu_start_ns != 0 ? sb->cpu_now_ns - sb->cpu_start_ns : 0;
     uint64_t time_percent =
         ns / (cpu_ms_max(sb) * 10000u); /* One percent of a millisecond is 10,000 ns. */
+    /* The + 1 prevents a division by zero if the budget is below 100. */
     uint64_t instruction_percent = sb->spent / (sb->budget / 100 + 1);
     uint64_t percent = time_percent > instruction_percent ? time_percent : instruction_percent;
     return percent < 100 ? (unsigned)percent : 100;
@@ -279,14 +298,15 @@ unsigned sandbox_used(const struct sandbox *sb)
 int sandbox_pcall(lua_State *L, int args, unsigned percent)
 {
     struct sandbox *sb = sandbox_of(L);
-    const uint64_t budget = sb->budget, ms_max = sb->cpu_ms_max;
-    sb->budget = budget / 100 * percent;
+    const uint64_t full_budget = sb->budget, full_cpu_ms_max = sb->cpu_ms_max;
+    sb->budget = full_budget / 100 * percent;
     sb->cpu_ms_max = cpu_ms_max(sb) * percent / 100;
     int status = lua_pcall(L, args, LUA_MULTRET, 0);
-    sb->budget = budget;
-    sb->cpu_ms_max = ms_max;
-    /* If the called function has used up its share of the budget, check the whole budget now.
-     * Otherwise repeated calls could keep the run alive forever. */
+    sb->budget = full_budget;
+    sb->cpu_ms_max = full_cpu_ms_max;
+    /* If the call exceeded the reduced budget, forget that overrun and its location. Then check the
+     * full budget at once. Without this check, a script could run forever by repeating such
+     * calls. */
     if (sb->over) {
         sb->over = false;
         sb->where[0] = 0;
@@ -315,6 +335,7 @@ const char *sandbox_tostring(lua_State *L, int index, size_t *len)
     case LUA_TBOOLEAN: return luaL_tolstring(L, index, len);
     default: break;
     }
+    /* Any other value is shown as the `__name` in its metatable, or else as its type. */
     const char *type_name = luaL_typename(L, index);
     int name_type = luaL_getmetafield(L, index, "__name");
     if (name_type != LUA_TSTRING) {
@@ -390,6 +411,7 @@ static int base_setmetatable(lua_State *L)
 static int locked_table_pairs(lua_State *L)
 {
     lua_settop(L, 1);
+    /* Replace argument 1 with the wrapped table, which is the __index of its metatable. */
     lua_getmetatable(L, 1);
     lua_getfield(L, -1, "__index");
     lua_replace(L, 1);
@@ -426,15 +448,18 @@ int sandbox_random(lua_State *L)
         return luaL_error(L, "random numbers are only available while a command is running");
     }
     if (lua_gettop(L) == 0) {
-        /* A float in [0, 1) from 53 random bits. */
+        /* Without arguments, return a float in [0, 1), made from 53 random bits. */
         lua_pushnumber(L, (lua_Number)(r >> 11) * 0x1p-53);
         return 1;
     }
+    /* A single argument is the upper bound, and the lower bound is then 1. */
     lua_Integer low = lua_gettop(L) == 1 ? 1 : luaL_checkinteger(L, 1);
     lua_Integer high = luaL_checkinteger(L, lua_gettop(L) == 1 ? 1 : 2);
     luaL_argcheck(L, low <= high, lua_gettop(L), "interval is empty");
     uint64_t range = (uint64_t)high - (uint64_t)low;
     if (range != UINT64_MAX) {
+        /* There are `n` possible results, and `limit` is a multiple of `n`. Values from `limit`
+         * upwards are drawn again, because they would favor the low results. */
         uint64_t n = range + 1, limit = UINT64_MAX - UINT64_MAX % n;
         while (r >= limit) {
             (void)sb->random(L, &r);
@@ -513,7 +538,7 @@ static void lock_strings(lua_State *L)
     lua_getmetatable(L, -1);
     lua_pushvalue(L, -3); /* The sandbox's string table. */
     lua_setfield(L, -2, "__index");
-    /* getmetatable("") then returns false. */
+    /* Set __metatable to false, so that getmetatable("") returns false. */
     lua_pushboolean(L, 0);
     lua_setfield(L, -2, "__metatable");
     lua_pop(L, 2);
@@ -535,7 +560,9 @@ static int open_protected(lua_State *L)
     sandbox_lock(L);
     lua_setfield(L, -2, "table");
 
-    lua_newtable(L); /* The metatable of every _ENV. */
+    /* Build the metatable of every _ENV. It reads from the table of globals, which is below it on
+     * the stack, and rejects writes. */
+    lua_newtable(L);
     lua_pushvalue(L, -2);
     lua_setfield(L, -2, "__index");
     lua_pushcfunction(L, reject_write);
@@ -554,8 +581,8 @@ static int open_protected(lua_State *L)
     return 0;
 }
 
-/* Returns the global whose name is closest to `name`, or NULL if none is close. Ties are resolved
- * alphabetically. */
+/* Returns the name of the global that is spelled most like `name`, or NULL if none is similar.
+ * `globals` is the stack index of the table of globals. Ties are resolved alphabetically. */
 static const char *nearest_global(lua_State *L, int globals, const char *name)
 {
     const char *best = NULL;
@@ -563,7 +590,9 @@ static const char *nearest_global(lua_State *L, int globals, const char *name)
     lua_pushnil(L);
     while (lua_next(L, globals)) {
         lua_pop(L, 1);
-        const char *candidate[] = { lua_tostring(L, -1), NULL }; /* All keys are strings. */
+        /* text_nearest() takes a NULL-terminated list, which here holds only the current key. All
+         * keys are strings. */
+        const char *candidate[] = { lua_tostring(L, -1), NULL };
         if (text_nearest(span_of(name), candidate) == NULL) {
             continue; /* The name is not similar enough to suggest. */
         }
@@ -667,14 +696,15 @@ static int compile_protected(lua_State *L)
     int status = luaL_loadbufferx(L, c->text.data, c->text.len, lua_tostring(L, -1), "t");
     if (status != LUA_OK) {
         bool binary = c->text.len > 0 && c->text.data[0] == LUA_SIGNATURE[0];
-        /* A syntax error in source text already has a location, unless Lua shortened the name. */
+        /* Lua's message for a syntax error starts with the full file name and the line. The
+         * exceptions are rejected bytecode, and a file name so long that Lua truncates it. */
         c->located = status == LUA_ERRSYNTAX && !binary && strlen(c->name) < LUA_IDSIZE;
         return lua_error(L);
     }
     lua_newtable(L);
     lua_rawgeti(L, LUA_REGISTRYINDEX, sb->env_meta);
     lua_setmetatable(L, -2);
-    lua_setupvalue(L, -2, 1); /* Set the chunk's _ENV. */
+    lua_setupvalue(L, -2, 1); /* Make the new table the chunk's _ENV, which is upvalue 1. */
     return 1;
 }
 
@@ -708,16 +738,17 @@ void sandbox_chunk_global(lua_State *L, int function, const char *name)
     /* The upvalue is the chunk's _ENV. Set _ENV[name] = value, bypassing its write protection. */
     lua_insert(L, -2);
     lua_pushstring(L, name);
-    lua_insert(L, -2);
+    lua_insert(L, -2); /* Stack: _ENV, name, value. */
     lua_rawset(L, -3);
     lua_pop(L, 1);
 }
 
+/* Pops a value and sets it as the global `name` for all chunks. */
 void sandbox_set_global(lua_State *L, const char *name)
 {
     struct sandbox *sb = sandbox_of(L);
     lua_rawgeti(L, LUA_REGISTRYINDEX, sb->globals);
-    lua_insert(L, -2);
+    lua_insert(L, -2); /* Stack: globals, value. */
     lua_setfield(L, -2, name);
     lua_pop(L, 1);
 }

@@ -107,20 +107,22 @@ static void free_block(struct sandbox *sb, void *ptr, size_t bytes)
     }
 }
 
-/* Shrinks a block without allocating a new one, because Lua requires that shrinking never fails.
- * The unused end of a small block goes to a free list. A large block is turned into a chunk of the
- * pool, with the shrunken block inside it. */
+/* Shrinks a block to a small size when no new block could be allocated. Lua requires that shrinking
+ * never fails. If the old block is small too, its unused end goes to a free list. If the old block
+ * came from mem_alloc(), it is added to the pool's list of chunks, so that it is freed with the
+ * pool. Its contents then move up to make room for the chunk header. */
 static void *shrink_in_place(struct sandbox *sb, void *ptr, size_t osize, size_t nsize)
 {
     struct sandbox_pool *pool = sb->pool;
-    size_t kept = class_of(nsize) * CLASS_BYTES;
+    size_t kept_bytes = class_of(nsize) * CLASS_BYTES;
     if (is_small(osize)) {
-        small_free(pool, (char *)ptr + kept, class_of(osize) * CLASS_BYTES - kept);
+        small_free(pool, (char *)ptr + kept_bytes, class_of(osize) * CLASS_BYTES - kept_bytes);
         return ptr;
     }
-    /* Rarely, the large block has no space for the chunk header, and must grow by a few bytes. */
-    if (osize < CLASS_BYTES + kept) {
-        ptr = mem_must_realloc(ptr, CLASS_BYTES + kept);
+    /* The block must hold a chunk header of CLASS_BYTES bytes as well as the kept bytes. In the
+     * rare case that it is too short for both, enlarge it. */
+    if (osize < CLASS_BYTES + kept_bytes) {
+        ptr = mem_must_realloc(ptr, CLASS_BYTES + kept_bytes);
     }
     struct pool_chunk *chunk = ptr;
     void *block = memmove((char *)ptr + CLASS_BYTES, ptr, nsize);
@@ -129,7 +131,8 @@ static void *shrink_in_place(struct sandbox *sb, void *ptr, size_t osize, size_t
     return block;
 }
 
-/* Resizes a block, and moves it if its size class changes. */
+/* Resizes a block, and moves it if its size class changes. Returns NULL if memory runs out. If
+ * there is no memory to move a shrinking block to, the block is shrunk in place. */
 static void *resize_block(struct sandbox *sb, void *ptr, size_t osize, size_t nsize)
 {
     if (is_small(osize) && is_small(nsize) && class_of(osize) == class_of(nsize)) {
@@ -160,8 +163,8 @@ static int quantum_of(const struct sandbox *sb)
     while (largest_class >= 0 && sb->large_blocks[largest_class] == 0) {
         largest_class--;
     }
-    /* A block of the next size class takes twice as long to scan, so only half as many instructions
-     * may run between two checks. */
+    /* Halve the interval once for each size class up to the largest one in use, because the block
+     * size, and with it the time to scan a block, doubles from class to class. */
     int quantum = SANDBOX_QUANTUM >> (largest_class + 1);
     return quantum > QUANTUM_MIN ? quantum : QUANTUM_MIN;
 }
@@ -182,7 +185,7 @@ static void count_large_block(struct sandbox *sb, size_t bytes, int change)
 }
 
 /* The general case of the sandbox's Lua allocator. It allocates, resizes or frees a block of any
- * size, and enforces the memory limits. */
+ * size, and enforces the limits on total memory and on the size of one block. */
 static void *alloc_any(struct sandbox *sb, void *ptr, size_t osize, size_t nsize)
 {
     if (nsize == 0) {
@@ -195,10 +198,13 @@ static void *alloc_any(struct sandbox *sb, void *ptr, size_t osize, size_t nsize
     }
     if (nsize > osize) {
         size_t more = nsize - osize;
+        /* The first two tests check memory_bytes + more > memory_max without overflowing. */
         if (more > sb->memory_max || sb->memory_bytes > sb->memory_max - more ||
             nsize > SANDBOX_BLOCK_BYTES_MAX) {
             sb->no_memory = true;
-            sandbox_check_soon(sb); /* Lua now collects all garbage, which can take a while. */
+            /* Lua reacts to a failed allocation with a full garbage collection. That can be slow,
+             * so check the time limit right after it. */
+            sandbox_check_soon(sb);
             return NULL;
         }
         sb->spent += more / BYTES_PER_INSTRUCTION;
@@ -221,15 +227,16 @@ void *sandbox_alloc(void *arg, void *ptr, size_t osize, size_t nsize)
 {
     struct sandbox *sb = arg;
     if (ptr == NULL) {
-        /* For a new block, Lua passes the object's type in `osize` instead of a size. If `nsize` is
-         * 0, it selects size class 0, whose free list is always empty. */
+        /* Allocate a new block. `osize` is ignored, because here Lua passes a type tag in it. A
+         * request for 0 bytes goes to alloc_any(), because the free list of size class 0 is always
+         * empty. */
         void *block = is_small(nsize) ? sb->pool->free[class_of(nsize)] : NULL;
         if (block == NULL || sb->memory_bytes + nsize > sb->memory_max) {
             return alloc_any(sb, NULL, 0, nsize);
         }
         /* Unlink the block, which starts with a pointer to the next free block. */
         memcpy(&sb->pool->free[class_of(nsize)], block, sizeof(void *));
-        /* The next free block is probably not in the cache. */
+        /* Load the next free block into the CPU cache, ready for the next allocation. */
         __builtin_prefetch(sb->pool->free[class_of(nsize)], 1);
         sb->memory_bytes += nsize;
         sb->spent += nsize / BYTES_PER_INSTRUCTION;
