@@ -18,7 +18,8 @@ void last_backup_load(struct scripts *s)
     }
 }
 
-/* Writes the time of the cluster's last backup to its file, if that time has changed. */
+/* Writes the time of the cluster's last backup to its file, if that time has changed. Does nothing
+ * if no backup is known or the scripts are being halted. */
 void last_backup_save(struct scripts *s)
 {
     char text[32];

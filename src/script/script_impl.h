@@ -19,25 +19,30 @@ struct scripts {
     struct env *env;
     struct registry *registry;
     const struct policy *rules;    /* The node's active policy. May be NULL. */
-    struct request_sink sink;      /* The interface to the service. */
+    struct request_sink sink;      /* The interface through which scripts submit requests. */
     struct outgoing_sink outgoing; /* The interface for outgoing HTTP, or all zero. */
-    struct mail_sink mail;         /* All zero if the profile has no mail relay. */
-    uint64_t resent, resent_ms; /* Number of scripts_resent() calls, and wall time of the last. */
-    struct cluster *cluster;    /* NULL until scripts_attach(). */
+    struct mail_sink mail;         /* All zero if no mail relay is configured. */
+    /* How often clients have resent a write without a request ID, and the wall time at which that
+     * last happened. */
+    uint64_t resent, resent_ms;
+    struct cluster *cluster; /* NULL until scripts_attach(). */
     char *profile, *version, *config_json, *dir;
-    char *kept_files;        /* The list from scripts_kept_files(), or NULL. */
+    /* A JSON list of the files that the last purge of erased data did not delete, or NULL. */
+    char *kept_files;
     struct policy_user user; /* The user that node scripts run as. */
     size_t memory_max;       /* Memory limit per script, in bytes. */
     uint64_t instructions_max, started_ms;
 
     int role;        /* The enum cluster_role last passed to scripts_role(). */
-    uint32_t policy; /* The version last passed to scripts_policy(). */
+    uint32_t policy; /* The version of the active policy, as set by scripts_policy(). */
 
-    struct vm *vms, *shipped; /* All Lua states, and the one with the built-in commands. */
-    bool sweep;               /* A retired VM may be ready to close. */
-    size_t sessions;          /* Number of open sessions. */
-    unsigned dry_runs;        /* Number of dry runs that hold a copy of the state. */
-    uint64_t errors;          /* Number of errors in all VMs, including closed ones. */
+    struct vm *vms;     /* The list of all VMs (Lua states). */
+    struct vm *shipped; /* The VM that runs the built-in commands. */
+    /* Set when a VM that is marked for closing may no longer be in use. */
+    bool sweep;
+    size_t sessions;   /* Number of open sessions. */
+    unsigned dry_runs; /* Number of copies of the store that exist for dry runs. */
+    uint64_t errors;   /* Number of errors in all VMs, including closed ones. */
 
     struct task *tasks, *running; /* All tasks, and the one that is running or NULL. */
     QUEUE(struct task) run_queue; /* The READY tasks. */
@@ -46,17 +51,20 @@ struct scripts {
     size_t script_tasks;          /* Number of tasks that do not belong to a plugin. */
     uint64_t next_id;             /* The most recently assigned task ID. */
     struct env_timer *turn;       /* Runs the tasks in the run queue. */
-    /* Makes the timer `turn` fire in the next event loop iteration. */
+    /* A deferred callback that makes the timer `turn` fire in the next event loop iteration,
+     * without the usual pause of 1 ms. */
     struct env_defer skip_pause;
-    bool computing;    /* A task was still ready to run after the last pass over the run queue. */
-    uint64_t activity; /* The result of sink.activity() after the last pass over the run queue. */
+    bool computing; /* A task was still ready to run after the last pass over the run queue. */
+    /* The value of sink.activity() after the last pass over the run queue. A different value means
+     * that the node has received a request or applied a log entry since then. */
+    uint64_t activity;
     uint64_t busy_until_ms;    /* Until this monotonic time, the node does not count as idle. */
     bool halting;              /* No new task may start. */
     void (*halted)(void *arg); /* The pending callback of scripts_halt(), or NULL. */
     void *halted_arg;
 
-    /* The periodic timer that detects new snapshots, saves how far the commit hooks have got, and
-     * completes scripts_stop(). */
+    /* The periodic timer that detects new snapshots, saves the log position that the commit hooks
+     * have reached, and completes scripts_stop(). */
     struct env_timer *tick;
     struct hook_state *hooks;    /* hooks/hook_events.c */
     struct queries *queries;     /* queries/queries.c */
@@ -64,8 +72,8 @@ struct scripts {
     struct file_queue *out;      /* output_files.c */
     struct script_file *files;   /* files/node_scripts.c */
     size_t files_count;
-    const struct config *config; /* The profile that the node started with, or NULL. */
-    struct config *reloaded;     /* The profile after the latest reload, or NULL. */
+    const struct config *config; /* The configuration that the node started with, or NULL. */
+    struct config *reloaded;     /* The configuration after the latest reload, or NULL. */
     int (*apply_profile)(void *arg, const struct config *next, size_t *closed, struct error *e);
     void *apply_arg;
     struct reload *reload;    /* files/reload.c */

@@ -1,4 +1,5 @@
-/* Node scripts: loading the files that the profile lists, and running their commands and checks. */
+/* Loads node scripts, and runs their commands and checks. Node scripts are Lua files that are built
+ * in or listed in the node's configuration. */
 #ifndef USHER_SCRIPT_NODE_SCRIPTS_H
 #define USHER_SCRIPT_NODE_SCRIPTS_H
 
@@ -8,7 +9,7 @@
 
 struct embed_file;
 
-/* One node script. Its `vm` is NULL if it failed to load. */
+/* A Lua script file that the node runs. `vm` is NULL if the script failed to load. */
 struct script_file {
     char *path;
     const struct embed_file *embedded; /* The built-in source, or NULL for a file on disk. */
@@ -17,15 +18,17 @@ struct script_file {
     char error[ERROR_MESSAGE_BYTES];
 };
 
-/* Returns a new array of the built-in scripts followed by `paths`, which is NULL-terminated or
- * NULL. Nothing is loaded yet. Returns NULL if memory runs out. It may run on any thread. */
+/* Returns a new array with an entry for each built-in script and then for each of `paths`, or NULL
+ * if memory runs out. `paths` is a NULL-terminated list and is optional. No script is loaded yet.
+ * This function may run on any thread. */
 struct script_file *script_files_new(const char *const *paths, size_t *count);
 void script_files_free(struct script_file *files, size_t count);
 int files_load(struct scripts *s, const char *const *paths, struct error *e);
 void files_free(struct scripts *s);
-/* Frees the state of an unfinished reload. Its background job must not be running. */
+/* Frees the state of an unfinished reload. No background thread may still be working on that
+ * reload. */
 void reload_free(struct scripts *s);
-/* Frees a reloaded profile, which may be NULL. */
+/* Frees a configuration that a reload has read. `config` may be NULL. */
 void profile_free(struct config *config);
 /* The Lua functions node.scripts() and node.reload(). */
 int node_scripts(lua_State *L);

@@ -24,8 +24,8 @@ struct job_task {
     char error[JOB_ERROR_BYTES_MAX * 4];
 };
 
-/* Returns the owner of the job queues that a VM serves. For a plugin's VM, that is the plugin. For
- * any other VM, it is the policy. */
+/* Returns the owner name of the job queues that a VM serves. A plugin's VM serves the queues under
+ * the plugin's name. Any other VM serves the queues of the booking policy (JOB_OWNER_POLICY). */
 static struct span owner_of(const struct vm *vm)
 {
     return span_of(vm->kind == VM_PLUGIN ? vm->name : JOB_OWNER_POLICY);
@@ -41,7 +41,8 @@ static struct handler *handler_in(const struct vm *vm, struct span name)
     return h;
 }
 
-/* Returns the loaded handler for a job queue, or NULL. */
+/* Returns the handler for a job queue, or NULL. VMs that are still loading or are about to be
+ * closed (`retired`) are skipped. */
 static void *find_handler(void *arg, const struct job_queue *q)
 {
     const struct scripts *s = arg;
@@ -64,9 +65,10 @@ int host_on_job(lua_State *L)
     luaL_checktype(L, 2, LUA_TFUNCTION);
     handler_require_loading(L, "on_job()");
     for (const struct vm *vm = this_vm->scripts->vms; vm != NULL; vm = vm->next) {
-        /* A job name may have only one handler per VM, and only one among all node scripts. During
-         * a reload, only the new versions of the scripts count, which have `loading` set. At
-         * startup, only the scripts that have finished loading count. */
+        /* A job name must be unique within this VM. If this VM runs a node script (VM_SCRIPT), the
+         * name must also be unique among the other node scripts that will run alongside it. During
+         * a reload, those are the new versions, which have `loading` set. At startup, they are the
+         * scripts that have already loaded, which have `loading` cleared. */
         bool may_conflict =
             vm == this_vm || (this_vm->kind == VM_SCRIPT && vm->kind == VM_SCRIPT && !vm->retired &&
                               vm->loading == (this_vm->scripts->reload != NULL));
@@ -90,8 +92,9 @@ static void set_error(struct job_task *j, struct span message)
     j->outcome.error = span_make(j->error, message.len);
 }
 
-/* Receives the output of a job's task. The runtime's run_job() reports the outcome as output of the
- * kind "failed", "gave up" or "repeats". Any other output is logged. */
+/* Receives the output of a job's task. The Lua function run_job() uses output to report the job's
+ * outcome: if `kind` is "failed" or "gave up", `text` is the error message, and if it is "repeats",
+ * `text` is the delay in milliseconds. Any other output is logged. */
 static void on_output(void *arg, const char *kind, struct span text, struct span columns)
 {
     struct job_task *j = arg;
@@ -114,7 +117,9 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
     struct handler *h = j->handler;
     (void)traceback;
     if (status != 0 && e != NULL && e->code == ERR_CANCELED && (h->vm->retired || h->vm->loading)) {
-        j->outcome.result = JOB_INTERRUPTED; /* The script was reloaded or the plugin replaced. */
+        /* The task was killed because a reload or a plugin change deactivated its VM (either flag
+         * can mean that). This does not count as a failure of the job. */
+        j->outcome.result = JOB_INTERRUPTED;
     } else if (status != 0) {
         j->outcome.result = JOB_FAILED;
         set_error(j, span_of(e != NULL ? e->message : "the handler called exit() with an error"));
@@ -180,8 +185,9 @@ struct job_runner *job_handlers_start(struct scripts *s)
 }
 
 /* Implements node.jobs(), which lists the job queues from this node's store, even without a leader.
- * Each queue has the field `handled`, which is true if this node has a handler for its jobs. A
- * second table holds the limits on the number and size of one owner's jobs. */
+ * Each queue has the field `handled`, which is true if this node has a handler for its jobs. The
+ * second result is a table with the limits on the number and total size of the jobs that one owner
+ * (a plugin or the policy) may have. */
 int node_jobs(lua_State *L)
 {
     struct vm *vm = script_vm(L);
@@ -196,6 +202,7 @@ int node_jobs(lua_State *L)
         const char *queue = lua_tostring(L, -1), *slash = strchr(queue, '/');
         const struct job_queue q = { .owner = span_make(queue, (size_t)(slash - queue)),
                                      .name = span_of(slash + 1) };
+        /* Stack: the list, the queue's table, the "OWNER/NAME" string. */
         lua_pushboolean(L, find_handler(s, &q) != NULL);
         lua_setfield(L, -3, "handled");
         lua_pop(L, 2);

@@ -1,5 +1,5 @@
-/* The job runner starts due jobs while this node is the leader, and records their outcomes through
- * the log. It knows nothing about Lua, so that the simulator can run it with handlers of its own.
+/* The job runner starts due jobs while this node is the leader, and records their outcomes in the
+ * Raft log. It knows nothing about Lua, so that the simulator can run it with handlers of its own.
  *
  * Invariants
  *   JR1 A job starts only after the entry that added it has committed.
@@ -46,7 +46,8 @@ struct job_outcome {
 
 /* Creates a runner. Aborts if memory runs out. */
 struct job_runner *job_runner_new(const struct job_runner_options *o);
-/* Cancels all attempts. Call it while the service still exists. `r` may be NULL. */
+/* Cancels all running jobs and frees the runner. Call it before freeing the service that
+ * job_runner_options.sink refers to. `r` may be NULL. */
 void job_runner_free(struct job_runner *r);
 /* Notifies the runner of this node's new Raft role. A leader begins to start due jobs, and any
  * other node cancels its running jobs. Call it from service_events.role. */

@@ -30,8 +30,9 @@ static int build_completion(lua_State *L)
         sandbox_compile(L, span_make(file->text, file->len), "node/line_completion.lua", &e) != 0) {
         return luaL_error(L, "node/line_completion.lua: %s", file != NULL ? e.message : "missing");
     }
-    /* The chunk's four arguments are `host`, the session's globals, the VM's globals and the
-     * line. */
+    /* Push the four arguments of the compiled file: the `host` table, the session's globals, the
+     * VM's globals and the console line. Then move the function and its arguments to the
+     * coroutine. */
     (void)script_push_host(L);
     lua_rawgeti(L, LUA_REGISTRYINDEX, c->x->env);
     lua_rawgeti(L, LUA_REGISTRYINDEX, c->x->vm->sandbox.globals);
@@ -41,7 +42,9 @@ static int build_completion(lua_State *L)
     return 0;
 }
 
-/* Starts a task that computes the tab completions for a console line. */
+/* Starts a task that computes the tab completions for a console line. Returns NULL if the task
+ * cannot be created. If its setup fails, the task is returned and reports the error through
+ * `on`. */
 struct task *scripts_complete(struct session *x, struct span line, const struct task_events *on,
                               void *arg)
 {
@@ -65,11 +68,11 @@ struct task *scripts_complete(struct session *x, struct span line, const struct 
 
 struct node_position {
     const char *json, *address;
-    lua_Integer index; /* Zero-based position in the profile's list of nodes, or -1. */
+    lua_Integer index; /* Zero-based position in the configured list of nodes, or -1. */
 };
 
-/* Finds a node's address in the `nodes` list of the profile's JSON, and stores its 0-based index in
- * the struct node_position that is argument 1. It runs in a protected call. */
+/* Finds a node's address in the `nodes` list of the configuration's JSON, and stores its 0-based
+ * index in the struct node_position that is argument 1. It runs in a protected call. */
 static int find_node_position(lua_State *L)
 {
     struct node_position *p = lua_touserdata(L, 1);
@@ -97,7 +100,8 @@ void scripts_prompt(struct scripts *s, struct buf *out)
         return;
     }
     cluster_status(s->cluster, &st);
-    /* Look up this node's index in the profile's list of nodes. It stays -1 if it is not there. */
+    /* Look up this node's index in the configured list of nodes. The index stays -1 if the node is
+     * not listed. */
     struct node_position p = { s->config_json, st.address, -1 };
     (void)vm_protected(s->shipped, find_node_position, &p, &e);
     (void)snprintf(name, sizeof name, "node%d", (int)p.index);
@@ -106,6 +110,7 @@ void scripts_prompt(struct scripts *s, struct buf *out)
     json_field_string(out, "role", span_of(cluster_role_name(st.role)));
     json_field_string(out, "profile", span_of(s->profile));
     json_field_string(out, "address", span_of(st.address));
+    /* `commands` is a counter that increases whenever the command definitions change. */
     json_field_int(out, "commands", (int64_t)registry_changes(s->registry));
     buf_put_u8(out, '}');
 }

@@ -1,6 +1,6 @@
 /* The `node` table: the C functions on which the built-in node commands (lua/commands/node) are
- * built. Only those files receive the table. User scripts call the commands instead, so access
- * levels apply. */
+ * built. Only the files of those commands receive the table. User scripts must call the commands
+ * instead, which check the user's access level. */
 #include <string.h>
 
 #include "base/text.h"
@@ -71,8 +71,8 @@ static int node_status(lua_State *L)
     script_set_integer(L, "backup_ms", cluster_backup_ms(script_cluster(L)));
     script_set_integer(L, "resent", scripts->resent);
     script_set_integer(L, "resent_ms", scripts->resent_ms);
-    /* A node can serve requests if it is a ready leader, or if it knows the leader and is up to
-     * date. */
+    /* The field `ready` tells whether the node can serve requests. A leader can once it has applied
+     * its whole log (s.ready). Any other node must know the leader and be up to date. */
     struct error ignored = { 0 };
     lua_pushboolean(L, s.ready || (s.role != ROLE_LEADER && s.leader[0] != 0 &&
                                    cluster_check_current(script_cluster(L), &ignored) == 0));
@@ -98,24 +98,26 @@ static int node_current(lua_State *L)
 }
 
 /* Implements node.policy(): returns { version, name, hash, author, time } for the active policy.
- * Version 0 is the built-in policy. */
+ * For the built-in policy, the version is 0, the hash is empty, and there is no author or time. */
 static int node_policy(lua_State *L)
 {
-    struct policy_record p;
+    struct policy_record record;
     lua_newtable(L);
     const struct policy *rules = script_vm(L)->scripts->rules;
-    uint32_t active = script_vm(L)->scripts->policy; /* The version loaded on this node. */
+    /* The version of the policy that this node has loaded. */
+    uint32_t active_version = script_vm(L)->scripts->policy;
     script_set_string(L, "name", rules != NULL ? policy_name(rules) : "");
-    if (active == 0 || !store_policy(cluster_store(script_cluster(L)), active, &p)) {
+    if (active_version == 0 ||
+        !store_policy(cluster_store(script_cluster(L)), active_version, &record)) {
         script_set_integer(L, "version", 0);
         script_set_string(L, "hash", "");
         return 1;
     }
-    script_set_integer(L, "version", p.version);
-    script_set_integer(L, "time", p.time_ms);
-    lua_pushlstring(L, p.sha256.data, p.sha256.len);
+    script_set_integer(L, "version", record.version);
+    script_set_integer(L, "time", record.time_ms);
+    lua_pushlstring(L, record.sha256.data, record.sha256.len);
     lua_setfield(L, -2, "hash");
-    lua_pushlstring(L, p.author.data, p.author.len);
+    lua_pushlstring(L, record.author.data, record.author.len);
     lua_setfield(L, -2, "author");
     return 1;
 }
@@ -137,7 +139,7 @@ static int node_counts(lua_State *L)
     return 1;
 }
 
-/* Implements node.config(), which returns this node's profile as a table. */
+/* Implements node.config(), which returns this node's configuration as a table. */
 static int node_config(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;
@@ -166,9 +168,10 @@ static void set_stored_integer(lua_State *L, const char *name, const char *key)
     }
 }
 
-/* Implements node.purges(). A purge removes erased personal data from the node's files. Returns the
- * log index and time of the latest purge request, and when the next purge is due, as
- * lua/engine/erasures.lua has stored them. */
+/* Implements node.purges(). A purge removes erased personal data from the node's files. Returns a
+ * table in which `index` and `requested_ms` are the log index and time of the latest purge request,
+ * and `due_ms` is when the next purge is due. lua/engine/erasures.lua stores these values, and a
+ * field is missing if it has stored none. */
 static int node_purges(lua_State *L)
 {
     lua_newtable(L);
@@ -226,7 +229,9 @@ static int node_tasks(lua_State *L)
     lua_Integer n = 0;
     for (const struct task *t = s->tasks; t != NULL; t = t->next) {
         if (t == s->running || (t->handler != NULL && t->state == TASK_BLOCKED)) {
-            continue; /* Omit the calling task and idle hook handlers. */
+            /* Omit the calling task, and tasks that only wait for their next hook or timer
+             * event. */
+            continue;
         }
         lua_createtable(L, 0, 7);
         script_set_integer(L, "id", t->id);
@@ -308,6 +313,7 @@ static int node_read(lua_State *L)
     return await_yield(L, a, cluster_done);
 }
 
+/* Pushes the `node` table, whose functions the built-in node commands use. */
 int script_push_node(lua_State *L)
 {
     static const luaL_Reg functions[] = {
@@ -343,7 +349,8 @@ int script_push_node(lua_State *L)
         { NULL, NULL },
     };
     luaL_newlib(L, functions);
-    /* Copy the function `distance` from the codecs. `help` uses it to suggest a topic. */
+    /* Set node.distance to the edit distance function of the `codecs` library. The `help` command
+     * uses it to suggest a topic for a misspelled name. */
     lua_codecs_open(L);
     lua_getfield(L, -1, "distance");
     lua_setfield(L, -3, "distance");

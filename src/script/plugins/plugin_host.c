@@ -25,8 +25,8 @@
 /* The shortest time between two restarts of a plugin that keeps running out of memory. */
 #define RESTART_PAUSE_MS 2000
 /* Limits the CPU time for loading a plugin, because loading blocks the event loop. A valid plugin
- * does not reach this limit, since the policy VM has already loaded the same file under a stricter
- * limit. */
+ * does not reach this limit: the VM that evaluates bookings has already loaded the same file, and
+ * its limit is stricter. */
 #define LOAD_CPU_MS_MAX  1000
 
 /* ---- Loading one plugin ---------------------------------------------------------------------- */
@@ -65,12 +65,14 @@ static void read_route(lua_State *L, const char *plugin, struct plugin_route *ro
     ASSERT(route->terms.staff_role > 0);
     lua_pop(L, 1);
     lua_getfield(L, -1, "access");
+    /* The access "guest" is not an access level. It marks a public route for shop visitors. */
     route->terms.guest = strcmp(luaL_checkstring(L, -1), "guest") == 0;
     route->terms.access =
         route->terms.guest ? ACCESS_PUBLIC : access_parse(span_of(lua_tostring(L, -1)));
     /* Each pushed field moves the route table one position down: it is at -2, then at -3. */
     lua_getfield(L, -2, "method");
     lua_getfield(L, -3, "path");
+    /* The label is the method and the full path, such as "GET /x/crm/orders/:id". */
     const char *label =
         lua_pushfstring(L, "%s /x/%s%s", luaL_checkstring(L, -2), plugin, luaL_checkstring(L, -1));
     route->label = mem_strndup(label, strlen(label));
@@ -89,6 +91,7 @@ static int adopt_instance(lua_State *L)
     struct plugin_instance *p = vm->plugin;
     lua_getfield(L, 1, "routes");
     size_t count = (size_t)lua_rawlen(L, -1);
+    /* Allocate one spare element, so that the size is never 0. */
     p->routes = mem_zalloc((count + 1) * sizeof *p->routes);
     if (p->routes == NULL) {
         return luaL_error(L, "out of memory");
@@ -99,6 +102,8 @@ static int adopt_instance(lua_State *L)
         read_route(L, vm->name, &p->routes[i]);
         lua_pop(L, 1);
     }
+    /* command_register() pops each command's table. Other values are left on the stack, because Lua
+     * discards them when this function returns. */
     lua_getfield(L, 1, "commands");
     for (lua_Integer i = 1; lua_rawgeti(L, -1, i) != LUA_TNIL; i++) {
         command_register(L, vm->name);
@@ -131,7 +136,7 @@ static int set_global(lua_State *L)
     return 0;
 }
 
-/* Returns the profile's entry for a plugin, or NULL. */
+/* Returns a plugin's settings from the node's configuration (`profile`), or NULL if it has none. */
 static const struct config_plugin *profile_entry(const struct config *profile, const char *name)
 {
     for (size_t i = 0; profile != NULL && i < profile->plugins_count; i++) {
@@ -146,7 +151,7 @@ static const struct config_plugin *profile_entry(const struct config *profile, c
 static void push_native(lua_State *L, const struct vm *vm)
 {
     const struct config *profile = vm->scripts->plugins->profile;
-    const struct config_plugin *entry = vm->profile;
+    const struct config_plugin *settings = vm->profile;
     lua_newtable(L);
     chunks_open(L);
     lua_setfield(L, -2, "chunks");
@@ -159,9 +164,9 @@ static void push_native(lua_State *L, const struct vm *vm)
     lua_pushstring(L, profile != NULL ? profile->web.url : NULL);
     lua_setfield(L, -2, "site");
     lua_newtable(L);
-    for (size_t i = 0; entry != NULL && i < entry->secrets_count; i++) {
-        secret_push(L, entry->secrets[i].name, span_of(entry->secrets[i].value));
-        lua_setfield(L, -2, entry->secrets[i].name);
+    for (size_t i = 0; settings != NULL && i < settings->secrets_count; i++) {
+        secret_push(L, settings->secrets[i].name, span_of(settings->secrets[i].value));
+        lua_setfield(L, -2, settings->secrets[i].name);
     }
     lua_setfield(L, -2, "secrets");
 }
@@ -187,19 +192,23 @@ static int begin_load(lua_State *L)
     return 0;
 }
 
-/* Sets the URLs that the plugin may request. Unlike a node script, a plugin may not request the
- * URLs of webhooks. Returns false if memory runs out. */
+/* Sets the list of URLs to which the plugin may send HTTP requests, from the `outgoing` settings in
+ * the node's configuration. The URLs of configured webhooks are not included, although node scripts
+ * may use them. Returns false if memory runs out. */
 static bool set_outgoing(struct vm *vm)
 {
     const struct config *profile = vm->scripts->plugins->profile;
-    const struct config_plugin *entry = vm->profile;
+    const struct config_plugin *settings = vm->profile;
     size_t count = profile != NULL ? profile->outgoing.addresses_count : 0;
-    const char **all = vm->plugin->outgoing = mem_zalloc((count + 1) * sizeof *all);
+    const char **all = mem_zalloc((count + 1) * sizeof *all); /* NULL-terminated. */
+    vm->plugin->outgoing = all; /* The plugin instance frees the array. */
     for (size_t i = 0; all != NULL && i < count; i++) {
         all[i] = profile->outgoing.addresses[i].url;
     }
-    /* Use the plugin's own list if the profile has one, and otherwise the general list. */
-    vm->outgoing = entry != NULL && entry->narrowed ? (const char *const *)entry->outgoing : all;
+    /* If the configuration lists URLs for this plugin (`narrowed`), allow only those. Otherwise
+     * allow the URLs in the node's general `outgoing` list. */
+    vm->outgoing =
+        settings != NULL && settings->narrowed ? (const char *const *)settings->outgoing : all;
     return all != NULL;
 }
 
@@ -220,6 +229,7 @@ static int run_plugin_file(struct vm *vm, struct span record, struct error *e)
                                     .roles = roles };
     p->vm = vm;
     vm->user = &p->user;
+    /* Loading gets a higher CPU time limit than the code that the plugin runs afterwards. */
     vm->sandbox.cpu_ms_max = LOAD_CPU_MS_MAX;
     int code = vm_protected(vm, begin_load, &l, e);
     code = code != 0 ? code : script_load_step(&l, /*whole=*/true, e);
@@ -228,7 +238,8 @@ static int run_plugin_file(struct vm *vm, struct span record, struct error *e)
 }
 
 /* Loads a plugin into a new VM from its stored JSON `record`. The previous VM, if any, is closed
- * once its tasks have ended. If loading fails, the error is logged and stored in slot->error. */
+ * once its tasks have ended, even if the new VM fails to load. If loading fails, the error is
+ * logged and stored in slot->error. */
 static void load_slot(struct scripts *s, struct plugin_slot *slot, struct span record)
 {
     struct error e;
@@ -302,7 +313,8 @@ static bool add_missing_slot(void *arg, const struct kv *kv)
     size_t skip = strlen(PLUGIN_RECORD_PREFIX);
     struct span name = span_make(kv->key.data + skip, kv->key.len - skip);
     if (plugin_slot_find(s, name) == NULL && plugin_record_enabled(kv->value)) {
-        struct plugin_slot *slot = mem_must_alloc(sizeof *slot), **end = &s->plugins->slots;
+        struct plugin_slot *slot = mem_must_alloc(sizeof *slot);
+        struct plugin_slot **end = &s->plugins->slots;
         *slot = (struct plugin_slot){ 0 };
         (void)snprintf(slot->name, sizeof slot->name, "%.*s", SPAN_ARG(name));
         while (*end != NULL) {
@@ -322,7 +334,8 @@ static void synchronize(void *arg)
         return;
     }
     struct store *store = cluster_store(s->cluster);
-    /* Undo the uncommitted entries until store_replay() below. */
+    /* Temporarily undo the uncommitted log entries, so that only committed changes are visible.
+     * store_replay() below applies the entries again. */
     store_rewind(store);
     s->plugins->generation = plugins_generation(store);
     store_keys(store, span_of(PLUGIN_RECORD_PREFIX), SPAN_EMPTY, add_missing_slot, s);
@@ -353,8 +366,9 @@ static void synchronize(void *arg)
 /* Schedules a reload of the plugins if the plugins in the store have changed. */
 void scripts_update_plugins(struct scripts *s)
 {
-    /* On a leader, the change may not have committed yet. The timer's callback, synchronize(),
-     * ignores uncommitted changes, and this function schedules it again after the next commit. */
+    /* The timer calls synchronize(), which ignores uncommitted changes. If a leader's store has an
+     * uncommitted change to a plugin, the generations therefore keep differing. This function is
+     * called again after the next commit, and then restarts the timer. */
     if (s->cluster != NULL &&
         plugins_generation(cluster_store(s->cluster)) != s->plugins->generation) {
         s->env->ops->timer_start(s->plugins->sync, 0);
@@ -378,8 +392,9 @@ static void restart_exhausted(struct scripts *s, uint64_t now_ms)
     }
 }
 
-/* Enforces the timeouts of plugin routes, stops the idle handlers of replaced plugins, and restarts
- * plugins that ran out of memory. */
+/* Enforces the timeouts of plugin routes, and restarts plugins that ran out of memory. It also
+ * kills the tasks of replaced plugin versions that are only waiting for their next hook or timer
+ * event, so that their VMs can close. */
 void plugin_host_tick(struct scripts *s)
 {
     uint64_t now_ms = s->env->ops->mono_ms(s->env);
@@ -397,6 +412,7 @@ void plugin_host_tick(struct scripts *s)
     restart_exhausted(s, now_ms);
 }
 
+/* Creates the plugin host and its timer, but loads no plugin. Returns NULL if memory runs out. */
 struct plugin_host *plugin_host_new(struct scripts *s, const struct config *profile)
 {
     struct plugin_host *host = mem_zalloc(sizeof *host);

@@ -6,7 +6,8 @@
 #include "script/hooks/hooks.h"
 #include "script/plugins/plugin_host.h"
 
-/* A failed request or a restart counts as a problem for this long. */
+/* How long a plugin is reported as failing after one of its routes failed, or after it was
+ * restarted for lack of memory. */
 #define RECENT_MS (15 * 60 * 1000)
 
 /* Receives one problem. `kind` is one of the PLUGIN_* flags of cluster.h. */
@@ -122,9 +123,10 @@ static void put_route_metrics(const struct scripts *s, struct buf *out, bool sec
             if (seconds) {
                 buf_printf(out, "usher_route_seconds_total{plugin=\"%s\",route=\"%s\"} %.6f\n",
                            slot->name, route->label, (double)route->busy_ns / 1e9);
+                continue;
             }
             /* responses[0] counts the 2xx responses, responses[1] the 3xx responses, and so on. */
-            for (int k = 0; !seconds && k < STATUS_CLASSES; k++) {
+            for (int k = 0; k < STATUS_CLASSES; k++) {
                 buf_printf(out,
                            "usher_route_requests_total{plugin=\"%s\",route=\"%s\",status=\"%dxx\"} "
                            "%llu\n",

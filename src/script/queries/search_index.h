@@ -39,16 +39,20 @@ struct search_hit {
 /* A search for the newest matching orders. Zero it and set the first three members. */
 struct search_run {
     struct search_query query;
-    uint32_t limit;  /* From 1 to SEARCH_RESULTS_MAX + 1. */
+    uint32_t limit;  /* The maximum number of hits, from 1 to SEARCH_RESULTS_MAX + 1. */
     uint64_t before; /* Only orders with a lower serial number match. */
 
     struct search_hit hits[SEARCH_RESULTS_MAX + 1]; /* Newest first. */
     uint32_t hits_count;
     /* The index's `generation` when the search began. If that changes, the search starts over. */
     uint64_t generation;
-    uint32_t update_next; /* The slots from here to update_end may still need to be indexed. */
+    /* The orders in the store's slots from update_next up to, but excluding, update_end may still
+     * need to be indexed. */
+    uint32_t update_next;
     uint32_t update_end;
-    uint32_t scan_end; /* The slots below this one have not been searched yet. */
+    /* The search runs backwards through the store's order slots. Slots with a number below scan_end
+     * have not been searched yet. */
+    uint32_t scan_end;
 };
 
 /* Continues a search for one time slice. Once it sets *done, run->hits has the result, which
