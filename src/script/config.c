@@ -77,7 +77,8 @@ static void *config_alloc(void *ud, void *block, size_t old_bytes, size_t bytes)
     return out;
 }
 
-/* Returns an environment variable to Lua, or nil if it is unset or empty. */
+/* Returns to Lua the value of the environment variable that Lua argument 1 names, or nil if the
+ * variable is unset or empty. */
 static int l_getenv(lua_State *L)
 {
     const char *value = getenv(luaL_checkstring(L, 1));
@@ -89,11 +90,12 @@ static int l_getenv(lua_State *L)
     return 1;
 }
 
-/* Returns the contents of a file to Lua, or nil and the reason why it cannot be read. */
+/* Reads the file whose path is Lua argument 1. Returns its contents to Lua, or nil and an error
+ * message. A file larger than CONFIG_VALUE_BYTES_MAX is an error. */
 static int l_read_file(lua_State *L)
 {
     char text[CONFIG_VALUE_BYTES_MAX + 1];
-    FILE *in = fopen(luaL_checkstring(L, 1), "re");
+    FILE *in = fopen(luaL_checkstring(L, 1), "re"); /* "e" means close on exec. */
     size_t len = in != NULL ? fread(text, 1, sizeof text, in) : 0;
     int failure = 0;
     if (in == NULL || ferror(in)) {
@@ -113,9 +115,9 @@ static int l_read_file(lua_State *L)
     return 1;
 }
 
-/* Pushes the table of globals that the configuration file can use. `module` is the stack index of a
- * Lua module whose functions `env` and `file` each wrap a C function and return the global of the
- * same name. [-0, +1] MAY_RAISE */
+/* Pushes the table of globals that the configuration file can use: a safe part of the standard
+ * library, and the functions `env` and `file`. `module` is the stack index of the Lua module
+ * node.config, which creates those two functions. [-0, +1] MAY_RAISE */
 static void push_environment(lua_State *L, int module)
 {
     static const char *const names[] = { "assert", "error",    "ipairs",   "next", "pairs",
@@ -126,10 +128,12 @@ static void push_environment(lua_State *L, int module)
         lua_getglobal(L, *name);
         lua_setfield(L, -2, *name);
     }
+    /* In Lua terms: globals.env = module.env(l_getenv). */
     lua_getfield(L, module, "env");
     lua_pushcfunction(L, l_getenv);
     lua_call(L, 1, 1);
     lua_setfield(L, -2, "env");
+    /* In Lua terms: globals.file = module.file(l_read_file). */
     lua_getfield(L, module, "file");
     lua_pushcfunction(L, l_read_file);
     lua_call(L, 1, 1);
@@ -151,11 +155,14 @@ static int l_quote(lua_State *L)
     return 1;
 }
 
-/* Runs the built-in module whose name is the first argument, and returns its result. */
+/* Runs a Lua module that is embedded in the executable, and returns its result to Lua. Lua argument
+ * 1 is the module name, such as "node.config". */
 static int open_builtin(lua_State *L)
 {
-    const struct embed_file *file = embed_find(luaL_gsub(L, luaL_checkstring(L, 1), ".", "/"));
+    const char *path = luaL_gsub(L, luaL_checkstring(L, 1), ".", "/");
+    const struct embed_file *file = embed_find(path);
     ASSERT(file != NULL);
+    /* The "=" makes Lua show the name unchanged in error messages. */
     const char *chunk_name = lua_pushfstring(L, "=%s.lua", file->name);
     if (luaL_loadbufferx(L, file->text, file->len, chunk_name, "t") != LUA_OK) {
         return lua_error(L);
@@ -170,7 +177,8 @@ static int open_codecs(lua_State *L)
     return 1;
 }
 
-/* Implements `require` for the validator's modules. The configuration file cannot call it. */
+/* Implements `require` for the embedded Lua modules that validate the configuration. The
+ * configuration file itself has no access to this function. */
 static int l_require(lua_State *L)
 {
     luaL_requiref(L, luaL_checkstring(L, 1), open_builtin, 0);
@@ -185,9 +193,12 @@ static uint64_t pop_hash(lua_State *L)
     return hash;
 }
 
-/* Validates the profiles at index 2 with the module at index 1, and fills source->out. MAY_RAISE */
+/* Selects and validates the profile (a named section of the configuration file) that `source` asks
+ * for, and copies it to source->out. The module node.config must be at stack index 1, and the table
+ * of all the file's profiles at index 2. MAY_RAISE */
 static void resolve_profile(lua_State *L, struct config_source *source)
 {
+    /* Prepare the call module.resolve(profiles, options), and fill the options table. */
     lua_getfield(L, 1, "resolve");
     lua_pushvalue(L, 2);
     lua_newtable(L);
@@ -203,6 +214,7 @@ static void resolve_profile(lua_State *L, struct config_source *source)
     lua_pushcclosure(L, l_quote, 1);
     lua_setfield(L, -2, "quote");
     if (source->running != NULL) {
+        /* This is a reload. Pass the profile in use, and which group of keys to read again. */
         lua_pushstring(L, source->running->source);
         lua_setfield(L, -2, "running");
         lua_pushstring(L, source->part == CONFIG_SCRIPTS ? "scripts" : "settings");
@@ -247,17 +259,18 @@ static void push_json(lua_State *L, struct span text)
     lua_remove(L, -2);
 }
 
-/* Runs a Lua configuration file and pushes its result. The validator module is at index 1. [-0, +1]
- * MAY_RAISE */
+/* Runs a Lua configuration file with restricted globals and an instruction limit, and pushes its
+ * result. The stack must hold only the module node.config. [-0, +1] MAY_RAISE */
 static void run_file(lua_State *L, const struct config_source *source)
 {
-    lua_pushfstring(L, "@%s", source->file);
-    if (luaL_loadbufferx(L, source->text.data, source->text.len, lua_tostring(L, 2), "t") !=
-        LUA_OK) {
+    enum { MODULE_INDEX = 1, CHUNK_NAME_INDEX };
+    lua_pushfstring(L, "@%s", source->file); /* The "@" marks the chunk name as a file name. */
+    if (luaL_loadbufferx(L, source->text.data, source->text.len, lua_tostring(L, CHUNK_NAME_INDEX),
+                         "t") != LUA_OK) {
         (void)lua_error(L);
     }
-    lua_remove(L, 2);
-    push_environment(L, 1);
+    lua_remove(L, CHUNK_NAME_INDEX);
+    push_environment(L, MODULE_INDEX);
     lua_setupvalue(L, -2, 1); /* Set the _ENV of the chunk. */
     lua_sethook(L, over_budget, LUA_MASKCOUNT, CONFIG_INSTRUCTIONS_MAX);
     lua_call(L, 0, 1);
@@ -279,6 +292,8 @@ static void check_time_zone(lua_State *L, const struct config *config)
 static int load_protected(lua_State *L)
 {
     struct config_source *source = lua_touserdata(L, 1);
+    /* Open the libraries that the configuration file and its validation need. Each call leaves its
+     * library on the stack, so clear the stack afterwards. */
     luaL_requiref(L, "_G", luaopen_base, 1);
     luaL_requiref(L, LUA_STRLIBNAME, luaopen_string, 1);
     luaL_requiref(L, LUA_TABLIBNAME, luaopen_table, 1);
@@ -321,6 +336,7 @@ static bool has_json_beside(char out[PATH_MAX])
 {
     ssize_t n = readlink("/proc/self/exe", out, PATH_MAX - 1);
     out[n > 0 ? n : 0] = 0;
+    /* Replace the last component of the executable's path with config.json, if the result fits. */
     char *name = strrchr(out, '/');
     if (name == NULL || (size_t)(name - out) + sizeof "/config.json" > PATH_MAX) {
         return false;
@@ -329,9 +345,10 @@ static bool has_json_beside(char out[PATH_MAX])
     return access(out, F_OK) == 0;
 }
 
-/* Returns the path of the configuration file to load, or NULL after an error. If `file` is NULL, it
- * searches the default locations. `beside` is a buffer for the path of a config.json next to the
- * executable, and the result may point into it. */
+/* Returns the path of the configuration file to load, or NULL if that file is not readable. If
+ * `file` is NULL, it searches the current directory, CONFIG_INSTALLED and the executable's
+ * directory, and returns CONFIG_BUILT_IN if it finds nothing. `beside` is a buffer for the path of
+ * a config.json next to the executable, and the result may point into it. */
 static const char *find_file(const char *file, char beside[PATH_MAX], struct error *e)
 {
     if (file != NULL) {
@@ -342,22 +359,23 @@ static const char *find_file(const char *file, char beside[PATH_MAX], struct err
         error_hint(e, "give the path of a config.lua with --file");
         return NULL;
     }
+    /* Choose the first default file that exists. The recursive call then fails if that file is
+     * unreadable. Skipping an unreadable file could connect the client to the wrong cluster. */
     if (access("config.lua", F_OK) == 0) {
         return find_file("config.lua", beside, e);
     }
     if (access("config.json", F_OK) == 0) {
         return find_file("config.json", beside, e);
     }
-    /* Each test is only for existence, so the recursive call reports an unreadable file as an
-     * error. Falling back to the built-in profile would connect the client to a different
-     * cluster. */
     if (access(CONFIG_INSTALLED, F_OK) == 0) {
         return find_file(CONFIG_INSTALLED, beside, e);
     }
     return has_json_beside(beside) ? find_file(beside, beside, e) : CONFIG_BUILT_IN;
 }
 
-/* Reads the file into `text`. A leading "#!" line is blanked, which keeps line numbers correct. */
+/* Reads the configuration file into `text`, or copies the built-in configuration if `path` is
+ * CONFIG_BUILT_IN. A first line that starts with '#', such as a shebang, is overwritten with
+ * spaces, which keeps the line numbers correct. */
 static int read_config(const char *path, struct buf *text, struct error *e)
 {
     if (strcmp(path, CONFIG_BUILT_IN) == 0) {
@@ -372,19 +390,20 @@ static int read_config(const char *path, struct buf *text, struct error *e)
     return code;
 }
 
-/* Loads the profile that `source` names. Its `file` may be NULL, as for config_load(). */
+/* Runs the configuration file source.file in a temporary Lua state, and stores its profile
+ * source.profile in `out`. If source.file is NULL, the default locations are searched. */
 static int load(struct config_source source, struct config *out, struct error *e)
 {
     memset(out, 0, sizeof *out);
-    char beside[PATH_MAX];
-    const char *path = find_file(source.file, beside, e);
+    char path_buffer[PATH_MAX];
+    const char *path = find_file(source.file, path_buffer, e);
     if (path == NULL) {
         return e != NULL ? e->code : ERR_NOTFOUND;
     }
     struct buf text = BUF_INIT;
-    size_t used = 0;
+    size_t lua_bytes_used = 0;
     int code = read_config(path, &text, e);
-    lua_State *L = code == 0 ? lua_newstate(config_alloc, &used) : NULL;
+    lua_State *L = code == 0 ? lua_newstate(config_alloc, &lua_bytes_used) : NULL;
     if (L == NULL) {
         buf_free(&text);
         return code != 0 ? code : error_set(e, ERR_NOMEM, "out of memory");
@@ -393,7 +412,8 @@ static int load(struct config_source source, struct config *out, struct error *e
     source.profile = source.profile != NULL ? source.profile : "default";
     source.text = buf_span(&text);
     source.out = out;
-    (void)sandbox_reserve_stack(L); /* If memory is short, the call below reports it. */
+    /* The result is ignored, because lua_pcall() below also reports a lack of memory. */
+    (void)sandbox_reserve_stack(L);
     lua_pushcfunction(L, load_protected);
     lua_pushlightuserdata(L, &source);
     if (lua_pcall(L, 1, 0, 0) != LUA_OK) {
@@ -407,6 +427,7 @@ static int load(struct config_source source, struct config *out, struct error *e
     return code;
 }
 
+/* Loads a profile from the configuration file, without changing any of its settings. */
 int config_load(const char *file, const char *profile, struct config *out, struct error *e)
 {
     return config_load_changed(file, profile, (struct config_changes){ 0 }, out, e);
@@ -419,6 +440,8 @@ int config_load_changed(const char *file, const char *profile, struct config_cha
                 e);
 }
 
+/* Reads the configuration file again. `out` becomes a copy of `running`, except that the keys that
+ * belong to `part` have their new values. */
 int config_reload(const struct config *running, enum config_part part, struct config *out,
                   struct error *e)
 {
@@ -430,7 +453,8 @@ int config_reload(const struct config *running, enum config_part part, struct co
     return load(source, out, e);
 }
 
-/* Returns the profile's first (`i` = 0) or second (`i` = 1) secret, or an empty span. */
+/* Returns the cluster secret number `i`, which must be 0 or 1, or an empty span if it is not set.
+ * The list `secrets` ends with NULL, so secrets[1] may be read only if secrets[0] is set. */
 struct span config_secret(const struct config *c, size_t i)
 {
     return c->secrets[0] != NULL && c->secrets[i] != NULL ? span_of(c->secrets[i]) : span_of("");
@@ -444,8 +468,8 @@ void config_free(struct config *c)
     memset(c, 0, sizeof *c);
 }
 
-/* Returns true if the node must accept only local connections, because its profile has no secret or
- * has no users. */
+/* Returns true if the node must accept only local connections. That is the case unless its
+ * configuration has both a cluster secret and at least one user. */
 bool config_loopback_only(const struct config *c)
 {
     return c->secrets[0] == NULL || c->users_count == 0;

@@ -1,6 +1,6 @@
 /* Writes files for scripts: the files that append() creates under files/ in the data directory, and
- * the small files `hooks` and `last-backup`. Writes run on a background thread, one at a time and
- * in order.
+ * the small files `hooks` (how far commit handlers have progressed) and `last-backup`. Writes run
+ * on a background thread, one at a time and in order.
  *
  * A file that would exceed its size limit is first renamed to NAME.1 (and NAME.1 to NAME.2, and so
  * on), and APPEND_FILES_KEPT old files are kept. A failed write is truncated away, so a full disk
@@ -38,10 +38,14 @@ struct file_queue {
     /* The queued writes. While `busy` is true, the background job owns the first one. */
     QUEUE(struct file_op) ops;
     bool busy;
-    _Atomic uint64_t rotate_bytes; /* A reload may change it while a write is running. */
-    char dir[4096];                /* The node's data directory. */
+    /* The size limit at which a file is rotated. It is atomic because a reload may change it while
+     * the background thread is writing. */
+    _Atomic uint64_t rotate_bytes;
+    char dir[4096]; /* The node's data directory. */
 };
 
+/* Creates a write queue for the files under `dir`. A file is rotated before it would exceed
+ * `rotate_bytes`. Returns NULL if memory runs out. */
 struct file_queue *file_queue_new(struct scripts *s, const char *dir, uint64_t rotate_bytes)
 {
     struct file_queue *q = mem_zalloc(sizeof *q);
@@ -58,6 +62,8 @@ void file_queue_set_limit(struct file_queue *q, uint64_t rotate_bytes)
     q->rotate_bytes = rotate_bytes;
 }
 
+/* Reads a non-negative integer from the first line of the file `name` in the data directory.
+ * Returns false if the file cannot be read or holds no such number. */
 bool file_queue_read_number(const struct file_queue *q, const char *name, uint64_t *out)
 {
     char path[4400], text[32] = "";
@@ -71,7 +77,7 @@ bool file_queue_read_number(const struct file_queue *q, const char *name, uint64
     }
     int code = ops->file_read(f, 0, text, sizeof text - 1, &got, NULL);
     ops->file_close(f);
-    text[code == 0 ? got : 0] = 0;
+    text[code == 0 ? got : 0] = 0; /* A read error leaves the text empty, which is invalid. */
     text[strcspn(text, "\n")] = 0;
     if (!text_int64(span_of(text), &n) || n < 0) {
         return false;
@@ -107,7 +113,8 @@ static int rotate_files(const struct file_queue *q, const char *path, struct err
         (void)snprintf(to, sizeof to, "%s.%d", path, i);
         (void)snprintf(from, sizeof from, "%s.%d", path, i - 1);
         int code = ops->rename(q->env, i == 1 ? path : from, to, e);
-        /* Only a failure to rename the current file is an error. Older files do not matter. */
+        /* `i` is 1 for PATH itself. Ignore a missing file, and any failure to rename one of the
+         * older, numbered files. */
         if (code != 0 && code != ERR_NOTFOUND && i == 1) {
             return code;
         }
@@ -116,7 +123,8 @@ static int rotate_files(const struct file_queue *q, const char *path, struct err
     return 0;
 }
 
-/* Appends an operation's text to a file, first rotating the file if it would become too large. */
+/* Appends an operation's text to a file, first rotating the file if it would become too large. If
+ * the write fails, the file is truncated to its previous size, so that no partial text remains. */
 static int write_op(const struct file_queue *q, struct file_op *op, const char *path)
 {
     const struct env_ops *ops = q->env->ops;
@@ -151,18 +159,20 @@ static int replace_op(const struct file_queue *q, struct file_op *op, const char
 {
     const struct env_ops *ops = q->env->ops;
     struct env_file *f;
-    char part[4500];
-    (void)snprintf(part, sizeof part, "%s.part", path);
-    int code = ops->file_open(q->env, part, ENV_WRITE | ENV_CREATE | ENV_TRUNCATE, &f, &op->error);
+    char temp_path[4500];
+    (void)snprintf(temp_path, sizeof temp_path, "%s.part", path);
+    int code =
+        ops->file_open(q->env, temp_path, ENV_WRITE | ENV_CREATE | ENV_TRUNCATE, &f, &op->error);
     if (code != 0) {
         return code;
     }
     code = ops->file_write(f, 0, op->text.data, op->text.len, &op->error);
     ops->file_close(f);
-    return code != 0 ? code : ops->rename(q->env, part, path, &op->error);
+    return code != 0 ? code : ops->rename(q->env, temp_path, path, &op->error);
 }
 
-/* Performs the oldest queued write on a background thread. */
+/* Performs the oldest queued write on a background thread. A replacement goes to DIR/NAME, and an
+ * append goes to DIR/files/NAME, where DIR is the data directory. */
 static void job_run(struct env_job *job)
 {
     struct file_queue *q = job->arg;
@@ -251,8 +261,9 @@ static bool name_allowed(struct span name)
     }
     for (size_t i = 0; i < name.len; i++) {
         char c = name.data[i];
-        if (!((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-              c == '.' || c == '_' || c == '-')) {
+        bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+        bool is_digit = c >= '0' && c <= '9';
+        if (!is_letter && !is_digit && c != '.' && c != '_' && c != '-') {
             return false;
         }
     }

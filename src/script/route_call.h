@@ -1,8 +1,8 @@
 /* The interface through which the HTTP server calls the routes of plugins
  * (docs/guides/plugin-routes.md).
  *
- * A call begins when the head of a request has arrived, and from then on uses one version of its
- * plugin, even if that version is replaced. */
+ * A call begins when the headers of a request have arrived. The call keeps using the plugin version
+ * that was running at that moment, even if the plugin is updated meanwhile. */
 #ifndef USHER_SCRIPT_ROUTE_CALL_H
 #define USHER_SCRIPT_ROUTE_CALL_H
 
@@ -15,24 +15,28 @@ struct scripts;
 
 /* The access rules and limits of a route. */
 struct route_terms {
-    int access;     /* An enum access_level. It is ACCESS_PUBLIC for a route for guests. */
+    int access;     /* The required enum access_level. It is ACCESS_PUBLIC if `guest` is true. */
     int staff_role; /* The lowest enum staff_role that may call the route. */
     bool guest;
-    bool priority; /* True if even an overloaded node serves the route to everyone. */
+    bool priority; /* If true, the route stays open to all visitors during overload. */
     size_t body_bytes_max;
-    unsigned rate; /* The requests per minute from one address, or 0 for no limit. */
-    uint64_t key;  /* A hash that identifies the route in all versions of its plugin. */
+    /* The maximum number of requests per minute from one IP address, or 0 for no limit. */
+    unsigned rate;
+    uint64_t key; /* A hash that identifies the route. It stays the same across plugin updates. */
 };
 
 struct route_request {
     struct span method, body;
-    struct span path, query;        /* Still percent-encoded. The path is what follows /x/NAME. */
+    /* Both are percent-encoded. `path` excludes the prefix /x/NAME, where NAME is the plugin's
+     * name. */
+    struct span path, query;
     struct span headers;            /* One "name:value\n" for each header, with lowercase names. */
     struct span address;            /* The client's IP address. */
     struct span site;               /* The node's public URL, without a trailing slash. */
     const struct policy_user *user; /* NULL unless the route needs a login. */
     const char *guest;              /* The guest's customer ID, or NULL. */
-    /* This request may run even if its plugin exceeds PLUGIN_REQUESTS_MAX by this many requests. */
+    /* Extra capacity for this request. It is accepted if its plugin is serving fewer than
+     * PLUGIN_REQUESTS_MAX + `reserve` requests. */
     unsigned reserve;
 };
 

@@ -30,7 +30,7 @@ static int load_shipped(lua_State *L)
     if (sandbox_compile(L, source->text, source->name, &e) != 0) {
         return luaL_error(L, "%s", e.message);
     }
-    (void)script_push_node(L);
+    (void)script_push_node(L); /* The file receives the `node` table as its argument. */
     lua_call(L, 1, 1);
     luaL_checktype(L, -1, LUA_TTABLE);
     /* A table with a `name` is a single command. Any other table is a list of commands. */
@@ -135,6 +135,7 @@ int scripts_new(const struct scripts_options *o, struct scripts **out, struct er
 /* Returns the number of script errors so far. */
 uint64_t scripts_errors(const struct scripts *s) { return s->errors; }
 
+/* Frees the scripting runtime with all its tasks and VMs. `s` may be only partly initialized. */
 void scripts_free(struct scripts *s)
 {
     while (s->tasks != NULL) {
@@ -142,9 +143,9 @@ void scripts_free(struct scripts *s)
     }
     reload_free(s);
     if (s->own != NULL) {
-        scripts_session_free(s->own);
+        scripts_session_free(s->own); /* The internal session for reloads on SIGHUP. */
     }
-    vm_sweep(s, true);
+    vm_sweep(s, /*all=*/true); /* Close every VM. */
     plugin_host_free(s);
     s->env->ops->undefer(s->env, &s->skip_pause);
     if (s->turn != NULL) {
@@ -186,7 +187,8 @@ void scripts_kept_files(struct scripts *s, struct span list)
     s->kept_files = mem_strndup(list.data, list.len);
 }
 
-/* Records, for `doctor`, that a client resent a write without a request ID. */
+/* Counts a write that has no request ID and that its client has sent a second time. The command
+ * `doctor` reports such writes. */
 void scripts_resent(struct scripts *s)
 {
     s->resent++;

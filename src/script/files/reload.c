@@ -1,11 +1,12 @@
 /* Implements `reload` and `scripts reload`. Both read the configuration file on a background
- * thread. Each command updates a different set of keys in the running profile.
+ * thread. Each command updates a different set of keys in the profile, which is the section of the
+ * configuration file that the node uses.
  *
  * `scripts reload` reads the list of scripts from the profile again, reads the scripts on a
  * background thread, and loads them in time slices while the old ones keep running. The new scripts
- * replace the old ones only if all of them load; otherwise the error gives the file and line. At
- * the swap, the events queued for an old handler move to the corresponding new one, and the tasks
- * of the old scripts are killed.
+ * replace the old ones only if all of them load; otherwise the error gives the file and line. When
+ * the scripts are replaced, the events queued for an old handler move to the corresponding new one,
+ * and the tasks of the old scripts are killed.
  *
  * Only one reload runs at a time. The command in lua/commands/node/scripts.lua drives the steps. If
  * that command is killed, the next reload starts over. */
@@ -33,7 +34,7 @@ struct reload {
     struct buf *texts; /* The text of each new script. */
     size_t texts_count;
     enum config_part part;
-    struct config *profile; /* The node's profile after the reload, or NULL if it is unchanged. */
+    struct config *profile;     /* The newly read profile, or NULL if none was read. */
     struct error profile_error; /* Why the profile could not be read, if its code is not 0. */
     struct script_load load;
     uint64_t owner; /* ID of the task that started the reload. */
@@ -42,6 +43,7 @@ struct reload {
     struct error error;
 };
 
+/* Frees a heap-allocated configuration and its contents. `config` may be NULL. */
 void profile_free(struct config *config)
 {
     if (config != NULL) {
@@ -56,8 +58,9 @@ const struct config *scripts_profile(const struct scripts *s)
     return s->reloaded != NULL ? s->reloaded : s->config;
 }
 
-/* Makes the profile that the reload has read the node's running profile. Does nothing if the reload
- * has not read one. */
+/* Switches the node to the newly read configuration in r->profile, and takes ownership of it. Also
+ * updates the scripts' resource limits and the JSON copy of the configuration. Does nothing if
+ * r->profile is NULL. */
 static void adopt_profile(struct scripts *s, struct reload *r)
 {
     if (r->profile == NULL) {
@@ -93,6 +96,7 @@ static void reload_drop(struct reload *r)
     mem_free(r);
 }
 
+/* Discards the current reload, if there is one. The reload's background job must not be running. */
 void reload_free(struct scripts *s)
 {
     struct reload *r = s->reload;
@@ -128,6 +132,7 @@ static void reload_run(struct env_job *job)
     if (r->part == CONFIG_SETTINGS) {
         return;
     }
+    /* r->files starts as the current list of scripts. Replace it with the new profile's list. */
     if (r->profile != NULL) {
         script_files_free(r->files, r->count);
         r->files = script_files_new((const char *const *)r->profile->scripts, &r->count);
@@ -188,8 +193,8 @@ static int read_done(lua_State *L, int status, lua_KContext context)
     return push_outcome(L, code, &e);
 }
 
-/* Sets the field `name` of the table on top of the stack to a list of the NULL-terminated `texts`.
- * MAY_RAISE */
+/* Copies the strings in `texts` into a Lua list, and stores the list as table[name] in the table on
+ * top of the stack. The array `texts` ends with a NULL pointer. MAY_RAISE */
 static void set_list(lua_State *L, const char *name, char *const *texts)
 {
     lua_newtable(L);
@@ -200,9 +205,12 @@ static void set_list(lua_State *L, const char *name, char *const *texts)
     lua_setfield(L, -2, name);
 }
 
-/* Resumes the `reload` command after the file has been read, and applies the new settings. Lua gets
- * a table with the keys that were `reloaded`, the keys that `need_restart`, and the number of
- * connections that were `closed`. After an error, it gets nil, message, code, hint. */
+/* Resumes the `reload` command after the configuration file has been read, and applies the new
+ * settings. On success, Lua receives a table with three fields:
+ * - `reloaded` lists the configuration keys whose new values are now in effect.
+ * - `need_restart` lists the changed keys that take effect only after a restart.
+ * - `closed` is the number of connections that the reload closed.
+ * On failure, Lua receives nil, message, code, hint. */
 static int settings_done(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;
@@ -213,7 +221,8 @@ static int settings_done(lua_State *L, int status, lua_KContext context)
     a->error = r->profile_error;
     a->code = a->error.code;
     if (a->code == 0) {
-        a->code = r->profile == NULL || s->apply_profile == NULL
+        bool cannot_reload = r->profile == NULL || s->apply_profile == NULL;
+        a->code = cannot_reload
                       ? error_set(&a->error, ERR_CONFLICT, "this node has no profile to reload")
                       : s->apply_profile(s->apply_arg, r->profile, &closed, &a->error);
     }
@@ -243,7 +252,8 @@ static bool task_exists(const struct scripts *s, uint64_t id)
     return false;
 }
 
-/* Returns a new array with the same paths as the running scripts, or NULL if memory runs out. */
+/* Returns a new array with one entry for the path of each running script, and sets *count to its
+ * length. The entries are not loaded. Returns NULL if memory runs out. */
 static struct script_file *copy_script_list(const struct scripts *s, size_t *count)
 {
     const char **paths = mem_zalloc((s->files_count + 1) * sizeof *paths), **next = paths;
@@ -262,7 +272,8 @@ static struct script_file *copy_script_list(const struct scripts *s, size_t *cou
  * another reload is in progress, the Lua caller gets false and must call again later. */
 static int reload_begin(lua_State *L, struct scripts *s, struct task *t, enum config_part part)
 {
-    /* A reload is in progress while it reads files or while the task that started it exists. */
+    /* An earlier reload is still in progress if its background job is reading files (`busy`), or if
+     * the task that started it (`owner`) still exists. */
     if (s->reload != NULL && (s->reload->busy || task_exists(s, s->reload->owner))) {
         lua_pushboolean(L, 0);
         return 1;
@@ -296,6 +307,8 @@ static int reload_step(lua_State *L, struct scripts *s)
         lua_pushboolean(L, 1);
         return 1;
     }
+    /* r->at is the index of the current script. Loading one script can take several calls, and only
+     * the first of them begins the load. */
     if (!r->begun) {
         const struct buf *text = &r->texts[r->at];
         r->begun = true;
@@ -303,7 +316,9 @@ static int reload_step(lua_State *L, struct scripts *s)
                                  span_make((const char *)text->data, text->len), &r->load, &e);
         r->files[r->at].vm = r->load.vm;
     }
-    code = code != 0 ? code : script_load_step(&r->load, /*whole=*/false, &e);
+    if (code == 0) {
+        code = script_load_step(&r->load, /*whole=*/false, &e);
+    }
     if (code != 0) {
         s->reload = NULL;
         reload_drop(r);
@@ -317,8 +332,8 @@ static int reload_step(lua_State *L, struct scripts *s)
     return 1;
 }
 
-/* Stops an old script. Its queued events go to the new script with the same path, if there is one.
- */
+/* Stops a script that a reload has replaced, and kills its tasks. If s->files has a new script with
+ * the same path, the queued events of the old script move to the new one. */
 static void retire_old(struct scripts *s, struct script_file *old)
 {
     for (size_t i = 0; i < s->files_count; i++) {
@@ -357,7 +372,8 @@ static int exchange_scripts(struct scripts *s, struct reload *r, struct error *e
     s->files_count = r->count;
     r->files = files;
     r->count = count;
-    /* Mark the outgoing scripts as loading, because that hides their commands and handlers. */
+    /* The commands and handlers of a script are ignored while its `loading` flag is set. Use that
+     * flag to deactivate the outgoing scripts, and to activate the incoming ones. */
     set_loading(r->files, r->count, true);
     set_loading(s->files, s->files_count, false);
     return commands_publish(s, e);
@@ -408,15 +424,18 @@ static void on_scripts_reloaded(void *arg, int status, const struct error *e, st
     } else {
         log_error("SIGHUP: %s", e->message);
     }
-    /* One signal is now handled. Any further signals are merged into a single new reload. */
+    /* `reload_signals` includes the SIGHUP that was just handled. If more signals have arrived, one
+     * further reload handles all of them. */
     s->reload_signals = s->reload_signals > 1 ? 1 : 0;
     if (s->reload_signals > 0) {
         start_settings_reload(s);
     }
 }
 
-/* Runs a command as the node's own user, as part of the reload that SIGHUP triggers. */
-static void run_own(struct scripts *s, const char *line, const struct task_events *events)
+/* Starts the command `line` for a reload that SIGHUP triggered. No client is involved, so the
+ * command runs with admin access in an internal session (s->own). If the command cannot start, logs
+ * the error and forgets all pending signals. */
+static void run_for_sighup(struct scripts *s, const char *line, const struct task_events *events)
 {
     struct error e;
     error_clear(&e);
@@ -429,8 +448,9 @@ static void run_own(struct scripts *s, const char *line, const struct task_event
     }
 }
 
-/* Runs when the `reload` command that SIGHUP started has finished. Logs any failure, and then
- * reloads the scripts. */
+/* Starts the second step of handling SIGHUP, `scripts reload`, after the first step, `reload`, has
+ * finished. A failure of the first step is only logged. The prefix "usher:" selects the built-in
+ * command. */
 static void on_settings_reloaded(void *arg, int status, const struct error *e,
                                  struct span traceback)
 {
@@ -440,19 +460,20 @@ static void on_settings_reloaded(void *arg, int status, const struct error *e,
     if (status != 0) {
         log_error("SIGHUP: %s", e->message);
     }
-    run_own(arg, "usher:scripts reload", &events);
+    run_for_sighup(arg, "usher:scripts reload", &events);
 }
 
-/* Runs the built-in command `reload`, which is the first step of handling SIGHUP. */
+/* Starts the command `reload`, which is the first step of handling SIGHUP. The prefix "usher:"
+ * selects the built-in command. */
 static void start_settings_reload(struct scripts *s)
 {
     static const struct task_events events = { .output = ignore_output,
                                                .done = on_settings_reloaded };
-    run_own(s, "usher:reload", &events);
+    run_for_sighup(s, "usher:reload", &events);
 }
 
-/* Handles SIGHUP by reloading the settings and then the scripts. If such a reload is already
- * running, another one follows it. */
+/* Handles SIGHUP by reloading the settings and then the scripts. If an earlier SIGHUP is still
+ * being handled, the new reload starts when the earlier one has finished. */
 void scripts_reload(struct scripts *s)
 {
     if (s->reload_signals++ == 0) {
@@ -460,8 +481,11 @@ void scripts_reload(struct scripts *s)
     }
 }
 
-/* Implements node.reload(step). The command `reload` calls it with "settings". The command `scripts
- * reload` calls it with "read", then "step", and finally "swap". */
+/* Implements node.reload(step). The command `reload` passes "settings", which reads and applies the
+ * settings. The command `scripts reload` passes these values in turn:
+ * 1. "read" reads the script files.
+ * 2. "step" loads the new scripts for one time slice. It is repeated until it returns true.
+ * 3. "swap" replaces the running scripts with the new ones. */
 int node_reload(lua_State *L)
 {
     static const char *const steps[] = { "read", "step", "swap", "settings", NULL };

@@ -1,9 +1,10 @@
-/* Registers and runs node commands, which are command{...} tables in built-in files, node
- * scripts and plugins.
+/* Registers and runs node commands, which are command{...} tables in built-in files, node scripts
+ * and plugins.
  *
- * Each VM holds a reference to its definitions and keeps their functions in a table by name. The
- * registry's node commands are rebuilt whenever the set changes. A script may override a built-in
- * command, but two scripts may not define the same name. */
+ * Each VM holds a reference to every command definition that it has registered. It keeps the
+ * commands' Lua functions in a table that is indexed by command name. Whenever scripts or plugins
+ * are loaded or removed, all node commands in the registry are registered again. A script may
+ * override a built-in command, but two scripts may not define the same name. */
 #define LOG_MODULE "script"
 #include <string.h>
 
@@ -13,7 +14,8 @@
 #include "script/files/node_scripts.h"
 #include "script/tasks/task.h"
 
-/* Pops a command{...} table and adds it to the node commands of the script that is loading. */
+/* Pops a command{...} table and adds it to the node commands of the script that is loading. `file`
+ * is used in error messages. */
 void command_register(lua_State *L, const char *file)
 {
     struct vm *vm = script_vm(L);
@@ -32,6 +34,7 @@ void command_register(lua_State *L, const char *file)
     }
     vm->defs = defs;
     vm->defs[vm->defs_count++] = def; /* The VM now owns it, so an error below cannot leak it. */
+    /* A plugin's command records the name of its plugin. */
     if (vm->kind == VM_PLUGIN && (def->plugin = mem_strndup(vm->name, strlen(vm->name))) == NULL) {
         luaL_error(L, "%s: out of memory", file);
     }
@@ -72,8 +75,9 @@ static int publish_vm(struct scripts *s, const struct vm *vm, struct error *e)
         struct command_def *def = vm->defs[i];
         const struct command_def *old = registry_find(s->registry, span_of(def->name));
         const struct vm *other = old != NULL ? command_vm(s, old) : NULL;
-        /* A script may replace a built-in command, but not another script's command of that
-         * name. */
+        /* A script may override a built-in command (from s->shipped), but two scripts may not
+         * define the same name. The names are compared because registry_find() also matches
+         * aliases. */
         if (vm->kind == VM_SCRIPT && other != NULL && other != s->shipped &&
             strcmp(old->name, def->name) == 0) {
             return error_set(e, ERR_CONFLICT, "%s: the command '%s' is already defined by %s",
@@ -128,30 +132,29 @@ static void push_value(lua_State *L, const struct call_value *v)
     }
 }
 
-/* [-0, +1] Pushes a table of the call's arguments by name. Hyphens in names become underscores. An
- * argument that accepts several values becomes a list. */
+/* Pushes a table that maps the name of each of the call's arguments to its value. Hyphens in names
+ * become underscores. An argument that accepts several values becomes a list. [-0, +1] */
 static void push_request(lua_State *L, const struct call *call)
 {
     lua_newtable(L);
     for (size_t i = 0; i < call->values_count; i++) {
         const struct call_value *v = &call->values[i];
-        luaL_gsub(L, v->def->name, "-", "_");
+        luaL_gsub(L, v->def->name, "-", "_"); /* Stack: table, key. */
         if (!v->def->many) {
             push_value(L, v);
             lua_settable(L, -3);
             continue;
         }
-        /* With the table and the key on the stack, push table[key], creating the list if it is
-         * missing. Then append the value to that list. */
+        /* Append the value to the list table[key], creating that list for the first value. */
         lua_pushvalue(L, -1);
         if (lua_gettable(L, -3) == LUA_TNIL) {
             lua_pop(L, 1);
-            lua_newtable(L);
+            lua_newtable(L); /* Stack: table, key, list. */
             lua_pushvalue(L, -2);
             lua_pushvalue(L, -2);
-            lua_settable(L, -5);
+            lua_settable(L, -5); /* table[key] = list */
         }
-        push_value(L, v);
+        push_value(L, v); /* Stack: table, key, list, value. */
         lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
         lua_pop(L, 2);
     }
@@ -172,13 +175,14 @@ static int build_command(lua_State *L)
     lua_getfield(L, -1, "run");
     lua_remove(L, -2);
     push_context(L, &t->node_request->user);
-    /* The command can pass this request ID to the commands that it calls. */
+    /* If the client sent a request ID, store it in ctx.request. The command can then pass the ID to
+     * the commands that it calls. */
     if (t->node_call->request.len > 0) {
         lua_pushlstring(L, t->node_call->request.data, t->node_call->request.len);
         lua_setfield(L, -2, "request");
     }
     push_request(L, t->node_call);
-    lua_xmove(L, t->co, 4);
+    lua_xmove(L, t->co, 4); /* Move node_command and its three arguments. */
     t->args = 3;
     return 0;
 }
@@ -204,6 +208,8 @@ void scripts_node_command(void *arg, struct request *r, const struct call *call)
     if (vm_protected(vm, build_command, t, &e) == 0) {
         task_start(t);
     } else {
+        /* The coroutine could not be created. End the task with exit status 1, which means
+         * failure. */
         task_fail(t, /*status=*/1, &e);
     }
 }

@@ -12,30 +12,31 @@
 /* Appends JSON text as it is, or null if it is empty. */
 static void put_raw(struct buf *b, struct span json)
 {
-    buf_put(b, json.len > 0 ? json.data : "null", json.len > 0 ? json.len : 4);
+    buf_put(b, json.len > 0 ? json.data : "null", json.len > 0 ? json.len : strlen("null"));
 }
 
-/* Writes the JSON members "emits" and "policy" of a transaction. The policy version comes from the
- * last EFFECT_TAKE or EFFECT_RESEAT that records a version. It defaults to `active`, the version of
- * the active policy. */
-static void put_effects(struct buf *b, struct span effects, uint32_t active, struct buf *scratch)
+/* Writes two JSON members for a transaction, based on its effects (the state changes in the log).
+ * "emits" lists the custom events that the transaction emitted. "policy" is the policy version in
+ * the last EFFECT_TAKE or EFFECT_RESEAT that has one, or else `active_version`. */
+static void put_effects(struct buf *b, struct span effects, uint32_t active_version,
+                        struct buf *scratch)
 {
     struct reader r;
-    struct effect f;
+    struct effect effect;
     struct error e;
-    uint32_t policy = active;
+    uint32_t policy = active_version;
     json_put_key(b, "emits");
     buf_put_u8(b, '[');
     reader_init(&r, effects.data, effects.len);
-    while (reader_left(&r) > 0 && effect_decode(&r, &f, scratch, &e) == 0) {
-        if ((f.kind == EFFECT_TAKE || f.kind == EFFECT_RESEAT) && f.version != 0) {
-            policy = f.version;
-        } else if (f.kind == EFFECT_EMIT) {
+    while (reader_left(&r) > 0 && effect_decode(&r, &effect, scratch, &e) == 0) {
+        if ((effect.kind == EFFECT_TAKE || effect.kind == EFFECT_RESEAT) && effect.version != 0) {
+            policy = effect.version;
+        } else if (effect.kind == EFFECT_EMIT) {
             json_put_comma(b);
             buf_put_u8(b, '{');
-            json_field_string(b, "name", f.id);
+            json_field_string(b, "name", effect.id);
             json_put_key(b, "data");
-            put_raw(b, f.text);
+            put_raw(b, effect.text);
             buf_put_u8(b, '}');
         }
     }
@@ -78,7 +79,9 @@ static void put_transactions(struct buf *b, struct reader *r, const struct entry
     buf_free(&scratch);
 }
 
-/* Returns why a seat changed, or an empty span if its old and new status already explain it. */
+/* Returns the reason for a change of a seat's status: the reason given for blocking the seat, the
+ * status of an order that has ended (such as "expired"), or "moved". Returns an empty span for any
+ * other change. */
 static struct span reason_of(const struct change *c, const struct store *store)
 {
     if (c->order == NULL) {
@@ -88,7 +91,7 @@ static struct span reason_of(const struct change *c, const struct store *store)
     if (!order_live(c->order)) {
         return span_of(order_status_name(c->order->status));
     }
-    /* The order is still live, so a seat that it frees was given up for another one. */
+    /* The order is still held or booked. If it frees a seat, it has moved to another seat. */
     return c->to == SEAT_FREE ? span_of("moved") : span_make("", 0);
 }
 
@@ -97,22 +100,24 @@ struct changes {
     const struct store *store;
 };
 
-/* Appends one seat change as a JSON object. */
+/* Appends a JSON object for a status change of one seat, or of tickets in a standing area. `arg` is
+ * a struct changes. Appends nothing if the seat or area no longer exists. */
 static void put_change(void *arg, const struct change *c)
 {
-    const struct changes *x = arg;
-    struct buf *b = x->b;
+    const struct changes *context = arg;
+    struct buf *b = context->b;
     const struct chart *chart = c->event != NULL ? c->event->chart : NULL;
-    bool area = (c->number & PLACE_AREA) != 0;
+    /* If the bit PLACE_AREA is set, the other bits are the number of an area instead of a seat. */
+    bool is_area = (c->number & PLACE_AREA) != 0;
     uint32_t number = c->number & ~PLACE_AREA;
-    if (chart == NULL || number >= (area ? chart_areas(chart) : chart_seats(chart))) {
-        return; /* The event has since been removed or has a different seating chart. */
+    if (chart == NULL || number >= (is_area ? chart_areas(chart) : chart_seats(chart))) {
+        return; /* The event was removed, or its seating chart lacks this seat or area. */
     }
     json_put_comma(b);
     buf_put_u8(b, '{');
     json_field_string(b, "event", c->event->id);
-    json_field_string(b, area ? "area" : "seat",
-                      area ? chart_area(chart, number).name : chart_label(chart, number));
+    json_field_string(b, is_area ? "area" : "seat",
+                      is_area ? chart_area(chart, number).name : chart_label(chart, number));
     json_field_int(b, "count", c->count);
     json_field_string(b, "from", span_of(seat_status_name(c->from)));
     json_field_string(b, "to", span_of(seat_status_name(c->to)));
@@ -120,7 +125,7 @@ static void put_change(void *arg, const struct change *c)
         json_field_string(b, "order", order_id(c->order));
         json_field_string(b, "customer", order_customer(c->order));
     }
-    struct span reason = reason_of(c, x->store);
+    struct span reason = reason_of(c, context->store);
     if (reason.len > 0) {
         json_field_string(b, "reason", reason);
     }
@@ -139,15 +144,15 @@ void hook_commit_json(struct store *store, uint64_t index, uint64_t term, struct
         return;
     }
     /* Version 0 selects the newest policy, which is the active one. */
-    uint32_t active = store_policy(store, 0, &policy) ? policy.version : 0;
+    uint32_t active_version = store_policy(store, 0, &policy) ? policy.version : 0;
     buf_put_u8(out, '{');
     json_field_int(out, "index", (int64_t)index);
     json_field_int(out, "term", (int64_t)term);
     json_field_int(out, "time", (int64_t)head.time_ms);
-    put_transactions(out, &r, &head, active);
+    put_transactions(out, &r, &head, active_version);
     json_put_key(out, "changes");
     buf_put_u8(out, '[');
-    struct changes x = { out, store };
-    store_changes(store, put_change, &x);
+    struct changes context = { out, store };
+    store_changes(store, put_change, &context);
     buf_put_str(out, "]}");
 }

@@ -10,10 +10,11 @@
  * An error in a handler is counted and logged, and the next event is still delivered. A handler
  * that exceeds its budget or is killed gets a new coroutine.
  *
- * With where="each", commits are delivered on every node, in order, at least once. After a restart
- * the log is applied again, but commits up to the cursor in the file `hooks` are skipped. The
- * cursor is always below every commit that is queued or being handled. With where="leader", a
- * commit is delivered at most once, on the node that proposed it. */
+ * A handler's option `where` selects the nodes that receive commits. With "leader", a commit is
+ * delivered at most once, on the node that proposed it. With "each", commits are delivered on every
+ * node, in order, at least once. For this purpose, the file `hooks` stores a log index that is
+ * lower than that of every commit still queued or being handled. When a restarted node applies its
+ * log again, it delivers only the commits after that index. */
 #define LOG_MODULE "script"
 #include "script/hooks/hooks.h"
 
@@ -27,6 +28,8 @@
 #include "base/mem.h"
 #include "sandbox/lua_json.h"
 #include "script/hooks/hooks_impl.h"
+
+enum { SECONDS_PER_DAY = 86400, MS_PER_DAY = SECONDS_PER_DAY * 1000 };
 
 static const char *const hook_names[] = { "commit", "leader",  "member",   "start", "stop",
                                           "policy", "restore", "snapshot", NULL };
@@ -64,7 +67,8 @@ static void item_free(struct hook_item *it)
 
 static const struct task_events handler_events;
 
-/* Starts the task that calls a handler for each of its queued events. If the task cannot be started
+/* Starts the task that calls the handler's Lua function for each queued event. The task runs the
+ * loop `handler` of the Lua runtime, which ignores its text argument. If the task cannot be started
  * now, h->task stays NULL. */
 static void start_runner(struct handler *h)
 {
@@ -77,16 +81,16 @@ static void start_runner(struct handler *h)
     }
 }
 
-/* Queues an event for a handler, and starts or wakes the handler's task. If the queue is full, the
- * event is dropped and counted as missed. */
+/* Queues an event for a handler, and starts or wakes the handler's task. Does nothing during
+ * shutdown. If the queue is full or memory runs out, the event is dropped. h->missed counts all
+ * dropped events, and h->missed_now counts those dropped since an event was last queued. */
 void handler_enqueue(struct handler *h, struct hook_payload *p)
 {
     if (h->vm->scripts->halting) {
         return;
     }
-    struct hook_item *it = h->queued < HOOK_QUEUE_MAX && h->queued_bytes < HOOK_QUEUE_BYTES_MAX
-                               ? mem_zalloc(sizeof *it)
-                               : NULL;
+    bool has_room = h->queued < HOOK_QUEUE_MAX && h->queued_bytes < HOOK_QUEUE_BYTES_MAX;
+    struct hook_item *it = has_room ? mem_zalloc(sizeof *it) : NULL;
     if (it == NULL) {
         if (h->missed_now++ == 0) { /* Warn only for the first of consecutive dropped events. */
             log_warn("%s: the %s handler is %zu events behind; new events are dropped until it "
@@ -110,7 +114,8 @@ void handler_enqueue(struct handler *h, struct hook_payload *p)
     }
 }
 
-/* Frees the event that a handler was working on, if any, and records whether the call failed. */
+/* Frees the event that the handler has just processed, and records in h->failing whether the
+ * handler failed on that event. Does nothing if no event was being processed. */
 static void finish_item(struct handler *h)
 {
     if (h->working != NULL) {
@@ -151,6 +156,7 @@ static int next_continue(lua_State *L, int status, lua_KContext context)
         return lua_yieldk(L, 0, 0, next_continue);
     }
     h->working = take_item(h);
+    /* One task handles many events, so restart its budget and its statistics for each event. */
     t->budget = SCRIPT_HOOK_INSTRUCTIONS;
     t->used = 0;
     t->started_ms = t->vm->scripts->env->ops->mono_ms(t->vm->scripts->env);
@@ -187,7 +193,8 @@ static void note_failure(struct handler *h, const char *message)
     }
 }
 
-/* Calls `fn` with the label and the error of each of the VM's handlers whose last call failed. */
+/* Calls `fn` for each of the VM's handlers whose last call failed. `label` identifies the handler,
+ * usually as FILE:LINE, and `error` is the error message. */
 void hooks_each_failing(const struct vm *vm,
                         void (*fn)(void *arg, const char *label, const char *error), void *arg)
 {
@@ -225,7 +232,9 @@ void handler_log_output(void *arg, const char *kind, struct span text, struct sp
     log_info("%s: %.*s", h->vm->name, (int)(text.len < 2000 ? text.len : 2000), text.data);
 }
 
-/* Cleans up when a handler's task has ended, and starts a new one if events are waiting. */
+/* Cleans up when a handler's task has ended. Unless the node is shutting down or the script has
+ * been unloaded (`retired`), it records the task's error, if any, and starts a new task for any
+ * queued events. */
 static void handler_done(void *arg, int status, const struct error *e, struct span traceback)
 {
     struct handler *h = arg;
@@ -262,12 +271,13 @@ static bool known_hook(const char *name)
 static bool leader_option(lua_State *L, int index)
 {
     static const char *const choices[] = { "each", "leader", NULL };
+    enum { WHERE_EACH, WHERE_LEADER }; /* In the order of `choices`. */
     if (lua_isnoneornil(L, index)) {
         return false;
     }
     luaL_checktype(L, index, LUA_TTABLE);
     lua_getfield(L, index, "where");
-    bool leader = luaL_checkoption(L, -1, "each", choices) == 1;
+    bool leader = luaL_checkoption(L, -1, "each", choices) == WHERE_LEADER;
     lua_pop(L, 1);
     return leader;
 }
@@ -286,7 +296,7 @@ void handler_require_loading(lua_State *L, const char *what)
     }
 }
 
-/* Registers the Lua function in argument 2 as a handler for the hook or timer `name`. */
+/* Registers the Lua function at stack index 2 as a handler for the hook or timer `name`. */
 struct handler *handler_new(lua_State *L, const char *name, bool leader_only)
 {
     struct vm *vm = script_vm(L);
@@ -305,12 +315,14 @@ struct handler *handler_new(lua_State *L, const char *name, bool leader_only)
     (void)snprintf(h->name, sizeof h->name, "%s", name);
     h->vm = vm;
     h->leader_only = leader_only;
+    /* Append the handler to the VM's list before calling luaL_ref(), which may raise an error. The
+     * VM then owns the handler, so that error cannot leak it. */
     h->fn = LUA_NOREF;
-    struct handler **at = &vm->handlers;
-    while (*at != NULL) {
-        at = &(*at)->next;
+    struct handler **tail = &vm->handlers;
+    while (*tail != NULL) {
+        tail = &(*tail)->next;
     }
-    *at = h;
+    *tail = h;
     lua_pop(L, 1);
     lua_pushvalue(L, 2);
     h->fn = luaL_ref(L, LUA_REGISTRYINDEX);
@@ -345,16 +357,16 @@ int host_on(lua_State *L)
 }
 
 /* Implements every(ms, fn, options, at_ms, zone), which registers a timer that calls `fn` every
- * `ms`. The optional `at_ms` is a time of day in the time zone `zone`, which the caller has
- * validated. */
+ * `ms` milliseconds. If `at_ms` is given, `fn` instead runs daily, `at_ms` milliseconds after
+ * midnight in the time zone `zone`. The Lua caller has checked that the zone exists. */
 int host_every(lua_State *L)
 {
     lua_Integer ms = luaL_checkinteger(L, 1);
-    luaL_argcheck(L, ms >= 10 && ms <= 7 * 86400000LL, 1, "the period must be 10 ms to 7 days");
+    luaL_argcheck(L, ms >= 10 && ms <= 7LL * MS_PER_DAY, 1, "the period must be 10 ms to 7 days");
     luaL_checktype(L, 2, LUA_TFUNCTION);
     handler_require_loading(L, "every()");
-    lua_Integer at = luaL_optinteger(L, 4, -1);
-    luaL_argcheck(L, at < ms, 4, "the time of day must be within the period");
+    lua_Integer at_ms = luaL_optinteger(L, 4, -1); /* -1 means no fixed time of day. */
+    luaL_argcheck(L, at_ms < ms, 4, "the time of day must be within the period");
     const char *zone = luaL_optstring(L, 5, "UTC");
     struct handler *h = handler_new(L, "every", leader_option(L, 3));
     /* A plugin's timer is identified by its label instead of FILE:LINE. */
@@ -363,7 +375,7 @@ int host_every(lua_State *L)
         (void)snprintf(h->where, sizeof h->where, "%s", luaL_checkstring(L, -1));
     }
     h->period_ms = (uint64_t)ms;
-    h->at_ms = at;
+    h->at_ms = at_ms;
     (void)snprintf(h->zone, sizeof h->zone, "%s", zone);
     return 0;
 }
@@ -417,34 +429,38 @@ void push_handlers(lua_State *L, const struct vm *vm, const char *hook)
 static int64_t next_daily_ms(const struct handler *h, int64_t after_ms)
 {
     /* Try each local day, counted from 1970. Start two days early to allow for any UTC offset. */
-    for (int64_t day = after_ms / 86400000 - 2;; day++) {
+    for (int64_t day = after_ms / MS_PER_DAY - 2;; day++) {
         int64_t utc_s;
         bool skipped;
         /* This cannot fail, because a zone that was loaded once stays loaded. */
-        (void)time_zone_utc(span_of(h->zone), day * 86400 + h->at_ms / 1000, &utc_s, &skipped,
-                            NULL);
+        (void)time_zone_utc(span_of(h->zone), day * SECONDS_PER_DAY + h->at_ms / 1000, &utc_s,
+                            &skipped, NULL);
         if (utc_s * 1000 > after_ms) {
             return utc_s * 1000;
         }
     }
 }
 
-/* Starts the timer for the next run of a periodic handler. `ran` is true if the timer has just
- * fired. In that case, a handler that runs at a fixed time of day waits at least half a period, so
- * that it does not run twice if the timer fired slightly early. */
-static void start_period(struct handler *h, bool ran)
+/* Starts the timer for the next run of a periodic handler. `just_fired` is false for the first run,
+ * and true for every later run. */
+static void start_period(struct handler *h, bool just_fired)
 {
     struct env *env = h->vm->scripts->env;
     uint64_t wait = h->period_ms;
     if (h->at_ms >= 0) {
-        uint64_t now = env->ops->wall_ms(env), from = now + (ran ? h->period_ms / 2 : 0);
-        wait = (uint64_t)next_daily_ms(h, (int64_t)from) - now;
+        /* The handler runs daily at a fixed time. If the timer fired slightly early, that time is
+         * still ahead today. Skip half a period, so that the handler does not run twice. */
+        uint64_t now = env->ops->wall_ms(env);
+        uint64_t earliest = now + (just_fired ? h->period_ms / 2 : 0);
+        wait = (uint64_t)next_daily_ms(h, (int64_t)earliest) - now;
     }
     env->ops->timer_start(h->timer, wait);
 }
 
-/* Runs a handler that was registered with every(), unless its previous run has not finished, and
- * restarts its timer. */
+/* Restarts the timer of a handler that was registered with every(), and queues one run of the
+ * handler. The run is skipped if the script has been unloaded, if the handler is for the leader and
+ * this node is not the leader, or if the previous run has not finished. Does nothing during
+ * shutdown. */
 static void on_every(void *arg)
 {
     struct handler *h = arg;
@@ -452,7 +468,7 @@ static void on_every(void *arg)
     if (s->halting) {
         return;
     }
-    start_period(h, /*ran=*/true);
+    start_period(h, /*just_fired=*/true);
     if (h->vm->retired || (h->leader_only && s->role != ROLE_LEADER)) {
         return;
     }
@@ -479,13 +495,13 @@ void hooks_activate(struct vm *vm)
         if (h->period_ms != 0 && h->timer == NULL) {
             h->timer = env->ops->timer_new(env, on_every, h);
             if (h->timer != NULL) {
-                start_period(h, /*ran=*/false);
+                start_period(h, /*just_fired=*/false);
             }
         }
     }
 }
 
-/* Frees the VM's hook handlers, including their timers and their queued calls. */
+/* Frees the VM's hook handlers, including their timers and their queued events. */
 void hooks_free_vm(struct vm *vm)
 {
     while (vm->handlers != NULL) {
@@ -507,9 +523,13 @@ void hooks_free_vm(struct vm *vm)
 static struct handler *find_successor(const struct vm *old_vm, const struct handler *old_handler,
                                       struct vm *new_vm)
 {
+    /* Count the old VM's earlier handlers for the same hook, and then skip as many in the new
+     * VM. */
     size_t position = 0;
     for (const struct handler *h = old_vm->handlers; h != old_handler; h = h->next) {
-        position += strcmp(h->name, old_handler->name) == 0;
+        if (strcmp(h->name, old_handler->name) == 0) {
+            position++;
+        }
     }
     for (struct handler *h = new_vm->handlers; h != NULL; h = h->next) {
         if (strcmp(h->name, old_handler->name) == 0 && position-- == 0) {
@@ -524,7 +544,8 @@ static struct handler *find_successor(const struct vm *old_vm, const struct hand
 void hooks_move(struct vm *old, struct vm *new_vm)
 {
     for (struct handler *h = old->handlers; h != NULL; h = h->next) {
-        /* Only hook handlers (period 0) pass their events on. Timers are just stopped. */
+        /* A handler that was registered with every() has a nonzero period. Its timer is stopped,
+         * and its events are not moved. */
         struct handler *to = h->period_ms == 0 ? find_successor(old, h, new_vm) : NULL;
         if (h->timer != NULL) {
             old->scripts->env->ops->timer_stop(h->timer);

@@ -51,9 +51,10 @@ struct hook_payload *hook_payload_new(struct span text, uint64_t index);
 void hook_payload_unref(struct hook_payload *p);
 void handler_enqueue(struct handler *h, struct hook_payload *p);
 bool handler_idle(const struct handler *h);
-/* Adds the function in argument 2 to the VM's handlers. MAY_RAISE */
+/* Registers the Lua function at stack index 2 as a new handler of the VM. MAY_RAISE */
 struct handler *handler_new(lua_State *L, const char *name, bool leader_only);
-/* Raises an error unless a script is being loaded. `what` is the function name for the message. */
+/* Raises an error unless a script is being loaded. `what` names the Lua function that the script
+ * has called, such as "on()", and appears in the error message. */
 void handler_require_loading(lua_State *L, const char *what);
 /* Writes a handler's output to the node's log. `arg` is the struct handler. */
 void handler_log_output(void *arg, const char *kind, struct span text, struct span columns);

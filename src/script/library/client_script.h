@@ -1,4 +1,5 @@
-/* The C functions that lua/node/client_script.lua receives. All of them MAY_RAISE. */
+/* The Lua functions that C provides to lua/node/client_script.lua. Each of them may raise a Lua
+ * error (MAY_RAISE). */
 #ifndef USHER_SCRIPT_CLIENT_SCRIPT_H
 #define USHER_SCRIPT_CLIENT_SCRIPT_H
 
@@ -7,11 +8,13 @@
 /* The registry key of a VM's `host` table. */
 #define SCRIPT_HOST_KEY "usher.script.host"
 
-/* copy_state() returns a copy of this node's committed state, or nil, message, code. */
+/* Implements copy_state(), which copies this node's committed state for a dry run. Lua receives the
+ * copy, or on failure nil, message, code. */
 int dry_run_copy_state(lua_State *L);
-/* copy_call(copy, arg, ...) runs a command on a copy of the state. On success it returns
- * {response=, changes=}, where `changes` is set only if the command wrote. On failure it returns
- * nil, message, code, hint. */
+/* Implements copy_call(copy, arg, ...), which runs a command against `copy`, a result of
+ * copy_state(). On success, Lua receives a table with the field `response`. If the command modified
+ * the copy, the table also has the field `changes`. On failure, Lua receives nil, message, code,
+ * hint. */
 int dry_run_call(lua_State *L);
 /* send_batch(commands) sends several commands, each a list of strings, without waiting for
  * responses in between. It returns a list with one item per command, in any order: {position=,

@@ -6,7 +6,7 @@
 #include "script/library/library.h"
 #include "script/tasks/script_vm.h"
 
-/* Implements node.change_id(): returns a new ID for node.change(). */
+/* Implements node.change_id(): returns a random, nonzero ID for node.change(). */
 static int node_change_id(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;
@@ -19,9 +19,13 @@ static int node_change_id(lua_State *L)
 }
 
 /* Implements node.change(id, kind, address, other, timeout_ms, force), which starts a change of the
- * cluster's membership. A later call with the same `id` polls its progress. Returns {stage, done,
- * code, text, hint, match, last, sent, total}. Call it about ten times per second until `done` is
- * true. */
+ * cluster's membership. `address` is the affected node, and `other` is the new node for the kind
+ * "replace". `force` allows a change that leaves too few reachable voters.
+ *
+ * Returns the progress as a table. Repeat the call with the same `id` about ten times per second,
+ * until the field `done` is true. After a failure, `code`, `text` and `hint` describe the error.
+ * While a new node catches up, it has `match` of `last` log entries, and has been sent `sent` of
+ * `total` snapshot bytes. */
 static int node_change(lua_State *L)
 {
     static const char *const kinds[] = { "add", "remove", "replace", "transfer", "probe", NULL };
@@ -52,14 +56,15 @@ static int node_change(lua_State *L)
     return 1;
 }
 
-/* Unpacks a text from another node's status report, and stores it in the field `key` of the table
- * on top of the stack. The text is packed into `count` 64-bit words, low byte first, and `count` is
- * at most POLICY_PLACE_WORDS. It ends at the first space or unprintable byte. */
+/* Decodes a short string from another node's status report, and stores it as table[key] in the
+ * table on top of the stack. Each of the `count` words holds eight characters, low byte first.
+ * `count` is at most POLICY_PLACE_WORDS. The string ends at the first space or unprintable byte. */
 static void set_packed_text(lua_State *L, const char *key, const uint64_t *words, size_t count)
 {
     char text[POLICY_PLACE_WORDS * 8 + 1] = "";
     for (size_t i = 0; i < count * 8; i++) {
-        char c = (char)(words[i / 8] >> (i % 8 * 8) & 0xff);
+        size_t shift_bits = (i % 8) * 8;
+        char c = (char)((words[i / 8] >> shift_bits) & 0xff);
         if (c <= ' ' || c > '~') {
             break;
         }
@@ -72,7 +77,7 @@ static void set_packed_text(lua_State *L, const char *key, const uint64_t *words
 static void push_vitals(lua_State *L, const struct cluster_member *m)
 {
     const struct cluster_vitals *v = &m->vitals;
-    lua_createtable(L, 0, 27);
+    lua_createtable(L, 0, 27); /* The number of fields is only a hint for preallocation. */
     script_set_integer(L, "age_ms", m->vitals_ms);
     script_set_string(L, "role", cluster_role_name((int)v->role));
     script_set_integer(L, "term", v->term);
@@ -116,8 +121,9 @@ static void push_vitals(lua_State *L, const struct cluster_member *m)
     script_set_integer(L, "files_max", v->files_max);
 }
 
-/* Implements node.members(): returns everything that this node knows about each member. A removed
- * node lists the other members of its last configuration. */
+/* Implements node.members(), which returns a list with everything that this node knows about each
+ * member. If this node has been removed from the cluster, it lists the members that it last knew,
+ * without itself. */
 static int node_members(lua_State *L)
 {
     struct cluster_status s;
@@ -136,7 +142,7 @@ static int node_members(lua_State *L)
         script_set_bool(L, "leader", m->leader);
         script_set_bool(L, "self", m->self);
         script_set_bool(L, "reachable", m->reachable);
-        script_set_bool(L, "deaf", m->deaf);
+        script_set_bool(L, "deaf", m->deaf); /* Connected, but not responding to pings. */
         script_set_string(L, "why", m->why);
         script_set_integer(L, "match", m->match);
         script_set_integer(L, "rtt_us", m->rtt_us);
@@ -148,6 +154,8 @@ static int node_members(lua_State *L)
             lua_pushinteger(L, (lua_Integer)m->clock_ms);
             lua_setfield(L, -2, "clock_ms");
         }
+        /* 1 if the member's state hash equals this node's, -1 if it differs, and 0 if unknown. The
+         * casts let -1 pass through the unsigned parameter. */
         script_set_integer(L, "digest_agrees", (uint64_t)(int64_t)m->digest_agrees);
         if (m->vitals_ms != UINT64_MAX) {
             push_vitals(L, m);

@@ -1,6 +1,8 @@
-/* Implements node.rehearse{...} for `policy rehearse` (lua/commands/node/policy.lua):
+/* Implements node.rehearse{...} for `policy rehearse` (lua/commands/node/policy.lua). A rehearsal
+ * replays past requests against a candidate policy, to show what that policy would have done.
  *
- * 1. Measure the service's latency with probes, and collect the recorded rejections from all nodes.
+ * 1. Measure the service's normal latency with probes. Meanwhile, collect the recently rejected
+ *    requests from all nodes, because those requests are not in the log.
  * 2. Copy the log in small slices.
  * 3. Load the snapshot's state in a background job.
  * 4. Replay the log against the candidate policy in another background job, while probes continue.
@@ -9,7 +11,7 @@
  * latency before and during the rehearsal.
  *
  * If a new snapshot truncates the log during the copy, the copy starts over, for at most three
- * attempts. If the caller disconnects, the job stops at its next entry. */
+ * attempts. If the caller disconnects, the replay stops at the next log entry. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,7 +24,7 @@
 #include "script/tasks/task.h"
 
 /* A probe is a read request that measures the node's latency. Each probe makes the leader exchange
- * messages with its followers, so probes are sent rarely. */
+ * messages with its followers, so there is a pause between probes. */
 #define PROBE_EVERY_MS  20
 #define PROBE_BEFORE_MS 1000
 #define PROBES_MAX      8192
@@ -43,12 +45,13 @@ struct run {
     struct cluster *c;
     struct env *env;
     struct await *await;
-    /* Copies of the bundle and users from the Lua argument. */
+    /* Copied from the table that Lua passed: the policy's packed source files, and the users. */
     struct buf bundle;
     struct rehearse_user users[USERS_MAX];
     const char *roles[USERS_MAX][ROLES_MAX + 1];
     struct rehearse_options options;
-    /* The state of replaying the log against the candidate policy. */
+    /* The state of the replay. `from` identifies the snapshot at which it starts and the log index
+     * at which it ends. `at` is the index of the last log entry that has been copied. */
     struct cluster_replay from;
     uint64_t at;
     unsigned attempts;
@@ -72,6 +75,8 @@ struct run {
     struct samples before, during;
 };
 
+/* Frees a rehearsal. The user names and roles are heap copies behind const pointers, so the casts
+ * through uintptr_t remove the const. */
 static void run_free(struct run *r)
 {
     r->env->ops->timer_free(r->slice);
@@ -96,7 +101,7 @@ static void run_free(struct run *r)
 static int by_value(const void *a, const void *b)
 {
     uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-    return x < y ? -1 : x > y;
+    return x < y ? -1 : (x > y ? 1 : 0);
 }
 
 /* Appends a JSON member with the count, median and 99th percentile of the latency probes. It sorts
@@ -167,10 +172,12 @@ static void fail_run(struct run *r, int code, const char *why)
 
 static void start_replay_if_ready(struct run *r);
 
-/* Records the latency of a finished probe request. */
+/* Records the latency of a finished probe request. If the rehearsal ended while the probe was in
+ * flight, also completes the postponed finish_run(). */
 static void on_probe(struct request *request, const struct answer *a)
 {
     struct run *r = request->arg;
+    /* `working` is false while the normal latency is measured, and true from then on. */
     struct samples *s = r->working ? &r->during : &r->before;
     uint64_t us = (r->env->ops->mono_ns(r->env) - r->probe_ns) / 1000;
     (void)a;
@@ -183,15 +190,20 @@ static void on_probe(struct request *request, const struct answer *a)
     }
 }
 
-/* Sends the next probe, a read request that measures the node's latency, unless the previous one is
- * still pending. When the initial measuring period has ended, starts the replay instead. */
+/* Sends the next probe, a read request that measures the node's latency, unless the previous probe
+ * is still pending (r->probing).
+ *
+ * A rehearsal first measures the normal latency, until r->probe_until_ms. The first call after that
+ * time sends no probe. It marks the measurement as complete (r->probed) and tries to start the
+ * replay of the log. */
 static void on_probe_timer(void *arg)
 {
     struct run *r = arg;
     if (r->await->task == NULL) {
         atomic_store(&r->stop, true);
-        /* The caller is gone, so stop measuring latency. on_slice() will cancel the rehearsal once
-         * the recorded rejections have arrived from the other nodes. */
+        /* The calling task was killed, so end the latency measurement early. The rehearsal cannot
+         * be freed while it is still collecting rejected requests from other nodes, so on_slice()
+         * cancels it later. */
         r->probe_until_ms = 0;
     }
     if (!r->probed && r->env->ops->mono_ms(r->env) >= r->probe_until_ms) {
@@ -203,21 +215,23 @@ static void on_probe_timer(void *arg)
     if (!r->probing) {
         r->probing = true;
         r->probe_ns = r->env->ops->mono_ns(r->env);
-        r->probe.impl = NULL;
+        r->probe.impl = NULL; /* The request is reused, so clear the service's private state. */
         r->s->sink.submit(r->s->sink.service, &r->probe);
     }
 }
 
 /* ---- The steps ------------------------------------------------------------------------------ */
 
-/* Lets the background job sleep if the node is busy. */
+/* Called by the background job before each replayed request. It occasionally sleeps briefly, so
+ * that the replay does not slow down live requests. */
 static void pause_job(void *arg)
 {
     struct run *r = arg;
     r->env->ops->rest(r->env, &r->job);
 }
 
-/* Replays the copied log against the candidate policy, on a background thread. */
+/* Replays the copied log entries and the rejected requests (r->refusals) against the policy that is
+ * being tried out, and writes r->report. Runs on a background thread. */
 static void job_run(struct env_job *job)
 {
     struct run *r = job->arg;
@@ -256,19 +270,22 @@ static void on_state(void *arg, int status, struct store *store, const struct er
     r->env->ops->job(r->env, &r->job);
 }
 
-/* Starts or restarts copying the log entries that will be replayed. Copying begins after the
- * snapshot from which the replay starts. */
-static void begin_run(struct run *r)
+/* Starts or restarts copying the log entries that will be replayed. The replay starts from a
+ * snapshot, so only the entries with a higher index than that snapshot are copied. */
+static void begin_log_copy(struct run *r)
 {
     r->attempts++;
     buf_clear(&r->entries);
+    /* Index 0 selects the oldest snapshot, so that all requests that are still kept are
+     * replayed. */
     cluster_replay_begin(r->c, 0, &r->from);
-    r->at = r->from.snapshot_index;
+    r->at = r->from.snapshot_index; /* The copy continues after this log index. */
     r->env->ops->timer_start(r->slice, 0);
 }
 
-/* Copies the next part of the log, and loads the snapshot after the last part. It restarts if the
- * log was compacted meanwhile. */
+/* Timer callback that copies the next part of the log. When the copy is complete, it starts loading
+ * the snapshot. If log compaction has removed entries that are still needed (ERR_NOTFOUND), the
+ * copy starts over, for at most ATTEMPTS_MAX attempts in total. */
 static void on_slice(void *arg)
 {
     struct run *r = arg;
@@ -279,12 +296,12 @@ static void on_slice(void *arg)
         return;
     }
     if (r->attempts == 0) { /* This is the first call. */
-        begin_run(r);
+        begin_log_copy(r);
         return;
     }
     int rc = cluster_replay_copy(r->c, &r->from, &r->at, SLICE_BYTES, &r->entries);
     if (rc == ERR_NOTFOUND && r->attempts < ATTEMPTS_MAX) {
-        begin_run(r);
+        begin_log_copy(r);
     } else if (rc != 0) {
         fail_run(r, rc, "the log cannot be copied for the rehearsal");
     } else if (r->at < r->from.commit) {
@@ -294,8 +311,9 @@ static void on_slice(void *arg)
     }
 }
 
-/* Starts copying the log, provided that the baseline latency has been measured and the recorded
- * rejections have arrived from the other nodes. */
+/* Starts the replay, whose first step is to copy the log. Does nothing until the node's normal
+ * latency has been measured (`probed`) and the recently rejected requests have been collected from
+ * all nodes (`gathered`). `working` prevents a second start. */
 static void start_replay_if_ready(struct run *r)
 {
     if (r->probed && r->gathered && !r->working) {
@@ -319,7 +337,9 @@ static void on_rejections(void *arg, struct span records, unsigned missing)
 
 /* ---- The Lua interface ----------------------------------------------------------------------- */
 
-/* Validates the argument table of node.rehearse{...} before anything is allocated. MAY_RAISE */
+/* Raises an error unless the argument of node.rehearse{...} is a table whose field `bundle` is a
+ * list of strings. Call it before allocating anything, so that the error cannot leak memory.
+ * MAY_RAISE */
 static void check_argument(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TTABLE);
@@ -332,16 +352,16 @@ static void check_argument(lua_State *L)
     lua_pop(L, 2);
 }
 
-/* Packs a policy's files into `out`. They come from the field `bundle` of the table in Lua argument
- * 1, which is a list {name, text, name, text, ...} sorted by name. */
+/* Packs a policy's source files into `out`. The table at stack index 1 holds them in its field
+ * `bundle`, as a list {name, text, name, text, ...} that is sorted by name. */
 static void read_bundle(lua_State *L, struct buf *out)
 {
     lua_getfield(L, 1, "bundle");
     policy_bundle_begin(out);
     for (lua_Integer i = 1;; i += 2) {
         struct span name, text;
-        lua_rawgeti(L, -1, i);
-        lua_rawgeti(L, -2, i + 1);
+        lua_rawgeti(L, -1, i);     /* Stack: list, name. */
+        lua_rawgeti(L, -2, i + 1); /* Stack: list, name, text. */
         if (lua_type(L, -2) != LUA_TSTRING || lua_type(L, -1) != LUA_TSTRING) {
             break;
         }
@@ -350,7 +370,7 @@ static void read_bundle(lua_State *L, struct buf *out)
         policy_bundle_add(out, name, text);
         lua_pop(L, 2);
     }
-    lua_pop(L, 3); /* The list, and the two values that ended the loop. */
+    lua_pop(L, 3); /* Pop the list and the last name and text, which `break` left behind. */
 }
 
 /* Returns a heap copy of the Lua string at `index`, or NULL. */
@@ -361,60 +381,68 @@ static char *copy_string(lua_State *L, int index)
     return text != NULL ? mem_strndup(text, len) : NULL;
 }
 
-/* Copies the `roles` list from a user's table into r->users[i]. That table must be at stack index
- * 3, which is the top. */
+/* The layout of the Lua stack while the users are read. */
+enum { OPTIONS_INDEX = 1, USER_LIST_INDEX, USER_INDEX, ROLE_LIST_INDEX };
+
+/* Copies at most ROLES_MAX role names for the user r->users[i]. They come from the field `roles` of
+ * the user's Lua table, which must be on top of the stack, at USER_INDEX. */
 static void read_roles(lua_State *L, struct run *r, size_t i)
 {
     size_t n = 0;
     if (lua_getfield(L, -1, "roles") == LUA_TTABLE) {
         for (lua_Integer k = 1; n < ROLES_MAX && lua_rawgeti(L, -1, k) == LUA_TSTRING; k++) {
             r->roles[i][n] = copy_string(L, -1);
-            n += r->roles[i][n] != NULL;
+            if (r->roles[i][n] != NULL) {
+                n++;
+            }
             lua_pop(L, 1);
         }
-        lua_settop(L, 4);
+        lua_settop(L, ROLE_LIST_INDEX);
     }
-    lua_settop(L, 3);
+    lua_settop(L, USER_INDEX);
     r->users[i].roles = r->roles[i];
 }
 
-/* Copies the field `users` of the table in Lua argument 1 into `r`. The field is a list of {name=,
- * access=, roles=, staff_role=} tables. */
+/* Copies at most USERS_MAX users into `r`. They come from the field `users` of the options table,
+ * which is a list of {name=, access=, roles=, staff_role=} tables. A user without a name is
+ * skipped. A missing or unknown `access` means ACCESS_CLIENT. */
 static void read_users(lua_State *L, struct run *r)
 {
     size_t n = 0;
-    lua_settop(L, 1);
-    /* In the loop, the list is at stack index 2, and the current user is at index 3. */
-    if (lua_getfield(L, 1, "users") == LUA_TTABLE) {
-        for (lua_Integer i = 1; n < USERS_MAX && lua_rawgeti(L, 2, i) == LUA_TTABLE; i++) {
-            lua_getfield(L, 3, "name");
+    lua_settop(L, OPTIONS_INDEX);
+    if (lua_getfield(L, OPTIONS_INDEX, "users") == LUA_TTABLE) {
+        for (lua_Integer i = 1; n < USERS_MAX && lua_rawgeti(L, USER_LIST_INDEX, i) == LUA_TTABLE;
+             i++) {
+            lua_getfield(L, USER_INDEX, "name");
             char *name = copy_string(L, -1);
             lua_pop(L, 1);
             if (name != NULL) {
-                int access = lua_getfield(L, 3, "access") == LUA_TSTRING
+                int access = lua_getfield(L, USER_INDEX, "access") == LUA_TSTRING
                                  ? access_parse(span_of(lua_tostring(L, -1)))
                                  : ACCESS_CLIENT;
-                lua_settop(L, 3);
-                if (lua_getfield(L, 3, "staff_role") == LUA_TSTRING) {
+                lua_settop(L, USER_INDEX);
+                if (lua_getfield(L, USER_INDEX, "staff_role") == LUA_TSTRING) {
                     r->users[n].staff_role = staff_role_parse(span_of(lua_tostring(L, -1)));
                 }
-                lua_settop(L, 3);
+                lua_settop(L, USER_INDEX);
                 r->users[n].name = span_of(name);
                 r->users[n].access = access < 0 ? ACCESS_CLIENT : access;
                 read_roles(L, r, n);
                 n++;
             }
-            lua_settop(L, 2);
+            lua_settop(L, USER_LIST_INDEX);
         }
     }
-    lua_settop(L, 1);
+    lua_settop(L, OPTIONS_INDEX);
     r->options.users = r->users;
     r->options.users_count = n;
-    /* The access level of anyone who is not in the list. Without users, everyone is an admin. */
+    /* Set the access level for callers who are not among the `n` configured users. If no users are
+     * configured, every caller is an admin. */
     r->options.other_access = n > 0 ? ACCESS_CLIENT : ACCESS_ADMIN;
 }
 
-/* Returns an integer field of argument 1, or 0 if it is absent or negative. */
+/* Returns the integer table[name] from the table at stack index 1, or 0 if the value is absent or
+ * negative. */
 static uint64_t read_number(lua_State *L, const char *name)
 {
     lua_getfield(L, 1, name);
@@ -434,7 +462,8 @@ static int return_report(lua_State *L, int status, lua_KContext context)
     return await_json(L, finished, json_if_empty);
 }
 
-/* Creates the state of a rehearsal for the current task. Raises an error if memory runs out. */
+/* Allocates the state of a rehearsal (a replay of past requests against another policy), whose
+ * result the current task will wait for. Raises an error if memory runs out. */
 static struct run *run_new(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;
@@ -452,6 +481,7 @@ static struct run *run_new(lua_State *L)
     r->c = s->cluster;
     r->env = s->env;
     r->await = a;
+    /* The timer `slice` drives the copying of the log, one part at a time. */
     r->slice = r->env->ops->timer_new(r->env, on_slice, r);
     r->probe_timer = r->env->ops->timer_new(r->env, on_probe_timer, r);
     atomic_init(&r->stop, false);
@@ -468,8 +498,13 @@ static struct run *run_new(lua_State *L)
     return r;
 }
 
-/* Starts a rehearsal for a Lua caller. A rehearsal replays recorded requests against another
- * policy. */
+/* Implements node.rehearse(options), which replays past requests against another policy. The
+ * calling task waits, and then receives the report. The options are:
+ * - `bundle`: the source files of the policy.
+ * - `users`: the configured users.
+ * - `last`: replay only this many of the newest requests.
+ * - `since`: replay only the requests from this time on, in milliseconds.
+ * - `profile`: a positive number adds a profile of the policy's source lines to the report. */
 int node_rehearse(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;
@@ -495,7 +530,7 @@ int node_rehearse(lua_State *L)
     if (s->sink.refusals != NULL) {
         s->sink.refusals(s->sink.service, on_rejections, r);
     } else {
-        r->gathered = true;
+        r->gathered = true; /* There is nothing to collect. */
     }
     return await_yield(L, a, return_report);
 }

@@ -42,7 +42,8 @@ static void on_response(struct request *r, const struct answer *answer)
 /* Cancels the requests that have no response yet, because the script has ended. */
 static void cancel_batch(struct scripts *s, struct await *a)
 {
-    /* a->argv points to the batch. A request's `impl` is set while the request is pending. */
+    /* batch_send() stored the batch in a->argv. The service sets a request's `impl` while that
+     * request is pending. */
     struct script_batch *b = (void *)a->argv;
     for (size_t i = 0; i < b->count; i++) {
         if (b->requests[i].impl != NULL) {
@@ -71,7 +72,8 @@ static size_t count_arguments(lua_State *L)
     return total;
 }
 
-/* Continues batch_send() when all responses have arrived, and returns them as a Lua list. */
+/* Resumes the task that called send_batch() once all responses have arrived, and returns the
+ * responses to it as a Lua list. */
 static int return_responses(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;
@@ -91,6 +93,7 @@ int batch_send(lua_State *L)
         return luaL_error(L, "a command cannot be called from inside a sort or gsub callback");
     }
     struct await *a = await_new(t);
+    /* One allocation holds the batch, then its requests, and then the arguments of all requests. */
     struct script_batch *b =
         mem_alloc(sizeof *b + count * sizeof *b->requests + arguments * sizeof(struct span));
     if (a == NULL || b == NULL) {
@@ -99,7 +102,7 @@ int batch_send(lua_State *L)
         return luaL_error(L, "out of memory");
     }
     *b = (struct script_batch){ .await = a, .count = count, .open = count };
-    a->argv = (void *)b;
+    a->argv = (void *)b; /* await_free() frees a->argv, and therefore the whole batch. */
     a->cancel = cancel_batch;
     buf_put_u8(&a->json, '[');
     struct span *argv = (void *)(b->requests + count);

@@ -35,7 +35,9 @@ static void free_if_unused(struct route_call *c)
         vm->pins--;
         mem_free(c);
         if (vm->retired) {
-            vm_retire(vm); /* This closes the VM if nothing else uses it. */
+            /* The VM is waiting to be closed, and this call may have been its last user. Retiring
+             * it again schedules another attempt to close it. */
+            vm_retire(vm);
         }
     }
 }
@@ -58,8 +60,8 @@ static int match_protected(lua_State *L)
     lua_pushlstring(L, q->method.data, q->method.len);
     lua_pushlstring(L, q->path.data, q->path.len);
     lua_call(L, 2, 2);
-    /* `match` returns the route's position. If there is no match, its second result lists the
-     * methods that the path allows. */
+    /* `match` returns two values. The first is the route's one-based index. If no route matches,
+     * the index reads as 0, and the second value lists the methods that the path allows. */
     q->position = lua_tointeger(L, -2);
     if (q->position == 0) {
         (void)snprintf(q->allow, ROUTE_ALLOW_BYTES, "%s", lua_tostring(L, -1));
@@ -94,7 +96,7 @@ int route_call_new(struct scripts *s, struct span plugin, struct span method, st
     }
     c->plugin = slot->vm->plugin;
     c->route = &c->plugin->routes[q.position - 1];
-    slot->vm->pins++;
+    slot->vm->pins++; /* Keep the VM open until the call is freed. */
     *out = c;
     return 0;
 }
@@ -121,35 +123,39 @@ static void record_failure(struct route_call *c, const char *message, struct spa
     }
 }
 
-/* Updates the route's statistics when its task has ended, and ends or fails a response that is
- * still open. `status` is the task's exit status, and c->status is the HTTP status. */
-static void on_done(void *arg, int status, const struct error *e, struct span traceback)
+/* Runs when a route's task has ended. Updates the route's statistics, and ends or fails a response
+ * that is still open. `task_status` is 0 if the task succeeded. */
+static void on_done(void *arg, int task_status, const struct error *e, struct span traceback)
 {
     struct route_call *c = arg;
-    bool cancelled = status != 0 && e != NULL && e->code == ERR_CANCELED && !c->timed_out;
+    bool cancelled = task_status != 0 && e != NULL && e->code == ERR_CANCELED && !c->timed_out;
     int failure_status = c->timed_out ? 504 : cancelled ? 503 : 500;
-    if (status != 0 && !cancelled) {
+    if (task_status != 0 && !cancelled) {
         record_failure(c, e != NULL ? e->message : "the route failed", traceback);
     }
-    /* Count the HTTP status that the route has sent, unless it sent none or failed afterwards. */
-    route_call_count(c, c->status != 0 && (status == 0 || cancelled) ? c->status : failure_status);
+    /* c->status is the HTTP status that the route sent, or 0 if it sent none. If the route sent
+     * none or failed afterwards, the metrics record `failure_status` instead. */
+    bool responded_cleanly = c->status != 0 && (task_status == 0 || cancelled);
+    route_call_count(c, responded_cleanly ? c->status : failure_status);
     c->route->busy_ns += env_of(c)->ops->mono_ns(env_of(c)) - c->started_ns;
     LIST_UNLINK(&c->plugin->calls, c);
     c->plugin->calls_count--;
+    /* Remember the newest log index that the task saw, so that later requests read its writes. */
     if (c->plugin->seen_index < c->task->seen_index) {
         c->plugin->seen_index = c->task->seen_index;
     }
-    /* Check whether the HTTP server is still waiting for output. Testing `released` is not enough,
-     * because the server does not release a finished call while its response is queued behind an
-     * earlier response. */
+    /* The HTTP server still waits for output if the route has not responded or its stream is open.
+     * `released` alone does not show this, because the server keeps a finished call until all
+     * earlier responses on the connection have been sent. */
     bool server_waits = !c->released && (c->status == 0 || c->streams);
     c->streams = false;
-    if (server_waits && status == 0) {
+    if (server_waits && task_status == 0) {
         c->output->end(c->arg);
     } else if (server_waits) {
         c->output->fail(c->arg, failure_status);
     }
-    /* Clear c->task only now. While it is set, the callbacks above cannot cause `c` to be freed. */
+    /* The callbacks above may release `c`, but `c` is never freed while c->task is set. For that
+     * reason, c->task is cleared last. */
     c->task = NULL;
     free_if_unused(c);
 }
@@ -241,7 +247,8 @@ static int output_write(lua_State *L)
     if (!c->streams || !lua_isyieldable(L)) {
         return luaL_error(L, "write() works only in its stream, outside sort and gsub callbacks");
     }
-    /* Count the output against the instruction budget: one instruction per 16 bytes. */
+    /* Charge one instruction per 16 bytes of output. This raises an error if the route has exceeded
+     * its budget since the previous write. */
     sandbox_charge(L, text.len / 16);
     if (text.len == 0) {
         return 0;
@@ -292,8 +299,8 @@ static void set_span(lua_State *L, const char *key, struct span value)
     lua_setfield(L, -2, key);
 }
 
-/* [-0, +1] Pushes the table that a route receives as `req`. Lua code adds the parsed fields later.
- * MAY_RAISE */
+/* Pushes the table that a route receives as `req`. The query and the headers are passed as raw
+ * text, which Lua code parses later. [-0, +1] MAY_RAISE */
 static void push_route_request(lua_State *L, const struct route_request *r)
 {
     lua_createtable(L, 0, 8);
@@ -307,7 +314,8 @@ static void push_route_request(lua_State *L, const struct route_request *r)
     if (r->guest != NULL) {
         script_set_string(L, "guest", r->guest);
     } else if (r->user != NULL) {
-        /* Build a command's `ctx` table only to copy its field `user`. */
+        /* Set req.user. push_context() pushes a temporary table whose field `user` already has the
+         * required form. */
         push_context(L, r->user);
         lua_getfield(L, -1, "user");
         lua_setfield(L, -3, "user");
@@ -322,7 +330,8 @@ static int build_route_task(lua_State *L)
     const struct route_call *c = start->call;
     c->task->co = sandbox_new_thread(L);
     c->task->ref = luaL_ref(L, LUA_REGISTRYINDEX);
-    /* The call is serve(position of the route from 1, request, output functions). */
+    /* Move the function `serve` and its three arguments to the coroutine. The arguments are the
+     * route's one-based index, the request, and the table of output functions. */
     lua_rawgeti(L, LUA_REGISTRYINDEX, c->plugin->serve);
     lua_pushinteger(L, c->route - c->plugin->routes + 1);
     push_route_request(L, start->request);
@@ -332,7 +341,8 @@ static int build_route_task(lua_State *L)
     return 0;
 }
 
-/* Returns true if the plugin is already serving its normal maximum number of requests. */
+/* Returns true if the plugin has reached its limit of concurrent requests. A further request is
+ * then accepted only if the server grants it extra capacity in route_request.reserve. */
 bool route_call_needs_reserve(const struct route_call *c)
 {
     return c->plugin->calls_count >= PLUGIN_REQUESTS_MAX;
@@ -360,13 +370,17 @@ void route_call_run(struct route_call *c, const struct route_request *r,
     c->deadline_ms = c->task->started_ms + c->route->timeout_ms;
     c->task->on = &call_events;
     c->task->arg = c;
+    /* Start from the newest log index that the plugin has seen, so that this request reads the
+     * writes of earlier requests. */
     c->task->seen_index = p->seen_index;
     LIST_PUSH(&p->calls, c);
     p->calls_count++;
     if (vm_protected(p->vm, build_route_task, &start, &e) == 0) {
         task_start_now(c->task);
     } else {
-        p->vm->exhausted = true; /* Assume that the plugin's memory has run out. */
+        /* Setting up the task runs no plugin code, so assume that it failed for lack of memory. The
+         * flag makes the node restart the plugin. */
+        p->vm->exhausted = true;
         task_fail(c->task, /*status=*/1, &e);
     }
 }

@@ -1,9 +1,10 @@
-/* Sums up the ledger's entries over a period, grouped by any of their fields. The work is divided
- * into time slices.
+/* Computes reports, which sum up the ledger's entries for one or more time intervals, grouped by
+ * any of the entries' fields. The work is divided into time slices.
  *
- * Entries never change, so each node keeps summaries of blocks of committed entries. A report adds
- * a block's totals instead of its entries if the whole block falls into one of its intervals. The
- * summaries are local and only save time: a report reads the entries that they do not cover. */
+ * Entries never change, so each node precomputes the totals of blocks of consecutive committed
+ * entries. If a whole block falls into one time interval, a report uses these totals instead of
+ * reading the block's entries. The block summaries are only a local cache: a report reads any
+ * entries that have no summary yet. */
 #ifndef USHER_SCRIPT_LEDGER_TOTALS_H
 #define USHER_SCRIPT_LEDGER_TOTALS_H
 
@@ -19,21 +20,23 @@ enum report_field {
     REPORT_EVENT,
     REPORT_CATEGORY,
     REPORT_TYPE,
-    /* The production (the show) that the event is a date of. The ledger does not store it, so a
-     * report derives it from the event's ID. */
+    /* The event's production. A production is a show with several dates, and each date is an event.
+     * The ledger does not store the production, so a report derives it from the event's ID. */
     REPORT_PRODUCTION,
     REPORT_FIELDS
 };
 
-/* The sums in a report. Amounts are in minor currency units. A cancellation makes a negative
- * contribution to the last three sums. */
+/* The sums in a report. Amounts are in minor currency units. A cancellation is subtracted from
+ * SUM_TICKETS, SUM_TICKET_PRICES and SUM_CHARGES. */
 enum report_sum {
     SUM_PAYMENTS, /* The number of payments. */
     SUM_RECEIVED,
     SUM_REFUNDED, /* The amount refunded. Refunds that are still owed do not count. */
     SUM_TICKETS,  /* The number of tickets. */
     SUM_TICKET_PRICES,
-    SUM_CHARGES, /* Fees, taxes, discounts and adjustments. They have no category or type. */
+    /* Fees, taxes, discounts and adjustments. They are counted in rows whose fields REPORT_CATEGORY
+     * and REPORT_TYPE are empty. */
+    SUM_CHARGES,
     REPORT_SUMS
 };
 
@@ -46,7 +49,7 @@ struct report_row {
 
 /* A hash table of rows. Zero it before first use. */
 struct row_table {
-    struct buf keys; /* The encoded interval and fields of each row. */
+    struct buf keys; /* Each row's key, which encodes its time interval and its field values. */
     struct buf rows; /* An array of struct stored_row. */
     uint32_t *buckets;
     uint32_t buckets_count, count;
@@ -56,12 +59,12 @@ struct row_table {
 void row_table_read(const struct row_table *t, uint32_t at, struct report_row *out);
 void row_table_close(struct row_table *t);
 
-/* The precomputed summaries of the ledger's blocks. Zero the struct before first use, and free its
- * memory with ledger_summaries_close(). */
+/* Precomputed totals, with one summary for each block of consecutive ledger entries. Zero the
+ * struct before first use, and free its memory with ledger_summaries_close(). */
 struct ledger_summaries {
     struct block_summary **blocks;
     uint32_t blocks_count; /* The last block may be incomplete. */
-    uint32_t entries;      /* The number of entries that the blocks cover. */
+    uint32_t entries;      /* The number of ledger entries that have been summarized. */
     uint32_t committed;    /* At least this many entries are committed. */
 };
 void ledger_summaries_close(struct ledger_summaries *all);
@@ -74,8 +77,8 @@ bool ledger_summaries_update(struct ledger_summaries *all, struct store *s,
  * store_replay(). */
 uint32_t ledger_committed_count(struct store *s);
 
-/* The state of a report that is being computed. The caller zeroes the struct, sets `bounds`,
- * `entries` and the members between them, and finally calls report_close(). */
+/* The state of a report that is being computed. The caller zeroes the struct and sets the inputs,
+ * which are the members from `bounds` through `entries`. Call report_close() when done. */
 struct report_run {
     /* Ascending times in ms since 1970, at least two. Interval i includes bounds[i] and excludes
      * bounds[i + 1]. */
@@ -91,8 +94,8 @@ struct report_run {
 
     uint32_t entries_read;
     struct row_table result;
-    /* Caches the production (a show with several dates) of each event. A production's ID is a
-     * prefix of the event's ID, so only the length of that prefix is stored. */
+    /* A cache that maps each event to its production (the show of which the event is one date). The
+     * production's ID is a prefix of the event's ID, so the cache stores only the prefix length. */
     struct row_table productions;
 };
 /* Frees a report's memory. It may be called more than once. */

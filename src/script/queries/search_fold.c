@@ -17,7 +17,8 @@ static const char label_prefix[] = "xn--";
 /* The parameters of Punycode (RFC 3492, section 5). */
 enum { BASE = 36, TMIN = 1, TMAX = 26, SKEW = 38, DAMP = 700, FIRST_BIAS = 72, FIRST_POINT = 128 };
 
-/* Returns the value of a letter or digit in Punycode, or BASE for any other character. */
+/* Returns the value of a Punycode digit: 0 to 25 for a letter in either case, and 26 to 35 for 0 to
+ * 9. Returns BASE for any other character. */
 static uint32_t punycode_digit(char c)
 {
     if (c >= '0' && c <= '9') {
@@ -68,17 +69,21 @@ static size_t punycode_decode(struct span code, int32_t points[LABEL_BYTES_MAX])
 {
     /* The characters before the last hyphen are plain ASCII, and are copied as they are. */
     const char *hyphen = memrchr(code.data, '-', code.len);
-    size_t count = hyphen != NULL ? (size_t)(hyphen - code.data) : 0, basic = count;
+    size_t count = hyphen != NULL ? (size_t)(hyphen - code.data) : 0;
+    size_t ascii_count = count;
     for (size_t i = 0; i < count; i++) {
         points[i] = (uint8_t)code.data[i];
     }
-    /* Each number after the hyphen encodes one more code point and where to insert it. */
+    /* The text after the hyphen is a series of numbers. Each number inserts one non-ASCII code
+     * point into `points`. */
     uint64_t point = FIRST_POINT, bias = FIRST_BIAS, position = 0, delta;
     for (size_t at = count > 0 ? count + 1 : 0; at < code.len; count++) {
         if (!read_delta(code, &at, bias, &delta)) {
             return 0;
         }
-        bias = adapt_bias(delta, count + 1, count == basic);
+        bias = adapt_bias(delta, count + 1, /*first=*/count == ascii_count);
+        /* There are count + 1 possible positions. `delta` advances the position, and each time the
+         * position wraps around, the code point increases by one. */
         point += (position + delta) / (count + 1);
         position = (position + delta) % (count + 1);
         if (point > CODE_POINT_MAX) {
@@ -132,8 +137,8 @@ static bool is_letter_or_digit(int c)
     return ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || (c >= '0' && c <= '9');
 }
 
-/* Writes a letter or digit in lower case. Apostrophes are dropped, and any other character ends the
- * word. */
+/* Writes a letter or digit in lower case. Apostrophes and backticks are dropped, and any other
+ * character ends the word. */
 static void put_ascii(struct word_writer *w, int c)
 {
     if (is_letter_or_digit(c)) {
@@ -169,7 +174,9 @@ static const char *ascii_spelling(int32_t c)
     }
 }
 
-/* Appends one code point that is already decomposed and in lower case. */
+/* Appends one code point that is already decomposed and in lower case, using its ASCII spelling if
+ * it has one. An apostrophe is dropped. Any other character that is not a letter or number ends the
+ * current word. */
 static void put_decomposed(struct word_writer *w, int32_t c)
 {
     const char *spelling = ascii_spelling(c);
@@ -199,8 +206,9 @@ static void put_code_point(struct word_writer *w, int32_t c)
     /* The longest decomposition in Unicode has 18 code points. */
     utf8proc_int32_t parts[32] = { c };
     const utf8proc_ssize_t capacity = sizeof parts / sizeof parts[0];
-    /* A character that has its own ASCII spelling is not decomposed. For example, an acute accent
-     * that is used as an apostrophe would otherwise become a space. */
+    /* A character that has its own ASCII spelling is not decomposed, so it stays in parts[0].
+     * Otherwise an acute accent that is used as an apostrophe, for example, would become a
+     * space. */
     utf8proc_ssize_t count =
         ascii_spelling(c) != NULL ? 1 : utf8proc_decompose_char(c, parts, capacity, options, NULL);
     for (utf8proc_ssize_t i = 0; i < count && count <= capacity; i++) {
@@ -208,7 +216,9 @@ static void put_code_point(struct word_writer *w, int32_t c)
     }
 }
 
-/* Appends the character or `xn--` label at the start of `text`, and returns its length in bytes. */
+/* Decodes the first character of `text`, and appends it in lower case and without accents. At the
+ * start of a word, a whole Punycode label ("xn--...") is decoded and appended instead. Returns the
+ * number of bytes of `text` that were consumed. */
 static size_t put_next(struct word_writer *w, struct span text)
 {
     int32_t points[LABEL_BYTES_MAX];
@@ -229,8 +239,9 @@ static size_t put_next(struct word_writer *w, struct span text)
     return (size_t)bytes;
 }
 
-/* Appends the ASCII letters and digits at the start of `text`, and returns how many there are. Most
- * text takes this path, which checks the buffer's capacity only once. */
+/* Appends the ASCII letters and digits at the start of `text` in lower case, and returns how many
+ * there are. If memory runs out, returns text.len, so that the caller stops. This is the fast path
+ * for most text, because it checks the capacity of `out` only once. */
 static size_t put_ascii_run(struct buf *out, struct span text)
 {
     if (!buf_reserve(out, text.len)) {
@@ -253,8 +264,8 @@ void search_fold(struct span text, struct buf *out)
     for (size_t at = 0; at < text.len;) {
         struct span rest = span_make(text.data + at, text.len - at);
         int c = (uint8_t)rest.data[0];
-        /* Take the slow path for a non-ASCII byte, and for an x or X that may start an `xn--`
-         * label. */
+        /* put_next() decodes UTF-8 and Punycode. Use it for a non-ASCII byte, and for an x or X at
+         * the start of a word, which may begin a Punycode label ("xn--..."). */
         if (c >= 0x80 || (!w.in_word && (c | 0x20) == label_prefix[0])) {
             at += put_next(&w, rest);
         } else if (is_letter_or_digit(c)) {
@@ -267,8 +278,9 @@ void search_fold(struct span text, struct buf *out)
     }
 }
 
-/* Copies `text` to `out`, converting Unicode spaces and dashes to ASCII and dropping invisible
- * characters. Returns the length of the copy. */
+/* Copies `text` to `out`, and returns the length of the copy. Unicode spaces and control characters
+ * become an ASCII space, and dashes become a hyphen. Invisible formatting characters are
+ * dropped. */
 size_t search_plain_separators(struct span text, char *out)
 {
     size_t len = 0;
@@ -297,7 +309,8 @@ void search_digits(struct span text, struct buf *out)
     size_t start = out->len;
     for (size_t i = 0; i < text.len; i++) {
         char c = text.data[i];
-        /* The 0 is skipped if it is in parentheses and at least one digit precedes it. */
+        /* A "(0)" after the country code is dialed only within the country, so skip it. The test
+         * `out->len > start` checks that some digit has come before it. */
         bool trunk_prefix = c == '0' && out->len > start && text.data[i - 1] == '(' &&
                             i + 1 < text.len && text.data[i + 1] == ')';
         if (c >= '0' && c <= '9' && !trunk_prefix) {
