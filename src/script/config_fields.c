@@ -170,7 +170,7 @@ static void push_path(lua_State *L, const char *path)
             lua_pushnil(L);
         }
         lua_remove(L, -2);
-        path += len + (path[len] == '.');
+        path += len + (path[len] == '.'); /* Skip this key, and the dot after it if there is one. */
     }
 }
 
@@ -202,6 +202,7 @@ static void copy_list(lua_State *L, const struct config_field *field, char *reco
 {
     size_t count = lua_istable(L, -1) ? (size_t)lua_rawlen(L, -1) : 0;
     size_t item_bytes = field->kind == FIELD_RECORDS ? field->record_bytes : sizeof(char *);
+    /* The extra zeroed element is the NULL that ends a list of strings. */
     char *items = memset(mem_must_alloc((count + 1) * item_bytes), 0, (count + 1) * item_bytes);
     memcpy(record + field->offset, (void *)&items, sizeof items);
     if (field->count_offset != 0) {
@@ -230,7 +231,8 @@ static void copy_record(lua_State *L, const struct config_field *fields, char *r
         case FIELD_DOUBLE: *(double *)member = lua_tonumber(L, -1); break;
         case FIELD_CHOICE: *(int *)member = choice_index(field->names, lua_tostring(L, -1)); break;
         case FIELD_PRESENT: *(bool *)member = !lua_isnil(L, -1); break;
-        /* 0 for nil, 2 for false, and 1 for any other value. */
+        /* Store 0 for nil. Otherwise, `2 - lua_toboolean()` gives 2 for false and 1 for any other
+         * value. */
         case FIELD_SWITCH: *(int *)member = lua_isnil(L, -1) ? 0 : 2 - lua_toboolean(L, -1); break;
         case FIELD_STRINGS:
         case FIELD_RECORDS: copy_list(L, field, record); break;

@@ -13,7 +13,8 @@ struct mail_call {
     const char *user, *password;   /* If not NULL, these replace the profile's SMTP credentials. */
     /* Called once on the event loop, never before send() has returned. `e` is NULL if the relay
      * accepted the message. Otherwise its code is ERR_DENIED if the relay rejected it permanently,
-     * ERR_UNKNOWN if the relay may have accepted it, or ERR_UNREACHABLE if it can be retried. */
+     * ERR_UNKNOWN if the relay may have accepted it, or ERR_UNREACHABLE if sending can be
+     * retried. */
     void (*cb)(void *arg, const struct error *e);
     void *arg;
 };
@@ -21,9 +22,9 @@ struct mail_call {
 struct mail_sink {
     void *arg;          /* The first argument of the functions below. */
     const char *sender; /* The profile's default From header. */
-    /* Starts sending a copy of `call`, and sets *id for cancel(). It may fail immediately, without
-     * a callback, with ERR_BUSY, ERR_TOOBIG or ERR_NOMEM. This pointer is NULL if the profile has
-     * no mail relay. */
+    /* Starts sending a copy of `call`, and sets *id for cancel(). If it returns ERR_BUSY,
+     * ERR_TOOBIG or ERR_NOMEM, call->cb is never called. This pointer is NULL if the profile has no
+     * mail relay. */
     int (*send)(void *arg, const struct mail_call *call, uint64_t *id, struct error *e);
     /* Aborts a message, whose callback is then not called. The relay may still have received it. */
     void (*cancel)(void *arg, uint64_t id);

@@ -24,7 +24,8 @@ struct scripts_options {
     const struct policy *policy; /* The node's active policy. May be NULL. */
     const char *const *files;    /* The profile's `scripts`, NULL-terminated. May be NULL. */
     struct span config_json;     /* The profile without secrets, as `config` shows it. */
-    /* Provides the secrets of plugins. It may be NULL, and must outlive the struct scripts. */
+    /* The configuration from which the plugins' secrets are read. It may be NULL, and must outlive
+     * the struct scripts. */
     const struct config *config;
     /* An optional callback that applies a reloaded profile to the other parts of the node. It sets
      * *closed to the number of connections that it closes. If it fails, it must change nothing. */
@@ -40,7 +41,7 @@ struct scripts_options {
 /* Returns whether `path` names a script that is built into the binary. */
 bool script_is_shipped(const char *path);
 int scripts_new(const struct scripts_options *o, struct scripts **out, struct error *e);
-/* Frees all scripts. No background job of the node's env may be running. */
+/* Frees all scripts. Call it only when no background work (struct env_job) is in progress. */
 void scripts_free(struct scripts *s);
 uint64_t scripts_errors(const struct scripts *s); /* Counts errors in scripts, hooks and timers. */
 /* Appends the metrics of jobs, in the Prometheus text format. */
@@ -49,8 +50,8 @@ void scripts_metrics(const struct scripts *s, struct buf *out);
 void scripts_attach(struct scripts *s, const struct request_sink *sink, struct cluster *cluster);
 /* Returns a nonzero hash of the source text of the running scripts, except the built-in ones. */
 uint64_t scripts_hash(const struct scripts *s);
-/* Returns the profile that the node runs with, including what it has reloaded. The result is valid
- * until the next reload. */
+/* Returns the node's current profile (its configuration), including any changes from reloads. The
+ * result is valid until the next reload. */
 const struct config *scripts_profile(const struct scripts *s);
 /* Enables outgoing HTTP requests (http_call.h). Call it before any task runs. */
 void scripts_outgoing(struct scripts *s, const struct outgoing_sink *sink);
@@ -58,14 +59,15 @@ void scripts_outgoing(struct scripts *s, const struct outgoing_sink *sink);
 void scripts_mail(struct scripts *s, const struct mail_sink *sink);
 /* Runs a node command for the service. `arg` is the struct scripts. */
 void scripts_node_command(void *arg, struct request *r, const struct call *call);
-/* Kills a node command whose client has disconnected. The command still sends a response. */
+/* Kills a node command whose client has disconnected. The callback of the request `r` is still
+ * called with a response. */
 void scripts_node_cancel(void *arg, struct request *r);
 
 /* Schedules loading, replacing or stopping plugins if the plugins in the store have changed. Call
  * it at startup, after each commit and after a restore. */
 void scripts_update_plugins(struct scripts *s);
-/* Returns bit flags for the problems that the plugins' routes and timers have on this node. They
- * are reported to the other nodes in cluster_vitals.policy_state. */
+/* Returns bit flags for the problems that the plugins' routes and timers have on this node. This
+ * node reports the flags to the other nodes in cluster_vitals.policy_state. */
 uint64_t scripts_plugin_flags(const struct scripts *s);
 
 /* ---- Hooks (docs/guides/scripts.md) --------------------------------------------------------- */
@@ -87,8 +89,9 @@ void scripts_begin(struct scripts *s);
  * Loading a script does not start its timers, because an active timer would prevent the process
  * from exiting if the node fails to start. */
 void scripts_start_timers(struct scripts *s);
-/* Fires the `commit` hook. `mine` is true if this node proposed the entry. Call it from the
- * callback service_events.committed, because store_changes() is valid there. */
+/* Fires the `commit` hook. `mine` is true if this node proposed the entry. Call this function from
+ * the callback service_events.committed, because the hook needs store_changes(), which is valid
+ * during that callback. */
 void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct span entry,
                        bool mine);
 void scripts_role(struct scripts *s, int role, const char *leader, uint64_t term);
@@ -108,9 +111,10 @@ void scripts_event(struct scripts *s, const char *hook, struct span json);
 /* Fires the `stop` hook and waits at most HOOK_STOP_MS for the handlers and for pending append()
  * writes. Then it calls `cb`, possibly before returning. */
 void scripts_stop(struct scripts *s, void (*cb)(void *arg), void *arg);
-/* Kills all tasks and prevents new ones. Call it after scripts_stop(). It calls `cb`, possibly
- * before returning, once the scripts no longer use the cluster. Commits that a handler has not
- * finished are delivered again after the next start. Background jobs may still complete. */
+/* Kills all tasks and prevents new ones. Call it after scripts_stop(). `cb` is called once the
+ * scripts no longer use the cluster, possibly before this function returns. Commits that a handler
+ * has not finished are delivered again after the next start. Work on background threads may still
+ * finish after `cb` is called. */
 void scripts_halt(struct scripts *s, void (*cb)(void *arg), void *arg);
 
 /* Callbacks that receive a task's output. `kind` is "out" (printed text), "progress" (a progress
@@ -140,14 +144,15 @@ void scripts_session_free(struct session *x);
  * for more lines. */
 struct task *scripts_line(struct session *x, struct span line, const struct task_events *on,
                           void *arg);
-/* Like scripts_line(), but if the line is a command without a request ID, the command gets the ID
- * `request`. `again` is true if the client sent the line before and lost its connection. In that
- * case the line runs only if it is a command with a request ID. Any other line fails with the error
- * UNKNOWN, because it may already have run. */
+/* Like scripts_line(), but supports safe retries. If the line is a transaction command without a
+ * request ID, the command gets the ID `request`. `again` is true if the client is resending the
+ * line after it lost its connection. A resent line runs only if it is a command with a request ID.
+ * Any other resent line fails with the error UNKNOWN, because it may already have run. */
 struct task *scripts_statement(struct session *x, struct span line, struct span request, bool again,
                                const struct task_events *on, void *arg);
-/* Computes completions for a console line up to the cursor. The task outputs one value
- * (docs/reference/resp.md) and finishes. */
+/* Starts a task that computes tab completions. `line` is the console input up to the cursor. The
+ * task outputs one JSON object that lists the completions (see USHER.COMPLETE in
+ * docs/reference/resp.md). */
 struct task *scripts_complete(struct session *x, struct span line, const struct task_events *on,
                               void *arg);
 /* Appends the JSON that a console prompt shows about this node:
@@ -161,17 +166,19 @@ struct task *scripts_run(struct session *x, struct span name, struct span text,
 /* A script as a client sends it. */
 struct client_script {
     struct span name, text;
-    struct span modules; /* A bundle of the files that it can require, or empty. */
+    /* The Lua files that the script can require, packed into one string. May be empty. */
+    struct span modules;
     const struct span *args;
     size_t args_count;
-    bool dry_run; /* Run it on a copy of the state. */
+    bool dry_run; /* Run the script against a copy of the store. */
 };
 /* Like scripts_run(), but the script can also require its modules and `usher.script`. */
 struct task *scripts_run_client(struct session *x, const struct client_script *script,
                                 const struct task_events *on, void *arg);
 /* Kills a task. Its done() callback runs later. */
 void scripts_kill(struct task *t, const char *why);
-/* Applies flow control. A paused task runs until its next output and then waits. */
+/* Pauses or unpauses a task whose client is slow. After a pause is requested, the task keeps
+ * running until its next output, and then waits until it is unpaused. */
 void scripts_pause(struct task *t, bool paused);
 
 #endif

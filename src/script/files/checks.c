@@ -72,7 +72,8 @@ int host_check(lua_State *L)
 static void put_check(struct buf *b, const struct script_call *q)
 {
     json_put_comma(b);
-    /* The check returned a JSON object. Copy it without its "{", to insert the name first. */
+    /* If the check returned a result, it is a JSON object. Write "{" and the check's name, and then
+     * the rest of that object after its own "{". */
     if (q->error.code == 0 && q->result.len > 1) {
         buf_put_u8(b, '{');
         json_field_string(b, "name", span_of(q->name));
@@ -170,6 +171,7 @@ static struct call_group *call_group_new(lua_State *L, size_t count, bool checks
     struct task *t = task_current(L);
     struct scripts *s = t->vm->scripts;
     struct call_group *p = mem_zalloc(sizeof *p);
+    /* One spare element avoids an allocation of zero bytes if `count` is 0. */
     struct script_call *calls = mem_zalloc((count + 1) * sizeof *calls);
     struct await *a = await_new(t);
     if (p == NULL || calls == NULL || a == NULL) {
@@ -207,8 +209,9 @@ static void start_call(struct call_group *p, struct vm *vm, const char *task_nam
     p->running++;
 }
 
-/* Resumes the task that waited for `doctor` checks or for a tab completion function. Returns their
- * result to Lua, or nil, message, code. */
+/* The Lua continuation of a task that waited for `doctor` checks or for a tab completion function.
+ * Returns the decoded result to Lua, or an empty list if there is no result. On failure, it returns
+ * nil, message, code. */
 static int call_group_done(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;
@@ -235,7 +238,8 @@ static int start_checks(lua_State *L)
     while (p->count < p->capacity && lua_next(L, checks) != 0) {
         /* luaL_ref() pops the check's function, which leaves its name on top of the stack. */
         int fn = luaL_ref(L, LUA_REGISTRYINDEX);
-        start_call(p, script_vm(L), lua_tostring(L, -1), "check_run", fn, span_make("", 0));
+        start_call(p, script_vm(L), lua_tostring(L, -1), /*wrapper=*/"check_run", fn,
+                   /*text=*/span_make("", 0));
     }
     return 0;
 }
@@ -302,6 +306,6 @@ int node_complete(lua_State *L)
         return 0;
     }
     struct call_group *p = call_group_new(L, /*count=*/1, /*checks=*/false);
-    start_call(p, vm, "complete", "complete_run", f.fn, prefix);
+    start_call(p, vm, /*task_name=*/"complete", /*wrapper=*/"complete_run", f.fn, prefix);
     return wait_for(L, p);
 }

@@ -17,8 +17,10 @@
 #include "script/output_files.h"
 
 #define CURSOR_FILE  "hooks"
-/* The number of timer ticks between two saves of the commit cursor. This is one second. */
+/* The number of timer ticks between two saves of the commit cursor. Five ticks take one second. */
 #define CURSOR_TICKS 5
+/* How often a stopping node checks whether its handlers have finished. */
+#define STOP_POLL_MS 5
 
 struct hook_state {
     struct script_tap tap;   /* Callbacks of a program that embeds the node, or all zero. */
@@ -31,8 +33,9 @@ struct hook_state {
     char reported_leader[ADDRESS_BYTES_MAX + 1];
     /* The `snapshot` hook fires only for snapshots with a higher log index than this. */
     uint64_t snapshot_seen;
-    /* Both fields are log indexes up to which the commit hooks have finished. `cursor` was read
-     * from disk at startup, and `cursor_saved` was last written to disk. */
+    /* Two copies of the commit cursor, which is the log index up to which the commit hooks have
+     * finished. `cursor` is the value at startup, and `cursor_saved` is the value most recently
+     * written to disk. */
     uint64_t cursor, cursor_saved;
     uint64_t seen; /* Index of the newest commit that was delivered or skipped. */
     unsigned ticks;
@@ -46,7 +49,8 @@ struct hook_state *hook_state_new(void) { return mem_zalloc(sizeof(struct hook_s
 /* Selects the handlers that receive an event. */
 enum audience {
     EVERY_HANDLER,
-    ALL_BUT_LEADER_ONLY, /* Used if this node is not the leader, or did not propose the entry. */
+    /* Used on a node that is not the leader, and for a commit that another node proposed. */
+    ALL_BUT_LEADER_ONLY,
     /* Only the leader-only handlers. It is used for a commit that is applied again after a restart,
      * because all other handlers received that commit before the restart. */
     LEADER_ONLY_HANDLERS
@@ -82,7 +86,8 @@ static bool tap_wants(const struct scripts *s, const char *hook)
  * script handlers that `to` selects. */
 static bool has_subscriber(const struct scripts *s, const char *hook, enum audience to)
 {
-    /* The tap is the embedding program's listener. It does not count as leader-only. */
+    /* The embedding program (the tap) gets every event except those meant only for leader-only
+     * handlers. */
     if (to != LEADER_ONLY_HANDLERS && tap_wants(s, hook)) {
         return true;
     }
@@ -96,7 +101,9 @@ static bool has_subscriber(const struct scripts *s, const char *hook, enum audie
     return false;
 }
 
-/* Passes an event to the embedding program, and queues it for each matching handler. */
+/* Passes an event to the embedding program, and queues it for each matching handler. `index` is the
+ * log index for a `commit` event, and 0 for other events. If the payload cannot be allocated, only
+ * the embedding program gets the event. */
 static void deliver_event(struct scripts *s, const char *hook, struct span json, uint64_t index,
                           enum audience to)
 {
@@ -119,7 +126,7 @@ void scripts_event(struct scripts *s, const char *hook, struct span json)
 {
     enum audience to = audience_of_event(s);
     if (has_subscriber(s, hook, to)) {
-        deliver_event(s, hook, json, 0, to);
+        deliver_event(s, hook, json, /*index=*/0, to);
     }
 }
 
@@ -170,6 +177,7 @@ void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct 
     if (replayed) {
         to = LEADER_ONLY_HANDLERS;
     }
+    /* An empty log entry contains no command, so it fires no hook. */
     if (entry.len == 0 || (replayed && !mine) || !has_subscriber(s, "commit", to)) {
         return;
     }
@@ -192,11 +200,11 @@ static uint64_t current_cursor(const struct scripts *s, bool *any)
             if (vm->retired || vm->loading || h->leader_only || strcmp(h->name, "commit") != 0) {
                 continue;
             }
-            const struct hook_item *it = h->working != NULL ? h->working : h->events.first;
+            const struct hook_item *oldest = h->working != NULL ? h->working : h->events.first;
             *any = true;
-            /* `it` is the handler's oldest unfinished event, so the cursor must stay before it. */
-            if (it != NULL && it->payload->index <= cursor) {
-                cursor = it->payload->index - 1;
+            /* The cursor must stay below the log index of the handler's oldest unfinished event. */
+            if (oldest != NULL && oldest->payload->index <= cursor) {
+                cursor = oldest->payload->index - 1;
             }
         }
     }
@@ -225,22 +233,23 @@ static void save_cursor(struct scripts *s)
 void scripts_role(struct scripts *s, int role, const char *leader, uint64_t term)
 {
     struct hook_state *x = s->hooks;
-    bool self = role == ROLE_LEADER;
+    bool is_leader = role == ROLE_LEADER;
     s->role = role;
     if (x->jobs != NULL) {
         job_runner_role(x->jobs, role);
     }
-    x->leader_hook_pending = x->leader_hook_pending && self;
+    /* A node that is no longer the leader drops its delayed `leader` hook. */
+    x->leader_hook_pending = x->leader_hook_pending && is_leader;
     /* Do not fire the hook if no leader is known, or if this leader was already reported. */
-    if (leader[0] == 0 || (term == x->reported_term && self == x->reported_self &&
+    if (leader[0] == 0 || (term == x->reported_term && is_leader == x->reported_self &&
                            strcmp(leader, x->reported_leader) == 0)) {
         return;
     }
     x->reported_term = term;
-    x->reported_self = self;
+    x->reported_self = is_leader;
     (void)snprintf(x->reported_leader, sizeof x->reported_leader, "%s", leader);
-    x->leader_hook_pending = self;
-    if (!self) {
+    x->leader_hook_pending = is_leader;
+    if (!is_leader) {
         announce_leader(s);
     }
 }
@@ -256,6 +265,7 @@ void scripts_restored(struct scripts *s, const struct store *store)
         cluster_status(s->cluster, &st);
         s->hooks->snapshot_seen = st.snapshot_index;
     }
+    /* The commits in the snapshot are never delivered, so let the commit cursor move past them. */
     s->hooks->seen = store_index(store) > s->hooks->seen ? store_index(store) : s->hooks->seen;
     buf_put_u8(&json, '{');
     json_field_int(&json, "index", (int64_t)store_index(store));
@@ -263,7 +273,8 @@ void scripts_restored(struct scripts *s, const struct store *store)
     deliver_json(s, "restore", &json);
 }
 
-/* Fires the `policy` hook after the policy `version` has become active on this node. */
+/* Fires the `policy` hook after the policy `version` has become active on this node. s->policy
+ * holds the previous version until this function updates it. */
 void scripts_policy(struct scripts *s, uint32_t version)
 {
     struct buf json = BUF_INIT;
@@ -340,7 +351,8 @@ void scripts_begin(struct scripts *s)
     }
 }
 
-/* Returns true if no event handler has work left. Timers are ignored. */
+/* Returns true if no event handler has work left. Timer handlers (which have a period) and the
+ * handlers of retired or loading VMs are ignored. */
 static bool all_idle(const struct scripts *s)
 {
     for (const struct vm *vm = s->vms; vm != NULL; vm = vm->next) {
@@ -371,8 +383,8 @@ static void stop_if_idle(struct scripts *s)
     }
 }
 
-/* Fires the `stop` hook, and calls `cb` when the handlers have finished or the deadline has
- * passed. */
+/* Saves the time of the last backup and fires the `stop` hook. Calls `cb` when the handlers have
+ * finished or the deadline has passed. */
 void scripts_stop(struct scripts *s, void (*cb)(void *arg), void *arg)
 {
     last_backup_save(s);
@@ -381,8 +393,8 @@ void scripts_stop(struct scripts *s, void (*cb)(void *arg), void *arg)
     s->hooks->stopped_arg = arg;
     s->hooks->stop_deadline_ms = s->env->ops->mono_ms(s->env) + HOOK_STOP_MS;
     stop_if_idle(s);
-    if (s->hooks->stopped != NULL) { /* Work is left, so hooks_tick() checks again in 5 ms. */
-        s->env->ops->timer_start(s->tick, 5);
+    if (s->hooks->stopped != NULL) { /* `cb` was not called yet, so let hooks_tick() check again. */
+        s->env->ops->timer_start(s->tick, STOP_POLL_MS);
     }
 }
 
@@ -410,8 +422,8 @@ void scripts_metrics(const struct scripts *s, struct buf *out)
  * shutdown, it checks whether the handlers have finished instead. */
 void hooks_tick(struct scripts *s)
 {
-    if (s->hooks->stopped != NULL) {
-        s->env->ops->timer_start(s->tick, 5); /* The node is stopping, so check every 5 ms. */
+    if (s->hooks->stopped != NULL) { /* The node is stopping. */
+        s->env->ops->timer_start(s->tick, STOP_POLL_MS);
         stop_if_idle(s);
         return;
     }

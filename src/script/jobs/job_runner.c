@@ -25,7 +25,8 @@
 #define SOON_MS  1
 /* How long a job's outcome waits so that it can be sent in a batch with others. */
 #define BATCH_MS 5
-#define PAUSE_MS 20 /* The polling interval while a new leader is not ready to start jobs. */
+/* How often a leader that may not start jobs yet checks again (see cluster_is_ready_leader()). */
+#define PAUSE_MS 20
 /* The longest delay between two searches for due jobs. A new handler or a clock change is noticed
  * within this time. */
 #define IDLE_MS  1000
@@ -123,14 +124,16 @@ static void schedule_send(struct job_runner *r, uint64_t after_ms)
 }
 
 /* Handles the response to `finish-jobs`. On success, it frees the attempts whose outcomes were
- * sent. After an error, it schedules another try if this node is still the leader. */
+ * sent. After an error, a leader schedules another try. A node that is no longer the leader
+ * discards those outcomes instead. */
 static void on_recorded(struct request *request, const struct answer *response)
 {
     struct job_runner *r = request->arg;
     bool retry = response->code != 0 && r->leads;
     r->sending = false;
-    /* After a failure, send only a quarter as many outcomes per request, because a full batch of
-     * repeating jobs with large data can exceed the instruction budget of a transaction. */
+    /* After a failure, reduce the batch size to a quarter, rounded up. The batch may have exceeded
+     * the transaction's instruction budget, which can happen if many of its jobs repeat and have
+     * large data. */
     r->batch_max = retry ? (r->batch_max + 3) / 4 : JOBS_UNRECORDED_MAX;
     if (!retry) {
         free_attempts_in(r, ATTEMPT_SENT);
@@ -148,14 +151,15 @@ static void on_recorded(struct request *request, const struct answer *response)
 static void send_outcomes(void *arg)
 {
     struct job_runner *r = arg;
-    size_t count = 0;
+    size_t finished = 0;
     r->send_scheduled = false;
     buf_clear(&r->batch);
     buf_put_u8(&r->batch, '[');
     for (struct job_attempt *a = r->attempts; a != NULL; a = a->next) {
         /* Send the first `batch_max` finished attempts. The others wait for a later request. */
         if (a->state != ATTEMPT_RUNNING) {
-            a->state = ++count <= r->batch_max ? ATTEMPT_SENT : ATTEMPT_FINISHED;
+            finished++;
+            a->state = finished <= r->batch_max ? ATTEMPT_SENT : ATTEMPT_FINISHED;
         }
         if (a->state == ATTEMPT_SENT) {
             json_put_comma(&r->batch);
@@ -231,7 +235,8 @@ struct job_pass {
     uint64_t wait_ms; /* The time until the next search for due jobs. */
 };
 
-/* A queue that has a due job. The arrays are indexed by JOB_WAITING and JOB_FAILING. */
+/* A queue that has a due job. `next` and `has_next` have one entry for each of the job states
+ * JOB_WAITING and JOB_FAILING, which are the states numbered below JOB_DEAD. */
 struct due_queue {
     struct job_queue queue;
     void *handler;
@@ -266,13 +271,14 @@ static void find_next(struct job_pass *p, struct due_queue *q, enum job_state st
     while (found && is_attempted(p->runner, job->id)) {
         found = jobs_next_due(p->store, &q->queue, state, job, job);
     }
+    /* If the job is not due yet, make sure that the runner searches again when it is. */
     if (found && job->due_ms > p->now_ms) {
         wake_after(p, job->due_ms - p->now_ms);
         found = false;
     }
     /* Start only jobs whose log entry has committed, because the leader's store also contains
-     * uncommitted entries. When those commit, the runner looks for due jobs again. See JR1 in
-     * job_runner.h. */
+     * uncommitted entries. When such an entry commits, the runner looks for due jobs again. See JR1
+     * in job_runner.h. */
     q->has_next[state] = found && job_id_index(job->id) <= p->committed;
 }
 
@@ -305,7 +311,8 @@ static bool has_capacity(const struct job_runner *r, const struct job_queue *q)
             of_queue += span_is(q->name, a->queue + a->owner_len + 1);
         }
     }
-    /* An owner without a running job may exceed the overall limit, so others cannot block it. */
+    /* An owner (a plugin or the policy) with no running job may start one even if JOBS_RUNNING_MAX
+     * is reached. Otherwise, the jobs of other owners could starve that owner. */
     return r->attempts_count < JOBS_UNRECORDED_MAX && of_queue < JOBS_RUNNING_PER_QUEUE_MAX &&
            of_owner < JOBS_RUNNING_PER_OWNER_MAX &&
            (of_owner == 0 || r->running < JOBS_RUNNING_MAX);
@@ -358,14 +365,15 @@ static void start_due_jobs(struct job_pass *p)
 {
     struct job_runner *r = p->runner;
     buf_clear(&r->queues);
-    jobs_each_queue(p->store, SPAN_EMPTY, collect_queue, p);
+    /* Fill r->queues. An empty owner selects the queues of all owners. */
+    jobs_each_queue(p->store, /*owner=*/SPAN_EMPTY, collect_queue, p);
     struct due_queue *queues = (struct due_queue *)(void *)r->queues.data;
     size_t count = r->queues.len / sizeof *queues;
     /* Visit the queues round-robin, starting where the previous search for due jobs stopped. Stop
      * after a full round in which no queue started a job. */
-    for (size_t at = r->turn, failures_in_a_row = 0; failures_in_a_row < count; at++) {
+    for (size_t at = r->turn, skipped_in_a_row = 0; skipped_in_a_row < count; at++) {
         bool started = start_next(p, &queues[at % count]);
-        failures_in_a_row = started ? 0 : failures_in_a_row + 1;
+        skipped_in_a_row = started ? 0 : skipped_in_a_row + 1;
         r->turn = started ? at % count + 1 : r->turn;
     }
 }
@@ -381,19 +389,21 @@ static void stop_overdue(struct job_runner *r)
             (void)snprintf(text, sizeof text, "the handler exceeded its time limit of %g s",
                            (double)r->o.timeout_ms / 1000);
             r->o.executor->cancel(r->o.arg, a->handle);
-            job_attempt_finish(a, &(struct job_outcome){ JOB_FAILED, span_of(text), 0 });
+            job_attempt_finish(
+                a, &(struct job_outcome){ .result = JOB_FAILED, .error = span_of(text) });
         }
     }
 }
 
-/* Stops overdue attempts, starts the jobs that are due, and schedules the next pass. */
+/* Stops overdue attempts, starts the jobs that are due, and schedules the next call of this
+ * function. */
 static void run_pass(void *arg)
 {
     struct job_runner *r = arg;
     struct cluster_status status;
     cluster_status(r->o.cluster, &status);
-    /* Start jobs only if this node is a ready leader. For example, a leader whose clock is ahead is
-     * not ready, because it would start jobs too early. */
+    /* Start jobs only if this node is the leader, has applied its whole log, and has a clock that
+     * agrees with the majority. A clock that is ahead would start jobs too early. */
     bool ready = cluster_is_ready_leader(r->o.cluster);
     struct job_pass p = { .runner = r,
                           .store = cluster_store(r->o.cluster),
@@ -405,7 +415,8 @@ static void run_pass(void *arg)
     if (ready) {
         start_due_jobs(&p);
     }
-    /* A ready leader without any jobs needs no timer, because the next commit wakes the runner. */
+    /* Schedule the next search, unless this leader may start jobs but has none. In that case, the
+     * commit that adds a job wakes the runner. */
     if (!ready || r->running > 0 || jobs_exist(p.store)) {
         r->o.env->ops->timer_start(r->pass_timer, p.wait_ms);
     }
@@ -463,23 +474,24 @@ static bool put_lateness(void *arg, const struct job_queue *q)
 {
     const struct job_metrics *m = arg;
     uint64_t due_ms = jobs_first_due_ms(m->store, q);
+    /* A `due_ms` of 0 means that no job of the queue is scheduled. */
     uint64_t late_ms = due_ms != 0 && due_ms < m->now_ms ? m->now_ms - due_ms : 0;
     buf_printf(m->out, "usher_jobs_late_seconds{queue=\"%.*s/%.*s\"} %.3f\n", SPAN_ARG(q->owner),
                SPAN_ARG(q->name), (double)late_ms / 1000);
     return true;
 }
 
-/* Appends the metrics of the job queues in the Prometheus text format. */
+/* Appends the metrics of all job queues in the Prometheus text format. */
 void job_runner_metrics(const struct job_runner *r, struct buf *out)
 {
     struct job_metrics m = { cluster_store(r->o.cluster), cluster_time_ms(r), out };
     buf_put_str(out, "# HELP usher_jobs Stored jobs, by queue and state.\n"
                      "# TYPE usher_jobs gauge\n");
-    jobs_each_queue(m.store, SPAN_EMPTY, put_counts, &m);
+    jobs_each_queue(m.store, /*owner=*/SPAN_EMPTY, put_counts, &m);
     buf_put_str(out,
                 "# HELP usher_jobs_late_seconds How long a queue's earliest job has been due.\n"
                 "# TYPE usher_jobs_late_seconds gauge\n");
-    jobs_each_queue(m.store, SPAN_EMPTY, put_lateness, &m);
+    jobs_each_queue(m.store, /*owner=*/SPAN_EMPTY, put_lateness, &m);
     buf_printf(out,
                "# HELP usher_jobs_running Jobs that this node is running.\n"
                "# TYPE usher_jobs_running gauge\nusher_jobs_running %zu\n"

@@ -25,8 +25,10 @@ struct script_feed {
     bool waiting; /* The task is suspended in feed:next(). */
     bool lost;
     const char *why;
-    struct buf items; /* Buffered items, each a varint index, a varint length and the bytes. */
-    size_t at;
+    /* The buffered items. Each is encoded as its log index (a varint), its length (a varint) and
+     * its text. */
+    struct buf items;
+    size_t at; /* The offset in `items` of the first unread item. */
 };
 
 /* Unsubscribes a feed from the service, if it is still subscribed. */
@@ -47,11 +49,13 @@ static void lose_feed(struct script_feed *f, const char *why)
     close_feed(f);
 }
 
-/* Buffers a new item of a feed, and wakes the task that is waiting for it. */
+/* Buffers a new item of a feed, and wakes the task that is waiting for it. Closes the feed with an
+ * error if items were missed or the item does not fit. The unread items start at offset f->at. */
 static void on_item(void *arg, uint64_t index, struct span json)
 {
     struct script_feed *f = arg;
-    if (index == 0 && json.len == 0) { /* An empty item signals a restored snapshot. */
+    /* The service sends an empty item when a snapshot has replaced the store. */
+    if (index == 0 && json.len == 0) {
         lose_feed(f, "a snapshot replaced the state, so some changes were missed");
     } else if (f->items.len - f->at + json.len > FEED_BYTES_MAX) {
         lose_feed(f, "the reader is too slow, so the buffer overflowed");
@@ -96,6 +100,7 @@ static struct script_feed *check_feed(lua_State *L)
 {
     struct script_feed **slot = luaL_checkudata(L, 1, FEED_META);
     struct task *t = task_current(L);
+    /* The feed may have been freed, so trust the pointer only if it is in this task's list. */
     for (struct script_feed *f = t->feeds; f != NULL; f = f->next) {
         if (f == *slot) {
             return f;
@@ -110,7 +115,8 @@ static int feed_end(lua_State *L)
 {
     struct script_feed **slot = luaL_checkudata(L, 1, FEED_META);
     struct task *t = script_vm(L)->scripts->running;
-    /* Search the running task's list of feeds. If no task is running, the loop is skipped. */
+    /* Find this feed in the running task's list, then unlink and free it. If no task is running,
+     * the loop is skipped. */
     for (struct script_feed **at = t != NULL ? &t->feeds : NULL; at != NULL && *at != NULL;
          at = &(*at)->next) {
         struct script_feed *f = *at;
@@ -126,8 +132,8 @@ static int feed_end(lua_State *L)
     return 0;
 }
 
-/* [-0, +(0|2)] Removes the oldest item and pushes its text and index. Returns false if there is
- * none. */
+/* [-0, +(0|2)] Removes the oldest item and pushes its text and its log index. Returns false, and
+ * pushes nothing, if the feed has no unread item. */
 static bool push_oldest(lua_State *L, struct script_feed *f)
 {
     struct reader r;
@@ -143,8 +149,9 @@ static bool push_oldest(lua_State *L, struct script_feed *f)
     return true;
 }
 
-/* Returns the result of feed:next() to Lua: the oldest item, nil after a timeout, or nil and an
- * error if items were missed. */
+/* Returns the result of feed:next() to Lua. That is the text and log index of the oldest unread
+ * item. If there is no such item, the result is nil, or nil, a message and the error code "UNKNOWN"
+ * if the feed has missed items. */
 static int next_done(lua_State *L, int status, lua_KContext context)
 {
     struct script_feed *f = check_feed(L);
@@ -163,7 +170,7 @@ static int next_done(lua_State *L, int status, lua_KContext context)
     return 1;
 }
 
-/* Implements feed:next([ms]), which waits up to `ms` milliseconds for an item. */
+/* Implements feed:next([ms]), which waits up to `ms` milliseconds (by default 1000) for an item. */
 static int feed_next(lua_State *L)
 {
     struct script_feed *f = check_feed(L);
@@ -180,7 +187,10 @@ static int feed_next(lua_State *L)
     return lua_yieldk(L, 0, 0, next_done);
 }
 
-/* Implements node.feed(kind [, event [, after]]), which subscribes the current task to a feed. */
+/* Implements node.feed(kind [, event [, after]]), which subscribes the current task to a feed of
+ * "changes", "requests" or "commits", and returns the feed object. `event` restricts a "changes"
+ * feed to the event with that ID. For the changes of all events, `after` is the log index after
+ * which the feed starts. */
 static int feed_new(lua_State *L)
 {
     static const char *const kinds[] = { "changes", "requests", "commits", NULL };
@@ -190,6 +200,7 @@ static int feed_new(lua_State *L)
     struct span event;
     event.data = luaL_optlstring(L, 2, "", &event.len);
     lua_Integer after = luaL_optinteger(L, 3, 0);
+    /* The Lua object holds only a pointer to the feed, because the task owns the feed. */
     struct script_feed **slot = lua_newuserdatauv(L, sizeof *slot, 0);
     *slot = NULL;
     luaL_setmetatable(L, FEED_META);
@@ -207,8 +218,9 @@ static int feed_new(lua_State *L)
         return luaL_error(L, "out of memory");
     }
     f->watch = watch;
-    /* sink->feed() may have delivered old items and overflowed the buffer. The feed could not be
-     * closed then, because f->watch was not set yet. */
+    /* sink->feed() may already have delivered earlier changes to on_item() and overflowed the
+     * buffer. on_item() could not unsubscribe then, because f->watch was not set yet, so do it
+     * now. */
     if (f->lost) {
         close_feed(f);
     }
@@ -219,6 +231,8 @@ static int feed_new(lua_State *L)
     return 1;
 }
 
+/* Registers the metatable of feed objects, and adds the function `feed` to the `node` table on top
+ * of the stack. */
 void feed_open_lib(lua_State *L)
 {
     static const luaL_Reg methods[] = { { "next", feed_next }, { NULL, NULL } };
@@ -227,7 +241,7 @@ void feed_open_lib(lua_State *L)
     lua_setfield(L, -2, "__index");
     lua_pushcfunction(L, feed_end);
     lua_setfield(L, -2, "__close");
-    lua_pushboolean(L, 0);
+    lua_pushboolean(L, 0); /* Hide the metatable from scripts. */
     lua_setfield(L, -2, "__metatable");
     lua_pop(L, 1);
     lua_pushcfunction(L, feed_new);

@@ -19,6 +19,7 @@
 #define CALL_PAUSE_MS 50
 /* Interval for polling whether a slow client can accept more output. */
 #define EMIT_PAUSE_MS 20
+#define DAY_LENGTH_MS 86400000LL
 
 /* ---- host.call -------------------------------------------------------------------------- */
 
@@ -73,25 +74,27 @@ static int retry_call(lua_State *L, int status, lua_KContext context)
 
 /* Returns whether to retry a failed command. The error UNKNOWN means that the command may or may
  * not have run, for example because the leader died. The command is then retried with the same
- * request ID until the outcome is known or the deadline passes. If it certainly had no effect, the
- * script gets the error and may retry it. */
+ * request ID until the outcome is known or the deadline passes. A command that certainly had no
+ * effect is not retried, and the script gets its error. */
 static bool should_retry(struct task *t, struct await *a)
 {
     bool outcome_unknown = a->code == ERR_UNKNOWN;
     bool temporary = a->code == ERR_NOQUORUM || a->code == ERR_NOTREADY || a->code == ERR_BUSY;
     struct env *env = t->vm->scripts->env;
-    /* A temporary error is retried only if an earlier attempt left the outcome unknown. */
+    /* Retry after UNKNOWN. Retry after a temporary error only if an earlier attempt may have
+     * run. */
     if (!a->retryable || !(outcome_unknown || (temporary && a->may_have_run))) {
         return false;
     }
     if (outcome_unknown) {
+        /* Save the error, so that it can be reported if no later attempt has a known outcome. */
         a->may_have_run = true;
         a->first = a->error;
     }
     if (env->ops->mono_ms(env) + CALL_PAUSE_MS < a->deadline_ms) {
         return true;
     }
-    /* The deadline has passed, so report the error that left the outcome unknown. */
+    /* There is no time for another attempt, so report the saved UNKNOWN error. */
     a->error = a->first;
     a->code = ERR_UNKNOWN;
     return false;
@@ -109,8 +112,8 @@ static int call_done(lua_State *L, int status, lua_KContext context)
         return lua_yieldk(L, 0, 0, retry_call);
     }
     bool raw = a->raw, failed = a->code != 0;
-    /* await_json() leaves the JSON text on the stack below the decoded value, so a caller that
-     * wants the raw text gets both. */
+    /* On success, await_json() pushes the JSON text ("null" if the response is empty) and then the
+     * decoded value. Lua gets both values if `raw` is set, and otherwise only the decoded value. */
     int values = await_json(L, await_end(L), "null");
     return raw && !failed ? 2 : values;
 }
@@ -122,7 +125,7 @@ static int add_request_id(struct task *t, struct await *a, int argc)
     struct scripts *s = t->vm->scripts;
     const struct command_def *def = registry_find(s->registry, a->argv[0]);
     a->retryable = def != NULL && def->kind == COMMAND_TRANSACTION;
-    /* Only a transaction that writes needs an ID. */
+    /* Only a transaction that writes needs an ID. READ_NONE marks a command that writes. */
     if (!a->retryable || def->read != READ_NONE) {
         return argc;
     }
@@ -167,13 +170,15 @@ static int call_command(lua_State *L, bool raw)
     if (!lua_isyieldable(L)) {
         return luaL_error(L, "a command cannot be called from inside a sort or gsub callback");
     }
-    /* The argument array has spare entries, so that add_request_id() can insert an option. */
+    /* The argument array gets 4 spare entries. add_request_id() may use two of them to insert
+     * `--request ID`. */
     struct await *a = await_new(t);
     if (a == NULL || (a->argv = mem_zalloc(((size_t)n + 4) * sizeof *a->argv)) == NULL) {
         mem_free(a);
         return luaL_error(L, "out of memory");
     }
-    /* The strings stay on the Lua stack until the response arrives. */
+    /* The arguments need no copy, because their strings stay on the Lua stack until the response
+     * arrives. */
     for (int i = 0; i < n; i++) {
         a->argv[i].data = lua_tolstring(L, i + 1, &a->argv[i].len);
     }
@@ -188,7 +193,8 @@ static int call_command(lua_State *L, bool raw)
                                    .arg = a,
                                    .client = t->id,
                                    .seen_index = session_index_of(t) };
-    /* If the task belongs to a client's session, pass the command's streamed output on to it. */
+    /* If a client's session started the task, forward the command's streamed output to that
+     * client. */
     if (t->on != NULL && t->session != NULL) {
         a->request.output = on_streamed_output;
         a->request.room = accepts_output;
@@ -206,7 +212,8 @@ static int host_ask(lua_State *L) { return call_command(L, true); }
 
 /* ---- Other host functions -------------------------------------------------------------------- */
 
-/* Resumes a task that has waited for a timer or for a slow client. It returns no values to Lua. */
+/* The Lua continuation that runs after a task has waited for a timer or for a slow client. Returns
+ * no values to Lua. */
 static int emit_done(lua_State *L, int status, lua_KContext context)
 {
     (void)L, (void)status, (void)context;
@@ -255,8 +262,9 @@ static int host_listens(lua_State *L)
     return 1;
 }
 
-/* Implements host.emit(kind, text [, columns]), which sends output to the task's console or
- * client. */
+/* Implements host.emit(kind, text [, columns]), which sends output to the task's console or client.
+ * It suspends the task if the client is not keeping up. While the script is still loading, the text
+ * goes to the node's log instead. */
 static int host_emit(lua_State *L)
 {
     struct span text, columns;
@@ -288,7 +296,7 @@ static int host_sleep(lua_State *L)
 {
     struct task *t = task_current(L);
     lua_Integer ms = luaL_checkinteger(L, 1);
-    luaL_argcheck(L, ms >= 0 && ms <= 7 * 86400000LL, 1,
+    luaL_argcheck(L, ms >= 0 && ms <= 7 * DAY_LENGTH_MS, 1,
                   "the duration must be between 0 and 7 days");
     if (!lua_isyieldable(L)) {
         return luaL_error(L, "cannot sleep inside a sort or gsub callback");
@@ -329,8 +337,8 @@ static int host_log(lua_State *L)
 {
     static const char *const names[] = { "debug", "info", "warn", "error", NULL };
     int level = luaL_checkoption(L, 1, "info", names);
-    /* Use the task's name if a task is calling, and the script's name otherwise, as during
-     * loading. */
+    /* Log under the name of the calling task. If no task is calling, for example while the script
+     * is loading, log under the name of the script. */
     const struct task *t = script_vm(L)->scripts->running;
     log_write((enum log_level)level, LOG_MODULE, "%s: %s",
               t != NULL && t->co == L ? t->name : script_vm(L)->name, luaL_checkstring(L, 2));
@@ -350,7 +358,8 @@ static int host_define(lua_State *L)
     }
     struct buf *json = &script_vm(L)->scratch;
     buf_clear(json);
-    /* Use the brief form, because this runs for every command that a script calls. */
+    /* Leave out the command's description, response and errors. That saves time, and this function
+     * runs for every command that a script calls. */
     command_brief_json(def, json);
     lua_json_decode(L, buf_span(json));
     return 1;
@@ -369,9 +378,10 @@ void script_push_definition(lua_State *L, const struct command_def *def)
  * error value that is not a table with {message, traceback}. */
 static int guard_message(lua_State *L)
 {
-    if (!lua_istable(L, 1)) { /* A table is a deliberate rejection and needs no traceback. */
+    /* An error value that is a table describes a rejected command, and needs no traceback. */
+    if (!lua_istable(L, 1)) {
         sandbox_tostring(L, 1, NULL);
-        luaL_traceback(L, L, NULL, 1);
+        luaL_traceback(L, L, NULL, /*level=*/1); /* Level 1 leaves out this handler. */
         /* Pack the message and the traceback, the top two values, into a list. */
         lua_createtable(L, 2, 0);
         lua_insert(L, -3);
@@ -386,9 +396,10 @@ static int guard_message(lua_State *L)
 static int guard_done(lua_State *L, int status, lua_KContext context)
 {
     (void)context;
+    /* LUA_YIELD means that the guarded function yielded and later returned without an error. */
     if (status == LUA_OK || status == LUA_YIELD) {
         lua_pushboolean(L, 1);
-        lua_replace(L, 1); /* Overwrite the message handler. */
+        lua_replace(L, 1); /* Put `true` at index 1, in place of the message handler. */
         return lua_gettop(L);
     }
     lua_pushboolean(L, 0);
@@ -406,9 +417,11 @@ static int host_guard(lua_State *L)
      * not `f` yields. */
     lua_pushcfunction(L, guard_message);
     lua_insert(L, 1);
-    return guard_done(L, lua_pcallk(L, arguments, LUA_MULTRET, 1, 0, guard_done), 0);
+    int status = lua_pcallk(L, arguments, LUA_MULTRET, /*errfunc=*/1, /*ctx=*/0, guard_done);
+    return guard_done(L, status, /*context=*/0);
 }
 
+/* Pushes the `host` table, which holds the C functions that the Lua script runtime calls. */
 int script_push_host(lua_State *L)
 {
     static const luaL_Reg functions[] = {
@@ -436,6 +449,7 @@ int script_push_host(lua_State *L)
     };
     luaL_newlib(L, functions);
     lua_pushvalue(L, -1);
+    /* The registry keeps a second reference, through which C code finds the table. */
     lua_setfield(L, LUA_REGISTRYINDEX, SCRIPT_HOST_KEY);
     return 1;
 }

@@ -1,5 +1,5 @@
-/* host.mail() submits a message and suspends the task until the relay has replied.
- * lua/node/mail_request.lua builds mail{...} on it. */
+/* host.mail() submits a message and suspends the task until the relay has replied. Scripts call the
+ * Lua function mail{...}, which lua/node/mail_request.lua implements with host.mail(). */
 #include "base/limits.h"
 #include "sandbox/secret.h"
 #include "script/library/library.h"
@@ -17,13 +17,14 @@ static void on_submitted(void *arg, const struct error *e)
     await_ready(a);
 }
 
-/* Cancels the sending of the mail that a task was waiting for. */
+/* Cancels the sending of the mail that a task was waiting for. a->number is that mail's ID. */
 static void cancel_submission(struct scripts *s, struct await *a)
 {
     s->mail.cancel(s->mail.arg, a->number);
 }
 
-/* Resumes the task with true, or with nil, message, code and hint. */
+/* The Lua continuation of host.mail(). Returns true to Lua if the mail was sent, and otherwise nil,
+ * message, code and hint. */
 static int mail_done(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;
@@ -65,6 +66,7 @@ int host_mail(lua_State *L)
     }
     call.arg = a;
     a->cancel = cancel_submission;
+    /* send() stores the mail's ID in a->number, where cancel_submission() finds it. */
     a->code = sink->send(sink->arg, &call, &a->number, &a->error);
     return a->code != 0 ? await_error(L, a) : await_yield(L, a, mail_done);
 }
@@ -73,6 +75,7 @@ int host_mail(lua_State *L)
  * configured. */
 int host_mail_sender(lua_State *L)
 {
+    /* Without a relay, the sender is NULL, which lua_pushstring() pushes as nil. */
     lua_pushstring(L, script_vm(L)->scripts->mail.sender);
     return 1;
 }

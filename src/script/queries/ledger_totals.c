@@ -1,9 +1,9 @@
 /* Computes reports from the ledger. See ledger_totals.h.
  *
  * Each ledger entry is turned into rows: one for a payment or refund, one for each sale line and
- * one for the charges. For each block of consecutive entries, a precomputed summary adds up those
- * rows, grouped by all fields. A report adds up rows from summaries or from single entries, grouped
- * only by the requested fields.
+ * one for the charges. For each block of consecutive entries, a precomputed summary adds up the
+ * rows that agree in every field (currency, user, event and so on). A report adds up rows from
+ * summaries or from single entries, and groups them only by the fields that the caller requested.
  *
  * The summaries stay valid when a snapshot replaces the store, because the new ledger starts with
  * the same committed entries. */
@@ -30,7 +30,7 @@ struct block_summary {
     bool has_totals;
     struct row_table totals;
     /* Each entry's time in minutes. A report uses it to skip the entries outside its period without
-     * decoding them. It cannot rely on their order, because imported entries are not sorted by
+     * decoding them. A binary search would not work, because imported entries are not sorted by
      * time. */
     uint32_t minutes[BLOCK_ENTRIES];
 };
@@ -106,7 +106,8 @@ static bool reserve_buckets(struct row_table *t)
  * NULL if memory runs out. */
 static struct stored_row *find_or_add_group(struct row_table *t, const struct report_row *row)
 {
-    /* Encode the row's key at the end of t->keys. It is removed again if the group exists. */
+    /* Encode the row's key at the end of t->keys. If a group with that key already exists, the new
+     * copy of the key is removed again. */
     size_t start = t->keys.len;
     buf_put_varint(&t->keys, row->interval);
     for (int i = 0; i < REPORT_FIELDS; i++) {
@@ -179,18 +180,21 @@ static int visit_money(const struct ledger_entry *entry, report_row_cb cb, void 
     }
     struct report_row row = row_for_entry(entry);
     row.fields[REPORT_METHOD] = entry->method;
-    row.sums[SUM_PAYMENTS] = entry->kind == LEDGER_PAYMENT;
+    row.sums[SUM_PAYMENTS] = entry->kind == LEDGER_PAYMENT; /* Counts 1 for a payment, else 0. */
     row.sums[entry->kind == LEDGER_PAYMENT ? SUM_RECEIVED : SUM_REFUNDED] = entry->amount;
     return cb(arg, &row, e);
 }
 
 /* Calls `cb` once for each sale line of a ledger entry, and then once for the entry's charges, if
- * it has any. The charges are the amount sold minus the ticket prices. It stops if `cb` returns an
- * error. It consumes entry->lines. */
+ * it has any. The charges are the amount sold minus the ticket prices. Stops at the first error
+ * from `cb` and returns its code. Reading advances entry->lines, so the lines can be visited only
+ * once. */
 static int visit_sales(struct ledger_entry *entry, report_row_cb cb, void *arg, struct error *e)
 {
     struct ledger_line line;
-    uint64_t charges = (uint64_t)entry->sold; /* Unsigned, so that partial sums may wrap. */
+    /* The type is unsigned because intermediate results may overflow, which is undefined for signed
+     * integers. */
+    uint64_t charges = (uint64_t)entry->sold;
     while (ledger_next_line(entry, &line)) {
         struct report_row row = row_for_entry(entry);
         row.fields[REPORT_EVENT] = line.event;
@@ -269,6 +273,7 @@ static void summarize_entry(struct block_summary *block, const struct store *s, 
     struct ledger_entry entry;
     struct error e;
     ledger_read(s, serial, &entry);
+    /* Serial numbers start at 1. */
     block->minutes[(serial - 1) % BLOCK_ENTRIES] = minute_of(entry.time_ms);
     block->earliest_ms = entry.time_ms < block->earliest_ms ? entry.time_ms : block->earliest_ms;
     block->latest_ms = entry.time_ms > block->latest_ms ? entry.time_ms : block->latest_ms;
@@ -279,8 +284,8 @@ static void summarize_entry(struct block_summary *block, const struct store *s, 
     }
 }
 
-/* Adds committed ledger entries to the precomputed block totals for one time slice. Returns true if
- * more work may be left. */
+/* Adds committed ledger entries to the precomputed block totals, until the current block is
+ * complete or the time slice is over. Returns true if more work may be left. */
 bool ledger_summaries_update(struct ledger_summaries *all, struct store *s, struct work_slice slice)
 {
     uint32_t block_number = all->entries / BLOCK_ENTRIES;
@@ -293,9 +298,11 @@ bool ledger_summaries_update(struct ledger_summaries *all, struct store *s, stru
     if (all->committed < block_end) {
         all->committed = ledger_committed_count(s);
     }
+    /* Stop if the block is not fully committed, or if its summary cannot be allocated. */
     if (all->committed < block_end || (block_number == all->blocks_count && !add_block(all))) {
         return false;
     }
+    /* Check whether the time slice is over only once every ENTRIES_PER_CHECK entries. */
     do {
         summarize_entry(all->blocks[block_number], s, ++all->entries);
     } while (all->entries < block_end &&
@@ -329,9 +336,8 @@ void report_close(struct report_run *run)
 
 /* Returns the length of the production ID at the start of an event ID, or 0 if the event belongs to
  * no production. A production is a show with several dates. Each date is an event, whose ID is the
- * production's ID, a hyphen and a number. lua/engine/productions.lua writes a store key for each
- * such event. A removed event no longer has that key, so it is attributed to the production as long
- * as the production exists. */
+ * production's ID, a hyphen and a number. An unrelated event can have an ID of that form too, so
+ * the function also checks the store. */
 static size_t production_id_length(const struct store *s, struct span event)
 {
     size_t number_at = event.len;
@@ -344,6 +350,9 @@ static size_t production_id_length(const struct store *s, struct span event)
     }
     char key[2 * ID_BYTES_MAX + 32];
     struct span id = span_make(event.data, number_at - 1), value;
+    /* lua/engine/productions.lua stores one key for each production and one for each of its dates.
+     * The byte \1 marks these keys as internal. An existing event must have a date key. A removed
+     * event has lost its date key, so it is enough that the production exists. */
     if (store_event(s, event) != NULL) {
         (void)snprintf(key, sizeof key, "\1production-date:%.*s:%.*s", SPAN_ARG(id),
                        SPAN_ARG(event));
@@ -359,7 +368,8 @@ static bool set_production(struct report_run *run, const struct store *s, struct
 {
     struct span event = row->fields[REPORT_EVENT];
     /* run->productions is a cache with one row per event. A production's ID is a prefix of the
-     * event's ID, so a row only stores the length of that prefix, in its first sum. */
+     * event's ID, so the cache needs only the length of that prefix. The row's sums[0] is used to
+     * hold that length. */
     uint32_t count_before = run->productions.count;
     struct stored_row *cached =
         find_or_add_group(&run->productions, &(struct report_row){ .fields[REPORT_EVENT] = event });
@@ -390,7 +400,8 @@ static int add_to_report(void *arg, struct report_row *row, struct error *e)
     const struct interval_target *target = arg;
     struct report_run *run = target->run;
     bool is_payment_row = row->sums[SUM_RECEIVED] != 0 || row->sums[SUM_REFUNDED] != 0;
-    if (is_payment_row == run->sales) { /* The row is for the other kind of report. */
+    /* Skip payment rows in a sales report, and sales rows in a payments report. */
+    if (is_payment_row == run->sales) {
         return 0;
     }
     bool by_production =
@@ -402,6 +413,7 @@ static int add_to_report(void *arg, struct report_row *row, struct error *e)
         if (run->only[i].data != NULL && !span_eq(run->only[i], row->fields[i])) {
             return 0;
         }
+        /* Empty the field unless the report groups by it. */
         row->fields[i].len = run->group_by[i] ? row->fields[i].len : 0;
     }
     row->interval = target->interval;
@@ -418,7 +430,7 @@ static int report_entry(struct report_run *run, const struct store *s, uint32_t 
     if (passed == 0 || passed == run->bounds_count) { /* Before or after the period. */
         return 0;
     }
-    struct interval_target target = { run, s, passed - 1 };
+    struct interval_target target = { .run = run, .store = s, .interval = passed - 1 };
     return run->sales ? visit_sales(&entry, add_to_report, &target, e)
                       : visit_money(&entry, add_to_report, &target, e);
 }
@@ -429,14 +441,18 @@ static int report_entry(struct report_run *run, const struct store *s, uint32_t 
 static int report_entries(struct report_run *run, const struct store *s,
                           const struct block_summary *block, struct error *e)
 {
-    uint32_t from = minute_of(run->bounds[0]), to = minute_of(run->bounds[run->bounds_count - 1]);
+    uint32_t first_minute = minute_of(run->bounds[0]),
+             last_minute = minute_of(run->bounds[run->bounds_count - 1]);
     uint32_t decoded = 0;
     do {
-        /* Without a summary the time is unknown, so use one that passes the test below. */
-        uint32_t minute = block != NULL ? block->minutes[run->entries_read % BLOCK_ENTRIES] : from;
+        /* Without a summary, the entry's time is unknown until it is decoded. Assume the period's
+         * first minute then, so that the entry is not skipped. */
+        uint32_t minute =
+            block != NULL ? block->minutes[run->entries_read % BLOCK_ENTRIES] : first_minute;
         run->entries_read++;
-        if (minute >= from && minute <= to) {
+        if (minute >= first_minute && minute <= last_minute) {
             decoded++;
+            /* Serial numbers start at 1, so `entries_read` is now this entry's serial number. */
             if (report_entry(run, s, run->entries_read, e) != 0) {
                 return e->code;
             }
@@ -465,25 +481,27 @@ static int report_totals(struct interval_target target, const struct row_table *
 static int report_step(const struct ledger_summaries *all, const struct store *s,
                        struct report_run *run, struct error *e)
 {
-    uint32_t number = run->entries_read / BLOCK_ENTRIES;
+    uint32_t block_number = run->entries_read / BLOCK_ENTRIES;
     const struct block_summary *block =
-        number < all->entries / BLOCK_ENTRIES ? all->blocks[number] : NULL;
+        block_number < all->entries / BLOCK_ENTRIES ? all->blocks[block_number] : NULL;
     /* Read individual entries unless the next entries are exactly one summarized block. */
     if (block == NULL || run->entries_read % BLOCK_ENTRIES != 0 ||
         run->entries - run->entries_read < BLOCK_ENTRIES) {
         return report_entries(run, s, block, e);
     }
-    /* Also read them if the block spans an interval boundary, or if its totals are needed but were
-     * not kept. */
-    uint32_t passed = bounds_passed(run, block->earliest_ms);
-    bool outside = passed == 0 || passed == run->bounds_count;
-    if (passed != bounds_passed(run, block->latest_ms) || (!outside && !block->has_totals)) {
+    /* Read the block's entries individually if they fall on both sides of an interval boundary, or
+     * if the block is inside the report's period but has no totals. */
+    uint32_t boundaries_passed = bounds_passed(run, block->earliest_ms);
+    bool outside = boundaries_passed == 0 || boundaries_passed == run->bounds_count;
+    if (boundaries_passed != bounds_passed(run, block->latest_ms) ||
+        (!outside && !block->has_totals)) {
         return report_entries(run, s, block, e);
     }
     run->entries_read += BLOCK_ENTRIES;
-    return outside
-               ? 0
-               : report_totals((struct interval_target){ run, s, passed - 1 }, &block->totals, e);
+    /* After n boundaries have passed, a time is in interval n - 1. */
+    return outside ? 0
+                   : report_totals((struct interval_target){ run, s, boundaries_passed - 1 },
+                                   &block->totals, e);
 }
 
 /* Continues adding up a ledger report for one time slice, and sets *done when it is complete. */

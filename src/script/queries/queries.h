@@ -14,14 +14,15 @@ void queries_tick(struct queries *q);
 /* The functions below yield between slices of work. On failure they return nil, message, code.
  * MAY_RAISE */
 
-/* Implements node.search(text, limit, event, after), where `event` and `after` are IDs or nil.
- * Returns two values: a list of the IDs of the newest matching orders that are older than the order
- * `after`, and whether there are more. */
+/* Implements node.search(text, limit, event, after), which searches for orders. Returns the IDs of
+ * the newest `limit` matches as a list, and whether there are more. `event` is nil, or the ID of
+ * the only event to search. `after` is nil, or the ID of an order; then only older orders match. */
 int node_search(lua_State *L);
-/* Implements node.totals{ sales =, bounds =, by = { FIELD = true }, only = { FIELD = value } }. The
- * options correspond to the members of struct report_run. Returns the report's rows in no
- * particular order. Each row has `interval` (counted from 1), the non-empty fields that it is
- * grouped by, and all sums. */
+/* Implements node.totals(options), which computes a report from the ledger. The options `sales`,
+ * `bounds`, `by` and `only` set the members `sales`, `bounds`, `group_by` and `only` of struct
+ * report_run. `by` maps field names to true, and `only` maps field names to required values.
+ * Returns the report's rows in no particular order. Each row has its `interval` (counted from 1),
+ * all sums, and those of the grouping fields that are not empty. */
 int node_totals(lua_State *L);
 
 #endif

@@ -19,13 +19,15 @@ void push_script_globals(lua_State *L)
     lua_createtable(L, 0, 2);
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm->sandbox.globals);
     lua_setfield(L, -2, "__index");
-    /* Hide the metatable, so that the script cannot reach the shared table through it. */
+    /* Hide the metatable, so that the script cannot use the metatable to reach the shared
+     * globals. */
     lua_pushboolean(L, 0);
     lua_setfield(L, -2, "__metatable");
     lua_setmetatable(L, -2);
 }
 
-/* Creates the private globals of the session in argument 1. It runs in a protected call. */
+/* Creates a session's private table of globals. Lua argument 1 is the struct session. Runs in
+ * protected mode. */
 static int make_env(lua_State *L)
 {
     struct session *x = lua_touserdata(L, 1);
@@ -123,10 +125,10 @@ static bool is_name_char(char c)
  * command name, unless the next character, such as `=` or `(`, shows that it is Lua. */
 static bool is_command(const struct scripts *s, struct span line)
 {
-    /* The name may start with the optional prefix COMMAND_QUALIFIER. */
-    size_t name_end = strlen(COMMAND_QUALIFIER);
-    name_end =
-        line.len > name_end && memcmp(line.data, COMMAND_QUALIFIER, name_end) == 0 ? name_end : 0;
+    /* The name may start with COMMAND_QUALIFIER ("usher:"), which selects a built-in command. */
+    size_t prefix_len = strlen(COMMAND_QUALIFIER);
+    bool qualified = line.len > prefix_len && memcmp(line.data, COMMAND_QUALIFIER, prefix_len) == 0;
+    size_t name_end = qualified ? prefix_len : 0;
     while (name_end < line.len && is_name_char(line.data[name_end])) {
         name_end++;
     }
@@ -175,8 +177,9 @@ static size_t copy_json_argument(struct span line, size_t start, struct buf *out
     return 0;
 }
 
-/* Copies the argument that starts at offset `i`, removing quotes and escapes. Returns the offset
- * after it, or 0 if a quote is not closed. */
+/* Copies the argument that starts at offset `i`, removing quotes and escapes. Inside single quotes,
+ * a backslash is an ordinary character. Returns the offset after it, or 0 if a quote is not
+ * closed. */
 static size_t copy_plain_argument(struct span line, size_t i, struct buf *out)
 {
     char quote = 0; /* The character that opened the current quote, or 0 outside quotes. */
@@ -222,7 +225,7 @@ static int split_arguments(struct span line, struct buf *out, struct error *e)
         }
         bool json = line.data[i] == '{' || line.data[i] == '[';
         i = json ? copy_json_argument(line, i, out) : copy_plain_argument(line, i, out);
-        if (i == 0) { /* Both functions return 0 if the argument is not closed. */
+        if (i == 0) { /* A quote or a bracket is not closed. */
             error_set(e, ERR_BADARG, json ? "a { or [ is not closed" : "a quote is not closed");
             error_hint(e, "write \\\" for a literal quote");
             return -1;
@@ -230,7 +233,11 @@ static int split_arguments(struct span line, struct buf *out, struct error *e)
         buf_put_u8(out, 0);
         count++;
     }
-    return out->failed ? (error_set(e, ERR_NOMEM, "out of memory"), -1) : count;
+    if (out->failed) {
+        (void)error_set(e, ERR_NOMEM, "out of memory");
+        return -1;
+    }
+    return count;
 }
 
 /* ---- Building the coroutine ------------------------------------------------------------------ */
@@ -255,23 +262,25 @@ struct build {
 
 /* Implements remember(value), which stores a statement's result in the session's variable `_`.
  * Upvalue 1 is the session's table of globals. The last three results are also kept in `_1` to
- * `_3`. Those are stored in the VM's globals, so a session's variable of the same name hides
- * them. */
+ * `_3`. These three variables are in the VM's globals, so a session variable with the same name
+ * takes precedence. */
 static int remember_value(lua_State *L)
 {
-    lua_settop(L, 1);
+    enum { VALUE = 1, VM_GLOBALS = 2 }; /* Stack indexes. */
+    lua_settop(L, VALUE);
     lua_rawgeti(L, LUA_REGISTRYINDEX, script_vm(L)->sandbox.globals);
-    /* In the VM's globals, at index 2: _3 = _2, _2 = _1, _1 = value. */
-    lua_getfield(L, 2, "_2");
-    lua_setfield(L, 2, "_3");
-    lua_getfield(L, 2, "_1");
-    lua_setfield(L, 2, "_2");
-    lua_pushvalue(L, 1);
-    lua_setfield(L, 2, "_1");
-    /* In the session's globals: _ = value. */
-    lua_settop(L, 1);
+    /* Shift the history in the VM's globals: `_2` moves to `_3`, `_1` moves to `_2`, and the new
+     * value goes into `_1`. */
+    lua_getfield(L, VM_GLOBALS, "_2");
+    lua_setfield(L, VM_GLOBALS, "_3");
+    lua_getfield(L, VM_GLOBALS, "_1");
+    lua_setfield(L, VM_GLOBALS, "_2");
+    lua_pushvalue(L, VALUE);
+    lua_setfield(L, VM_GLOBALS, "_1");
+    /* Assign the value to `_` in the session's globals (upvalue 1). */
+    lua_settop(L, VALUE);
     lua_pushliteral(L, "_");
-    lua_insert(L, 1);
+    lua_insert(L, VALUE); /* Move the key below the value. */
     lua_rawset(L, lua_upvalueindex(1));
     return 0;
 }
@@ -289,6 +298,7 @@ static bool is_incomplete_syntax(lua_State *L)
 {
     size_t len;
     const char *text = lua_tolstring(L, -1, &len);
+    /* Lua ends the message of such an error with the 5 characters "<eof>". */
     return text != NULL && len >= 5 && strcmp(text + len - 5, "<eof>") == 0;
 }
 
@@ -305,6 +315,7 @@ static int compile_text(lua_State *L, const char *prefix, struct span text, cons
     lua_concat(L, 3);
     size_t len;
     const char *whole = lua_tolstring(L, -1, &len);
+    /* The mode "t" accepts only source text, not bytecode. */
     int rc = luaL_loadbufferx(L, whole, len, lua_tostring(L, -2), "t");
     /* The stack holds the chunk name, the source and the result. Keep only the result. */
     lua_replace(L, -3);
@@ -322,8 +333,9 @@ static struct span first_word(struct span line)
     return span_make(line.data, n);
 }
 
-/* [-0, +1] Compiles the line as an expression if possible, and otherwise as a statement. Raises the
- * syntax error if that fails. */
+/* [-0, +1] Compiles the line as an expression if possible, and otherwise as a statement. A line
+ * that started with `=` (b->expression) must be an expression. Pushes the compiled function, or
+ * raises the syntax error. */
 static void push_statement(lua_State *L, struct build *b)
 {
     if (compile_text(L, "return ", b->line, b->name) == LUA_OK) {
@@ -348,7 +360,8 @@ static void push_statement(lua_State *L, struct build *b)
     (void)lua_error(L);
 }
 
-/* Pushes new globals for a client's script, with its name and arguments in `arg`. */
+/* Pushes a new table of globals for a client's script. Its Lua global `arg` holds the script's name
+ * and arguments. */
 static void push_script_env(lua_State *L, const struct build *b)
 {
     push_script_globals(L); /* A script does not share the session's globals. */
@@ -364,21 +377,23 @@ static void push_script_env(lua_State *L, const struct build *b)
 }
 
 /* Raises an error if the line is a single name whose value is nil, because that is probably a
- * misspelled command. MAY_RAISE */
+ * misspelled command. A line that started with `=` is exempt. MAY_RAISE */
 static void check_name_defined(lua_State *L, const struct build *b)
 {
     static const char *const keywords[] = { "nil", "true", "false", "break", "return", NULL };
-    size_t n = 0;
-    while (n < b->line.len && is_name_char(b->line.data[n]) && b->line.data[n] != '-') {
-        n++;
+    size_t name_len = 0;
+    while (name_len < b->line.len && is_name_char(b->line.data[name_len]) &&
+           b->line.data[name_len] != '-') {
+        name_len++;
     }
-    /* Skip the check if the line is not a single name, or if it is a number or a keyword. */
-    bool skip_check =
-        n == 0 || n < b->line.len || (b->line.data[0] >= '0' && b->line.data[0] <= '9');
-    for (const char *const *keyword = keywords; !skip_check && *keyword != NULL; keyword++) {
-        skip_check = span_is(b->line, *keyword);
+    /* The line is not a variable if it is anything but a single name, or if it is a number or a
+     * keyword. */
+    bool not_a_variable = name_len == 0 || name_len < b->line.len ||
+                          (b->line.data[0] >= '0' && b->line.data[0] <= '9');
+    for (const char *const *keyword = keywords; !not_a_variable && *keyword != NULL; keyword++) {
+        not_a_variable = span_is(b->line, *keyword);
     }
-    if (!b->expression && !skip_check) {
+    if (!b->expression && !not_a_variable) {
         lua_rawgeti(L, LUA_REGISTRYINDEX, b->x->env);
         lua_pushlstring(L, b->line.data, b->line.len);
         if (lua_gettable(L, -2) == LUA_TNIL) {
@@ -388,9 +403,10 @@ static void check_name_defined(lua_State *L, const struct build *b)
     }
 }
 
-/* Creates the task's coroutine, and gives it a function of the script runtime and that function's
- * arguments. The call is one of command(remember, word, ...), script(chunk) and statement(chunk,
- * remember). Runs in protected mode. */
+/* Creates the task's coroutine, and pushes onto its stack the function to run and that function's
+ * arguments. The function is one of three in the script runtime: command(remember, word, ...),
+ * script(chunk) or statement(chunk, remember). `remember` is the function that stores a result in
+ * the variable `_`. Runs in protected mode, with the struct build as Lua argument 1. */
 static int build_protected(lua_State *L)
 {
     struct build *b = lua_touserdata(L, 1);
@@ -402,10 +418,12 @@ static int build_protected(lua_State *L)
         push_runtime(L, "command");
         push_remember(L, b->x);
         const char *word = b->line.data;
+        /* Reserve room for the words, for `--request ID`, and for a few spare values. */
         luaL_checkstack(L, b->words + 6, "too many arguments");
         for (int i = 0; i < b->words; i++) {
             lua_pushstring(L, word);
             word += strlen(word) + 1;
+            /* Insert the request ID right after the command name. */
             if (i == 0 && b->request.len > 0) {
                 lua_pushliteral(L, "--request");
                 lua_pushlstring(L, b->request.data, b->request.len);
@@ -431,7 +449,7 @@ static int build_protected(lua_State *L)
         return luaL_error(L, "too many arguments");
     }
     lua_xmove(L, co, n);
-    b->t->args = n - 1;
+    b->t->args = n - 1; /* The first value is the function, not an argument. */
     return 0;
 }
 
@@ -458,8 +476,9 @@ static void suggest_command(const struct build *b, struct error *e)
     size_t word_len = first_word(b->line).len;
     char lua_message[ERROR_MESSAGE_BYTES];
     struct span rest = trim_blanks(span_make(b->line.data + word_len, b->line.len - word_len));
-    /* A misspelled command is a console statement that starts with a word. Any text after that
-     * word is separated by a blank, and does not start with a Lua operator or bracket. */
+    /* Keep the Lua error unless the line looks like a command. Such a line starts with a word. If
+     * more text follows, a blank comes first, and the text does not start with a Lua operator or
+     * bracket. Scripts, known commands and `=` expressions always keep their error. */
     if (b->script || b->words != 0 || b->expression || word_len == 0 ||
         (rest.len > 0 &&
          (!is_blank(b->line.data[word_len]) || strchr("=([.:,+*/<>~%^", rest.data[0])))) {
@@ -467,6 +486,7 @@ static void suggest_command(const struct build *b, struct error *e)
     }
     const char *nearest =
         registry_nearest(b->x->vm->scripts->registry, span_make(b->line.data, word_len));
+    /* A longer line whose first word resembles no command keeps its Lua error too. */
     if (nearest == NULL && rest.len > 0) {
         return;
     }
@@ -507,7 +527,7 @@ static struct task *start_statement(struct build *b)
     if (b->syntax_error && e.code == ERR_BADARG) {
         error_hint(&e, "this is a Lua syntax error");
     }
-    task_fail(b->t, b->incomplete ? STATUS_INCOMPLETE : 1, &e);
+    task_fail(b->t, /*status=*/b->incomplete ? STATUS_INCOMPLETE : 1, &e);
     return b->t;
 }
 
@@ -518,11 +538,12 @@ struct task *scripts_line(struct session *x, struct span line, const struct task
     return scripts_statement(x, line, /*request=*/span_make("", 0), /*again=*/false, on, arg);
 }
 
-/* Returns true if a command's arguments include the option --request. `word` points to the
- * arguments, which are consecutive NUL-terminated strings, and `words` is their number. */
-static bool has_request(const char *word, int words)
+/* Returns true if a command's arguments include the option --request. The arguments are
+ * `word_count` consecutive NUL-terminated strings that start at `word`. Arguments after `--` are
+ * not options. */
+static bool has_request(const char *word, int word_count)
 {
-    for (int i = 0; i < words && strcmp(word, "--") != 0; i++, word += strlen(word) + 1) {
+    for (int i = 0; i < word_count && strcmp(word, "--") != 0; i++, word += strlen(word) + 1) {
         if (command_names_request(span_of(word))) {
             return true;
         }
@@ -536,7 +557,7 @@ struct task *scripts_statement(struct session *x, struct span line, struct span 
                                const struct task_events *on, void *arg)
 {
     struct error e;
-    struct buf words = BUF_INIT;
+    struct buf arguments = BUF_INIT;
     struct task *t = task_new(x->vm, x, "console", &x->user.user);
     if (t == NULL) {
         return NULL;
@@ -544,35 +565,36 @@ struct task *scripts_statement(struct session *x, struct span line, struct span 
     t->on = on;
     t->arg = arg;
     line = trim_blanks(line);
+    /* The "=" prefix makes Lua show the chunk name in error messages as plain "console". */
     struct build b = { .t = t, .x = x, .line = line, .name = "=console" };
     if (line.len > 0 && line.data[0] == '=') {
         b.expression = true;
         b.line = trim_blanks(span_make(line.data + 1, line.len - 1));
     } else if (is_command(x->vm->scripts, line)) {
-        b.words = split_arguments(line, &words, &e);
-        b.line = span_make((const char *)words.data, words.len);
+        b.words = split_arguments(line, &arguments, &e);
+        b.line = span_make((const char *)arguments.data, arguments.len);
         if (b.words < 0) {
-            buf_free(&words);
+            buf_free(&arguments);
             task_fail(t, /*status=*/1, &e);
             return t;
         }
         if (is_transaction(x->vm->scripts, b.line.data) &&
-            !has_request((const char *)words.data, b.words)) {
+            !has_request((const char *)arguments.data, b.words)) {
             b.request = request;
         }
     }
     /* A resent line may already have run. Running it again is safe only with a request ID. */
-    if (again && b.request.len == 0 && !has_request((const char *)words.data, b.words)) {
+    if (again && b.request.len == 0 && !has_request((const char *)arguments.data, b.words)) {
         (void)error_set(&e, ERR_UNKNOWN,
                         "the connection was lost while this was running: it may have run fully, "
                         "partly or not at all");
         error_hint(&e, "check the result before you run it again");
-        buf_free(&words);
+        buf_free(&arguments);
         task_fail(t, /*status=*/1, &e);
         return t;
     }
     (void)start_statement(&b);
-    buf_free(&words);
+    buf_free(&arguments);
     return t;
 }
 
@@ -581,14 +603,15 @@ struct task *scripts_run(struct session *x, struct span name, struct span text,
                          const struct span *args, size_t args_count, const struct task_events *on,
                          void *arg)
 {
-    char chunk[4096];
-    char title[sizeof((struct task *)NULL)->name];
-    (void)snprintf(title, sizeof title, "%.*s", (int)name.len, name.data);
+    char chunk_name[4096];
+    char task_name[sizeof((struct task *)NULL)->name];
+    (void)snprintf(task_name, sizeof task_name, "%.*s", (int)name.len, name.data);
     /* The "@" prefix makes Lua treat the name as a file name, so error messages keep the end of a
-     * long path instead of its beginning. */
-    (void)snprintf(chunk, sizeof chunk, "@%.*s", (int)(name.len < 4000 ? name.len : 4000),
+     * long path instead of its beginning. At most 4000 bytes of the name are used, so that it fits
+     * in the buffer. */
+    (void)snprintf(chunk_name, sizeof chunk_name, "@%.*s", (int)(name.len < 4000 ? name.len : 4000),
                    name.data);
-    struct task *t = task_new(x->vm, x, title, &x->user.user);
+    struct task *t = task_new(x->vm, x, task_name, &x->user.user);
     if (t == NULL) {
         return NULL;
     }
@@ -602,7 +625,7 @@ struct task *scripts_run(struct session *x, struct span name, struct span text,
     struct build b = { .t = t,
                        .x = x,
                        .line = text,
-                       .name = chunk,
+                       .name = chunk_name,
                        .script = true,
                        .args = args,
                        .args_count = args_count };

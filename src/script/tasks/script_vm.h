@@ -33,10 +33,11 @@ struct vm {
      * the VM was loaded. */
     uint64_t errors, loaded_ms;
     char last_error[ERROR_MESSAGE_BYTES];
-    /* A buffer for C functions that may raise. The VM owns it, so it cannot leak. */
+    /* A temporary buffer for C functions that may raise a Lua error. The VM owns the buffer, so
+     * such an error cannot leak it. */
     struct buf scratch;
-    /* The user that the VM's handlers run as. All tasks of a plugin run as this user,
-     * plugin:NAME. */
+    /* The user that the VM's handlers run as. In a plugin's VM, the user is plugin:NAME, and all
+     * tasks run as that user. */
     const struct policy_user *user;
 
     /* The members below are zero unless this is a plugin's VM (VM_PLUGIN). In such a VM, the member
@@ -44,17 +45,21 @@ struct vm {
     struct plugin_instance *plugin;      /* Owned by the VM (plugins/plugin_host.h). */
     const struct config_plugin *profile; /* The plugin's entry in the profile, or NULL. */
     const char *const *outgoing; /* The URLs that the plugin may request, NULL-terminated. */
-    size_t pins; /* The number of HTTP requests that keep the VM open, even if they have no task. */
-    /* A point in monotonic time that limits the plugin's CPU use. After each time slice, it moves
-     * forward by the slice's CPU time multiplied by PLUGIN_CPU_DIVISOR. While it lies too far in
-     * the future, the plugin's tasks must wait. */
+    /* The number of HTTP requests that still use this VM. Each keeps the VM open, even while no
+     * task is running for that request. */
+    size_t pins;
+    /* Used to limit the plugin's share of the CPU. It is a monotonic time, and each time slice
+     * advances it by the CPU time used, multiplied by PLUGIN_CPU_DIVISOR. The plugin's tasks must
+     * wait while this time is too far in the future. */
     uint64_t cpu_paid_ns;
     bool exhausted; /* A task has reached the memory limit. */
 };
 
 struct vm *vm_new(struct scripts *s, enum vm_kind kind, const char *name, struct error *e);
-void vm_retire(struct vm *vm);              /* Closes the VM once nothing uses it. */
-void vm_sweep(struct scripts *s, bool all); /* Closes retired VMs. No task may be running. */
+void vm_retire(struct vm *vm); /* Closes the VM once nothing uses it. */
+/* Closes the retired VMs that are no longer in use, or every VM if `all` is true. No task may be
+ * running. */
+void vm_sweep(struct scripts *s, bool all);
 struct vm *script_vm(lua_State *L);
 /* Calls `f` in protected mode with `arg` as a light userdata. Returns 0, or ERR_BADARG with the Lua
  * error in `e`. The call has no budget, so `f` must not run a script's code. */
@@ -68,8 +73,8 @@ int vm_budget_error(const struct vm *vm, struct error *e);
  * all scripts share is nearly used up. Call it before each time slice. */
 void vm_update_memory_limit(struct vm *vm);
 size_t vm_memory_total(const struct scripts *s);
-/* Overwrites each occurrence of one of the plugin's secrets with asterisks. Lua code cannot read a
- * secret, but a remote host may send it back. */
+/* Overwrites each of the plugin's secrets that occurs in `text` with asterisks. Lua code must not
+ * be able to read a secret, but the response of a remote host may contain one. */
 void vm_redact(const struct vm *vm, char *text, size_t len);
 /* [-0, +1] Pushes the script runtime's function `name`. MAY_RAISE */
 void push_runtime(lua_State *L, const char *name);

@@ -4,14 +4,18 @@
  * - RUNNING -> READY when its time slice ends.
  * - RUNNING -> CALLING to wait for a command, a cluster operation or a file write.
  * - RUNNING -> SLEEPING to wait for its timer.
- * - RUNNING -> BLOCKED when its client is slow (scripts_pause()) or its handler is idle.
+ * - RUNNING -> BLOCKED when its client is slow (scripts_pause()), or when it runs a hook or timer
+ *   handler that must wait for the next event.
  * - RUNNING -> DONE when it returns, fails, exits or exceeds its budget.
  * - CALLING, SLEEPING or BLOCKED -> READY when the wait is over.
  * - Any state except RUNNING -> DONE when it is killed.
  *
- * Only READY tasks are in the run queue or the throttled queue, each once. `await` is set in
- * CALLING, and in SLEEPING between two attempts of a command. done() is called exactly once, and
- * never from inside scripts_line(), scripts_run() or scripts_kill(). */
+ * A READY task is queued exactly once: in the run queue, or in the throttled queue if its plugin
+ * has used too much CPU time. Tasks in other states are in neither queue.
+ *
+ * The member `await` is set while the task is CALLING, and while it is SLEEPING between two
+ * attempts of a command. The done() callback is called exactly once, and never from inside
+ * scripts_line(), scripts_run() or scripts_kill(). */
 #ifndef USHER_SCRIPT_TASK_H
 #define USHER_SCRIPT_TASK_H
 
@@ -38,7 +42,7 @@ struct task {
      * is next resumed. */
     int ref, args;
     uint64_t budget;         /* Instructions remaining. */
-    uint64_t used;           /* Instructions used, which `ps` shows. */
+    uint64_t used;           /* Instructions executed so far. `ps` shows this number. */
     struct env_timer *timer; /* Wakes the task from SLEEPING. */
     struct await *await;
     struct script_feed *feeds;         /* The task's open node.feed() subscriptions. */
@@ -74,16 +78,17 @@ void task_wake(struct task *t); /* Makes a CALLING, SLEEPING or BLOCKED task REA
  * it instead of task_start(). */
 void task_fail(struct task *t, int status, const struct error *e);
 void task_kill(struct task *t, const char *why);
-void task_drop(struct task *t);          /* Frees the task without calling done(). */
-struct task *task_current(lua_State *L); /* Returns the task of a running C function. MAY_RAISE */
+void task_drop(struct task *t); /* Frees the task without calling done(). */
+/* Returns the task whose Lua code called the current C function. MAY_RAISE */
+struct task *task_current(lua_State *L);
 const char *task_state_name(int state);
 struct env_timer *task_scheduler_timer(struct scripts *s);
 struct env_timer *task_unthrottle_timer(struct scripts *s);
 /* Kills all tasks, and calls s->halted once they have ended. */
 void tasks_kill_all(struct scripts *s);
-/* Starts a task in `vm` that calls the runtime function `name` as `user`, which must stay valid
- * until done(). The arguments are the function at registry reference `fn`, `text`, and the user's
- * context table. Returns NULL if task_new() fails. */
+/* Starts a task in `vm` that calls the script runtime's function `name` with three arguments: the
+ * function at registry reference `fn`, `text`, and the user's `ctx` table. The task runs as `user`,
+ * which must stay valid until the done() callback. Returns NULL if task_new() fails. */
 struct task *task_call(struct vm *vm, const char *task_name, const char *name, int fn,
                        struct span text, const struct policy_user *user,
                        const struct task_events *on, void *arg);
@@ -92,7 +97,7 @@ struct task *task_call(struct vm *vm, const char *task_name, const char *name, i
 
 /* A copy of a user, with its own storage for the name and the roles. */
 struct user_copy {
-    struct policy_user user; /* Points into `name` and `roles`. */
+    struct policy_user user; /* This user's strings are stored in `name` and `roles` below. */
     char *name, **roles;
 };
 
