@@ -1,8 +1,8 @@
 /* Loads a profile from the configuration file, for nodes and for clients.
  *
- * The file is Lua. It runs in its own state with limits on instructions and memory, and can only
- * compute and read environment variables and files. The keys, with their meanings and defaults, are
- * declared in lua/node/config_keys.lua.
+ * The file is Lua. It runs in its own Lua state with limits on instructions and memory. Its only
+ * access to the system is reading environment variables and files. The keys, with their meanings
+ * and defaults, are declared in lua/node/config_keys.lua.
  *
  * In the structs below, a string is NULL if its key is absent. A list of strings is never NULL and
  * ends with a NULL entry. struct config owns everything that it points to. */
@@ -22,8 +22,8 @@ struct config_user {
     int access;       /* An enum access_level. */
     int staff_role;   /* An enum staff_role. If it is set, `access` does not apply. */
     char **roles;
-    /* The period within which a command that this user sends again is recognized as a retry, or 0
-     * to disable that. */
+    /* If this user sends an identical command on a new connection within this time, the command
+     * counts as a retry of the same request. 0 disables this detection. */
     uint64_t resends_ms;
 };
 
@@ -38,7 +38,9 @@ struct config_shop {
 /* The limits that all shop guests at one IP address share; see net/page/visitors.h. */
 struct config_guest_limits {
     uint64_t holds, seats, booked, changes, codes, streams;
-    /* The setting `web.guests`, which the leader enforces. `share` is 0 if it is not set. */
+    /* The setting `web.guests`, which the leader enforces. `share` is the fraction of an event's
+     * capacity that one IP address may reserve without paying, or 0 for no limit. An address may
+     * always reserve `share_seats` seats, even if that exceeds the fraction. */
     double share;
     uint64_t share_seats;
 };
@@ -61,7 +63,8 @@ struct config_web {
     char **proxies; /* The IP addresses and CIDR ranges of trusted reverse proxies. */
 };
 
-/* Which clients may connect without TLS when TLS is enabled. HERE means the node's machine. */
+/* Which clients may connect without TLS when TLS is enabled. PLAIN_FROM_HERE allows the clients on
+ * the same machine as the node. */
 enum plain_from { PLAIN_FROM_HERE, PLAIN_FROM_ALL, PLAIN_FROM_NOBODY };
 
 struct config_tls {
@@ -149,7 +152,9 @@ struct config {
     /* The log size that triggers a snapshot, or 0 to derive it from the size of the last
      * snapshot. */
     uint64_t snapshot_bytes;
-    uint64_t replay_window_ms, replay_bytes; /* `replay_bytes` is 0 for the default. */
+    /* How long the node keeps past requests so that they can be replayed, and the memory limit for
+     * keeping them. A `replay_bytes` of 0 selects the default limit. */
+    uint64_t replay_window_ms, replay_bytes;
     uint64_t keep_ended_ms; /* How long ended orders are kept, or 0 for the default. */
     /* How long orders keep their contact details after the event, or 0 for no limit. */
     uint64_t keep_contacts_ms;
@@ -169,15 +174,15 @@ struct config {
 /* The file name of the built-in profile, which is used if there is no configuration file. */
 #define CONFIG_BUILT_IN "(built in)"
 
-/* Loads `profile` (NULL means "default") from `file`. If `file` is NULL, it tries ./config.lua,
- * ./config.json, /etc/usher/config.lua and a config.json next to the executable, and then uses the
- * built-in profile. Returns 0, ERR_NOTFOUND, ERR_IO or ERR_BADARG. The message names the file and
- * the key. After success, call config_free(). */
+/* Loads `profile` (NULL means "default") from `file`. If `file` is NULL, tries ./config.lua,
+ * ./config.json, /etc/usher/config.lua and a config.json next to the executable. If none of them
+ * exists, uses the built-in profile. Returns 0, ERR_NOTFOUND, ERR_IO or ERR_BADARG. The error
+ * message names the file and any invalid setting. After success, call config_free(). */
 int config_load(const char *file, const char *profile, struct config *out, struct error *e);
 /* Like config_load(), but applies `changes` to the profile. */
 int config_load_changed(const char *file, const char *profile, struct config_changes changes,
                         struct config *out, struct error *e);
-/* Selects which keys config_reload() reads from the file again. */
+/* Selects which group of configuration keys config_reload() reads from the file again. */
 enum config_part { CONFIG_SETTINGS, CONFIG_SCRIPTS };
 /* Reads the configuration file again. `out` becomes a copy of `running`, the profile in use, except
  * that the keys that belong to `part` have their new values. This function blocks, and returns the
@@ -185,7 +190,7 @@ enum config_part { CONFIG_SETTINGS, CONFIG_SCRIPTS };
 int config_reload(const struct config *running, enum config_part part, struct config *out,
                   struct error *e);
 void config_free(struct config *c);
-/* Returns the profile's first (0) or second (1) secret, or an empty span. */
+/* Returns the cluster secret at index `i` (0 or 1), or an empty span if there is no such secret. */
 struct span config_secret(const struct config *c, size_t i);
 /* Returns true if the node must accept only local connections, because its profile has no users or
  * no secret. */

@@ -1,5 +1,6 @@
-/* The interface through which scripts and webhooks make outgoing HTTP requests. net/outgoing
- * implements it; the script module may not include that module directly. */
+/* The interface through which scripts and webhooks make outgoing HTTP requests. The net/outgoing
+ * module implements this interface, because the script module is not allowed to include the headers
+ * of net/outgoing. */
 #ifndef USHER_SCRIPT_HTTP_CALL_H
 #define USHER_SCRIPT_HTTP_CALL_H
 
@@ -10,7 +11,7 @@
 struct http_reply {
     int code;                  /* 0 if a complete response arrived, whatever its status */
     const struct error *error; /* set if code != 0; the message starts with the method and URL */
-    const char *reason;        /* set if code != 0: the cause alone, without the method and URL */
+    const char *reason;        /* set if code != 0: the error text without the method and URL */
     int status; /* the final status, even if the rest of the response failed; 0 if none arrived */
     uint64_t retry_after_ms; /* the delay that Retry-After requests; 0 if there is none */
     struct span head;        /* One "name: value\n" per header, with lowercase names */
@@ -38,9 +39,9 @@ struct http_call {
 
 struct outgoing_sink {
     void *arg; /* passed as the first argument to each function below */
-    /* Starts a request with a copy of `c`, and sets *id for cancel(). It may fail immediately,
-     * without a callback, with BADARG, BUSY, TOOBIG or NOPERM (the profile does not allow the
-     * address). */
+    /* Starts a request with a copy of `c`, and sets *id for cancel(). If the request cannot start,
+     * returns BADARG, BUSY, TOOBIG or NOPERM and never calls the callback. NOPERM means that the
+     * profile does not allow the URL. */
     int (*call)(void *arg, const struct http_call *c, uint64_t *id, struct error *e);
     void (*cancel)(void *arg, uint64_t id); /* the request's callback is not called */
     /* Appends the JSON list that the `webhooks` command returns. */

@@ -1,6 +1,6 @@
 /* Loads node scripts: the files in the profile's `scripts`, and the built-in ones that every node
- * loads. Each runs once at startup in its own Lua state, where it calls on(), every() and check()
- * and returns its commands.
+ * loads. Each script runs once at startup in its own Lua state. It registers callbacks with on(),
+ * every() and check(), and returns the commands that it defines.
  *
  * If a script cannot be read, compiled or run, the node continues without it, and the log and the
  * `scripts` command show the error. reload.c replaces scripts with new versions. */
@@ -22,16 +22,17 @@
 #include "script/tasks/await.h"
 #include "script/tasks/task.h"
 
-/* The scripts that every node loads. classic-console has the commands of the older Python
- * console. */
+/* The scripts that every node loads. classic-console provides the commands of an earlier console
+ * program, which was written in Python. */
 static const char *const shipped_scripts[] = { "scripts/classic-console" };
 
 /* ---- Reading ------------------------------------------------------------------------------ */
 
 bool script_is_shipped(const char *path) { return embed_find_path(path) != NULL; }
 
-/* Reads a node script's source into `out`. If the file does not exist, a built-in file with the
- * same path is used. */
+/* Reads a node script's source into `out`. A built-in script is copied from the executable. Any
+ * other script is read from disk and converted to UTF-8. If the file does not exist on disk, a
+ * built-in file with the same path is used, if there is one. */
 int script_read(struct env *env, const struct script_file *file, struct buf *out, struct error *e)
 {
     const struct env_ops *ops = env->ops;
@@ -80,7 +81,7 @@ static int begin_protected(lua_State *L)
         return lua_error(L);
     }
     push_script_globals(L);
-    lua_setupvalue(L, -2, 1);
+    lua_setupvalue(L, -2, 1); /* A chunk's first upvalue is _ENV, its table of globals. */
     l->co = sandbox_new_thread(L);
     lua_setfield(L, LUA_REGISTRYINDEX, "loading");
     lua_xmove(L, l->co, 1);
@@ -111,8 +112,9 @@ static int end_protected(lua_State *L)
         command_register(L, l->vm->name);
         return 0;
     }
-    /* Stack index 2 holds a placeholder between iterations. Each command replaces it, and is then
-     * popped by command_register(). */
+    /* The list is at stack index 1, and there is a nil at index 2 before each iteration. Each
+     * command replaces that nil, so that command_register() finds the command on top of the
+     * stack. */
     for (lua_Integer i = 1; lua_rawgeti(L, 1, i) != LUA_TNIL; i++) {
         lua_replace(L, 2);
         lua_settop(L, 2);
@@ -131,14 +133,16 @@ static int load_failed(struct script_load *l, struct error *e)
     if (sb->no_memory) {
         return error_set(e, ERR_LIMIT, "%s: exceeded the memory limit for scripts", l->vm->name);
     }
-    /* A Lua error message already has the script's name. Without a message, add the name. */
+    /* An error message from Lua already starts with the script's name. If the error value is not
+     * text, report "NAME: raised an error without a message". */
     return error_set(e, ERR_BADARG, "%s%s%s", text == NULL ? l->vm->name : "",
                      text == NULL ? ": " : "",
                      text != NULL ? text : "raised an error without a message");
 }
 
 /* Runs a loading script for one time slice, or to its end if `whole` is true. Sets l->done when the
- * script has finished. */
+ * script has finished or failed. Once the script has finished, registers the commands that it
+ * returned. Returns 0 or an error code. */
 int script_load_step(struct script_load *l, bool whole, struct error *e)
 {
     struct sandbox *sb = &l->vm->sandbox;
@@ -150,7 +154,8 @@ int script_load_step(struct script_load *l, bool whole, struct error *e)
     int rc = lua_resume(l->co, NULL, 0, &results);
     sandbox_disarm(l->co);
     l->budget -= sb->spent < l->budget ? sb->spent : l->budget;
-    /* `sliced` means that the time slice ran out, and `over` that the instruction budget did. */
+    /* The script continues later if its time slice ran out (`sliced`), unless it has also used up
+     * its total instruction budget (`over`). */
     if (rc == LUA_YIELD && sb->sliced && !sb->over) {
         lua_pop(l->co, results);
         return 0;
@@ -192,14 +197,16 @@ int script_load_begin(struct scripts *s, const struct script_file *file, struct 
  * NULL if memory runs out. */
 struct script_file *script_files_new(const char *const *paths, size_t *count)
 {
-    size_t shipped = sizeof shipped_scripts / sizeof *shipped_scripts, total = shipped;
-    while (paths != NULL && paths[total - shipped] != NULL) {
+    size_t built_in_count = sizeof shipped_scripts / sizeof *shipped_scripts,
+           total = built_in_count;
+    /* Add the number of entries in `paths`, which is NULL or a NULL-terminated array. */
+    while (paths != NULL && paths[total - built_in_count] != NULL) {
         total++;
     }
     struct script_file *files = mem_zalloc(total * sizeof *files);
     for (size_t i = 0; files != NULL && i < total; i++) {
-        const char *path = i < shipped ? shipped_scripts[i] : paths[i - shipped];
-        files[i].embedded = i < shipped ? embed_find(path) : NULL;
+        const char *path = i < built_in_count ? shipped_scripts[i] : paths[i - built_in_count];
+        files[i].embedded = i < built_in_count ? embed_find(path) : NULL;
         files[i].path = mem_strndup(path, strlen(path));
         if (files[i].path == NULL) {
             script_files_free(files, i);
@@ -231,7 +238,9 @@ static void load_at_startup(struct scripts *s, struct script_file *file)
     if (code == 0) {
         code = script_load_begin(s, file, span_make((const char *)text.data, text.len), &l, &e);
     }
-    code = code != 0 ? code : script_load_step(&l, /*whole=*/true, &e);
+    if (code == 0) {
+        code = script_load_step(&l, /*whole=*/true, &e);
+    }
     if (code == 0) {
         file->vm = l.vm;
         file->text_hash = hash64(text.data, text.len);
@@ -241,7 +250,7 @@ static void load_at_startup(struct scripts *s, struct script_file *file)
     if (code != 0) {
         file->vm = NULL;
         if (l.vm != NULL) {
-            /* Marking the VM as loading keeps its commands out of the registry. */
+            /* Set `loading` so that commands_publish() leaves out this VM's commands. */
             l.vm->loading = true;
             vm_retire(l.vm);
         }

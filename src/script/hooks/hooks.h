@@ -4,7 +4,8 @@
 
 #include "script/tasks/script_vm.h"
 
-/* Returns the state of hook_events.c, or NULL if memory runs out. Free it with mem_free(). */
+/* Allocates the private data that hook_events.c keeps for a node. Returns NULL if memory runs out.
+ * Free the result with mem_free(). */
 struct hook_state *hook_state_new(void);
 void hooks_tick(struct scripts *s);
 void hooks_free_vm(struct vm *vm);
@@ -22,11 +23,11 @@ int host_on(lua_State *L);
 int host_every(lua_State *L);
 int host_next(lua_State *L);
 int host_failed(lua_State *L);
-/* [-0, +n] Implement the Lua functions host.on_job() and node.jobs(). MAY_RAISE */
+/* [-0, +n] The Lua functions host.on_job() and node.jobs(). MAY_RAISE */
 int host_on_job(lua_State *L);
 int node_jobs(lua_State *L);
-/* [-0, +0] Appends a table for each of the VM's handlers of `hook` to the list on top of the stack.
- * If `hook` is NULL, all handlers are listed. MAY_RAISE */
+/* [-0, +0] Describes the handlers that the VM has registered for `hook`, or all of its handlers if
+ * `hook` is NULL. Appends one table per handler to the list on top of the stack. MAY_RAISE */
 void push_handlers(lua_State *L, const struct vm *vm, const char *hook);
 
 #endif

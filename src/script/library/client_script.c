@@ -1,5 +1,5 @@
-/* Starts the scripts that clients send. lua/node/client_script.lua runs first in the script's task,
- * and prepares its modules and its dry run. */
+/* Starts the scripts that clients send. Before such a script runs, its task runs
+ * lua/node/client_script.lua, which sets up the script's modules and, if requested, a dry run. */
 #include "script/library/client_script.h"
 
 #include "policy/policy.h"
@@ -12,8 +12,9 @@ struct preparation {
     const struct client_script *script;
 };
 
-/* command_kind(name) returns "read" or "write" for a transaction command, "built-in" or "custom"
- * for a node command, and nothing for an unknown name. */
+/* Implements command_kind(name). For a command that runs as a transaction on the database, returns
+ * "read" or "write". For a command that runs as a script on one node, returns "built-in" if it
+ * ships with Usher, and otherwise "custom". Returns nothing for an unknown name. */
 static int command_kind(lua_State *L)
 {
     const struct scripts *s = script_vm(L)->scripts;
@@ -30,7 +31,7 @@ static int command_kind(lua_State *L)
 }
 
 /* Pushes a table that maps the path of each file in `bundle`, a packed set of Lua files, to the
- * file's text. MAY_RAISE */
+ * file's text. An empty bundle gives an empty table. MAY_RAISE */
 static void push_modules(lua_State *L, struct span bundle)
 {
     struct reader r;
@@ -68,14 +69,15 @@ static int insert_preparation(lua_State *L)
     push_modules(L, p->script->modules);
     lua_setfield(L, -2, "modules");
     script_set_bool(L, "dry_run", p->script->dry_run);
-    /* The chunk is at index 2 of the coroutine, and its first upvalue is its globals. */
+    /* The compiled script is at index 2 of the coroutine's stack. The script's first upvalue is its
+     * table of globals. */
     (void)lua_getupvalue(co, 2, 1);
     lua_xmove(co, L, 1);
     lua_setfield(L, -2, "globals");
     /* Move `prepare` and the context to the bottom of the coroutine's stack. */
     lua_xmove(L, co, 2);
     lua_rotate(co, 1, 2);
-    p->t->args += 2;
+    p->t->args += 2; /* The context and `run` are now arguments too. */
     return 0;
 }
 
@@ -94,12 +96,12 @@ struct task *scripts_run_client(struct session *x, const struct client_script *s
     struct task *t = scripts_run(&run_session, script->name, script->text, script->args,
                                  script->args_count, on, arg);
     if (script->dry_run) {
-        vm_retire(run_session.vm);
+        vm_retire(run_session.vm); /* The new VM is closed once the task has ended. */
     }
     if (t == NULL) {
         return NULL;
     }
-    t->session = x;
+    t->session = x; /* Replace the pointer to the temporary copy `run_session`. */
     struct preparation preparation = { t, script };
     if (!t->failed_early && vm_protected(t->vm, insert_preparation, &preparation, &e) != 0) {
         task_kill(t, e.message);

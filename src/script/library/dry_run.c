@@ -40,7 +40,8 @@ static void start_job(struct dry_run *d, void (*run)(struct env_job *job),
 
 /* ---- Freeing ---- */
 
-/* Frees the copy of the state. It runs in the background, because that takes milliseconds. */
+/* Frees a dry run's copy of the state. Freeing takes milliseconds, so this function normally runs
+ * on a background thread. */
 static void close_copy(struct env_job *job)
 {
     struct dry_run *d = job->arg;
@@ -49,8 +50,8 @@ static void close_copy(struct env_job *job)
     buf_free(&d->words);
 }
 
-/* Frees a dry run after its copy of the state has been closed, so that the node can start another
- * dry run. */
+/* Frees a dry run after close_copy() has run. The dry run then no longer counts toward the limit on
+ * concurrent dry runs. */
 static void free_closed(struct env_job *job)
 {
     struct dry_run *d = job->arg;
@@ -62,7 +63,7 @@ static void free_closed(struct env_job *job)
 /* Frees a dry run that has no operation in progress. */
 static void dry_run_free(struct dry_run *d)
 {
-    /* A stopping node may not run another background job, so it frees the copy immediately. */
+    /* If the node is stopping, a new background job might never run, so free the copy now. */
     if (d->s->halting) {
         d->job.arg = d;
         close_copy(&d->job);
@@ -101,7 +102,8 @@ static void on_job_done(struct env_job *job) { finish_operation(job->arg); }
 
 /* ---- Making the copy ---- */
 
-/* Applies the copied log to the snapshot's state and opens a policy VM, on a background thread. */
+/* Brings a dry run's copy of the state up to date, by applying the log entries that follow the
+ * snapshot. Then creates the Lua VM that runs commands on the copy. Runs on a background thread. */
 static void apply_entries(struct env_job *job)
 {
     struct dry_run *d = job->arg;
@@ -118,7 +120,9 @@ static void apply_entries(struct env_job *job)
         d->s->env->ops->rest(d->s->env, job); /* Pauses this job if the node is busy. */
     }
     buf_free(&d->entries);
-    a->code = a->code != 0 ? a->code : state_copy_open(&d->copy, &d->options, &a->error);
+    if (a->code == 0) {
+        a->code = state_copy_open(&d->copy, &d->options, &a->error);
+    }
 }
 
 /* Starts applying the log to the loaded snapshot, or ends the operation with the error. */
@@ -136,7 +140,7 @@ static void on_snapshot_loaded(void *arg, int status, struct store *store, const
     finish_operation(d);
 }
 
-/* Starts or restarts copying the log from the newest snapshot on. */
+/* Starts or restarts copying the log entries that follow the newest snapshot. */
 static void begin_copying(struct dry_run *d)
 {
     d->attempts++;
@@ -145,8 +149,10 @@ static void begin_copying(struct dry_run *d)
     d->at = d->from.snapshot_index;
 }
 
-/* Copies the next part of the log, and schedules itself again until all committed entries are
- * copied. It then loads the snapshot. If a new snapshot has truncated the log, it starts over. */
+/* Copies the next part of the log, and schedules itself to run again in 1 ms. Once all committed
+ * entries are copied, loads the snapshot that they follow. If a new snapshot has removed entries
+ * that are still needed (ERR_NOTFOUND), copying starts over, for at most ATTEMPTS_MAX attempts in
+ * total. */
 static void copy_slice(void *arg)
 {
     struct dry_run *d = arg;
@@ -174,8 +180,9 @@ static void copy_slice(void *arg)
     }
 }
 
-/* Resumes the task after the state has been copied for a dry run. Returns the copy, which is at
- * stack index 1, or the error. */
+/* Runs when the task resumes after the state has been copied for a dry run. Returns the userdata
+ * for the copy, which is the only value on the stack. If copying failed, returns nil, message,
+ * code, hint. */
 static int return_copy(lua_State *L, int status, lua_KContext context)
 {
     struct task *t = task_current(L);
@@ -188,7 +195,9 @@ static int return_copy(lua_State *L, int status, lua_KContext context)
     return 1;
 }
 
-/* Implements copy_state(), which returns a copy of this node's committed state for a dry run. */
+/* Implements copy_state(), which returns a copy of this node's committed state for a dry run. The
+ * task waits while the copy is made. On failure, or if COPIES_MAX copies already exist, returns
+ * nil, message, code, hint. */
 int dry_run_copy_state(lua_State *L)
 {
     struct task *t = task_current(L);
@@ -202,6 +211,8 @@ int dry_run_copy_state(lua_State *L)
         lua_pushliteral(L, "wait for one to end, or use another node");
         return 4;
     }
+    /* Create the userdata that represents the copy in Lua. It holds a pointer to the dry run, and
+     * frees the dry run when it is garbage-collected. */
     struct dry_run **box = lua_newuserdatauv(L, sizeof(struct dry_run *), 0);
     *box = NULL;
     luaL_newmetatable(L, COPY_TYPE);
@@ -226,7 +237,9 @@ int dry_run_copy_state(lua_State *L)
 
 /* ---- Running a command ---- */
 
-/* Runs the script's command on the copy and encodes its outcome, on a background thread. */
+/* Runs a script's command on the dry run's copy of the state, on a background thread. On success,
+ * writes the JSON object { response, changes } to a->json. `response` is null if the command
+ * returned nothing, and `changes` is present only if the command wrote data. */
 static void run_command(struct env_job *job)
 {
     struct dry_run *d = job->arg;
@@ -275,12 +288,13 @@ int dry_run_call(lua_State *L)
     for (int i = 0; i < argc; i++) {
         size_t len;
         const char *word = luaL_checklstring(L, i + 2, &len);
-        buf_put(&d->words, word, len + 1);
+        buf_put(&d->words, word, len + 1); /* Include the terminating NUL. */
     }
     struct await *a = d->words.failed ? NULL : await_new(t);
     if (a == NULL) {
         return luaL_error(L, "out of memory");
     }
+    /* Point `argv` at the copied arguments, now that the buffer can no longer move. */
     a->argv = mem_must_alloc((size_t)argc * sizeof *a->argv);
     const char *word = (const char *)d->words.data;
     for (int i = 0; i < argc; i++) {

@@ -1,5 +1,5 @@
-/* host.http() sends a request and suspends the task, without blocking the event loop.
- * lua/node/http_request.lua builds http{...} on it. */
+/* host.http() sends a request and suspends the task, without blocking the event loop. Scripts call
+ * the wrapper http{...}, which is defined in lua/node/http_request.lua. */
 #include <string.h>
 
 #include "base/limits.h"
@@ -46,7 +46,9 @@ static int http_done(lua_State *L, int status, lua_KContext context)
     lua_settop(L, 0);
     if (a->code != 0) {
         (void)await_error(L, await_end(L));
-        lua_settop(L, 4); /* Add nil for a missing hint, so that the status is the fifth result. */
+        /* await_error() pushed three or four values. Pad them to four with nil, so that the HTTP
+         * status is always the fifth result. */
+        lua_settop(L, 4);
         if (http_status != 0) {
             lua_pushinteger(L, http_status);
         }
@@ -57,7 +59,8 @@ static int http_done(lua_State *L, int status, lua_KContext context)
     /* Pushing a string may raise an error. That does not leak `a`, because the task still owns it
      * at this point. */
     lua_pushlstring(L, head.data, head.len);
-    secret_redact(L); /* Some servers repeat a rejected key in their response. */
+    /* Mask secrets in the headers and body, because some servers echo a rejected API key. */
+    secret_redact(L);
     lua_pushlstring(L, (const char *)r.p, reader_left(&r));
     secret_redact(L);
     t->await = NULL;
@@ -84,8 +87,8 @@ static int start_call(const struct vm *vm, struct http_call *call, struct await 
     if (sink->call == NULL) {
         return error_set(&a->error, ERR_NOTREADY, "this node cannot send requests");
     }
-    /* `own` exempts the request from the limit that scripts share. `only` is a plugin's list of
-     * allowed URLs. */
+    /* A plugin's request sets `own`, which exempts it from the concurrency limit that all scripts
+     * share. `only` restricts the request to the URLs that the plugin is allowed to use. */
     call->own = vm->kind == VM_PLUGIN;
     call->only = vm->outgoing;
     if (call->own && calls_in_progress(vm) >= PLUGIN_OUTGOING_CALLS_MAX) {
@@ -101,9 +104,9 @@ int host_http(lua_State *L)
 {
     struct task *t = task_current(L);
     const char *headers[OUTGOING_HEADERS_MAX + 1] = { NULL };
-    int count = lua_gettop(L) - 4; /* The headers follow the four fixed arguments. */
-    luaL_argcheck(L, count <= OUTGOING_HEADERS_MAX, 5, "too many headers");
-    for (int i = 0; i < count; i++) {
+    int header_count = lua_gettop(L) - 4; /* The headers are the Lua arguments from 5 onward. */
+    luaL_argcheck(L, header_count <= OUTGOING_HEADERS_MAX, 5, "too many headers");
+    for (int i = 0; i < header_count; i++) {
         headers[i] = secret_or_string(L, 5 + i).data;
     }
     struct http_call call = { .method = luaL_checkstring(L, 1),
@@ -131,7 +134,7 @@ int host_http(lua_State *L)
 
 void scripts_outgoing(struct scripts *s, const struct outgoing_sink *sink) { s->outgoing = *sink; }
 
-/* node.webhooks() returns the list that the `webhooks` command shows. */
+/* Implements node.webhooks(), which returns the list of webhooks for the `webhooks` command. */
 int node_webhooks(lua_State *L)
 {
     struct vm *vm = script_vm(L);

@@ -16,7 +16,7 @@ void script_push_definition(lua_State *L, const struct command_def *def);
 /* [-0, +0] script_add_node_member() and log_open_lib() add functions to the `node` table on top of
  * the stack. */
 void script_add_node_member(lua_State *L); /* node_member.c */
-void log_open_lib(lua_State *L);           /* log_view.c: `entry` and `log_range` */
+void log_open_lib(lua_State *L);           /* Adds `entry` and `log_range` (log_view.c). */
 
 int host_http(lua_State *L);
 int host_mail(lua_State *L);

@@ -18,9 +18,14 @@
 #define ARGS_SHOWN      64
 #define ARG_BYTES_SHOWN 200
 #define EFFECTS_SHOWN   64
-/* The prefix of the keys that contain vouchers and gift cards (lua/engine/code_data.lua). */
-#define CODE_KEYS       "\001code"
 
+#define EFFECT_NAME_BYTES_SHOWN 40
+#define EFFECT_ID_BYTES_SHOWN   140
+
+/* The prefix of the keys that contain vouchers and gift cards (lua/engine/code_data.lua). */
+#define CODE_KEYS "\001code"
+
+/* Returns the name of the enum constant `kind` as a string, such as "EFFECT_TAKE". */
 static const char *effect_name(int kind)
 {
     switch (kind) {
@@ -32,6 +37,7 @@ static const char *effect_name(int kind)
     }
 }
 
+/* Sets the field `key` of the table on top of the stack to the string `s`. */
 static void set_span(lua_State *L, const char *key, struct span s)
 {
     lua_pushlstring(L, s.data != NULL ? s.data : "", s.len);
@@ -60,14 +66,16 @@ static void set_arguments(lua_State *L, struct span args)
     lua_newtable(L);
     for (uint64_t i = 0; i < n && !r.failed && i <= ARGS_SHOWN; i++) {
         struct span argument = reader_bytes(&r);
-        /* The first item is the command name, which determines the arguments that are secret. */
+        /* Item 0 is the command name, from which the masker learns which arguments are secret. It
+         * is not shown. An item that could not be decoded is not shown either, and ends the
+         * loop. */
         if (i == 0 || r.failed) {
             masker_init(&masker, script_vm(L)->scripts->registry, argument);
             continue;
         }
-        size_t keep;
-        if (masker_hides(&masker, argument, &keep)) {
-            lua_pushlstring(L, argument.data, keep);
+        size_t safe_prefix_len;
+        if (masker_hides(&masker, argument, &safe_prefix_len)) {
+            lua_pushlstring(L, argument.data, safe_prefix_len);
             lua_pushliteral(L, "***");
             lua_concat(L, 2);
         } else {
@@ -83,37 +91,40 @@ static void set_arguments(lua_State *L, struct span args)
     lua_setfield(L, -2, "words");
 }
 
-/* Pushes a summary of an effect: its lowercase name and the ID that it affects, such as "take
- * 7H2K". */
+/* Pushes a summary of an effect, which is a state change recorded in the log. An example is "take
+ * 7H2K": the lowercase name of the effect, and the ID that it affects. */
 static void push_effect(lua_State *L, const struct effect *f)
 {
     char text[200];
     const char *name = effect_name((int)f->kind) + strlen("EFFECT_");
     size_t n = 0;
     /* Convert a name such as RECORD_SET to "record-set". */
-    for (; name[n] != 0 && n < 40; n++) {
+    for (; name[n] != 0 && n < EFFECT_NAME_BYTES_SHOWN; n++) {
         text[n] = name[n] == '_' ? '-' : name[n];
         if (text[n] >= 'A' && text[n] <= 'Z') {
             text[n] = (char)(text[n] - 'A' + 'a');
         }
     }
-    /* The key of a voucher or gift card is secret, so only its prefix is shown. Any other ID is
-     * limited to 140 bytes. */
+    /* The database key of a voucher or gift card is secret, so only the fixed prefix CODE_KEYS is
+     * shown. */
     bool is_voucher_key =
         f->id.len >= strlen(CODE_KEYS) && memcmp(f->id.data, CODE_KEYS, strlen(CODE_KEYS)) == 0;
-    struct span id = text_beginning(f->id, is_voucher_key ? strlen(CODE_KEYS) : 140);
+    struct span id =
+        text_beginning(f->id, is_voucher_key ? strlen(CODE_KEYS) : EFFECT_ID_BYTES_SHOWN);
     struct span rest = f->id, address = text_next_address(&rest);
-    /* Cut off the ID at an email address, which a customer ID or a plugin's key may contain. */
+    /* A customer ID or a plugin's database key may contain an email address. Show only the part of
+     * the ID before the address. */
     if (address.len > 0) {
         id = text_beginning(id, (size_t)(address.data - id.data));
     }
+    /* Append a space and the ID, if there is one. Add "..." if the ID was shortened. */
     (void)snprintf(text + n, sizeof text - n, "%s%.*s%s", f->id.len > 0 ? " " : "", (int)id.len,
                    id.len > 0 ? id.data : "", id.len < f->id.len ? "..." : "");
     lua_pushstring(L, text);
 }
 
 /* Sets the field "effects" of the table on top of the stack to descriptions of the first
- * EFFECTS_SHOWN effects. */
+ * EFFECTS_SHOWN effects (state changes). If there are more, the list ends with "... and N more". */
 static void set_effects(lua_State *L, struct span effects)
 {
     struct buf *scratch = &script_vm(L)->scratch;
@@ -156,7 +167,8 @@ static void push_transaction(lua_State *L, const struct entry_tx *tx)
 }
 
 /* Adds a log entry's time and transactions to the table on top of the stack. If the entry cannot be
- * decoded, sets the field "unreadable" to the error message instead. */
+ * decoded, sets the field "unreadable" to the error message instead. If only a transaction cannot
+ * be decoded, the list ends before that transaction. */
 static void set_transactions(lua_State *L, struct span data)
 {
     struct reader r;
@@ -178,6 +190,8 @@ static void set_transactions(lua_State *L, struct span data)
     lua_setfield(L, -2, "transactions");
 }
 
+/* Returns the kind of a Raft log entry: "command" for transactions, "change" for a change of
+ * the cluster's membership, or "barrier" for a no-op entry. */
 static const char *kind_of_entry(const struct cluster_entry *entry)
 {
     if (entry->command) {
@@ -210,7 +224,8 @@ static int node_entry(lua_State *L)
     return 1;
 }
 
-/* Implements node.log_range(): returns the first and last index that node.entry() can read. */
+/* Implements node.log_range(): returns the first and last index that node.entry() can read, or
+ * nothing if the node is still starting. */
 static int node_log_range(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;

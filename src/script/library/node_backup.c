@@ -20,6 +20,7 @@ static struct await *new_await(lua_State *L)
     return a;
 }
 
+/* Appends the field `key` to a JSON object, with `v` as a string of 16 hex digits. */
 static void field_hex(struct buf *b, const char *key, uint64_t v)
 {
     char text[24];
@@ -83,8 +84,9 @@ static int finish_backup(lua_State *L, int status, lua_KContext context)
 }
 
 /* Implements node.backup(name, local, keep), which writes a backup to backups/NAME in this node's
- * data directory. If `keep` is not 0, older backups with similar names are deleted until that many
- * remain. */
+ * data directory. If `local` is true, the node backs up the state that it has applied, without
+ * contacting the leader. If `keep` is not 0, only the newest `keep` backups remain among those
+ * whose names differ from `name` only in digits. */
 int node_backup(lua_State *L)
 {
     struct cluster *c = script_cluster(L);
@@ -115,7 +117,8 @@ int node_snapshot_bytes(lua_State *L)
     return 1;
 }
 
-/* Implements node.archive(): returns the state of the log archive, or nothing if there is none. */
+/* Implements node.archive(): returns the state of the log archive, or nothing if this node does not
+ * archive its log. */
 int node_archive(lua_State *L)
 {
     struct archive_status s;

@@ -1,5 +1,6 @@
-/* Gives `policy download` (lua/node/replay_download.lua) the recorded requests and the snapshots of
- * the replay window. The node only copies bytes, because the debugger runs in the client. */
+/* Lets the `policy download` command (lua/node/replay_download.lua) read the recent requests and
+ * snapshots that the node keeps for debugging. The node only copies the bytes. The debugger that
+ * replays the requests runs in the client. */
 #include "base/mem.h"
 #include "cluster/recovery/replay.h"
 #include "policy/policy.h"
@@ -20,8 +21,9 @@ static struct await *new_await(lua_State *L)
     return a;
 }
 
-/* Resumes the task, and returns two values to Lua: the bytes in a->json and the integer a->number.
- * After an error, Lua gets nil, message, code, hint instead. */
+/* Runs when the task resumes after the operation `a`. Returns two values to Lua: the raw bytes in
+ * a->json (which are not JSON here) and the integer a->number. After an error, Lua gets nil,
+ * message, code, hint instead. */
 static int return_bytes(lua_State *L, int status, lua_KContext context)
 {
     struct task *t = task_current(L);
@@ -35,7 +37,8 @@ static int return_bytes(lua_State *L, int status, lua_KContext context)
     }
     lua_pushlstring(L, (const char *)a->json.data, a->json.len);
     lua_pushinteger(L, (lua_Integer)a->number);
-    /* Detach the await only now. If a push above raises an error, the task still frees it. */
+    /* Detach `a` from the task only after the pushes above. If a push raises an error, the task
+     * still owns `a` and frees it. */
     t->await = NULL;
     await_free(a);
     return 2;
@@ -57,9 +60,10 @@ static int replay_window(lua_State *L)
     return 1;
 }
 
-/* Implements replay.log(after, last), which copies the log entries after index `after`, up to index
- * `last` or about SLICE_BYTES. Returns their bytes and the index of the last one copied, or nil,
- * message, code, hint. */
+/* Implements replay.log(after, last), which copies the log entries that follow index `after`.
+ * Copying stops at index `last`, or earlier once about SLICE_BYTES bytes have been copied. Returns
+ * the bytes and the index of the last entry copied. On failure, returns nil, message, code,
+ * hint. */
 static int replay_log(lua_State *L)
 {
     struct cluster *c = script_cluster(L);
@@ -68,6 +72,7 @@ static int replay_log(lua_State *L)
     cluster_replay_begin(c, at, &from);
     from.commit = last < from.commit ? last : from.commit;
     struct await *a = new_await(L);
+    /* Append the raw entries to a->json, and advance `at` to the last entry copied. */
     int rc = cluster_replay_copy(c, &from, &at, SLICE_BYTES, &a->json);
     if (rc != 0) {
         a->code = error_set(&a->error, rc, "the log cannot be copied after entry %llu",
@@ -79,8 +84,8 @@ static int replay_log(lua_State *L)
     return await_yield(L, a, return_bytes);
 }
 
-/* Resumes the waiting task and passes it the rejected requests that the nodes have recorded.
- * `missing` is the number of nodes that did not send theirs. */
+/* Receives the records of rejected requests from all nodes, and wakes the waiting task. The raw
+ * bytes are stored in a->json. `missing` is the number of nodes that did not respond. */
 static void on_rejections(void *arg, struct span records, unsigned missing)
 {
     struct await *a = arg;
@@ -133,8 +138,8 @@ static int close_reader(lua_State *L)
 }
 
 /* Implements replay.snapshot(index), which returns a callable reader for the snapshot at that log
- * index. Get `index` from replay.window().start just before the call. Each call of the reader
- * returns the next part of the snapshot, "" at the end, or an error. */
+ * index. Get `index` from replay.window().start just before calling replay.snapshot(). Each call of
+ * the reader returns the next part of the snapshot, "" at the end, or an error. */
 static int replay_snapshot(lua_State *L)
 {
     static const luaL_Reg methods[] = { { "__call", read_part },
@@ -144,7 +149,8 @@ static int replay_snapshot(lua_State *L)
     struct cluster_replay from;
     uint64_t index = (uint64_t)luaL_checkinteger(L, 1);
     cluster_replay_begin(script_cluster(L), index, &from);
-    from.snapshot_index = index; /* If that snapshot is gone, the first read reports it. */
+    /* If the snapshot at `index` has been deleted, the first read returns an error. */
+    from.snapshot_index = index;
     struct replay_reader **box = lua_newuserdatauv(L, sizeof(struct replay_reader *), 0);
     *box = NULL;
     luaL_newmetatable(L, READER_TYPE);

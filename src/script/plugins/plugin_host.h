@@ -1,6 +1,6 @@
 /* Runs the parts of the enabled plugins that execute as scripts: their routes, jobs, timers and
- * node commands. Each plugin has its own VM, and lua/node/plugin_host.lua builds its
- * environment. */
+ * node commands. Each plugin has its own VM. lua/node/plugin_host.lua creates the globals that the
+ * plugin sees. */
 #ifndef USHER_SCRIPT_PLUGIN_HOST_H
 #define USHER_SCRIPT_PLUGIN_HOST_H
 
@@ -26,15 +26,16 @@ struct plugin_instance {
     struct policy_user user;
     char user_name[ID_BYTES_MAX];
     const char **outgoing; /* The URLs in the profile's `outgoing`, NULL-terminated. */
-    /* Registry references to the Lua functions that match and serve a request, and to the table of
-     * output functions. */
+    /* Lua registry references. `match` is the function that finds the route for an HTTP request,
+     * `serve` is the function that handles the request, and `output` is the table of output
+     * functions. */
     int match, serve, output;
     struct plugin_route *routes;
     size_t routes_count;
-    struct route_call *calls; /* The calls whose task is running. */
+    struct route_call *calls; /* The HTTP requests that the plugin is currently handling. */
     size_t calls_count;
-    /* The newest log index that the plugin's requests have seen. It lets a request read the writes
-     * of earlier requests (see request.h). */
+    /* The newest log index whose changes the plugin's requests have observed. Later requests use
+     * this index to read the writes of earlier requests (see request.h). */
     uint64_t seen_index;
     /* The comma-separated names of secrets that the profile lacks, or "". */
     char missing_secrets[ERROR_HINT_BYTES];
@@ -45,7 +46,8 @@ struct plugin_instance {
 struct plugin_slot {
     struct plugin_slot *next;
     char name[PLUGIN_NAME_BYTES_MAX + 1];
-    /* A hash of the plugin's stored record when it was loaded, or 0 to force a reload. */
+    /* A hash of the database record from which the plugin was loaded. The plugin is reloaded if the
+     * current record has a different hash, so setting this to 0 forces a reload. */
     uint64_t fingerprint;
     struct vm *vm; /* NULL if the plugin failed to load. */
     /* Monotonic time at which the plugin was last restarted because it ran out of memory, or 0. */

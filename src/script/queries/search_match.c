@@ -1,8 +1,9 @@
-/* Extracts the searchable text of orders, parses queries, and compares the two. See search_match.h.
+/* Extracts the searchable text of orders, parses search queries, and tests whether an order matches
+ * a query. See search_match.h.
  *
- * The sign_*() functions set bits in a signature, which is a Bloom filter. If a search term matches
- * an order, the order's signature must have all the bits that the term requires for that kind of
- * match. Orders and terms therefore use the same functions. */
+ * Each order has a signature, which is a Bloom filter of its text. An order can match a search term
+ * only if its signature has all the bits that the term requires. The same sign_*() functions
+ * compute the bits for orders and for terms, so that the two always agree. */
 #include "script/queries/search_match.h"
 
 #include <string.h>
@@ -23,9 +24,10 @@
 /* Two phone numbers count as equal if this many of their last digits are the same. That way it does
  * not matter if only one of them has a country code or a trunk prefix. */
 #define SUBSCRIBER_DIGITS 7
-/* The number of Bloom filter bits that are set for each kind of item. A search term requires at
- * least four bits, which keeps the false positive rate at about 1%. A label (a seat label or a
- * promotion code) sets more bits, because every search term is also looked up as a label. */
+/* The number of Bloom filter bits that are set for a three-byte sequence, for the first byte of a
+ * word, and for a label. A search term requires at least four bits, which keeps the false positive
+ * rate at about 1%. A label (a seat label or a promotion code) sets more bits, because every search
+ * term is also looked up as a label. */
 #define BITS_PER_SEQUENCE 2
 #define BITS_PER_INITIAL  4
 #define BITS_PER_LABEL    7
@@ -36,6 +38,8 @@
 static void set_bits(struct search_signature *sig, uint64_t hash, int count)
 {
     _Static_assert(SIGNATURE_BITS == 1 << 9, "a bit number takes 9 bits of the hash");
+    /* Each iteration uses the top 9 bits of `hash` as a position from 0 to 511, and then shifts
+     * them out. */
     for (; count > 0; count--, hash <<= 9) {
         uint64_t bit = hash >> (64 - 9);
         sig->words[bit / 64] |= (uint64_t)1 << (bit % 64);
@@ -49,7 +53,7 @@ static void sign_sequence(struct search_signature *sig, uint64_t bytes, int bits
     /* A cheap hash function: multiply by a large odd constant, fold the halves, and multiply
      * again. */
     uint64_t hash = bytes * 0x9e3779b97f4a7c15ull;
-    set_bits(sig, (hash ^ hash >> 32) * 0xd6e8feb86659fd93ull, bits);
+    set_bits(sig, (hash ^ (hash >> 32)) * 0xd6e8feb86659fd93ull, bits);
 }
 
 /* Adds the first byte of each word, and every three-byte sequence within a line, to a signature (a
@@ -62,7 +66,8 @@ static void sign_words(struct search_signature *sig, struct span text)
             continue;
         }
         uint64_t pair = (uint64_t)p[i] << 8 | p[i + 1];
-        /* Each word is preceded by a space, so this pair is the start of a word. */
+        /* Each word is preceded by a space, so here `pair` holds a space and a word's first
+         * byte. */
         if (p[i] == ' ') {
             sign_sequence(sig, pair, BITS_PER_INITIAL);
         }
@@ -79,8 +84,8 @@ static void sign_label(struct search_signature *sig, struct span label)
     set_bits(sig, hash64(label.data, label.len), BITS_PER_LABEL);
 }
 
-/* Adds the first ID_PREFIX_BYTES of an order ID to a signature (a Bloom filter), unless the ID is
- * shorter. `folded` comes from search_fold(), so it starts with a space. */
+/* Adds the first ID_PREFIX_BYTES bytes of an order ID to a signature (a Bloom filter). Does nothing
+ * if the ID is shorter than that. `folded` comes from search_fold(), so it starts with a space. */
 static void sign_id(struct search_signature *sig, struct span folded)
 {
     if (folded.len > ID_PREFIX_BYTES) {
@@ -94,7 +99,8 @@ static void sign_event(struct search_signature *sig, uint32_t event)
     set_bits(sig, hash_mix(event, 0), BITS_PER_LABEL);
 }
 
-/* Removes the next line from *lines and returns it without its newline. */
+/* Removes the next line from *lines and returns it without its newline. Every line, including the
+ * last, must end with a newline. */
 static struct span next_line(struct span *lines)
 {
     const char *end = memchr(lines->data, '\n', lines->len);
@@ -124,8 +130,8 @@ struct search_signature search_document_sign(const struct search_document *d, co
 
 /* ---- Documents ---- */
 
-/* Appends text as one line, in lower case and without accents (see search_fold()). Empty text is
- * skipped. */
+/* Appends text as one line, in lower case and without accents (see search_fold()). Only the first
+ * FIELD_BYTES_MAX bytes are used. Empty text is skipped. */
 static void add_line(struct buf *lines, struct span text)
 {
     if (text.len > 0) {
@@ -162,7 +168,8 @@ static void add_place(struct search_document *d, const struct store *s, const st
     if (ev == NULL) {
         return;
     }
-    /* An ended order may refer to a seat or standing area that the event's current chart lacks. */
+    /* Check the number against the event's current seating chart. A cancelled or expired order may
+     * refer to a seat or standing area that has since been removed. */
     if ((p->number & PLACE_AREA) != 0 && number < chart_areas(ev->chart)) {
         add_seat(d, chart_area(ev->chart, number).name);
     } else if ((p->number & PLACE_AREA) == 0 && number < chart_seats(ev->chart)) {
@@ -173,20 +180,21 @@ static void add_place(struct search_document *d, const struct store *s, const st
     }
 }
 
-/* Adds the labels of an order's seats at removed events to the order's searchable text. The order
- * stores those labels itself, because they can no longer be looked up in the events. */
+/* Adds seat labels to an order's searchable text for the tickets whose event has been deleted. The
+ * order stores those labels itself, because the event's seating chart is no longer available. */
 static void add_removed_places(struct search_document *d, const struct store *s,
                                const struct order *o)
 {
     struct span value = store_order_field(s, o, ORDER_REMOVED_PLACES);
-    struct reader runs;
+    struct reader records;
     if (value.len == 0) {
         return;
     }
-    reader_init(&runs, value.data, value.len);
-    while (reader_left(&runs) > 0) {
-        (void)reader_varint(&runs); /* Skip the number of tickets that this record covers. */
-        struct span encoded = reader_bytes(&runs);
+    reader_init(&records, value.data, value.len);
+    while (reader_left(&records) > 0) {
+        /* Each record is a ticket count followed by an encoded row. Skip the count. */
+        (void)reader_varint(&records);
+        struct span encoded = reader_bytes(&records);
         struct order_row row;
         if (order_row_next(ORDER_REMOVED_PLACES, &encoded, &row)) {
             add_seat(d, row.text[REMOVED_SEAT]);
@@ -205,12 +213,13 @@ static void add_fields(struct search_document *d, const struct store *s, const s
     }
     struct span codes = store_order_field(s, o, ORDER_CODES);
     while (codes.len > 0 && order_row_next(ORDER_CODES, &codes, &row)) {
-        add_line(&d->labels, row.text[0]);
+        add_line(&d->labels, row.text[0]); /* The row's only column is the code. */
     }
 }
 
-/* Adds the members `name`, `email` and `is_phone` of an order's metadata to its searchable text,
- * because clients usually store the buyer's details there. Returns false if memory runs out. */
+/* Adds the fields "name", "email" and "phone" of an order's JSON metadata to the order's searchable
+ * text. Clients usually store the buyer's details in those fields. Returns false if memory runs
+ * out. */
 static bool add_metadata(struct search_document *d, struct span metadata)
 {
     struct json_scan scan;
@@ -220,16 +229,17 @@ static bool add_metadata(struct search_document *d, struct span metadata)
     while (valid && json_next(&scan) == JSON_KEY) {
         bool is_name_or_email = span_is(scan.text, "name") || span_is(scan.text, "email");
         bool is_phone = span_is(scan.text, "phone");
-        const char *from = scan.p;
+        const char *value_start = scan.p;
         enum json_token token = json_next(&scan);
         if (is_name_or_email && token == JSON_STRING) {
             add_line(&d->words, scan.text);
         } else if (is_phone && token == JSON_STRING) {
             add_phone(d, scan.text);
         } else if (is_phone && token == JSON_INT) {
-            add_phone(d, span_make(from, (size_t)(scan.p - from)));
+            add_phone(d, span_make(value_start, (size_t)(scan.p - value_start)));
         }
-        valid = json_skip(&scan, token, from, &raw);
+        /* Skip the rest of the value, in case it is an object or an array. */
+        valid = json_skip(&scan, token, value_start, &raw);
     }
     bool failed = scan.unescaped.failed;
     json_scan_free(&scan);
@@ -251,8 +261,9 @@ bool search_document_read(struct search_document *d, const struct store *s, cons
     }
     add_removed_places(d, s, o);
     add_fields(d, s, o);
-    return (o->metadata_len == 0 || add_metadata(d, order_metadata(o))) && !d->words.failed &&
-           !d->labels.failed && !d->phones.failed && !d->id.failed;
+    bool metadata_ok = o->metadata_len == 0 || add_metadata(d, order_metadata(o));
+    return metadata_ok && !d->words.failed && !d->labels.failed && !d->phones.failed &&
+           !d->id.failed;
 }
 
 /* Frees the buffers that hold an order's searchable text. */
@@ -272,12 +283,13 @@ void search_document_free(struct search_document *d)
 static struct span wanted_words(const struct search_term *t)
 {
     struct span folded = buf_span(&t->folded);
-    /* `folded` always starts with a space. A long term drops it, and so matches anywhere. */
+    /* `folded` always starts with a space. Remove the space if the term is long enough to match in
+     * the middle of a word. */
     return folded.len > INFIX_BYTES_MIN ? span_make(folded.data + 1, folded.len - 1) : folded;
 }
 
-/* Returns a phone number without its leading zeros, which are a trunk or international prefix. If
- * there are too few digits for a complete phone number, the zeros are kept. */
+/* Returns a phone number without its leading zeros, which are only a dialing prefix, as in 020 or
+ * 0044. Stops removing zeros when SUBSCRIBER_DIGITS digits remain. */
 static struct span significant_digits(struct span digits)
 {
     while (digits.len > SUBSCRIBER_DIGITS && digits.data[0] == '0') {
@@ -291,25 +303,27 @@ static struct span last_bytes(struct span text, size_t count)
     return text.len > count ? span_make(text.data + text.len - count, count) : text;
 }
 
-/* Returns the length of the phone number at the start of `text`, or 0 if there is none. The phone
- * number may contain spaces. */
+/* Returns the length of the phone number at the start of `text`, or 0 if there is none. A phone
+ * number has at least PHONE_DIGITS_MIN digits, and may contain spaces and the characters + - / . (
+ * ). */
 static size_t phone_bytes(struct span text)
 {
-    size_t end = 0, digits = 0, digits_at_end = 0;
-    /* The number consists of whole words of digits and punctuation, so `end` advances only at a
-     * space. The end of the text counts as a space. */
+    size_t end = 0, digits = 0, digits_before_end = 0;
+    /* Scan space-separated groups of digits and punctuation. A group with any other character, such
+     * as "12b", is not part of the number, so `end` advances only once a group is complete. The end
+     * of the text counts as a space. */
     for (size_t i = 0; i <= text.len; i++) {
         char c = i < text.len ? text.data[i] : ' ';
         if (c == ' ') {
             end = i;
-            digits_at_end = digits;
+            digits_before_end = digits;
         } else if (c >= '0' && c <= '9') {
             digits++;
         } else if (c == 0 || strchr("+-/.()", c) == NULL) {
             break;
         }
     }
-    return digits_at_end >= PHONE_DIGITS_MIN ? end : 0;
+    return digits_before_end >= PHONE_DIGITS_MIN ? end : 0;
 }
 
 /* Returns the length of the first search term, which ends at white space or a comma. */
@@ -328,12 +342,15 @@ static void sign_term(struct search_term *t)
 {
     struct span folded = buf_span(&t->folded), digits = significant_digits(buf_span(&t->digits));
     t->possible[MATCH_WORDS] = t->possible[MATCH_LABEL] = true;
-    /* `folded` starts with a space, so this requires at least ID_PREFIX_BYTES characters. */
+    /* A term needs at least ID_PREFIX_BYTES bytes to match an ID. The test uses `>` because
+     * folded.len also counts a leading space. */
     t->possible[MATCH_ID] = folded.len > ID_PREFIX_BYTES;
     t->possible[MATCH_PHONE] = digits.len > 0;
     sign_words(&t->required[MATCH_WORDS], wanted_words(t));
     sign_label(&t->required[MATCH_LABEL], folded);
     sign_id(&t->required[MATCH_ID], folded);
+    /* Require only the last digits, because the order's phone number may lack the term's country
+     * code. */
     sign_words(&t->required[MATCH_PHONE], last_bytes(digits, SUBSCRIBER_DIGITS));
 }
 
@@ -346,6 +363,7 @@ static int add_term(struct search_query *q, struct span text, bool phone, struct
     if (phone) {
         search_digits(text, &term.digits);
     }
+    /* search_fold() drops punctuation, so `folded` is empty if the term has nothing else. */
     int code = 0;
     if (term.folded.failed || term.digits.failed) {
         code = error_set(e, ERR_NOMEM, "out of memory");
@@ -377,6 +395,8 @@ static int add_terms(struct search_query *q, struct span text, struct error *e)
     return 0;
 }
 
+/* Parses a search text into `q`. If `event` is not 0, the query matches only orders for that event.
+ * Returns 0 or an error code. */
 int search_query_parse(struct search_query *q, struct span text, uint32_t event, struct error *e)
 {
     char plain[SEARCH_QUERY_BYTES_MAX];
@@ -384,7 +404,9 @@ int search_query_parse(struct search_query *q, struct span text, uint32_t event,
         return error_set(e, ERR_BADARG, "a search text can have at most %d bytes",
                          SEARCH_QUERY_BYTES_MAX);
     }
-    if (add_terms(q, span_make(plain, search_plain_separators(text, plain)), e) != 0) {
+    /* Copy the text to `plain`, replacing Unicode spaces and dashes with ASCII ones. */
+    size_t plain_len = search_plain_separators(text, plain);
+    if (add_terms(q, span_make(plain, plain_len), e) != 0) {
         return e->code;
     }
     if (q->terms_count == 0) {
@@ -414,6 +436,7 @@ static bool contains(struct span text, struct span part)
     return memmem(text.data, text.len, part.data, part.len) != NULL;
 }
 
+/* Returns true if `label` equals one of the order's seat labels or promotion codes. */
 static bool has_label(const struct search_document *d, struct span label)
 {
     for (struct span lines = buf_span(&d->labels); lines.len > 0;) {
@@ -443,13 +466,16 @@ static bool has_phone(const struct search_document *d, struct span digits)
 static bool term_matches(const struct search_term *t, const struct search_document *d)
 {
     struct span folded = buf_span(&t->folded), digits = buf_span(&t->digits);
-    /* The four alternatives are in that order. A phone number also matches without its leading
-     * zeros. */
-    return contains(buf_span(&d->words), wanted_words(t)) || has_label(d, folded) ||
-           (t->possible[MATCH_ID] && d->id.len >= folded.len &&
-            memcmp(d->id.data, folded.data, folded.len) == 0) ||
-           (t->possible[MATCH_PHONE] &&
-            (contains(buf_span(&d->phones), digits) || has_phone(d, significant_digits(digits))));
+    if (contains(buf_span(&d->words), wanted_words(t)) || has_label(d, folded)) {
+        return true;
+    }
+    if (t->possible[MATCH_ID] && d->id.len >= folded.len &&
+        memcmp(d->id.data, folded.data, folded.len) == 0) {
+        return true;
+    }
+    /* Look for the term's digits as they were typed, and then without leading zeros. */
+    return t->possible[MATCH_PHONE] &&
+           (contains(buf_span(&d->phones), digits) || has_phone(d, significant_digits(digits)));
 }
 
 /* Returns true if the order `o`, whose searchable text is `d`, matches all terms of the query. If

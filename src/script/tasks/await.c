@@ -19,7 +19,8 @@ struct await *await_new(struct task *t)
     return a;
 }
 
-/* Suspends the current task until the operation `a` has completed, and then continues with `k`. */
+/* Suspends the current task until the operation `a` has completed. The task then resumes in the Lua
+ * continuation function `k`. */
 int await_yield(lua_State *L, struct await *a, lua_KFunction k)
 {
     struct task *t = task_current(L);
@@ -31,7 +32,8 @@ int await_yield(lua_State *L, struct await *a, lua_KFunction k)
     return lua_yieldk(L, 0, 0, k);
 }
 
-/* Suspends the current task so that the event loop can run, and then continues with `k`. */
+/* Suspends the current task so that the event loop can run. The task then resumes in the Lua
+ * continuation function `k`. */
 int await_next_iteration(lua_State *L, lua_KContext context, lua_KFunction k)
 {
     (void)task_current(L);        /* Raises an error unless the caller is a task. */
@@ -45,7 +47,7 @@ void await_ready(struct await *a)
     a->pending = false;
     if (a->task == NULL) {
         await_free(a);
-    } else if (a->task->state == TASK_CALLING) {
+    } else if (a->task->state == TASK_CALLING) { /* The task is suspended in await_yield(). */
         task_wake(a->task);
     }
 }
@@ -89,8 +91,8 @@ int await_true(lua_State *L, struct await *a)
     return 1;
 }
 
-/* Frees a finished operation, and returns its decoded JSON result or its error to Lua. If the
- * result is empty, the JSON text `none` is used instead. */
+/* Frees a finished operation, and returns the operation's decoded JSON result or its error to Lua.
+ * The parameter `none` is the JSON text to decode if the result is empty. */
 int await_json(lua_State *L, struct await *a, const char *none)
 {
     if (a->code != 0) {

@@ -21,13 +21,14 @@ struct await {
     int code;
     struct error error;
     struct buf json;
-    uint64_t deadline_ms; /* Monotonic time until which a command is retried. */
-    bool raw;             /* The caller also wants the response as JSON text. */
+    /* If the operation is a command: the monotonic time after which it is no longer retried. */
+    uint64_t deadline_ms;
+    bool raw; /* The caller also wants the response as JSON text. */
     /* `retryable` allows retrying the command. `may_have_run` means that an earlier attempt may
      * have taken effect. */
     bool retryable, may_have_run;
-    /* The error (code UNKNOWN) of the earlier attempt that may have run. It is valid only if
-     * `may_have_run` is set. */
+    /* Valid only if `may_have_run` is set. It is the UNKNOWN error from an earlier attempt to run
+     * the command, which means that the attempt may have taken effect. */
     struct error first;
     char id[40]; /* The generated request ID. */
     /* Called when the task is freed, to cancel the operation so that its callback never runs. May
@@ -43,23 +44,25 @@ static inline void await_free(struct await *a)
     mem_free(a->argv);
     mem_free(a);
 }
-/* Yields until a->pending is false, and then continues with `k`. MAY_RAISE */
+/* Suspends the current task until a->pending is false. The task then resumes in the Lua
+ * continuation function `k`. MAY_RAISE */
 int await_yield(lua_State *L, struct await *a, lua_KFunction k);
-/* Lets the event loop run, and then continues with `k`, which receives `context`. MAY_RAISE */
+/* Suspends the current task so that the event loop can run. The task then resumes in the Lua
+ * continuation function `k`, which receives `context`. MAY_RAISE */
 int await_next_iteration(lua_State *L, lua_KContext context, lua_KFunction k);
 /* Marks the operation as complete and wakes the task that waits for it. If that task was killed,
  * frees `a` instead. */
 void await_ready(struct await *a);
-/* [-all, +0] Detaches the completed await from the current task and returns it. Use it in the
- * function that runs when the task resumes. */
+/* [-all, +0] Detaches the completed operation from the current task and returns the operation. Call
+ * this from the continuation function that was passed to await_yield(). */
 struct await *await_end(lua_State *L);
-/* The three functions below free the await, push its result and return the number of values. They
- * MAY_RAISE, but only after freeing it. */
+/* Each of the three functions below frees `a`, pushes the operation's result, and returns the
+ * number of Lua results. Any Lua error is raised only after `a` has been freed. MAY_RAISE */
 int await_error(lua_State *L, struct await *a); /* Pushes nil, message, code[, hint]. */
 int await_true(lua_State *L, struct await *a);  /* Pushes true, or the error. */
 /* Pushes the JSON text and then its decoded value. Returns 1, so that Lua receives only the decoded
- * value. If the text is empty, the string `none` is used instead. If the operation failed, this
- * acts like await_error(). */
+ * value. The parameter `none` is the JSON text to use if a->json is empty. If the operation failed,
+ * this acts like await_error(). */
 int await_json(lua_State *L, struct await *a, const char *none);
 
 #endif

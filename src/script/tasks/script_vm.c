@@ -41,8 +41,9 @@ static void set_global_from(lua_State *L, int table, const char *name)
     sandbox_set_global(L, name);
 }
 
-/* Implements command{...}. It validates the definition immediately, so that an error points to its
- * line, and returns the table. command_register() registers the table when the file returns it. */
+/* Implements command{...}, which validates a command definition and returns the same table.
+ * Validating here lets an error point to the line of the definition. The command is registered
+ * later by command_register(), when the script file returns the table. */
 static int check_command(lua_State *L)
 {
     struct command_def *def = NULL;
@@ -63,17 +64,18 @@ static int check_command(lua_State *L)
 
 static int require_builtin(lua_State *L);
 
-/* [-0, +1] Compiles a built-in file and pushes its chunk, with a `require` that loads other
- * built-in files. `loaded` is the stack index of the module cache. MAY_RAISE */
+/* [-0, +1] Compiles a built-in Lua file and pushes the resulting function. That function gets its
+ * own global `require`, which loads other built-in files. `loaded` is the stack index of the module
+ * cache. MAY_RAISE */
 static void push_builtin(lua_State *L, const char *name, int loaded)
 {
     struct error e;
     const struct embed_file *file = embed_find(name);
-    const char *chunk = lua_pushfstring(L, "%s.lua", name);
-    if (file == NULL || sandbox_compile(L, span_make(file->text, file->len), chunk, &e) != 0) {
-        luaL_error(L, "%s: %s", chunk, file != NULL ? e.message : "missing");
+    const char *file_name = lua_pushfstring(L, "%s.lua", name);
+    if (file == NULL || sandbox_compile(L, span_make(file->text, file->len), file_name, &e) != 0) {
+        luaL_error(L, "%s: %s", file_name, file != NULL ? e.message : "missing");
     }
-    lua_remove(L, -2); /* Remove the string `chunk`. */
+    lua_remove(L, -2); /* Remove the file name from the stack. */
     lua_pushvalue(L, loaded);
     lua_pushcclosure(L, require_builtin, 1);
     sandbox_chunk_global(L, lua_gettop(L) - 1, "require");
@@ -110,7 +112,8 @@ static int open_runtime(lua_State *L)
     lua_setfield(L, -2, "engine.tzdata");
     lua_codecs_open(L);
     lua_setfield(L, -2, "engine.codecs");
-    /* Run the runtime's file with the `host` table. It returns a table of its functions. */
+    /* Run the script runtime's Lua file, with the `host` table as its argument. The file returns a
+     * table of the runtime's functions. */
     push_builtin(L, "node/script_runtime", lua_gettop(L));
     (void)vm->scripts->push_host(L);
     lua_call(L, 1, 1);
@@ -122,6 +125,8 @@ static int open_runtime(lua_State *L)
         lua_pushcfunction(L, check_command);
         sandbox_set_global(L, "command");
     }
+    /* Keep the runtime's table in the Lua registry, with empty tables for the commands and checks
+     * that the script will define. */
     vm->runtime = luaL_ref(L, LUA_REGISTRYINDEX);
     lua_newtable(L);
     vm->commands = luaL_ref(L, LUA_REGISTRYINDEX);
@@ -147,9 +152,12 @@ int vm_protected(struct vm *vm, lua_CFunction f, void *arg, struct error *e)
     return ERR_BADARG;
 }
 
-/* The CPU time limit of vm_budgeted(). It covers instructions that are unusually slow. */
+/* The CPU time limit of vm_budgeted(). An instruction limit alone is not enough, because some
+ * instructions are unusually slow. */
 #define BUDGETED_CPU_MS 500
 
+/* Calls `f` like vm_protected(), but limits the call to `budget` Lua instructions and to
+ * BUDGETED_CPU_MS of CPU time. Returns ERR_LIMIT if the call exceeds a limit. */
 int vm_budgeted(struct vm *vm, lua_CFunction f, void *arg, uint64_t budget, struct error *e)
 {
     struct sandbox *sb = &vm->sandbox;
@@ -163,6 +171,8 @@ int vm_budgeted(struct vm *vm, lua_CFunction f, void *arg, uint64_t budget, stru
     return sb->over ? vm_budget_error(vm, e) : code;
 }
 
+/* Sets `e` to the error for a script that has exceeded its instruction budget. Returns
+ * ERR_LIMIT. */
 int vm_budget_error(const struct vm *vm, struct error *e)
 {
     return error_set(e, ERR_LIMIT, "%s: the %s exceeded its instruction budget", vm->sandbox.where,
@@ -205,10 +215,12 @@ void vm_update_memory_limit(struct vm *vm)
         vm->sandbox.memory_max = PLUGIN_MEMORY_BYTES_MAX;
         return;
     }
-    size_t all = vm_memory_total(s);
-    size_t left = all < SCRIPTS_MEMORY_BYTES_MAX ? SCRIPTS_MEMORY_BYTES_MAX - all : 0;
-    size_t own = vm->sandbox.memory_bytes;
-    vm->sandbox.memory_max = own + left < s->memory_max ? own + left : s->memory_max;
+    size_t used_by_all = vm_memory_total(s);
+    size_t available =
+        used_by_all < SCRIPTS_MEMORY_BYTES_MAX ? SCRIPTS_MEMORY_BYTES_MAX - used_by_all : 0;
+    size_t used_by_vm = vm->sandbox.memory_bytes;
+    vm->sandbox.memory_max =
+        used_by_vm + available < s->memory_max ? used_by_vm + available : s->memory_max;
 }
 
 /* Creates a sandboxed script VM and adds it to s->vms. Returns NULL and sets `e` on failure. */
@@ -247,8 +259,8 @@ void vm_retire(struct vm *vm)
     schedule_tasks(vm->scripts);
 }
 
-/* Closes the VMs that vm_retire() has marked and that are no longer in use. If `all` is true, it
- * closes every VM. */
+/* Closes the VMs that vm_retire() has marked and that are no longer in use. If `all` is true,
+ * closes every VM, whether marked or not. */
 void vm_sweep(struct scripts *s, bool all)
 {
     s->sweep = false;
@@ -267,15 +279,17 @@ void vm_sweep(struct scripts *s, bool all)
 /* Overwrites each occurrence of one of the plugin's secrets in `text` with asterisks. */
 void vm_redact(const struct vm *vm, char *text, size_t len)
 {
-    /* Shorter secrets are not masked, because they could match ordinary text. */
+    /* A secret of fewer than `shortest` bytes is not masked, because it could match ordinary
+     * text. */
     const size_t shortest = 8;
     for (size_t i = 0; vm->profile != NULL && i < vm->profile->secrets_count && len > 0; i++) {
         const char *secret = vm->profile->secrets[i].value;
-        size_t n = strlen(secret);
+        size_t secret_len = strlen(secret);
         char *at = text;
-        while (n >= shortest && (at = memmem(at, len - (size_t)(at - text), secret, n)) != NULL) {
-            memset(at, '*', n);
-            at += n;
+        while (secret_len >= shortest &&
+               (at = memmem(at, len - (size_t)(at - text), secret, secret_len)) != NULL) {
+            memset(at, '*', secret_len);
+            at += secret_len;
         }
     }
 }
@@ -298,6 +312,7 @@ struct cluster *script_cluster(lua_State *L)
     return c;
 }
 
+/* Sets a string field in the table on top of the stack. A NULL `value` is stored as "". */
 void script_set_string(lua_State *L, const char *key, const char *value)
 {
     lua_pushstring(L, value != NULL ? value : "");

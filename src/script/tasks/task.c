@@ -1,12 +1,13 @@
 /* Schedules tasks, which are coroutines that run in time slices. task.h lists their states.
  *
- * A timer serves the run queue. Each ready task gets at most one slice per event loop iteration, so
- * the node's other work runs between a task's slices. Serving a client request takes several
- * iterations, so the timer also pauses for a millisecond after each pass over the queue. On an idle
- * node, scripts that clients have sent continue without that pause.
+ * A timer callback runs the tasks in the run queue. Each task gets at most one slice per event loop
+ * iteration, so the node can do other work between slices. The scheduler also pauses for a
+ * millisecond after each pass over the queue, because serving a client request takes several
+ * iterations. If the node is idle, the pause is skipped for scripts that clients have sent.
  *
- * The tasks of a plugin also share an allowance of CPU time. When it is used up, they wait in the
- * throttled queue, so any number of looping tasks delays other work no more than one does. */
+ * The tasks of a plugin also share an allowance of CPU time. When the allowance is used up, those
+ * tasks wait in the throttled queue. A plugin therefore cannot get more CPU time by starting more
+ * tasks. */
 #define LOG_MODULE "script"
 #include "script/tasks/task.h"
 
@@ -55,7 +56,8 @@ struct task *task_new(struct vm *vm, struct session *session, const char *name,
                       const struct policy_user *user)
 {
     struct scripts *s = vm->scripts;
-    struct task *t = !s->halting && below_task_limit(vm) ? mem_zalloc(sizeof *t) : NULL;
+    bool may_start = !s->halting && below_task_limit(vm);
+    struct task *t = may_start ? mem_zalloc(sizeof *t) : NULL;
     if (t == NULL) {
         return NULL;
     }
@@ -71,7 +73,7 @@ struct task *task_new(struct vm *vm, struct session *session, const char *name,
     t->ref = LUA_NOREF;
     LIST_PUSH(&s->tasks, t);
     vm->tasks++;
-    s->script_tasks += vm->kind != VM_PLUGIN;
+    s->script_tasks += vm->kind != VM_PLUGIN; /* The tasks of plugins are not counted. */
     return t;
 }
 
@@ -88,11 +90,13 @@ void task_drop(struct task *t)
         QUEUE_REMOVE(&s->run_queue, t, queue_next);
     }
     if (t->await != NULL) {
-        t->await->task = NULL; /* If the operation stays pending, its callback frees the await. */
+        /* Detach the operation from the task. If the operation cannot be cancelled below, its
+         * completion callback frees t->await later. */
+        t->await->task = NULL;
         /* `request.impl` is set if the pending operation is a submitted command. */
         if (t->await->pending && t->await->request.impl != NULL) {
-            /* Cancel the task's pending request. Its callback will not run, and a node command that
-             * it started is stopped. */
+            /* Cancel the request, so that its callback never runs. If the request has started a
+             * node command, that command is stopped too. */
             s->sink.cancel(s->sink.service, &t->await->request);
             t->await->pending = false;
         } else if (t->await->pending && t->await->cancel != NULL) {
@@ -104,13 +108,14 @@ void task_drop(struct task *t)
         }
     }
     if (t->end_feeds != NULL) {
-        t->end_feeds(t);
+        t->end_feeds(t); /* Closes the change feeds that the task has opened. */
     }
     LIST_UNLINK(&s->tasks, t);
     if (t->timer != NULL) {
         s->env->ops->timer_free(t->timer);
     }
-    /* Only release the coroutine. Closing it would run the script's __close handlers. */
+    /* Drop the reference to the coroutine, but do not close the coroutine. Closing it would run the
+     * script's __close handlers. */
     luaL_unref(vm->sandbox.L, LUA_REGISTRYINDEX, t->ref);
     ASSERT(vm->tasks > 0);
     vm->tasks--;
@@ -160,11 +165,12 @@ static void finish_task(struct task *t, int status, const struct error *e, struc
         vm_redact(t->vm, redacted.hint, strlen(redacted.hint));
         e = &redacted;
     }
-    /* Errors in a client's own statements and scripts are not recorded. */
+    /* Record the error for the `scripts` command, unless the task runs code that a client has sent
+     * (such a task has a session). */
     if (status != 0 && e != NULL && e->code != 0 && t->session == NULL) {
         note_error(t->vm, e);
     }
-    if (t->node_request != NULL) {
+    if (t->node_request != NULL) { /* The task ran a node command, so send the response. */
         struct span json = span_make("", 0);
         struct error exit_error;
         if (status != 0 && e == NULL) { /* exit(n) provides a status but no error, so create one. */
@@ -185,8 +191,9 @@ static void finish_task(struct task *t, int status, const struct error *e, struc
     task_drop(t);
 }
 
-/* Tells the session's client that the script called exit(), and with which status. The status alone
- * is not enough: 0 also means a normal end, and 2 also means an incomplete statement. */
+/* Sends the client an "exit" message with the status that the script passed to exit(). The client
+ * cannot detect the call from the task's final status, because a normal end also gives 0, and an
+ * incomplete statement also gives 2. */
 static void report_exit(struct task *t)
 {
     char status[16];
@@ -216,8 +223,9 @@ static bool error_field(lua_State *L, const char *key, char *out, size_t cap)
     return found;
 }
 
-/* Replaces the error value on top of the coroutine in argument 1 with its text. It may call a
- * script's __tostring metamethod, so it runs under vm_budgeted(). */
+/* Converts a coroutine's error value to text. Argument 1 is the coroutine, and the value on top of
+ * its stack is replaced. The conversion may call a script's __tostring metamethod, so this function
+ * must run under vm_budgeted(). */
 static int describe_error(lua_State *L)
 {
     lua_State *co = lua_touserdata(L, 1);
@@ -235,10 +243,12 @@ static void hint_at_command(const struct scripts *s, const char *raised, struct 
     static const char prefix[] = "attempt to call a nil value (global '";
     char command_name[64] = "", lua_name[64] = "";
     const char *at = strstr(raised, prefix);
+    /* Read the identifier that follows the prefix. */
     if (at == NULL || sscanf(at + sizeof prefix - 1, "%63[A-Za-z0-9_]", command_name) != 1) {
         return;
     }
     (void)snprintf(lua_name, sizeof lua_name, "%s", command_name);
+    /* A command name has hyphens where its Lua name has underscores. */
     for (char *c = command_name; *c != 0; c++) {
         *c = *c == '_' ? '-' : *c;
     }
@@ -251,16 +261,18 @@ static void hint_at_command(const struct scripts *s, const char *raised, struct 
 #define RUNTIME_FILE "node/script_runtime.lua"
 
 /* Replaces an error's location with the line in the user's script, if the location is inside the
- * script runtime. This is common, because Lua prefixes an error from a C function with the
- * "FILE:LINE: " of its caller, which is often the runtime. */
+ * script runtime. When a C function raises an error, Lua prefixes the message with the "FILE:LINE:
+ * " of the Lua code that called the function. That code is often part of the runtime. */
 static void use_script_location(lua_State *co, const char *raised, struct error *e)
 {
     const char *after_location = strstr(raised, ": ");
     lua_Debug frame;
-    /* Continue only if the message starts with the runtime's file name and a colon. */
+    /* Do nothing unless the message starts with RUNTIME_FILE and a colon. `sizeof` counts the
+     * terminating NUL, which makes up for the colon. */
     if (after_location == NULL || strncmp(raised, RUNTIME_FILE ":", sizeof RUNTIME_FILE) != 0) {
         return;
     }
+    /* Use the innermost stack frame that has a line number and is outside the runtime. */
     for (int level = 0; lua_getstack(co, level, &frame) && lua_getinfo(co, "Sl", &frame); level++) {
         if (frame.currentline > 0 && strcmp(frame.short_src, RUNTIME_FILE) != 0) {
             (void)error_set(e, e->code, "%s:%d%s", frame.short_src, frame.currentline,
@@ -276,8 +288,8 @@ static void use_script_location(lua_State *co, const char *raised, struct error 
 
 static void charge_slice(const struct task *t);
 
-/* Converts the error value on top of a task's stack to `e`. A table with a `code` keeps its code,
- * message and hint. */
+/* Fills `e` from the error value on top of a task's stack. If the value is a table with a `code`
+ * field, its code, message and hint are copied. Any other value is converted to text. */
 static void describe_raised(struct task *t, struct error *e)
 {
     lua_State *co = t->co;
@@ -293,13 +305,16 @@ static void describe_raised(struct task *t, struct error *e)
         }
         return;
     }
-    /* Convert any other value to text. That starts a new run, which resets `no_memory`. */
+    /* Convert the value to text. Save the sandbox's `no_memory` flag first, because vm_budgeted()
+     * resets the flag. */
     bool no_memory = t->vm->sandbox.no_memory, is_table = lua_istable(co, -1);
     int failure = vm_budgeted(t->vm, describe_error, co, DESCRIBE_INSTRUCTIONS, e);
-    if (is_table && t->vm->kind == VM_PLUGIN) { /* Only a table can have a script's metamethods. */
+    /* For a table, the conversion may have run the plugin's own __tostring metamethod, so charge
+     * the plugin for the CPU time. */
+    if (is_table && t->vm->kind == VM_PLUGIN) {
         charge_slice(t);
     }
-    if (failure == ERR_LIMIT) {
+    if (failure == ERR_LIMIT) { /* The conversion exceeded its budget, and `e` already says so. */
         return;
     }
     const char *text = failure == 0 ? lua_tostring(co, -1) : NULL;
@@ -311,7 +326,7 @@ static void describe_raised(struct task *t, struct error *e)
     }
 }
 
-/* Returns the traceback of the coroutine in argument 1. It runs in a protected call. */
+/* Returns the traceback of the coroutine in argument 1. Call this function in protected mode. */
 static int make_traceback(lua_State *L)
 {
     luaL_traceback(L, lua_touserdata(L, 1), NULL, 0);
@@ -325,7 +340,9 @@ static void trim_traceback(const char *text, struct buf *out)
     static const char runtime[] = "\t" RUNTIME_FILE ":", tail_calls[] = "\t(...tail calls";
     static const char chunk[] = "in local 'chunk'";
     size_t len = strlen(text);
-    for (size_t at = len; at > 0; at--) { /* Remove lines from the end. */
+    /* Go through the lines from last to first. Drop each line that is a frame of the runtime or a
+     * tail call marker, and stop at the first other line. */
+    for (size_t at = len; at > 0; at--) {
         if (text[at - 1] != '\n') {
             continue;
         }
@@ -351,12 +368,15 @@ static void finish_raised(struct task *t)
     lua_State *L = t->vm->sandbox.L;
     bool is_error_table = lua_istable(t->co, -1);
     if (t->vm->sandbox.no_memory && t->vm->kind == VM_PLUGIN) {
+        /* Name the source line at which memory use became high, or the plugin if no such line was
+         * recorded. */
         const char *location = t->vm->sandbox.high_memory_at;
         (void)error_set(&e, ERR_LIMIT, "%s: the plugin exceeded its memory limit of %u MiB",
                         location[0] != 0 ? location : t->vm->name, PLUGIN_MEMORY_BYTES_MAX >> 20);
     } else {
         describe_raised(t, &e);
     }
+    /* Build the traceback in protected mode, because doing so may run out of memory. */
     lua_pushcfunction(L, make_traceback);
     lua_pushlightuserdata(L, t->co);
     const char *text =
@@ -401,7 +421,7 @@ static void finish_slice(struct task *t, int rc, int results)
     t->used += sb->spent;
     if (rc == LUA_OK) {
         finish_task(t, 0, NULL, span_make("", 0));
-    } else if (rc == LUA_YIELD && t->exited) {
+    } else if (rc == LUA_YIELD && t->exited) { /* The script called exit(). */
         report_exit(t);
         finish_task(t, t->exit_status, NULL, span_make("", 0));
     } else if (sb->over) { /* The instruction budget is used up. */
@@ -440,13 +460,15 @@ static void charge_slice(const struct task *t)
     uint64_t counted = sb->spent * INSTRUCTION_NS;
     uint64_t cost = SLICE_OVERHEAD_NS + (measured > counted ? measured : counted);
     if (sb->no_memory) {
-        /* Hitting the memory limit caused a full garbage collection. Add its estimated CPU time,
-         * assuming that it scans 2 bytes per nanosecond. */
+        /* Hitting the memory limit caused a full garbage collection. Add an estimate of the
+         * collector's CPU time, at 2 bytes of heap per nanosecond. */
         cost += sb->memory_bytes / 2;
-        vm->exhausted = true;
+        vm->exhausted = true; /* Makes plugin_host_tick() restart the plugin. */
     }
-    /* Part of a task's first slice is not charged. The charge moves `cpu_paid_ns` into the future,
-     * and the plugin's tasks must wait while that time is too far ahead. */
+    /* `cpu_paid_ns` is the time at which the plugin will have earned the CPU time that it has used.
+     * A plugin earns 1 ns for every PLUGIN_CPU_DIVISOR ns that pass. must_wait() delays its tasks
+     * while `cpu_paid_ns` is too far in the future. The first FREE_START_NS of a task's first slice
+     * are not charged. */
     uint64_t free_ns = t->resumed ? 0 : FREE_START_NS;
     if (cost > free_ns) {
         uint64_t now = vm->scripts->env->ops->mono_ns(vm->scripts->env);
@@ -461,10 +483,13 @@ static void charge_slice(const struct task *t)
 static bool must_wait(const struct task *t)
 {
     const struct vm *vm = t->vm;
-    /* Never delay a VM that has not been charged, or a task that only needs to be ended. */
+    /* Never delay a task if no CPU time has been counted against its VM, or if the task was killed
+     * or could not start. */
     if (vm->cpu_paid_ns == 0 || t->ending || t->failed_early) {
         return false;
     }
+    /* CPU use moves `cpu_paid_ns` into the future (see charge_slice()). `credit` is how far ahead
+     * of the clock it may be. */
     uint64_t credit = PLUGIN_CPU_BURST_NS * PLUGIN_CPU_DIVISOR * (t->resumed ? 1 : 2);
     return vm->cpu_paid_ns > vm->scripts->env->ops->mono_ns(vm->scripts->env) + credit;
 }
@@ -533,8 +558,8 @@ static void run_slice(struct task *t)
     finish_slice(t, rc, results);
 }
 
-/* Runs the task's first time slice immediately. The task is queued instead if another task is
- * running or its plugin has used up its CPU allowance. */
+/* Runs the first time slice of `t` immediately. If another task is running, or if the plugin of `t`
+ * has used up its CPU allowance, `t` is queued instead. */
 void task_start_now(struct task *t)
 {
     if (t->vm->scripts->running != NULL || must_wait(t)) {
@@ -577,15 +602,15 @@ static uint64_t node_activity(const struct scripts *s)
 
 static void start_turn_now(void *arg) { schedule_tasks(arg); }
 
-/* Schedules the next pass over the run queue, which must not be empty. The pass normally follows
- * after 1 ms. If the node is idle and a client's task is first in the queue, it follows in the next
- * event loop iteration. */
+/* Schedules the next pass over the run queue, which must not be empty. The pass normally starts
+ * after 1 ms. If the node is idle and the first task in the queue belongs to a client, the pass
+ * starts in the next event loop iteration instead. */
 static void schedule_next_turn(struct scripts *s)
 {
     s->env->ops->timer_start(s->turn, 1);
     if (s->run_queue.first->session != NULL && s->env->ops->mono_ms(s->env) >= s->busy_until_ms) {
-        /* Start the 0 ms timer from a deferred callback. If a timer callback started it, libuv
-         * could run it again without polling for I/O. */
+        /* Restart the timer with a delay of 0 ms, but do so from a deferred callback. If a timer
+         * callback starts a 0 ms timer, libuv may fire that timer without polling for I/O first. */
         s->skip_pause.cb = start_turn_now;
         s->skip_pause.arg = s;
         s->env->ops->defer(s->env, &s->skip_pause);
@@ -601,13 +626,13 @@ static void run_ready_tasks(void *arg)
     for (const struct task *t = s->run_queue.first; t != NULL; t = t->queue_next) {
         ready++;
     }
-    /* Detect whether the node was busy with other work since the previous pass. That is checked
-     * only if a task was still runnable after that pass (`computing`). If all tasks were waiting,
-     * their own writes may have caused the activity. */
+    /* Mark the node as busy if it has handled requests or log entries since the previous pass. Skip
+     * this check if that pass left the run queue empty (`computing` is false). In that case the
+     * tasks were waiting, and the activity may have come from their own commands. */
     if (s->computing && node_activity(s) != s->activity) {
         s->busy_until_ms = s->env->ops->mono_ms(s->env) + IDLE_AFTER_MS;
     }
-    uint64_t until = s->env->ops->mono_ns(s->env) + SCRIPTS_TURN_NS;
+    uint64_t deadline_ns = s->env->ops->mono_ns(s->env) + SCRIPTS_TURN_NS;
     for (; ready > 0 && s->run_queue.first != NULL; ready--) {
         struct task *t = s->run_queue.first;
         QUEUE_POP(&s->run_queue, queue_next);
@@ -617,13 +642,13 @@ static void run_ready_tasks(void *arg)
             continue;
         }
         run_slice(t);
-        if (s->env->ops->mono_ns(s->env) > until) {
+        if (s->env->ops->mono_ns(s->env) > deadline_ns) {
             /* Time is up, so the remaining tasks wait for the next event loop iteration. This
              * bounds the delay for requests, however many scripts are running. */
             break;
         }
     }
-    if (s->sweep) {
+    if (s->sweep) { /* A VM that is no longer needed may be ready to be closed. */
         vm_sweep(s, false);
     }
     s->computing = s->run_queue.first != NULL;
@@ -667,8 +692,8 @@ static int build_call(lua_State *L)
     const struct call_build *b = lua_touserdata(L, 1);
     b->t->co = sandbox_new_thread(L);
     b->t->ref = luaL_ref(L, LUA_REGISTRYINDEX);
-    /* The coroutine runs the script runtime's function b->name with three arguments: the script's
-     * function, the text, and the user's context. */
+    /* Set up the coroutine to call runtime[b->name](fn, text, ctx). `fn` and `text` are the
+     * arguments of task_call(), and `ctx` describes the user. */
     push_runtime(L, b->name);
     lua_rawgeti(L, LUA_REGISTRYINDEX, b->fn);
     lua_pushlstring(L, b->text.data, b->text.len);
@@ -678,9 +703,10 @@ static int build_call(lua_State *L)
     return 0;
 }
 
-/* Starts a task that calls the script runtime's function `name` and passes it the Lua function with
- * the registry reference `fn`, and `text`. The task runs as `user`, and its output goes to the
- * callbacks `on`. Returns NULL if no task can be created. */
+/* Starts a task that calls runtime[name](fn, text, ctx), where `runtime` is the table of the script
+ * runtime's functions. `fn` is given as a Lua registry reference to a function, and `ctx` describes
+ * `user`. The task runs as `user`, and its output goes to the callbacks in `on`. Returns NULL if no
+ * task can be created. */
 struct task *task_call(struct vm *vm, const char *task_name, const char *name, int fn,
                        struct span text, const struct policy_user *user,
                        const struct task_events *on, void *arg)
@@ -704,31 +730,31 @@ struct task *task_call(struct vm *vm, const char *task_name, const char *name, i
 /* ---- Users ----------------------------------------------------------------------------------- */
 
 /* Makes a deep copy of a user's name and roles, which the caller frees with user_copy_free(). */
-void user_copy_init(struct user_copy *kept, const struct policy_user *user)
+void user_copy_init(struct user_copy *copy, const struct policy_user *user)
 {
     size_t n = 0;
     while (user->roles != NULL && user->roles[n] != NULL) {
         n++;
     }
-    kept->name = mem_must_strndup(user->name.data != NULL ? user->name.data : "", user->name.len);
-    kept->roles = mem_must_alloc((n + 1) * sizeof *kept->roles);
+    copy->name = mem_must_strndup(user->name.data != NULL ? user->name.data : "", user->name.len);
+    copy->roles = mem_must_alloc((n + 1) * sizeof *copy->roles);
     for (size_t i = 0; i < n; i++) {
-        kept->roles[i] = mem_must_strndup(user->roles[i], strlen(user->roles[i]));
+        copy->roles[i] = mem_must_strndup(user->roles[i], strlen(user->roles[i]));
     }
-    kept->roles[n] = NULL;
-    kept->user = *user;
-    kept->user.name = span_make(kept->name, user->name.len);
-    kept->user.roles = (const char *const *)kept->roles;
+    copy->roles[n] = NULL;
+    copy->user = *user;
+    copy->user.name = span_make(copy->name, user->name.len);
+    copy->user.roles = (const char *const *)copy->roles;
 }
 
 /* Frees the name and the roles that user_copy_init() copied. */
-void user_copy_free(struct user_copy *kept)
+void user_copy_free(struct user_copy *copy)
 {
-    for (char **role = kept->roles; *role != NULL; role++) {
+    for (char **role = copy->roles; *role != NULL; role++) {
         mem_free(*role);
     }
-    mem_free(kept->roles);
-    mem_free(kept->name);
+    mem_free(copy->roles);
+    mem_free(copy->name);
 }
 
 /* Pushes the `ctx` table of a node command, which describes the calling user: { user = { name,
