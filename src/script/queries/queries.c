@@ -2,9 +2,9 @@
  *
  * A booking only marks its order as changed. A timer then updates the search index and the ledger's
  * summaries in short time slices. The slices follow each other closely while the node is idle, and
- * take about 1% of the time while the node is writing. During a burst of bookings they could not
- * keep up anyway, so they are postponed. Results are the same whether or not these updates are
- * complete. */
+ * take about 1% of the time while the node is writing. During a burst of bookings, the updates are
+ * postponed, because they could not keep up anyway. A search or report returns the same result
+ * whether or not the updates are complete. */
 #include "script/queries/queries.h"
 
 #include <string.h>
@@ -20,7 +20,8 @@
 #define BUSY_SLICE_NS        (200ull * 1000)
 #define BUSY_PAUSE_MS        20
 #define BURST_PAUSE_MS       100
-/* Above this rate of new ledger entries, indexing cannot keep up. */
+/* Background indexing pauses while the ledger gains more entries per millisecond than this, because
+ * it could not keep up. */
 #define BURST_ENTRIES_PER_MS 5
 #define ROWS_PER_SLICE       500 /* The number of a report's rows that one slice converts to Lua. */
 
@@ -29,7 +30,7 @@ struct queries {
     struct search_index index;
     struct ledger_summaries summaries;
     struct env_timer *timer;
-    bool catching_up;   /* The timer is running. */
+    bool catching_up;   /* Background work is left, and `timer` is set to continue it. */
     uint64_t log_index; /* The store's log index at the previous background slice. */
     uint64_t slice_end_ns;
     /* The monotonic time at which is_burst() last measured how fast the ledger grows. */
@@ -44,7 +45,8 @@ static bool is_slice_over(void *arg)
     return env->ops->mono_ns(env) >= q->slice_end_ns;
 }
 
-/* Starts a time slice of `length_ns`, and returns the callback that tells the work when to stop. */
+/* Starts a time slice of `length_ns`. The result has a callback that returns true once the time is
+ * used up. */
 static struct work_slice begin_slice(struct queries *q, uint64_t length_ns)
 {
     struct env *env = q->scripts->env;
@@ -60,14 +62,17 @@ static bool is_burst(struct queries *q, const struct store *store)
 {
     struct env *env = q->scripts->env;
     uint64_t now_ms = env->ops->mono_ms(env), elapsed_ms = now_ms - q->checked_ms;
+    /* The elapsed time is rounded up, so that some growth is allowed even within one
+     * millisecond. */
     uint64_t limit = q->entries + BURST_ENTRIES_PER_MS * (elapsed_ms + 1);
     q->checked_ms = now_ms;
     q->entries = ledger_count(store);
     return q->entries > limit;
 }
 
-/* Updates the ledger's summaries and then the search index, and schedules the next slice if work
- * is left. */
+/* Updates the ledger's summaries and then the search index for one time slice. Schedules the next
+ * slice if work is left. While the ledger grows very fast, it does no work and only schedules
+ * another attempt. */
 static void update_one_slice(void *arg)
 {
     struct queries *q = arg;
@@ -87,7 +92,9 @@ static void update_one_slice(void *arg)
     struct work_slice slice = begin_slice(q, busy ? BUSY_SLICE_NS : SLICE_NS);
     struct error e;
     q->log_index = store_index(store);
-    /* If memory runs out, the next tick tries again, and a search reports the error. */
+    /* The summaries come first; their update returns true if it has work left. If the index update
+     * runs out of memory, the error is ignored here and the next queries_tick() tries again. A
+     * search reports such an error itself. */
     q->catching_up = ledger_summaries_update(&q->summaries, store, slice) ||
                      (search_index_update(&q->index, store, slice, &done, &e) == 0 && !done);
     if (q->catching_up) {
@@ -161,9 +168,10 @@ static void *push_owned(lua_State *L, size_t bytes, lua_CFunction close)
 static int push_hits(lua_State *L, const struct store *store, const struct search_run *run)
 {
     bool more = run->hits_count == run->limit;
+    uint32_t hits_to_return = run->hits_count - (more ? 1 : 0);
     lua_Integer count = 0;
     lua_newtable(L);
-    for (uint32_t i = 0; i < run->hits_count - more; i++) {
+    for (uint32_t i = 0; i < hits_to_return; i++) {
         uint64_t serial;
         const struct order *o = store_slot_order(store, run->hits[i].slot, &serial);
         /* A different serial number means that the order has been removed since it was found. */
@@ -213,8 +221,8 @@ int node_search(lua_State *L)
     struct search_run *run = push_owned(L, sizeof *run, free_search);
     struct error e;
     run->limit = (uint32_t)limit + 1; /* One extra result shows whether there are more. */
-    /* Only orders older than the order `after` match. Its serial number is 0 if it does not
-     * exist. */
+    /* If `after` names an order, only older orders match. store_order_serial() returns 0 if there
+     * is no order with that ID. */
     run->before = after.data != NULL ? store_order_serial(store, after) : UINT64_MAX;
     if (event_id.data != NULL && ev == NULL) {
         (void)error_set(&e, ERR_NOTFOUND, "the event '%.*s' does not exist", SPAN_ARG(event_id));
@@ -224,6 +232,7 @@ int node_search(lua_State *L)
         (void)error_set(&e, ERR_NOTFOUND, "the order given with --after does not exist");
         return push_failure(L, &e);
     }
+    /* The event number 0 searches all events. */
     if (search_query_parse(&run->query, text, ev != NULL ? ev->number : 0, &e) != 0) {
         return push_failure(L, &e);
     }
@@ -246,7 +255,7 @@ static const char *const sum_names[REPORT_SUMS] = { "payments", "received",     
 static void push_report_row(lua_State *L, const struct report_row *row)
 {
     lua_createtable(L, 0, 1 + REPORT_FIELDS + REPORT_SUMS);
-    script_set_integer(L, "interval", row->interval + 1);
+    script_set_integer(L, "interval", row->interval + 1); /* Lua counts from 1. */
     for (int i = 0; i < REPORT_FIELDS; i++) {
         if (row->fields[i].len > 0) {
             lua_pushlstring(L, row->fields[i].data, row->fields[i].len);
@@ -276,7 +285,7 @@ static int convert_one_slice(lua_State *L, int status, lua_KContext converted)
         return await_next_iteration(L, at, convert_one_slice);
     }
     report_close(run);
-    return 1;
+    return 1; /* The result list is at the top of the stack. */
 }
 
 /* Computes a report for one time slice, and yields until the next event loop iteration if it is not
@@ -308,7 +317,9 @@ static int free_report(lua_State *L)
     return 0;
 }
 
-/* Pushes the option `bounds` as a C array that Lua owns, and returns its length. [-0, +1] */
+/* Copies the option `bounds`, the list of times at which a report's intervals start and end, into a
+ * C array. Pushes the array as a userdata and returns its length. Negative times become 0. [-0,
+ * +1] */
 static uint32_t push_bounds(lua_State *L)
 {
     lua_getfield(L, AT_OPTIONS, "bounds");
@@ -317,12 +328,12 @@ static uint32_t push_bounds(lua_State *L)
     luaL_argcheck(L, count >= 2, AT_OPTIONS, "a period needs two bounds");
     uint64_t *bounds = lua_newuserdatauv(L, sizeof *bounds * count, 0);
     for (uint32_t i = 0; i < count; i++) {
-        lua_rawgeti(L, -2, i + 1);
+        lua_rawgeti(L, -2, i + 1); /* The Lua list is just below the new userdata. */
         lua_Integer time_ms = luaL_checkinteger(L, -1);
         bounds[i] = time_ms > 0 ? (uint64_t)time_ms : 0;
         lua_pop(L, 1);
     }
-    lua_remove(L, -2);
+    lua_remove(L, -2); /* Remove the Lua list and keep the userdata. */
     return count;
 }
 
@@ -339,10 +350,12 @@ int node_totals(lua_State *L)
     run->sales = lua_toboolean(L, -1);
     lua_getfield(L, AT_OPTIONS, "by");
     lua_getfield(L, AT_OPTIONS, "only");
-    /* Index -2 is first the table `by`. After that table's field is pushed, it is `only`. */
+    /* The option `by` selects the fields to group by, and the option `only` gives the values that
+     * fields must have. Both tables are now on the stack, with `only` on top. */
     for (int i = 0; i < REPORT_FIELDS; i++) {
-        lua_getfield(L, -2, field_names[i]);
+        lua_getfield(L, -2, field_names[i]); /* Pushes by[name]. */
         run->group_by[i] = lua_toboolean(L, -1);
+        /* That push has moved the table `only` to index -2, so this pushes only[name]. */
         if (lua_getfield(L, -2, field_names[i]) == LUA_TSTRING) {
             run->only[i].data = lua_tolstring(L, -1, &run->only[i].len);
         }

@@ -47,11 +47,11 @@ static int fail_no_memory(struct error *e)
 
 /* ---- Indexing ---- */
 
-/* Discards the index if it was built from another store, for example before a snapshot replaced the
- * store. */
+/* Discards the search index if `s` is not the store from which it was built. That happens when a
+ * snapshot replaces the store. */
 static void follow_store(struct search_index *index, struct store *s)
 {
-    /* This returns true only the first time that it is called for a store. */
+    /* store_claim_changes() returns true only on its first call for each store. */
     if (store_claim_changes(s)) {
         free_pages(index);
         index->generation++;
@@ -64,7 +64,7 @@ static struct signature_page *page_for(struct search_index *index, uint32_t slot
 {
     uint32_t number = slot / PAGE_SLOTS;
     if (number >= index->pages_count) {
-        uint32_t count = 2 * number + 1;
+        uint32_t count = 2 * number + 1; /* Grow to about twice the size that is needed. */
         struct signature_page **pages = mem_realloc(index->pages, sizeof *pages * count);
         if (pages == NULL) {
             return NULL;
@@ -83,7 +83,9 @@ static struct signature_page *page_for(struct search_index *index, uint32_t slot
  * clears the old signature. Returns false if memory runs out. */
 static bool index_slot(struct search_index *index, const struct store *s, uint32_t slot)
 {
-    uint64_t serial, bit = (uint64_t)1 << (slot % 64);
+    uint64_t serial;
+    /* `word` and `bit` locate this slot in each bitmap of its index page. */
+    uint64_t bit = (uint64_t)1 << (slot % 64);
     uint32_t word = slot % PAGE_SLOTS / 64;
     const struct order *o = store_slot_order(s, slot, &serial);
     struct signature_page *page = page_for(index, slot);
@@ -200,7 +202,9 @@ static uint64_t serial_to_beat(const struct search_run *run)
  * result is full, the oldest order is dropped. */
 static void add_hit(struct search_run *run, struct search_hit hit)
 {
-    run->hits_count += run->hits_count < run->limit; /* Add a slot unless the result is full. */
+    if (run->hits_count < run->limit) {
+        run->hits_count++;
+    }
     uint32_t at = run->hits_count - 1;
     for (; at > 0 && run->hits[at - 1].serial < hit.serial; at--) {
         run->hits[at] = run->hits[at - 1];
@@ -215,7 +219,8 @@ static bool check_candidate(struct search_index *index, const struct store *s,
 {
     uint64_t serial;
     const struct order *o = store_slot_order(s, slot, &serial);
-    /* Skip an order that is too old for a full result, or too new for the requested page. */
+    /* Skip the order if the result is already full of newer orders. Also skip it unless it is older
+     * than `before`, the position at which the previous list of results ended. */
     if (serial <= serial_to_beat(run) || serial >= run->before) {
         return true;
     }
@@ -234,12 +239,14 @@ static bool check_candidate(struct search_index *index, const struct store *s,
 static bool scan_page(struct search_index *index, const struct store *s, struct search_run *run,
                       struct work_slice slice)
 {
-    uint32_t end = run->scan_end, page_number = (end - 1) / PAGE_SLOTS,
-             first_slot = page_number * PAGE_SLOTS;
+    uint32_t end = run->scan_end;
+    uint32_t page_number = (end - 1) / PAGE_SLOTS;
+    uint32_t first_slot = page_number * PAGE_SLOTS;
     const struct signature_page *page =
         page_number < index->pages_count ? index->pages[page_number] : NULL;
     run->scan_end = first_slot;
-    /* Skip a page without orders, or one whose orders are all too old for a full result. */
+    /* Skip this index page if it has no orders, or if the result is already full of orders that are
+     * newer than all of the page's orders. */
     if (page == NULL || page->newest_serial <= serial_to_beat(run)) {
         return true;
     }
@@ -251,8 +258,10 @@ static bool scan_page(struct search_index *index, const struct store *s, struct 
     /* Check the actual text of each remaining candidate, from the highest set bit down. */
     for (uint32_t w = PAGE_SLOTS / 64; has_candidates && w-- > 0;) {
         for (uint64_t left = candidates.words[w]; left != 0;) {
-            uint32_t bit = 63 - (uint32_t)__builtin_clzll(left), slot = first_slot + w * 64 + bit;
+            uint32_t bit = 63 - (uint32_t)__builtin_clzll(left);
+            uint32_t slot = first_slot + w * 64 + bit;
             left &= ~((uint64_t)1 << bit);
+            /* A slot at or above `end` has been checked already, or is newer than the search. */
             if (slot < end && !check_candidate(index, s, run, slot)) {
                 return false;
             }
@@ -273,10 +282,12 @@ int search_continue(struct search_index *index, struct store *s, struct search_r
     /* Start over on the first call, or if the index was discarded in the meantime. */
     if (run->generation != index->generation) {
         run->generation = index->generation;
-        run->hits_count = run->update_next = 0;
+        run->hits_count = 0;
+        run->update_next = 0;
         run->scan_end = run->update_end = store_slot_end(s);
     }
-    /* First bring the index up to date. Then scan its pages backwards, until scan_end is 0. */
+    /* First index the changed orders, until update_next reaches update_end. Then scan the index
+     * from the last slot to the first. scan_end is the number of slots left to scan. */
     bool ok = index_changes(index, s, &run->update_next, run->update_end, slice);
     while (ok && run->update_next == run->update_end && run->scan_end > 0) {
         ok = scan_page(index, s, run, slice);
