@@ -10,13 +10,14 @@ struct listeners {
     unsigned count;
 };
 
-/* Calls one callback on every listener that has it. `event` is the name of the callback. */
-#define NOTIFY(s, event, ...)                                                                      \
+/* Calls the member of struct service_events that is named by `callback`, for every listener that
+ * has set that member. The remaining arguments are passed to the callback. */
+#define NOTIFY(s, callback, ...)                                                                   \
     do {                                                                                           \
         const struct listeners *all_ = (s)->listeners;                                             \
         for (unsigned i_ = 0; i_ < all_->count; i_++) {                                            \
-            if (all_->on[i_]->event != NULL) {                                                     \
-                all_->on[i_]->event(all_->arg[i_], __VA_ARGS__);                                   \
+            if (all_->on[i_]->callback != NULL) {                                                  \
+                all_->on[i_]->callback(all_->arg[i_], __VA_ARGS__);                                \
             }                                                                                      \
         }                                                                                          \
     } while (0)
@@ -32,8 +33,10 @@ void service_listen(struct service *s, const struct service_events *on, void *ar
     all->count++;
 }
 
+/* Notifies the service's listeners of this node's role, the leader and the term. */
 void notify_role(struct service *s, int role, const char *leader, uint64_t term)
 {
+    /* The first `role` names the callback, and the second is its argument. */
     NOTIFY(s, role, role, leader, term);
 }
 

@@ -1,7 +1,7 @@
 /* The service processes the requests of every client interface (RESP, HTTP, scripts and the C API).
  *
  * It parses each request and either runs it here or forwards it to the leader. It batches many
- * transactions into one log entry, holds responses until their entry commits, stores results for
+ * writes into one log entry, holds responses until their entry commits, stores results for
  * retries, serves reads, and notifies watchers of committed changes. It uses no sockets, so it also
  * runs in the simulator.
  *
@@ -28,11 +28,12 @@ struct service_options {
     struct cluster *cluster; /* May be NULL, in which case service_attach() sets it later. */
     struct policy *policy;
     struct registry *registry;
-    /* Runs a command as a script on this node. If it is NULL, such commands are rejected. */
+    /* The callback for commands that a Lua script executes on this node. If the callback is NULL,
+     * such commands are rejected. */
     service_node_cb node_command;
-    /* Asks a node command to stop because its client has disconnected. This callback may be NULL.
-     * The command must still call service_answer(), and its `request` and `call` stay valid until
-     * then. */
+    /* Asks a command that runs as a script on this node to stop, because its client has
+     * disconnected. This callback may be NULL. The command must still call service_answer(), and
+     * its `request` and `call` stay valid until then. */
     void (*node_cancel)(void *arg, struct request *r);
     void *arg;
     /* The policy bundle for a new cluster. It may be empty. The service makes a copy. */
@@ -41,12 +42,13 @@ struct service_options {
     const char *first_policy_path;
     /* Directory in which rejected requests are recorded, or NULL to record none. */
     const char *dir;
-    uint64_t keep_ended_ms; /* How long ended orders are kept, or 0 for ENDED_KEEP_MS. */
+    /* How long an order is kept once it is no longer held or booked, or 0 for ENDED_KEEP_MS. */
+    uint64_t keep_ended_ms;
 };
 
-/* Creates the service. Create the service before the cluster, because it receives the cluster's
- * events. Free the service after the listener, the cluster and the scripts, so that no cluster
- * callback or node command is outstanding. */
+/* Creates the service. Call this before creating the cluster, because the cluster sends its events
+ * to the service. Free the service only after the network listener, the cluster and the scripts, so
+ * that none of them can still call it. */
 int service_new(const struct service_options *o, struct service **out, struct error *e);
 /* Stops the service's timers after the cluster has closed. Background jobs may still complete. */
 void service_detach(struct service *s);
@@ -83,7 +85,7 @@ struct service_events {
 /* Registers a listener. There can be at most SERVICE_LISTENERS_MAX. `on` must outlive the
  * service. */
 void service_listen(struct service *s, const struct service_events *on, void *arg);
-/* Fills in the interface through which scripts use the service. */
+/* Fills `out` with the callbacks through which scripts submit requests and subscribe to changes. */
 void service_sink(struct service *s, struct request_sink *out);
 
 void service_submit(struct service *s, struct request *r);
@@ -94,7 +96,8 @@ void service_submit_transaction(struct service *s, struct request *r);
 /* Cancels a request, so that its callback is never called. A write that is already in the log still
  * takes effect. */
 void service_cancel(struct service *s, struct request *r);
-/* Sends a script's result to the client that requested the node command. */
+/* Completes the request `r` for a command that ran as a script on this node (see service_node_cb),
+ * and sends the script's result to the client. */
 void service_answer(struct service *s, struct request *r, int code, const struct error *e,
                     struct span json);
 
@@ -109,9 +112,12 @@ void service_unwatch(struct watch *w);
 
 struct service_counters {
     uint64_t requests, granted, refused, forwarded, batches, batched_requests, reads_local,
-        reads_linearizable, queue /* currently pending */, duplicates, expired, unknown;
+        reads_linearizable;
+    uint64_t queue; /* The number of requests that are pending now. */
+    uint64_t duplicates, expired, unknown;
 };
-/* Fills in v->policy_state and v->policy_place, which report the policy's health to other nodes. */
+/* Fills in the policy's health, which is reported to other nodes. v->policy_state gets the POLICY_*
+ * flags, and v->policy_place gets the location of an error, if there is one. */
 void service_vitals(const struct service *s, struct cluster_vitals *v);
 void service_counters(const struct service *s, struct service_counters *out);
 /* Returns 0 if this node's state can be considered up to date, and otherwise the error of
@@ -121,8 +127,8 @@ int service_check_current(struct service *s, struct error *e);
  * follower may not have applied that index yet, because it relays the leader's response first. */
 uint64_t service_admin_index(const struct service *s);
 /* Deletes this node's files of rejected requests, as part of the `purge` command at log index
- * `index`. Call it repeatedly until it returns true. The caller must then sync the data
- * directory. */
+ * `index`. The deletion runs in the background, so call this function again until it returns true.
+ * The caller must then sync the data directory. */
 bool service_purge(struct service *s, uint64_t index);
 struct cluster *service_cluster(struct service *s);
 struct registry *service_registry(struct service *s);

@@ -37,7 +37,8 @@ static void fail_at_deadline(struct pending *p)
 }
 
 /* Fails a forwarded request during a one-way partition: this node receives the leader's messages,
- * but the leader does not receive this node's messages, so waiting would not help. */
+ * but the leader does not receive this node's messages, so waiting would not help. A write that may
+ * have reached a leader gets UNKNOWN. Any other request gets NOQUORUM. */
 static void fail_unheard_by_leader(struct pending *p)
 {
     struct service *s = p->service;
@@ -60,7 +61,7 @@ static void reject_without_leader(struct pending *p)
 {
     struct error e;
     error_clear(&e);
-    /* A transaction is not an ordinary command, so it cannot be parsed here. */
+    /* An encoded transaction (WATCH or EXEC) is not a command, so pending_parse() is skipped. */
     if (pending_is_transaction(p) || pending_parse(p, &e) == 0) {
         error_no_leader(p->service, &e);
     }
@@ -77,7 +78,8 @@ struct sweep {
  * responds. */
 static bool is_overdue(const struct sweep *w, const struct pending *p)
 {
-    if (p->responded || p->state == PENDING_NODE) { /* A node command is never overdue. */
+    /* A command that runs as a script on this node (PENDING_NODE) is never overdue. */
+    if (p->responded || p->state == PENDING_NODE) {
         return false;
     }
     bool certainly_not_in_log =
@@ -90,7 +92,7 @@ static bool is_overdue(const struct sweep *w, const struct pending *p)
 static void fail_overdue(const struct sweep *w, struct pending *p)
 {
     if (p->responded) {
-        return; /* Another request's callback has already caused a response to this request. */
+        return; /* The request got a response while an earlier overdue request was being failed. */
     }
     if (w->now >= p->deadline_ms) {
         fail_at_deadline(p);
@@ -101,10 +103,10 @@ static void fail_overdue(const struct sweep *w, struct pending *p)
     }
 }
 
-/* Sends an error to every overdue request. The overdue requests are collected first, because a
- * response callback may free another request and so change the list. Only the request of a node
- * command (a script on this node) can be freed that way. Those are never overdue, so the collected
- * pointers stay valid. */
+/* Sends an error to every overdue request. It collects the overdue requests first, because a
+ * response callback may free another request and so change the list of all requests. The collected
+ * pointers stay valid: a callback can free only a request that runs as a script on this node, and
+ * such a request is never overdue. */
 void deadlines_check(struct service *s)
 {
     struct sweep w = { .now = service_now(s) };
@@ -126,6 +128,8 @@ void deadlines_check(struct service *s)
 
 /* ---- Explaining why there is no leader ------------------------------------------------------- */
 
+/* Returns whether this node is not a working member of a cluster, so that waiting for a leader
+ * cannot help. */
 bool is_outside_cluster(const struct service *s)
 {
     return s->cluster == NULL || s->role == ROLE_FOUNDING || s->role == ROLE_QUARANTINED ||
@@ -137,8 +141,9 @@ bool is_outside_cluster(const struct service *s)
 static void error_bootstrapping(const struct cluster_status *st, struct error *e)
 {
     const char *waiting = st->waiting;
-    /* The text `waiting` says what this node is waiting for. It may end with advice, which is also
-     * in `waiting_hint`. The advice then becomes the error's hint, and the rest its message. */
+    /* The text `waiting` has the form "CAUSE" or "CAUSE; ADVICE". If there is advice,
+     * `waiting_hint` points to it. The cause goes into the error's message, and the advice becomes
+     * the error's hint. */
     if (st->waiting_hint[0] != 0) {
         (void)error_set(e, ERR_NOTREADY, "this node has not joined a cluster yet: %.*s",
                         (int)st->waiting_cause_len, waiting);
@@ -150,7 +155,8 @@ static void error_bootstrapping(const struct cluster_status *st, struct error *e
     }
 }
 
-/* Sets a hint that lists the unreachable voters. */
+/* Sets a hint that lists the unreachable voters. If all voters are reachable, the hint says that an
+ * election may be in progress. */
 static void hint_unreachable(const struct cluster_status *st, struct error *e)
 {
     char names[ERROR_HINT_BYTES / 2];

@@ -64,7 +64,9 @@ void forwarded_free(struct service *s)
  * frame. */
 #define RESPONSE_BYTES_MAX (FRAME_BYTES_MAX - 2 * FORWARD_BYTES_SOFT)
 
-/* Starts a response record in the frame for the node that forwarded `p`, and returns that frame. */
+/* Starts a record with the request number `number` in the frame of responses for the node that
+ * forwarded `p`, and returns that frame. If the frame is already large, it is sent first and a new
+ * frame is started. */
 static struct buf *begin_response(struct pending *p, uint64_t number)
 {
     struct forwarding_peer *to = p->peer;
@@ -78,9 +80,10 @@ static struct buf *begin_response(struct pending *p, uint64_t number)
     return &to->responses;
 }
 
-/* Appends a record with the response's metadata (command/answer_facts.h) to the frame for the
- * forwarding node, and then starts the record of the response itself. Returns the frame, to which
- * the caller appends the outcome. */
+/* Starts the response to a forwarded request, which consists of two records. The first record has
+ * the reserved request number FACTS_NUMBER and holds the response's metadata
+ * (command/answer_facts.h). Of the second record, only the request's number is written here.
+ * Returns the frame, to which the caller appends the result or the error. */
 static struct buf *begin_with_facts(struct pending *p, const struct answer *a)
 {
     struct buf *b = begin_response(p, FACTS_NUMBER), *facts = &p->peer->facts;
@@ -95,7 +98,7 @@ static struct buf *begin_with_facts(struct pending *p, const struct answer *a)
         facts_put_text(facts, FACT_FIELDS, a->fields);
     }
     b->failed = b->failed || facts->failed;
-    /* The metadata record always has the outcome OK, even if the request failed. */
+    /* The metadata is encoded like a successful response, even if the request failed. */
     buf_put_u8(b, OUTCOME_OK);
     buf_put_span(b, buf_span(facts));
     buf_put_varint(b, p->number); /* The response's own record starts here. */
@@ -107,16 +110,18 @@ static struct buf *begin_with_facts(struct pending *p, const struct answer *a)
  * them twice. */
 static struct span fields_without_offers(const struct answer *a)
 {
+    /* The suggestions come first in the fields, and take `offer_bytes` bytes. */
     uint64_t skipped = facts_read(a->facts).offer_bytes;
     if (skipped == 0) {
         return a->fields;
     }
-    skipped++; /* Also skip the comma after the suggestions. */
+    skipped++; /* Also skip the comma that separates the suggested seats from the next field. */
     return skipped < a->fields.len ? span_make(a->fields.data + skipped, a->fields.len - skipped)
                                    : SPAN_EMPTY;
 }
 
-/* Encodes the result of a forwarded request for the node that sent it. */
+/* Encodes the result of a forwarded request for the node that sent it. A result that is too large
+ * to forward is replaced by a TOOBIG error. */
 static void put_response(struct pending *p, const struct answer *a)
 {
     struct error e;
@@ -133,7 +138,8 @@ static void put_response(struct pending *p, const struct answer *a)
         buf_put_u8(b, OUTCOME_OK);
         buf_put_span(b, a->json);
     } else {
-        /* Older followers recognize a reused request ID only by the text of this message. */
+        /* An older follower recognizes the error for a reused request ID only by its message. That
+         * error is therefore sent with the old wording, RELEASED_ID_REUSED. */
         bool reused = a->error->reason == REASON_REQUEST_ID_REUSED;
         buf_put_u8(b, OUTCOME_ERROR);
         buf_put_span(b, span_of(error_wire(a->code)));
@@ -184,9 +190,10 @@ struct forwarded_request {
 };
 
 /* Reads one request record. Stores its arguments in `argv` and its roles in `roles`, unless those
- * pointers are NULL. Returns false if the record is malformed. */
+ * pointers are NULL. Always stores the number of roles in *role_count_out. Returns false if the
+ * record is malformed. */
 static bool read_request(struct reader *r, struct forwarded_request *in, struct span *argv,
-                         const char **roles, size_t *roles_count)
+                         const char **roles, size_t *role_count_out)
 {
     in->number = reader_varint(r);
     in->user.name = reader_bytes(r);
@@ -205,7 +212,7 @@ static bool read_request(struct reader *r, struct forwarded_request *in, struct 
             roles[i] = role.data;
         }
     }
-    *roles_count = (size_t)role_count;
+    *role_count_out = (size_t)role_count;
     in->left_ms = reader_varint(r);
     in->id = reader_bytes(r);
     uint64_t argc = reader_varint(r);
@@ -222,19 +229,23 @@ static bool read_request(struct reader *r, struct forwarded_request *in, struct 
     return !r->failed;
 }
 
-/* Sets a user's roles from the NULL-terminated role list of a forwarded request. The list may start
- * with entries that are not roles, each identified by a marker byte: a staff role, or a guest ID
- * and optionally the guest's `guest_share`. An unknown staff role grants nothing. */
+/* Sets a user's roles from the NULL-terminated role list of a forwarded request. The ordinary roles
+ * may be preceded by special entries, each of which starts with a marker byte. The special entries
+ * are one of the following:
+ *
+ * - The name of a staff role. An unknown staff role grants nothing.
+ * - A guest's customer ID, optionally followed by an entry with the guest's `guest_share`. */
 static void set_roles(struct policy_user *user, const char *const *roles)
 {
     bool guest = roles[0] != NULL && roles[0][0] == FORWARD_GUEST_MARK;
     bool staff = roles[0] != NULL && roles[0][0] == FORWARD_STAFF_MARK;
     bool share = guest && roles[1] != NULL && roles[1][0] == FORWARD_SHARE_MARK;
     int role = staff ? staff_role_parse(span_of(roles[0] + 1)) : -1;
-    user->guest = guest ? roles[0] + 1 : NULL;
+    user->guest = guest ? roles[0] + 1 : NULL; /* Adding 1 skips the marker byte. */
     user->guest_share = share ? roles[1] + 1 : NULL;
     user->staff_role = role >= 0 && role != STAFF_NONE ? role : STAFF_UNSET;
-    user->roles = roles + (guest || staff) + share; /* Skip the marked entries. */
+    size_t special_entries = (size_t)(guest || staff) + (size_t)share;
+    user->roles = roles + special_entries;
 }
 
 /* Queues a request that another node has forwarded. The request is dropped if the queue is full. */
@@ -248,7 +259,8 @@ static void accept_request(struct service *s, struct forwarding_peer *from,
     if (p == NULL) {
         return; /* The follower retries later with the same ID. */
     }
-    /* Use the time that the sender has left, but at most four times the default deadline. */
+    /* The request's deadline is the time that the forwarding node has left for it, but at most four
+     * times the default deadline. */
     uint64_t left = in->left_ms < REQUEST_DEADLINE_MS * 4 ? in->left_ms : REQUEST_DEADLINE_MS * 4;
     p->peer = from;
     p->args = args;
@@ -271,32 +283,33 @@ bool forwarded_receive(struct service *s, const char *address, const uint8_t *da
 {
     struct reader r;
     struct forwarded_request request;
-    size_t spans = 0, roles = 0, role_count, records = 0;
+    size_t total_args = 0, total_roles = 0, role_count, records = 0;
     reader_init(&r, data, len);
     while (reader_left(&r) > 0) {
         if (!read_request(&r, &request, NULL, NULL, &role_count)) {
             return false;
         }
-        spans += request.argc;
-        roles += role_count + 1; /* Each request's list of roles ends with NULL. */
+        total_args += request.argc;
+        total_roles += role_count + 1; /* Each request's list of roles ends with NULL. */
         records++;
     }
     struct forwarding_peer *from = find_forwarding_peer(s, address);
-    struct shared_args *args = from != NULL ? shared_args_new(data, len, spans, roles) : NULL;
+    struct shared_args *args =
+        from != NULL ? shared_args_new(data, len, total_args, total_roles) : NULL;
     if (args == NULL) {
         return true; /* Out of memory; the follower retries. */
     }
     struct span *argv = args->spans;
-    const char **role = args->roles;
+    const char **request_roles = args->roles;
     reader_init(&r, args->bytes.data, args->bytes.len);
     for (; records > 0; records--) {
-        bool ok = read_request(&r, &request, argv, role, &role_count);
+        bool ok = read_request(&r, &request, argv, request_roles, &role_count);
         ASSERT(ok);
-        role[role_count] = NULL;
-        set_roles(&request.user, role);
+        request_roles[role_count] = NULL;
+        set_roles(&request.user, request_roles);
         accept_request(s, from, args, &request, argv);
         argv += request.argc;
-        role += role_count + 1;
+        request_roles += role_count + 1;
     }
     shared_args_unref(args);
     return true;

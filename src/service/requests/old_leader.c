@@ -58,6 +58,7 @@ static void put_order(struct buf *facts, struct span json)
 static void put_index(struct buf *facts, struct span json)
 {
     struct span raw;
+    /* The value is last if only one byte, the closing brace, follows it. */
     if (json_find(json, "index", &raw) && raw.data + raw.len + 1 == json.data + json.len) {
         int64_t index = json_find_int(json, "index", 0);
         if (index > 0) {
@@ -89,13 +90,16 @@ void old_leader_error(struct buf *facts, int code, struct span message, struct s
 {
     struct span reused = span_of(RELEASED_ID_REUSED);
     struct buf all_fields = BUF_INIT;
+    /* Two error reasons are recognized by their messages: a reused request ID and lack of
+     * memory. */
     if (code == ERR_CONFLICT && message.len >= reused.len &&
         span_eq(span_make(message.data, reused.len), reused)) {
         facts_put_number(facts, FACT_REASON, REASON_REQUEST_ID_REUSED);
     } else if (code == ERR_INTERNAL && span_is(message, "out of memory; nothing was done")) {
         facts_put_number(facts, FACT_REASON, REASON_OUT_OF_MEMORY);
     }
-    /* Convert the seats that the hint suggests to JSON fields, and add the leader's own fields. */
+    /* The error's hint may suggest other seats. Convert those suggestions to JSON fields, and then
+     * append the fields that the leader has sent. */
     (void)offer_put_from_hint(&all_fields, OFFER_FREE_NEARBY, hint);
     (void)offer_put_from_hint(&all_fields, OFFER_POSSIBLE, hint);
     if (all_fields.len > 0 && fields.len > 0) {

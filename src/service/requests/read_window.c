@@ -1,8 +1,9 @@
 /* Evaluates reads against the committed state.
  *
- * Rewinding the store to the committed state and replaying it afterwards costs as much as the
- * entries in flight. All waiting reads therefore share one rewind per event loop iteration, called
- * a window. Their responses are sent after the window closes.
+ * To serve a read, the store's uncommitted changes are reverted and later applied again. The cost
+ * grows with the number of uncommitted log entries, so this is done only once for all reads of an
+ * event loop iteration. The time during which the changes are reverted is called a window. The
+ * responses are sent after the window closes.
  *
  * - A local read uses this node's committed state, once cluster_local_ready() allows it. If the
  *   result is NOTFOUND, it is repeated as a linearizable read, unless --local was given.
@@ -22,10 +23,10 @@
 
 /* A pass over the waiting reads ends once their buffered responses exceed this size. */
 #define WINDOW_BYTES_MAX ((size_t)64 * 1024 * 1024)
-/* A client with a connection pool may write on one connection and read on another. A read therefore
- * waits until this node has applied every write for which it has sent a success response to any
- * client, which normally takes a few milliseconds. After this timeout, the read is served
- * anyway. */
+/* The longest time that a read waits for the writes of other connections. A client with a
+ * connection pool may write on one connection and read on another. A read therefore waits until
+ * this node has applied every write that it has acknowledged on any connection. That normally takes
+ * a few milliseconds. After this timeout, the read is served anyway. */
 #define OTHERS_WAIT_MS   1000
 #define AHEAD_HINT                                                                                 \
     "use another node, or read this node's current state with --local and no --min-index"
@@ -68,6 +69,7 @@ static void open_window(struct window *w)
     }
 }
 
+/* Rejects a read because this node did not reach the required log index in time. */
 void reject_index_timeout(struct pending *p)
 {
     struct error e;
@@ -77,9 +79,10 @@ void reject_index_timeout(struct pending *p)
     pending_reject(p, &e);
 }
 
-/* Called when a read has finished waiting for this node to reach a log index. The read is queued
- * again if the index was reached, or if it waited only for other clients' writes. Otherwise the
- * read is rejected. */
+/* Called when a read has finished waiting for this node to reach a log index. `status` is 0 if the
+ * index was reached, and the read is then queued again. If the wait failed, the read is rejected.
+ * The exception is a wait for other clients' writes, which is optional: that read is queued again
+ * even after a failure. */
 static void on_index_reached(void *arg, int status)
 {
     struct pending *p = arg;
@@ -87,7 +90,7 @@ static void on_index_reached(void *arg, int status)
     struct error e;
     if ((status == 0 || p->waits_for_others) && !p->responded) {
         p->reached = status == 0;
-        p->waited_for_others = true;
+        p->waited_for_others = true; /* Do not wait for other clients' writes a second time. */
         pending_set_state(p, PENDING_READ);
         pending_push(&s->reads, p);
         service_wake(s);
@@ -106,13 +109,16 @@ static void on_index_reached(void *arg, int status)
 /* Adds an error response for a read to the responses that are sent after this pass. */
 static void reject_read(struct window *w, struct pending *p, const struct error *e)
 {
-    pending_set_state(p, PENDING_FLIGHT);
+    pending_set_state(p, PENDING_FLIGHT); /* The response exists but is not sent yet. */
     response_group_reject(w->responses, p, e);
 }
 
-/* Routes a linearizable read. The leader adds it to the group that waits for a leadership check. A
- * follower forwards the read to the leader. If the read came from another node, the follower tells
- * that node to retry instead. Without a usable leader, the read is queued. */
+/* Routes a linearizable read. The first case that applies is used:
+ *
+ * - On the leader, the read waits for a leadership check, unless such a check has just failed.
+ * - If another node has forwarded the read, that node is told to retry.
+ * - If another node is the leader, the read is forwarded to it.
+ * - Otherwise the read is queued until there is a usable leader. */
 static void read_linearizable(struct service *s, struct window *w, struct pending *p)
 {
     if (service_leads(s) && !s->leadership_check_failed) {
@@ -122,7 +128,7 @@ static void read_linearizable(struct service *s, struct window *w, struct pendin
         pending_set_state(p, PENDING_CONFIRMING);
         pending_push(&w->confirming->requests, p);
     } else if (pending_reject_if_forwarded(p)) {
-        return;
+        return; /* The read has been rejected and freed. */
     } else if (s->leader[0] != 0 && !service_leads(s)) {
         forward_send(p);
     } else {
@@ -154,14 +160,15 @@ static uint64_t read_time_ms(const struct service *s, const struct store *store)
     return wall > newest ? wall : newest;
 }
 
-/* Runs a read against the committed state. If the read finds nothing, this node may be behind, so
- * confirm_missing() repeats the read on the leader's state. That is skipped for a read that is
- * already linearizable (`confirmed`) or has the option --local (`any_age`). */
+/* Runs a read against the committed state. If the result is NOTFOUND, this node may be behind the
+ * leader, so confirm_missing() repeats the read as a linearizable read. */
 static void evaluate_read(struct service *s, struct window *w, struct pending *p)
 {
     open_window(w);
     policy_evaluate(s->policy, w->store, &p->call, &p->user, read_time_ms(s, w->store),
                     store_index(w->store), &s->windows->response);
+    /* Do not repeat a read that is already linearizable (p->confirmed), or one whose client has
+     * accepted stale data with --local (p->call.any_age). */
     if (s->windows->response.code == ERR_NOTFOUND && !p->confirmed && !p->call.any_age) {
         confirm_missing(s, w, p);
         return;
@@ -170,21 +177,22 @@ static void evaluate_read(struct service *s, struct window *w, struct pending *p
     response_group_add(w->responses, p, &s->windows->response);
 }
 
-/* Returns the lowest log index that the read may be served from: the greater of --min-index and the
- * newest index that the client's session has seen. The session's index is ignored with --local
- * (`any_age`), and for a linearizable read (`confirmed`), which is always new enough. */
+/* Returns the lowest log index that the read may be served from. That is the greater of --min-index
+ * and the newest index that the client's session has seen. */
 static uint64_t required_index(const struct pending *p)
 {
     const uint64_t *seen = p->r != NULL ? p->r->seen_index : NULL;
+    /* The session's index is ignored in two cases. A linearizable read (p->confirmed) is always new
+     * enough, and a read with --local (p->call.any_age) accepts stale data. */
     if (p->confirmed || p->call.any_age || seen == NULL || p->call.min_index > *seen) {
         return p->call.min_index;
     }
     return *seen;
 }
 
-/* Returns the log index that a read must wait for in order to see other clients' writes. That is
- * the newest index that this node has sent to any client. Returns 0 if the read does not have to
- * wait for those writes. */
+/* Returns the log index that a read must wait for in order to see the writes of other sessions.
+ * That is the newest index that this node has sent in a response to any client. Returns 0 if the
+ * read does not have to wait for those writes. */
 static uint64_t other_sessions_index(const struct service *s, const struct pending *p)
 {
     bool has_session = p->r != NULL && p->r->seen_index != NULL;
@@ -197,9 +205,10 @@ static uint64_t other_sessions_index(const struct service *s, const struct pendi
  * returns true. */
 static bool waits_for_index(struct service *s, struct window *w, struct pending *p)
 {
-    uint64_t wanted = required_index(p), other_clients_index = other_sessions_index(s, p);
-    p->waits_for_others = other_clients_index > wanted;
-    wanted = other_clients_index > wanted ? other_clients_index : wanted;
+    uint64_t wanted = required_index(p);
+    uint64_t others_index = other_sessions_index(s, p);
+    p->waits_for_others = others_index > wanted;
+    wanted = others_index > wanted ? others_index : wanted;
     /* There is no index to wait for, or the read has already finished waiting. */
     if (wanted == 0 || p->reached) {
         return false;
@@ -269,8 +278,8 @@ static void on_reads_confirmed(void *group, int status)
             pending_reject(p, &e);
             pending_free(p);
         } else {
-            /* Leadership is lost but the role event has not arrived yet, or the cluster is shutting
-             * down. */
+            /* Either the cluster is shutting down, or this node has lost leadership and the service
+             * has not been notified yet. Queue the read, so that it is routed again. */
             s->leadership_check_failed = true;
             pending_set_state(p, PENDING_QUEUED);
             pending_push(&s->queue, p);
@@ -280,9 +289,9 @@ static void on_reads_confirmed(void *group, int status)
     service_wake(s);
 }
 
-/* Finishes serving a group of reads. It reapplies the store's uncommitted changes and queues the
- * responses. Each read that was not evaluated then waits for its log index or for a leadership
- * check. */
+/* Finishes a pass over the queued reads. It applies the store's uncommitted changes again and
+ * queues the responses. For the reads that could not be evaluated yet, it starts the wait for a log
+ * index or the leadership check. */
 static void close_window(struct service *s, struct window *w)
 {
     struct pending *p;
@@ -292,7 +301,8 @@ static void close_window(struct service *s, struct window *w)
     response_groups_push(&s->ready, w->responses);
     while ((p = pending_pop(&w->waiting)) != NULL) {
         uint64_t now = service_now(s);
-        /* Wait until the read's deadline, but at most OTHERS_WAIT_MS for other clients' writes. */
+        /* Wait until the read's deadline, or for 1 ms if the deadline has passed. A wait for other
+         * clients' writes lasts at most OTHERS_WAIT_MS. */
         uint64_t left = p->deadline_ms > now ? p->deadline_ms - now : 1;
         left = p->waits_for_others && left > OTHERS_WAIT_MS ? OTHERS_WAIT_MS : left;
         cluster_wait_index(s->cluster, p->min_index, left, on_index_reached, p);
@@ -304,8 +314,8 @@ static void close_window(struct service *s, struct window *w)
     }
 }
 
-/* Evaluates the waiting reads in one pass, until none is left or the pass reaches its limit of time
- * or response bytes. */
+/* Evaluates the reads that are queued in s->reads. It stops early once it has used READS_TIME_NS or
+ * the responses exceed WINDOW_BYTES_MAX. */
 void read_window_run(struct service *s)
 {
     if (s->reads.first == NULL) {
@@ -323,7 +333,7 @@ void read_window_run(struct service *s)
         }
         if (w.responses->text.len > WINDOW_BYTES_MAX ||
             (s->reads.first != NULL && s->env->ops->mono_ns(s->env) >= stop_ns)) {
-            service_resume(s);
+            service_resume(s); /* Continue in a later event loop iteration. */
             break;
         }
     }

@@ -1,9 +1,10 @@
 /* Deduplicates writes that a client library retries automatically without a request ID.
  *
- * A user in the profile may have a `resends` window. Within that time, a write that is repeated
- * with identical arguments on a new connection, to any node, counts as the same request. The node
- * that receives such a user's write gives it an ID made by resend_id(). The leader decodes that ID
- * and compares the write with the stored results of identical writes. */
+ * The setting `users.NAME.resends` enables this for a user, and specifies a period of time. Within
+ * that period, a write that is repeated with identical arguments on a new connection, to any node,
+ * counts as the same request. The node that receives such a user's write gives it an ID made by
+ * resend_id(). The leader decodes that ID and compares the write with the stored results of
+ * identical writes. */
 #ifndef USHER_SERVICE_REQUESTS_RESEND_H
 #define USHER_SERVICE_REQUESTS_RESEND_H
 
@@ -26,12 +27,12 @@ void resend_id(const struct resend *r, char out[RESEND_ID_BYTES]);
 bool resend_read(struct span id, struct resend *out);
 
 /* If the write `r` is a retry of an earlier write, returns the ID under which the earlier result is
- * stored. Otherwise returns an empty span. Only the leader calls this function and resend_next().
- * For both, `args_digest` is a hash of the command and its arguments, and the returned ID points
- * into `out`. */
+ * stored. Otherwise returns an empty span. The returned ID points into `out`. `args_digest` is a
+ * hash of the command and its arguments. Call this function only on the leader. */
 struct span resend_of(const struct store *store, struct span user, const struct resend *r,
                       uint64_t args_digest, uint64_t time_ms, char out[RESEND_ID_BYTES]);
-/* Returns the ID under which to store the result of `r`, so that a later retry finds it. */
+/* Returns the ID under which to store the result of the write `r`, so that a later retry finds the
+ * result. The parameters are as for resend_of(). Call this function only on the leader. */
 struct span resend_next(const struct store *store, struct span user, const struct resend *r,
                         uint64_t args_digest, uint64_t time_ms, char out[RESEND_ID_BYTES]);
 

@@ -1,11 +1,13 @@
-/* Runs transactions on the leader. Each command becomes a request of its own (a part) with an ID
- * derived from the transaction's ID. The parts are adjacent in the queue, so only the expiry of
- * holds can come between them, even if they fill more than one entry.
+/* Runs transactions (WATCH and EXEC) on the leader.
  *
- * A guard requires that an event is unchanged since the client's WATCH. If leadership is lost, the
- * whole transaction is sent to the next leader. By then, the transaction's own writes may have
- * changed the watched events. The guards are therefore ignored if its first write already has a
- * stored result. */
+ * Each command becomes a request of its own, called a part. Its ID is derived from the
+ * transaction's ID. The parts are adjacent in the queue, so no other request runs between them,
+ * even if they fill more than one log entry. Seat holds may still expire between two parts.
+ *
+ * A transaction has a guard for each watched event. The guard requires that the event is unchanged
+ * since the client's WATCH. If leadership is lost, the whole transaction is sent to the next
+ * leader. By then, the transaction's own writes may have changed the watched events. The guards are
+ * therefore ignored if the transaction's first write already has a stored result. */
 #include "service/requests/transaction.h"
 
 #include <stdio.h>
@@ -70,7 +72,8 @@ bool pending_is_transaction(const struct pending *p)
 
 /* ---- Collecting the responses ---------------------------------------------------------------- */
 
-/* Combines the results of all commands of a transaction into one response in the group `g`. */
+/* Combines the results of all commands of a transaction into one response in the group `g`. If
+ * leadership was lost or memory ran out, the response is an UNKNOWN error instead. */
 static void respond(struct transaction *t, struct response_group *g)
 {
     struct policy_response a = { .index = t->index };
@@ -87,9 +90,11 @@ static void respond(struct transaction *t, struct response_group *g)
     policy_response_free(&a);
 }
 
-/* Counts one command of a transaction as finished. After the last command, it responds to the
- * transaction, or retries the transaction if leadership was lost. The transaction's request is not
- * freed here but later, with its response group, because callers may be iterating over requests. */
+/* Counts one command of a transaction as finished. After the last command, it queues the
+ * transaction's response, or retries the transaction if leadership was lost, and frees `t`.
+ *
+ * The client's request is not freed here, because callers may be iterating over the requests. It is
+ * freed later, when its response is sent. */
 static void finish_part(struct transaction *t)
 {
     struct pending *p = t->request;
@@ -104,7 +109,8 @@ static void finish_part(struct transaction *t)
         pending_route(p);
     } else {
         struct response_group *g = response_group_new(s, GROUP_ROUND);
-        /* If the outcome is UNKNOWN, the node that forwarded the transaction retries it. */
+        /* If leadership was lost, respond() reports UNKNOWN. A node that has forwarded the
+         * transaction retries it when it receives that error. */
         respond(t, g);
         response_groups_push(&s->ready, g);
         service_wake(s);
@@ -117,6 +123,7 @@ static void finish_part(struct transaction *t)
 static void on_part_response(struct pending *part, const struct answer *a)
 {
     struct transaction *t = part->transaction;
+    /* The extra 64 bytes are for the name of the error code and the separators. */
     char line[ERROR_MESSAGE_BYTES + ERROR_HINT_BYTES + 64];
     struct span text =
         a->code == 0 ? a->json : span_make(line, error_format(a->error, line, sizeof line));
@@ -142,7 +149,7 @@ static const struct pending_origin from_transaction = { on_part_response, on_par
 /* The result of one pass over an encoded transaction. */
 struct transaction_scan {
     bool unchanged;  /* None of the watched events has changed. */
-    uint64_t oldest; /* The lowest log index at which any of the events was watched. */
+    uint64_t oldest; /* The log index at the time of the transaction's earliest WATCH. */
     size_t first_at; /* The offset of the first command. */
     size_t commands, arg_count;
 };
@@ -165,6 +172,7 @@ static bool scan_transaction(struct span encoded, const struct store *store,
             guard.exists = reader_u8(&r) != 0;
             out->unchanged = out->unchanged && event_guard_holds(guard, store, event);
             out->oldest = guard.index < out->oldest ? guard.index : out->oldest;
+            /* If this guard is the last one, the commands start here. */
             out->first_at = encoded.len - reader_left(&r);
             buf_put_u8(exists, store_event(store, event) != NULL);
             continue;
@@ -196,10 +204,11 @@ static bool make_parts(struct transaction *t, const struct transaction_scan *fou
                        struct pending_list *out)
 {
     const struct pending *p = t->request;
-    /* argv[1] is the encoded transaction. Copy only its commands, which follow the guards. */
+    /* argv[1] is the encoded transaction: first the watched events, then the commands. Copy only
+     * the commands. */
     struct shared_args *args =
         shared_args_new((const uint8_t *)p->argv[1].data + found->first_at,
-                        p->argv[1].len - found->first_at, found->arg_count, 1);
+                        p->argv[1].len - found->first_at, found->arg_count, /* roles= */ 1);
     if (args == NULL) {
         return false;
     }
@@ -207,8 +216,11 @@ static bool make_parts(struct transaction *t, const struct transaction_scan *fou
     struct reader r;
     size_t made = 0;
     reader_init(&r, args->bytes.data, args->bytes.len);
-    for (struct pending *part;
-         made < t->count && (part = pending_new(p->service, &from_transaction)) != NULL; made++) {
+    for (; made < t->count; made++) {
+        struct pending *part = pending_new(p->service, &from_transaction);
+        if (part == NULL) {
+            break;
+        }
         (void)reader_u8(&r); /* Skip the record's kind. */
         part->argc = (size_t)reader_varint(&r);
         part->argv = argv;
@@ -230,20 +242,21 @@ static bool make_parts(struct transaction *t, const struct transaction_scan *fou
     return made == t->count;
 }
 
-/* Returns whether an earlier attempt at this transaction has already run its first write, at a log
- * index above `after`. */
+/* Returns whether an earlier attempt at this transaction has already run its first write. `after`
+ * is the log index at the time of the transaction's earliest WATCH. A stored result counts only if
+ * it is newer than that index and belongs to a command with the same arguments. */
 static bool ran_before(const struct pending_list *parts, const struct store *store, uint64_t after)
 {
     for (struct pending *part = parts->first; part != NULL; part = part->next) {
-        struct result known;
+        struct result stored;
         struct error e;
-        /* Find the first command that writes (READ_NONE). If the store has its result, the
-         * transaction ran. */
+        /* Look only at the first command that writes. READ_NONE means that a command is not a read,
+         * and a dry run writes nothing. */
         if (pending_parse(part, &e) == 0 && part->call.def->read == READ_NONE &&
             !part->call.dry_run) {
             struct span id = part->call.request.len > 0 ? part->call.request : part->id;
-            return store_result(store, part->user.name, id, &known) && known.index > after &&
-                   known.args_digest == call_digest(&part->call);
+            return store_result(store, part->user.name, id, &stored) && stored.index > after &&
+                   stored.args_digest == call_digest(&part->call);
         }
     }
     return false;
@@ -265,15 +278,15 @@ static int start_parts(struct service *s, struct pending *p, const struct transa
         t->request = p;
         t->count = t->unfinished = found->commands;
     }
-    bool made = t != NULL && make_parts(t, found, &parts);
-    *started =
-        made && (found->unchanged || ran_before(&parts, cluster_store(s->cluster), found->oldest));
+    bool allocated = t != NULL && make_parts(t, found, &parts);
+    *started = allocated &&
+               (found->unchanged || ran_before(&parts, cluster_store(s->cluster), found->oldest));
     if (!*started) {
         free_parts(&parts);
         mem_free(t);
-        return made ? 0 : error_set(e, ERR_NOMEM, "out of memory; nothing was done");
+        return allocated ? 0 : error_set(e, ERR_NOMEM, "out of memory; nothing was done");
     }
-    p->wrote = true;
+    p->wrote = true; /* From now on, the transaction's commands may reach the log. */
     /* Splice the commands in at the front of the queue. */
     parts.last->next = s->queue.first;
     s->queue.last = s->queue.first != NULL ? s->queue.last : parts.last;
@@ -281,16 +294,20 @@ static int start_parts(struct service *s, struct pending *p, const struct transa
     return 0;
 }
 
-/* Evaluates a WATCH or EXEC on the leader. If the watched events are unchanged, start_parts()
- * queues the transaction's commands. If no command is queued, the response is added to the batch at
- * once. Its first byte is then TRANSACTION_HELD (there are no commands, and the events are
- * unchanged) or TRANSACTION_BROKEN (an event has changed). */
+/* Evaluates a WATCH or EXEC on the leader. If start_parts() queues the transaction's commands, the
+ * response is sent after they have finished. Otherwise the response is added to the batch at once.
+ * Unless it is an error, its first byte is one of the following:
+ *
+ * - TRANSACTION_HELD: the watched events are unchanged, and there are no commands.
+ * - TRANSACTION_BROKEN: a watched event has changed. */
 void transaction_evaluate(struct service *s, struct batch *b, struct pending *p)
 {
     const struct store *store = cluster_store(s->cluster);
-    struct policy_response a = { .index = store_index_shown(store, false) };
+    struct policy_response a = { .index = store_index_shown(store, /* undone= */ false) };
     struct transaction_scan found;
     bool started = false;
+    /* The first byte may be corrected below. scan_transaction() then appends one byte for each
+     * watched event, which says whether the event exists. */
     buf_put_u8(&a.json, TRANSACTION_BROKEN);
     if (!scan_transaction(p->argv[1], store, &found, &a.json)) {
         a.code = error_set(&a.error, ERR_INTERNAL, "the transaction is malformed");

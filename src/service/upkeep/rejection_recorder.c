@@ -56,7 +56,7 @@ struct recorder {
     /* While `busy` is true, the background job owns `bytes`, `status` and `error`. */
     struct env_job job;
     bool busy, reading;
-    uint64_t file_bytes; /* The size at which a file is full. */
+    uint64_t file_bytes; /* A record file is rotated once it exceeds this size. */
     struct buf bytes;
     int status;
     struct error error;
@@ -186,8 +186,8 @@ void recorder_add(struct recorder *r, const struct rejection_record *one)
 
 /* ---- On the background thread ------------------------------------------------------------- */
 
-/* Appends the buffered records to the file at `path`, but first renames that file to PATH.1 if it
- * is full. */
+/* Appends the buffered records to the file at `path`. If the file already exceeds r->file_bytes, it
+ * is first renamed to PATH.1 and a new file is started. Returns 0 or an error code. */
 static int append_records(struct recorder *r, const char *path)
 {
     const struct env_ops *ops = r->env->ops;
@@ -204,7 +204,9 @@ static int append_records(struct recorder *r, const char *path)
         ops->file_close(f);
         size = 0;
         rc = ops->rename(r->env, path, old, &r->error);
-        rc = rc != 0 ? rc : ops->file_open(r->env, path, ENV_WRITE | ENV_CREATE, &f, &r->error);
+        if (rc == 0) {
+            rc = ops->file_open(r->env, path, ENV_WRITE | ENV_CREATE, &f, &r->error);
+        }
         if (rc != 0) {
             return rc;
         }
@@ -238,7 +240,8 @@ static void read_records(struct recorder *r, const char *path)
     ops->file_close(f);
 }
 
-/* Appends to the record file or reads both record files, on a background thread. */
+/* Runs on a background thread. If r->reading is set, it reads the older file `refused.1` and then
+ * the current file `refused` into r->bytes. Otherwise it appends r->bytes to `refused`. */
 static void run_job(struct env_job *job)
 {
     struct recorder *r = job->arg;
@@ -304,8 +307,9 @@ static void end_job(struct env_job *job)
         log_warn("cannot record rejected requests for rehearsals: %s", r->error.message);
     }
     if (r->reading) {
-        for (const struct record_request *w = r->serving; w != NULL; w = w->next) {
-            send_records(r, w);
+        for (const struct record_request *request = r->serving; request != NULL;
+             request = request->next) {
+            send_records(r, request);
         }
         free_record_requests(r->serving);
         r->serving = NULL;
@@ -339,12 +343,12 @@ static void start_job(struct recorder *r)
         r->serving = r->requests;
         r->requests = NULL;
     }
-    /* Make the size limit of the record files proportional to how much of the Raft log is kept for
-     * replaying requests. */
+    /* Limit each record file to one eighth of the amount of Raft log that is kept for replaying
+     * requests. The limit is at least REFUSALS_FILE_BYTES and at most FILE_BYTES_MAX. */
     if (r->service->cluster != NULL) {
-        uint64_t share = cluster_replay_bytes(r->service->cluster) / 8;
-        share = share < FILE_BYTES_MAX ? share : FILE_BYTES_MAX;
-        r->file_bytes = share > REFUSALS_FILE_BYTES ? share : REFUSALS_FILE_BYTES;
+        uint64_t limit = cluster_replay_bytes(r->service->cluster) / 8;
+        limit = limit < FILE_BYTES_MAX ? limit : FILE_BYTES_MAX;
+        r->file_bytes = limit > REFUSALS_FILE_BYTES ? limit : REFUSALS_FILE_BYTES;
     }
     r->busy = true;
     r->job = (struct env_job){ .run = run_job, .done = end_job, .arg = r };
@@ -394,9 +398,9 @@ static void add_record_request(struct recorder *r, const char *address, uint64_t
     }
 }
 
-/* Requests the recorded rejections of every node, and later passes them to `cb`. If recording is
- * off or another collection is running, `cb` is called with no records and with a count of one
- * node that did not respond. */
+/* Requests the recorded rejections of every node. Later it passes them to `cb`, with the number of
+ * nodes that did not respond. If recording is off or another collection is running, it calls `cb`
+ * at once, with no records and with that number set to 1. */
 void recorder_collect(struct service *s, request_refusals_cb cb, void *arg)
 {
     struct recorder *r = s->recorder;
@@ -438,7 +442,7 @@ void recorder_frame(struct recorder *r, const struct transport_peer *peer, const
     if (r == NULL) {
         return;
     }
-    reader_init(&in, data + 1, len - 1);
+    reader_init(&in, data + 1, len - 1); /* Skip data[0], which is the frame's kind. */
     uint64_t number = reader_varint(&in);
     if (in.failed) {
         return;

@@ -45,8 +45,8 @@ static size_t bytes_of(const struct stored_change *k)
     return sizeof *k + k->id_len + k->record_len + k->json_len;
 }
 
-/* Estimates the bytes needed to send a change to a client, including the message around its
- * JSON. */
+/* Estimates the bytes needed to send a change to a client. The size of the struct serves as a rough
+ * allowance for the message around the change's JSON. */
 static size_t text_bytes_of(const struct stored_change *k)
 {
     return sizeof *k + (k->json != NULL ? k->json_len : change_text_bytes(k->record_len));
@@ -71,7 +71,7 @@ static void drop_oldest(struct change_history *h)
     }
     h->bytes -= bytes_of(k);
     h->drops++;
-    /* The history is now complete only for the log entries after this change. */
+    /* Advance `from`: the history now has all changes only for log indexes above k->index. */
     h->from = k->index > h->from ? k->index : h->from;
     mem_free(k->json);
     mem_free(k);
@@ -172,6 +172,7 @@ void history_discard_through(struct change_history *h, uint64_t index)
     h->from = index;
 }
 
+/* Drops all stored changes, and forgets which range of log indexes the history covers. */
 void history_reset(struct change_history *h)
 {
     drop_all(h);
@@ -227,8 +228,9 @@ static bool build_json(struct change_history *h, struct stored_change *k)
 static bool view_change(struct change_history *h, struct stored_change *k, struct change_view *out)
 {
     if (k->json == NULL && !build_json(h, k)) {
-        /* Mark the history as covering no entries. Free nothing, because other readers may still be
-         * using the stored changes. */
+        /* This change cannot be delivered, so make the history's range (from, reached] empty.
+         * Readers then see that they have missed changes. Free nothing, because other readers may
+         * still be using the stored changes. */
         h->from = h->reached;
         return false;
     }
@@ -243,7 +245,8 @@ static bool view_change(struct change_history *h, struct stored_change *k, struc
 bool history_next(struct change_history *h, struct span event, uint64_t after,
                   struct history_cursor *cursor, struct change_view *out)
 {
-    /* If the history has dropped any change since, the cursor may point to freed memory. */
+    /* The cursor is usable only if the history has dropped no change since the cursor was set.
+     * Otherwise it may point to freed memory. */
     bool cursor_valid =
         cursor->at != NULL && cursor->drops == h->drops && cursor->at->index == after;
     struct stored_change *k =
@@ -282,8 +285,8 @@ bool history_exceeds(const struct change_history *h, struct span event, uint64_t
     size_t sum = 0;
     for (const struct stored_change *k = h->buckets[bucket_of(event)];
          k != NULL && k->index > after && sum <= bytes; k = k->bucket_older) {
-        /* Changes of other events in the same hash bucket are counted too, which bounds the time of
-         * this loop. */
+        /* Changes of other events in the same hash bucket are counted too. Every iteration thus
+         * increases the sum, so `bytes` limits the number of iterations. */
         sum += text_bytes_of(k);
     }
     return sum > bytes;

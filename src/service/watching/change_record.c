@@ -24,17 +24,19 @@ void change_record_put(struct buf *record, const struct place_change *c)
 /* Decodes one changed seat or area from a change record, and appends it as a JSON object. */
 static void put_place(struct buf *out, struct reader *r)
 {
-    /* The first byte holds the old status (bits 0-1), the new status (bits 2-3) and AREA. */
+    /* The first byte holds the old status (bits 0-1), the new status (bits 2-3) and the flag AREA,
+     * which marks a standing area. */
     unsigned head = reader_u8(r);
+    unsigned old_status = head & 3, new_status = (head >> 2) & 3;
     struct span name = reader_bytes(r);
-    struct span status = span_of(seat_status_name(head >> 2 & 3));
+    struct span status = span_of(seat_status_name(new_status));
     json_put_comma(out);
     buf_put_u8(out, '{');
     if (head & AREA) {
         json_field_string(out, "area", name);
         json_field_string(out, "status", status);
         json_field_int(out, "count", (int64_t)reader_varint(r));
-        json_field_string(out, "was", span_of(seat_status_name(head & 3)));
+        json_field_string(out, "was", span_of(seat_status_name(old_status)));
     } else {
         json_field_string(out, "seat", name);
         json_field_string(out, "status", status);

@@ -38,10 +38,11 @@ struct event_update {
  * called. */
 typedef void (*event_reader_cb)(void *arg);
 
-/* Opens a reader. `after` is the newest index that the client has seen, or EVENT_READER_NEW.
- * If `user` may not run `seats`, reading the full state fails
- * with NOPERM. Returns NULL if memory runs out or the event ID is too long. Call
- * event_reader_next() before waiting for `cb`. */
+/* Opens a reader for an event. Returns NULL if memory runs out or the event ID is too long. Call
+ * event_reader_next() before waiting for `cb`.
+ *
+ * `after` is the newest log index that the client has seen, or EVENT_READER_NEW. If `user` may not
+ * run the `seats` command, reading the event's full state fails with NOPERM. */
 struct event_reader *event_reader_open(struct service *s, struct span event, uint64_t after,
                                        const struct policy_user *user, event_reader_cb cb,
                                        void *arg);

@@ -14,11 +14,13 @@ struct event_state {
     unsigned readers;             /* Reference count. */
     bool shared;                  /* More than one reader has used this state. */
     bool loading;                 /* The response has not arrived yet. */
-    bool newest; /* The state is read through the leader, so it includes all earlier commits. */
+    /* True if the state is loaded by a linearizable read. It then includes every change that had
+     * committed when the read started. */
+    bool newest;
     struct error error; /* The code is 0 on success. */
     uint64_t index;
-    /* Passed as the request's `seen_index`, so that the state is no older than any response that
-     * this node has sent. */
+    /* The `seats` request that loads this state points to this field as its `seen_index`. That
+     * makes the read wait until this node has applied every write that it has acknowledged. */
     uint64_t seen_index;
     struct buf json;
     struct request request;
@@ -27,10 +29,12 @@ struct event_state {
     char id[ID_BYTES_MAX];
 };
 
-/* Returns an event's full state as of log index `index` or later. The state may still be loading.
- * If `newest` is true, the state is read through the leader. If `shared` is false, no cached or
- * loading state is reused; pass false when a reused state turned out to be too old. Returns NULL if
- * memory runs out. Release the result with event_state_release(). */
+/* Returns an event's full state as of log index `index` or later, or NULL if memory runs out. The
+ * state may still be loading. Release it with event_state_release().
+ *
+ * - `newest`: load the state by a linearizable read.
+ * - `shared`: allow reusing a state that is cached or already loading. Pass false if a reused state
+ *   has turned out to be too old. */
 struct event_state *event_state_get(struct service *s, struct span event, uint64_t index,
                                     bool newest, bool shared);
 void event_state_release(struct event_state *st);

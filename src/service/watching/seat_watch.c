@@ -33,7 +33,7 @@
 
 struct watch {
     struct watch *next, *prev;
-    struct watch **list; /* The list that this watch is in. */
+    struct watch **list; /* Points to the head of the list that this watch is in. */
     struct service *service;
     watch_cb cb;  /* Set for service_watch(). */
     feed_cb feed; /* Replaces `cb` if the subscriber is a script. */
@@ -163,8 +163,9 @@ static void replay_missed(struct service *s, uint64_t after, feed_cb cb, void *a
     while ((k = history_next_of_all(s->watching->history, k, after, &change)) != NULL) {
         cb(arg, change.index, change.json);
     }
+    /* Check the range again. If memory ran out in the loop, the history has emptied its range. */
     if (!watch_range(s, &from, &reached) || after < from) {
-        cb(arg, 0, SPAN_EMPTY); /* Memory ran out for one of the changes. */
+        cb(arg, 0, SPAN_EMPTY);
     }
 }
 
@@ -233,7 +234,7 @@ static void free_dead(struct watching *all)
     all->any_dead = false;
 }
 
-/* Calls the watch's callback, which is `feed` for a script's subscription and otherwise `cb`. */
+/* Calls a watch's callback: w->feed if a script has subscribed, and otherwise w->cb. */
 static void notify_watch(struct watch *w, struct span event, uint64_t index, struct span json)
 {
     if (w->feed != NULL) {
@@ -264,7 +265,7 @@ static void notify_list(struct watching *all, size_t list, uint64_t index, struc
 /* Sends the JSON description of a request to the subscribers of the request feed. */
 void feed_notify_request(struct service *s, struct span json)
 {
-    notify_list(s->watching, LIST_REQUESTS, 0, json);
+    notify_list(s->watching, LIST_REQUESTS, /* index= */ 0, json);
 }
 
 /* Extends the change history to the committed log index, and notifies the scripts that follow
@@ -283,8 +284,9 @@ bool feed_has_requests(const struct service *s)
     return s->watching->lists[LIST_REQUESTS] != NULL;
 }
 
-/* Called after a snapshot has replaced the state. It resets the change history and tells all active
- * watchers that they have missed changes. */
+/* Called after a snapshot has replaced the state. It resets the change history and calls the
+ * watchers with index 0, which tells them that they have missed changes. Paused watches and
+ * subscribers to incoming requests are not called. */
 void watch_notify_gap(struct service *s)
 {
     history_reset(s->watching->history);
@@ -333,7 +335,7 @@ static void on_change(void *arg, const struct change *c)
 {
     struct change_list *list = arg;
     if (c->event == NULL) {
-        return;
+        return; /* The event has been removed. */
     }
     struct seat_change copy = { .event = c->event->number,
                                 .at = (uint32_t)list->all->len,
@@ -349,7 +351,7 @@ static void on_change(void *arg, const struct change *c)
     buf_put(list->all, &copy, sizeof copy);
 }
 
-/* Sorts seat changes by event, keeping their original order within each event. */
+/* The qsort() comparator that orders seat changes by event, and then by original position. */
 static int by_event(const void *a, const void *b)
 {
     const struct seat_change *x = a, *y = b;
@@ -363,6 +365,7 @@ static int by_event(const void *a, const void *b)
  * been replaced since the change was made. */
 static bool in_chart(const struct chart *chart, const struct seat_change *t)
 {
+    /* `number` is a seat number, or the number of a standing area with the bit PLACE_AREA set. */
     return (t->number & PLACE_AREA) != 0 ? (t->number & ~PLACE_AREA) < chart_areas(chart)
                                          : t->number < chart_seats(chart);
 }
@@ -416,9 +419,9 @@ static void publish_change(struct service *s, struct event_change *c)
     }
 }
 
-/* Handles a change to a draft event, which must not be published. The history is discarded up to
- * this change, so every reader at an earlier index has to load the full state again. The watches
- * that may see the draft are notified without JSON. */
+/* Handles a change to a draft event, which must not be published. The change history is discarded
+ * through log index `index`, so every reader that is at an earlier index has to load the full state
+ * again. Watches that may see drafts are notified without JSON. */
 static void withhold_change(struct service *s, struct span event, uint64_t index)
 {
     history_discard_through(s->watching->history, index);
@@ -448,9 +451,10 @@ static void publish_removal(void *arg, const struct event *ev)
                        .event = ev->id, .index = r->index, .record = SPAN_EMPTY, .removed = true });
 }
 
-/* Publishes the `count` seat changes of one event, unless the event is a draft. If there are more
- * than EVENT_CHANGES_MAX and the event has no watcher, it discards the change history up to log
- * index `index` instead of storing them. */
+/* Publishes the `count` seat changes of one event, unless the event is a draft. More than
+ * EVENT_CHANGES_MAX changes to an event that has no watcher are not stored, because they would fill
+ * the change history. The history is then discarded through log index `index`, so that it has no
+ * gap. */
 static void publish_event_changes(struct service *s, uint64_t index,
                                   const struct seat_change *changes, size_t count)
 {
@@ -485,19 +489,22 @@ void watch_notify_commit(struct service *s, uint64_t index)
     store_changes(cluster_store(s->cluster), on_change, &list);
     size_t count = list.all->failed ? 0 : list.all->len / sizeof(struct seat_change);
     if (list.all->failed) {
+        /* Memory ran out, so the changes are lost. Discard the history rather than leave a gap. */
         history_discard_through(watching->history, index);
     }
-    /* The cast is safe because the array starts at the beginning of a malloc'd buffer. */
-    struct seat_change *all = (struct seat_change *)(void *)list.all->data;
+    /* The buffer's data comes from malloc(), so it is aligned correctly for this cast. */
+    struct seat_change *changes = (struct seat_change *)(void *)list.all->data;
     if (list.mixed) { /* The changes are not sorted by event yet. */
-        qsort(all, count, sizeof *all, by_event);
+        qsort(changes, count, sizeof *changes, by_event);
     }
     watching->notifying = true;
     /* Each range [from, to) holds the changes of one event. */
     for (size_t from = 0, to; from < count; from = to) {
-        for (to = from + 1; to < count && all[to].event == all[from].event; to++) {
+        to = from + 1;
+        while (to < count && changes[to].event == changes[from].event) {
+            to++;
         }
-        publish_event_changes(s, index, all + from, to - from);
+        publish_event_changes(s, index, changes + from, to - from);
     }
     store_events_removed(cluster_store(s->cluster), publish_removal, &(struct removal){ s, index });
     watching->notifying = false;

@@ -15,9 +15,10 @@ struct change_history *watch_history(const struct service *s);
 /* Gets the range of log indexes, (from, reached], for which the history has every seat change.
  * Returns false while the node is starting or stopping. */
 bool watch_range(const struct service *s, uint64_t *from, uint64_t *reached);
-/* Returns the head of the list of cached full states of events, which is sorted newest first. */
+/* Returns a pointer to the head of the list of cached event states. The newest state is first. */
 struct event_state **watch_states(struct service *s);
-/* Returns the address of the cache of seat maps, which is NULL until map_reader.c creates it. */
+/* Returns the address of the pointer to the cache of seat maps. That pointer is NULL until
+ * map_reader.c creates the cache. */
 struct shared_maps **watch_maps(struct service *s);
 
 /* Pauses or resumes a watch of an event. A paused watch gets no notifications and adds no cost to a
