@@ -21,8 +21,9 @@
 
 /* ---- Requests ----------------------------------------------------------------- */
 
-/* Calls the callback of a local client's request, and records the log index that the client has now
- * seen. */
+/* Calls the callback of a local client's request. First it updates three records of the highest log
+ * index in any response: one for this client, one for all local clients, and one for admin
+ * commands. */
 static void respond_to_client(struct pending *p, const struct answer *a)
 {
     struct request *r = p->r;
@@ -45,9 +46,10 @@ static void respond_to_client(struct pending *p, const struct answer *a)
 
 static const struct pending_origin from_client = { .respond = respond_to_client };
 
-/* Delivers the response to a transaction. A retried transaction may reach a new leader whose
- * version does not support transactions. The client then gets UNKNOWN, because the previous leader
- * may have run the transaction. */
+/* Delivers the response to a transaction, with one exception. After a leader change, the
+ * transaction may be retried on a leader that is too old to support transactions and rejects it.
+ * The previous leader may already have run the transaction, so the client gets UNKNOWN instead of
+ * that rejection. */
 static void respond_to_transaction(struct pending *p, const struct answer *a)
 {
     static const struct error unknown = { .code = ERR_UNKNOWN,
@@ -83,9 +85,9 @@ static void reject_unqueued(struct service *s, struct request *r)
     r->cb(r, &(struct answer){ .code = e.code, .error = &e });
 }
 
-/* Returns an error if this node can neither queue nor forward a request, because it is outside a
- * cluster or is draining. `local_read` is true for a read of this node's own state, which does not
- * need a cluster. */
+/* Returns an error if this node cannot accept a request: it is outside a cluster, or it is draining
+ * before a restart and is not the leader. `local_read` is true for a read of this node's own state,
+ * which is allowed outside a cluster. */
 static int check_role(struct service *s, bool local_read, struct error *e)
 {
     if (is_outside_cluster(s) && !local_read) {
@@ -102,7 +104,8 @@ static int check_role(struct service *s, bool local_read, struct error *e)
 }
 
 /* Replaces an unknown-command error with NOTREADY if the command may belong to a policy that this
- * node has not loaded yet. */
+ * node has not loaded yet. That is possible while the node is catching up with the Raft log, or
+ * while a stored policy or plugin is waiting to be loaded. */
 static void retry_if_policy_pending(const struct pending *p, struct error *e)
 {
     struct service *s = p->service;
@@ -110,7 +113,7 @@ static void retry_if_policy_pending(const struct pending *p, struct error *e)
         (cluster_local_ready(s->cluster, NULL) != 0 || active_policy_is_pending(s))) {
         (void)error_set(e, ERR_NOTREADY,
                         "this node does not know '%.*s' and may not have the newest policy yet",
-                        SPAN_ARG(text_beginning(p->argv[0], 60)));
+                        SPAN_ARG(text_beginning(p->argv[0], 60 /* bytes */)));
         error_hint(e, "try again in a moment, or use another node");
     }
 }
@@ -163,12 +166,14 @@ static void submit(struct service *s, struct request *r, bool transaction)
         return;
     }
     p->r = r;
-    p->begun_ns = s->env->ops->mono_ns(s->env); /* The deadline is computed from this time too. */
+    /* The arrival time is used for the latency statistics and for the default deadline. */
+    p->begun_ns = s->env->ops->mono_ns(s->env);
     p->argv = r->argv;
     p->argc = r->argc;
     p->user = r->user;
+    const uint64_t ns_per_ms = 1000000;
     p->deadline_ms =
-        r->deadline_ms != 0 ? r->deadline_ms : p->begun_ns / 1000000 + REQUEST_DEADLINE_MS;
+        r->deadline_ms != 0 ? r->deadline_ms : p->begun_ns / ns_per_ms + REQUEST_DEADLINE_MS;
     r->impl = p;
     error_clear(&e);
     if ((transaction ? accept_transaction(p, &e) : accept_request(p, &e)) != 0) {
@@ -181,11 +186,13 @@ static void submit(struct service *s, struct request *r, bool transaction)
 void service_submit(struct service *s, struct request *r)
 {
     service_report_request(s, r);
-    submit(s, r, false);
+    submit(s, r, /* transaction= */ false);
 }
 
 void service_submit_transaction(struct service *s, struct request *r) { submit(s, r, true); }
 
+/* Cancels a request, so that its callback is never called. A write that is already in the Raft log
+ * still takes effect. */
 void service_cancel(struct service *s, struct request *r)
 {
     struct pending *p = r->impl;
@@ -193,8 +200,8 @@ void service_cancel(struct service *s, struct request *r)
     if (p != NULL) {
         r->impl = NULL;
         p->r = NULL;
-        /* A request with the `responded` flag is not evaluated. It is freed later by the queue that
-         * holds it. */
+        /* Mark the request as responded, so that it is not evaluated. The queue that holds the
+         * request frees it later. */
         p->responded = true;
         node_command_cancel(p);
     }
@@ -220,12 +227,14 @@ static bool create_submodules(struct service *s, const struct service_options *o
     s->active = active_policy_new(o->first_policy, o->first_policy_path);
     s->watching = watching_new();
     s->commands = node_commands_new(o);
-    /* The recorder is optional, so it may be NULL. */
+    /* s->recorder is not checked here, because the service can run without it. */
     return s->tick != NULL && s->housekeeping != NULL && s->resume != NULL && s->pool != NULL &&
            s->forwarding != NULL && s->batches != NULL && s->windows != NULL &&
            s->listeners != NULL && s->active != NULL && s->watching != NULL && s->commands != NULL;
 }
 
+/* Creates the service, and attaches it to o->cluster if that is set. Returns ERR_NOMEM on
+ * failure. */
 int service_new(const struct service_options *o, struct service **out, struct error *e)
 {
     struct service *s = mem_zalloc(sizeof *s);
@@ -274,8 +283,8 @@ void service_detach(struct service *s)
     recorder_stop(s->recorder);
 }
 
-/* Fails a pending request because the node is stopping. If the request may already be in the Raft
- * log, its outcome is reported as unknown. */
+/* Fails a pending request because the node is stopping, and releases the request's node command and
+ * arguments. If the request may already be in the Raft log, its outcome is reported as unknown. */
 static void fail_at_shutdown(struct pending *p)
 {
     struct error e;
@@ -295,6 +304,8 @@ static void fail_at_shutdown(struct pending *p)
  * a request during the loop. */
 static void fail_all_at_shutdown(struct service *s)
 {
+    /* Copy the pointers to an array first, so that the list is not traversed while callbacks
+     * run. */
     struct buf all = BUF_INIT;
     for (struct pending *p = pending_newest(s); p != NULL; p = p->older) {
         buf_put(&all, &p, sizeof p);
@@ -307,6 +318,7 @@ static void fail_all_at_shutdown(struct service *s)
     buf_free(&all);
 }
 
+/* Fails all pending requests and frees the service. `s` may be NULL or only partly constructed. */
 void service_free(struct service *s)
 {
     if (s == NULL) {

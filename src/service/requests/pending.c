@@ -47,8 +47,8 @@ struct pending_pool {
 #define TO(state) (1u << (state))
 
 static const unsigned transitions[PENDING_STATES] = {
-    /* A request can be freed without ever leaving PENDING_FREE. That happens if it was forwarded to
-     * this node after the node stopped being the leader. */
+    /* A new request starts in PENDING_FREE and can be freed straight from that state. This happens
+     * if the request was forwarded to this node after the node stopped being the leader. */
     [PENDING_FREE] = TO(PENDING_QUEUED) | TO(PENDING_READ) | TO(PENDING_NODE) | TO(PENDING_FREE),
     [PENDING_QUEUED] =
         TO(PENDING_FREE) | TO(PENDING_FLIGHT) | TO(PENDING_FORWARDED) | TO(PENDING_READ),
@@ -71,6 +71,7 @@ void pending_set_state(struct pending *p, enum pending_state to)
 
 /* ---- The pool ------------------------------------------------------------------- */
 
+/* Creates an empty pool with a random prefix for request IDs. Returns NULL if memory runs out. */
 struct pending_pool *pending_pool_new(struct env *env)
 {
     struct pending_pool *pool = mem_zalloc(sizeof *pool);
@@ -171,6 +172,7 @@ void pending_push_front(struct pending_list *l, struct pending *p)
     }
 }
 
+/* Removes and returns the first request of a list, or returns NULL if the list is empty. */
 struct pending *pending_pop(struct pending_list *l)
 {
     struct pending *p = l->first;
@@ -190,10 +192,11 @@ void service_start_tick(struct service *s)
     }
 }
 
-/* Called when this node is not the leader. Returns false and does nothing for a request of a local
- * client. Any other request is handed back to its sender and freed, and the result is true. The
- * sender is either a forwarding node, which retries, or a transaction, which is marked as
- * interrupted. */
+/* Rejects and frees a request unless it came directly from a local client, and returns whether it
+ * did. Call this when this node is not the leader.
+ *
+ * If another node forwarded the request, that node retries it. If the request is part of a
+ * transaction, the transaction is marked as interrupted. */
 bool pending_reject_if_forwarded(struct pending *p)
 {
     if (p->origin->reject_as_not_leader == NULL) {
@@ -207,8 +210,9 @@ bool pending_reject_if_forwarded(struct pending *p)
     return true;
 }
 
-/* Queues a request as a read or a write. If this node is not the leader, a request that another
- * node forwarded is rejected instead, so that its sender retries. */
+/* Adds a request to the queue of reads or of writes. The exception is a request that another node
+ * forwarded here although this node is not the leader. Such a request is rejected, so that its
+ * sender retries. */
 void pending_route(struct pending *p)
 {
     struct service *s = p->service;
@@ -244,6 +248,7 @@ static int check_access(const struct pending *p, const struct command_def *def, 
 int pending_parse(struct pending *p, struct error *e)
 {
     const struct registry *r = p->service->registry;
+    /* p->parsed is the registry's change counter at the last successful parse, or 0. */
     if (p->parsed != 0 && p->parsed == registry_changes(r)) {
         return 0;
     }
@@ -288,11 +293,14 @@ void pending_respond(struct pending *p, const struct answer *a)
     } else {
         s->counters.refused++;
     }
-    /* For a local client, report the latency. A group of responses shares one clock reading. */
+    /* Report the latency if the request came from a local client. While a group of responses is
+     * being sent, s->responding_ns holds the current time, which saves reading the clock for each
+     * one. */
     if (p->r != NULL) {
         uint64_t now = s->responding_ns != 0 ? s->responding_ns : s->env->ops->mono_ns(s->env);
-        notify_answered(s, p->parsed != 0 ? p->call.def->name : "", a->code,
-                        now > p->begun_ns ? now - p->begun_ns : 0);
+        const char *command = p->parsed != 0 ? p->call.def->name : "";
+        uint64_t latency_ns = now > p->begun_ns ? now - p->begun_ns : 0;
+        notify_answered(s, command, a->code, latency_ns);
     }
     p->origin->respond(p, a);
 }
@@ -303,6 +311,7 @@ void pending_reject(struct pending *p, const struct error *e)
     pending_respond(p, &(struct answer){ .code = e->code, .error = e });
 }
 
+/* Responds with ERR_UNKNOWN, which means that the request may or may not have taken effect. */
 void pending_respond_unknown(struct pending *p, const char *why)
 {
     struct error e;
@@ -342,28 +351,29 @@ void pending_make_id(struct pending *p)
  * numbers of argument spans and user roles. Returns NULL if memory runs out. */
 struct shared_args *shared_args_new(const uint8_t *data, size_t len, size_t spans, size_t roles)
 {
-    struct shared_args *w = mem_zalloc(sizeof *w);
-    if (w == NULL) {
+    struct shared_args *args = mem_zalloc(sizeof *args);
+    if (args == NULL) {
         return NULL;
     }
-    w->refs = 1;
-    w->spans = mem_alloc((spans + 1) * sizeof *w->spans);
-    w->roles = mem_alloc((roles + 1) * sizeof *w->roles);
-    buf_put(&w->bytes, data, len);
-    if (w->spans == NULL || w->roles == NULL || w->bytes.failed) {
-        shared_args_unref(w);
+    args->refs = 1;
+    /* The extra element avoids an allocation of zero bytes. */
+    args->spans = mem_alloc((spans + 1) * sizeof *args->spans);
+    args->roles = mem_alloc((roles + 1) * sizeof *args->roles);
+    buf_put(&args->bytes, data, len);
+    if (args->spans == NULL || args->roles == NULL || args->bytes.failed) {
+        shared_args_unref(args);
         return NULL;
     }
-    return w;
+    return args;
 }
 
 /* Releases a reference to shared arguments, and frees them if that was the last reference. */
-void shared_args_unref(struct shared_args *w)
+void shared_args_unref(struct shared_args *args)
 {
-    if (--w->refs == 0) {
-        buf_free(&w->bytes);
-        mem_free(w->spans);
-        mem_free(w->roles);
-        mem_free(w);
+    if (--args->refs == 0) {
+        buf_free(&args->bytes);
+        mem_free(args->spans);
+        mem_free(args->roles);
+        mem_free(args);
     }
 }

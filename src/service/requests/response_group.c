@@ -52,6 +52,7 @@ void response_groups_push(struct response_groups *l, struct response_group *g)
     QUEUE_PUSH(l, g, next);
 }
 
+/* Removes and returns the first group of a queue, or returns NULL if the queue is empty. */
 struct response_group *response_groups_pop(struct response_groups *l)
 {
     struct response_group *g = l->first;
@@ -62,13 +63,16 @@ struct response_group *response_groups_pop(struct response_groups *l)
     return g;
 }
 
+/* Removes a group from a queue, without freeing the group. */
 void response_groups_remove(struct response_groups *l, struct response_group *g)
 {
     QUEUE_REMOVE(l, g, next);
     g->next = NULL;
 }
 
-/* Copies a response into the group's buffer, and adds its request to the group. */
+/* Copies a response into the group's buffer, and adds its request to the group. The parts are
+ * stored in sequence: metadata (`facts`), JSON result, error message, hint, and the error's extra
+ * JSON members (`fields`). `p` records their offset and lengths. */
 static void store_response(struct response_group *g, struct pending *p, const struct answer *a)
 {
     p->code = a->code;
@@ -153,6 +157,7 @@ static void send_response(struct response_group *g, struct pending *p)
     pending_respond(p, &refused);
 }
 
+/* Sends all responses of a group, and then frees its requests and the group. */
 void response_group_send(struct response_group *g)
 {
     struct service *s = g->service;
@@ -166,6 +171,7 @@ void response_group_send(struct response_group *g)
     response_group_free(g);
 }
 
+/* Frees all groups in a queue, without sending their responses. */
 void response_groups_free(struct response_groups *l)
 {
     struct response_group *g;

@@ -1,8 +1,9 @@
 /* A transaction is a list of commands that the leader runs without other requests between them, and
- * only if none of its guarded events has changed. It implements WATCH and EXEC.
+ * only if none of the events that the client watches has changed. It implements WATCH and EXEC.
  *
- * It travels as one request with two arguments: TRANSACTION_COMMAND and the encoded guards and
- * commands. A leader of an older version rejects it as an unknown command and runs nothing. */
+ * It travels as one request with two arguments: TRANSACTION_COMMAND, and an encoding of the
+ * watched events and the commands. A leader of an older version rejects the request as an unknown
+ * command and runs nothing. */
 #ifndef USHER_SERVICE_TRANSACTION_H
 #define USHER_SERVICE_TRANSACTION_H
 
@@ -16,8 +17,9 @@ struct event_guard {
     uint64_t index; /* The event counts as changed if it was modified after this log index. */
     bool exists;    /* The event existed when it was watched, so its removal counts as a change. */
 };
-/* A guard that always counts as unchanged. Use it to learn whether an event exists without making
- * the transaction depend on that event. */
+/* A guard (a condition that an event is unchanged) that is always satisfied. The response to a
+ * transaction reports whether each guard's event exists. Use this guard to get that information
+ * without making the transaction depend on the event. */
 #define EVENT_GUARD_NONE ((struct event_guard){ UINT64_MAX, false })
 
 bool event_guard_holds(struct event_guard guard, const struct store *store, struct span event);
@@ -27,12 +29,16 @@ bool event_guard_holds(struct event_guard guard, const struct store *store, stru
 void transaction_put_guard(struct buf *b, struct span event, struct event_guard guard);
 void transaction_put_command(struct buf *b, const struct span *argv, size_t argc);
 
-/* The successful response to a transaction has binary data in its `json` field:
+/* The successful response to a transaction has binary data in its `json` field. The first byte is
+ * one of these values.
  *
- *   no commands ran   TRANSACTION_BROKEN or TRANSACTION_HELD, then a byte for each guard that is 1
- *                     if its event exists
- *   commands ran      TRANSACTION_RAN, then for each command a byte that is 1 for success, and a
- *                     byte string: the command's JSON, or its error as error_format() writes it */
+ * TRANSACTION_BROKEN means that a watched event has changed, so no command ran. TRANSACTION_HELD
+ * means that no watched event has changed and there were no commands. Both are followed by one byte
+ * per watched event, which is 1 if the event exists.
+ *
+ * TRANSACTION_RAN means that the commands ran. Each command's result follows as a byte, which is 1
+ * for success, and a byte string. The string is the command's JSON, or its error as error_format()
+ * writes it. */
 enum { TRANSACTION_BROKEN, TRANSACTION_HELD, TRANSACTION_RAN };
 
 /* Returns whether `code` is the error with which a leader that is too old to support transactions
@@ -46,8 +52,9 @@ static inline bool transaction_is_unsupported(int code)
 struct pending;
 struct batch;
 bool pending_is_transaction(const struct pending *p);
-/* Checks, inside the open batch, that the watched events are unchanged. If they are, it puts the
- * transaction's commands at the front of the queue, and responds once all of them have finished. */
+/* Evaluates the transaction `p` on the leader, as part of the batch of requests `b`. If the watched
+ * events are unchanged, it puts the transaction's commands at the front of the request queue. The
+ * response is sent once all of those commands have finished. */
 void transaction_evaluate(struct service *s, struct batch *b, struct pending *p);
 
 #endif

@@ -16,15 +16,15 @@ struct active_policy {
     struct buf first;   /* Policy bundle for a new cluster, or empty. */
     char *first_path;   /* The path of the policy bundle in `first`, or NULL if unknown. */
     bool first_checked; /* The bundle in `first` is known to compile. */
-    /* The policy version that was most recently compared with the profile's policy (`first`). */
+    /* The last version of the active policy that was compared with the bundle in `first`. */
     uint32_t compared_version;
 
     bool stale;                /* The committed policy may be newer than the loaded one. */
     uint32_t failed_version;   /* A policy version that failed to load on this node, or 0. */
     uint32_t reported_version; /* The policy version last reported to the listeners. */
 
-    /* The last runtime error of the active policy. If a policy failed to load, this holds the
-     * location of that failure instead. */
+    /* The last runtime error of the active policy. While `failed_version` is set, the location in
+     * this struct is where that version failed to load, and not where a runtime error occurred. */
     struct policy_errors errors;
     /* Errors of plugins. Here, `location` holds the name of the plugin. */
     struct policy_errors plugin_errors;
@@ -59,9 +59,9 @@ void active_policy_free(struct active_policy *a)
     }
 }
 
-/* Returns the name of a plugin that cannot be loaded or has recently raised an error, or NULL if
- * there is none. In *state, it sets PLUGIN_REFUSED if the plugin cannot be loaded, or PLUGIN_FAILED
- * if it raised an error. */
+/* Returns the name of a plugin that has a problem, or NULL if there is none. Adds a flag for the
+ * problem to *state: PLUGIN_REFUSED if the plugin cannot be loaded, or PLUGIN_FAILED if it has
+ * recently raised an error. */
 static const char *troubled_plugin(const struct service *s, uint64_t *state)
 {
     const struct error *why;
@@ -83,6 +83,8 @@ void service_vitals(const struct service *s, struct cluster_vitals *v)
 {
     const struct active_policy *a = s->active;
     bool recent_error = policy_errors_are_recent(&a->errors, service_now(s));
+    /* POLICY_REFUSED means that a policy failed to load. POLICY_UNRULED means that there is also no
+     * earlier policy to run. POLICY_FAILED means that the policy recently raised an error. */
     v->policy_state = POLICY_KNOWN | (a->failed_version != 0 ? POLICY_REFUSED : 0) |
                       (active_policy_missing(s) ? POLICY_UNRULED : 0) |
                       (recent_error ? POLICY_FAILED : 0);
@@ -109,8 +111,8 @@ void active_policy_report_error(struct service *s, const struct error *e)
         return;
     }
     if (a->failed_version == 0) {
-        /* Store this error's FILE:LINE. The location of a failure to load the policy is never
-         * overwritten. */
+        /* Store this error's FILE:LINE. This is skipped while failed_version is set, because
+         * a->errors then holds the location of the load failure, which must be kept. */
         policy_errors_set_location(&a->errors, e);
     }
     policy_errors_log(&a->errors, service_now(s), policy_version(s->policy), e);
@@ -118,8 +120,8 @@ void active_policy_report_error(struct service *s, const struct error *e)
 
 /* ---- The first policy of a cluster ----------------------------------------------------- */
 
-/* Returns whether the profile's policy compiles, and logs the error if not. A policy that does not
- * compile must not be proposed. */
+/* Returns whether the policy for a new cluster (a->first) compiles, and logs the error if not. A
+ * policy that does not compile must not be written to the Raft log. */
 static bool first_compiles(const struct active_policy *a)
 {
     /* Load the policy into a temporary VM. It evaluates no requests, so any seed will do. */
@@ -130,7 +132,8 @@ static bool first_compiles(const struct active_policy *a)
     error_clear(&e);
     int rc = r != NULL ? policy_new(&o, r, &p, &e) : ERR_NOMEM;
     if (rc == 0) {
-        rc = policy_load(p, 1, span_make((const char *)a->first.data, a->first.len), &e);
+        rc = policy_load(p, /* version= */ 1, span_make((const char *)a->first.data, a->first.len),
+                         &e);
     }
     policy_free(p);
     registry_free(r);
@@ -140,8 +143,8 @@ static bool first_compiles(const struct active_policy *a)
     return rc == 0;
 }
 
-/* Returns true if this node's profile has a policy to deploy and the cluster is new, which means
- * that it has neither a policy nor events. */
+/* Returns true if this node is configured with a policy for a new cluster, and the cluster is new.
+ * A cluster is new if it has neither a policy nor events. */
 bool first_policy_is_due(const struct service *s, const struct store *store)
 {
     struct policy_record rec;
@@ -149,8 +152,9 @@ bool first_policy_is_due(const struct service *s, const struct store *store)
            store_event_total(store) == 0;
 }
 
-/* Builds the effect that deploys the cluster's first policy (version 1), which is the one named in
- * this node's profile. Returns false if that policy does not compile. */
+/* Builds the effect that deploys the policy from this node's profile (its configuration) as the
+ * cluster's version 1. The effect points into `sha`, which receives the policy's hash. If the
+ * policy does not compile, it is discarded and the result is false. */
 bool first_policy_effect(struct service *s, struct effect *f, char sha[SHA256_HEX_BYTES])
 {
     struct active_policy *a = s->active;
@@ -170,8 +174,9 @@ bool first_policy_effect(struct service *s, struct effect *f, char sha[SHA256_HE
     return true;
 }
 
-/* If the profile's policy differs from the active policy `rec`, logs how to deploy the profile's
- * policy. The message is logged once per active version. */
+/* Compares the active policy `rec` with the policy that this node's profile (its configuration)
+ * names. If they differ, logs how to deploy the profile's policy. The message is logged once per
+ * active version. */
 static void log_if_profile_differs(struct active_policy *a, const struct policy_record *rec)
 {
     char sha[SHA256_HEX_BYTES];
@@ -204,7 +209,8 @@ static bool plugins_differ(const struct service *s)
     return plugins_generation(cluster_store(s->cluster)) != policy_plugins_generation(s->policy);
 }
 
-/* Returns true if the store has a policy version or plugins that this node has yet to load. */
+/* Returns true if the store has a policy version or plugins that this node has yet to load. A
+ * policy version that has already failed to load does not count. */
 bool active_policy_is_pending(const struct service *s)
 {
     struct policy_record rec;
@@ -288,7 +294,8 @@ bool active_policy_update(struct service *s)
             "their variables",
             (unsigned)policy_version(s->policy));
     }
-    /* Use the committed state, because a policy version that is not committed yet may be undone. */
+    /* Hide the uncommitted changes until store_replay() below. A policy version that is not
+     * committed yet must not be loaded, because it may still be undone. */
     store_rewind(store);
     if (store_policy(store, 0 /* newest */, &rec) &&
         (reload || rec.version != policy_version(s->policy)) && rec.version != a->failed_version) {

@@ -20,13 +20,14 @@ struct change_view {
 struct change_history *history_new(void); /* Returns NULL if memory runs out. */
 void history_free(struct change_history *h);
 
-/* The input of history_put(). Add entries in log order, and call history_advance() with an entry's
- * index after adding all of its changes. */
+/* The input of history_put(): the changes that one log entry made to one event. Add them in log
+ * order. After adding all changes of a log entry, call history_advance() with that entry's
+ * index. */
 struct event_change {
     struct span event;
     uint64_t index;
     struct span record; /* The encoded changes (change_record.h). */
-    struct span json;   /* The record as JSON, or empty to build it on demand. */
+    struct span json;   /* `record` as JSON. If empty, the JSON is built when needed. */
     bool removed;       /* The event was removed. */
 };
 void history_put(struct change_history *h, const struct event_change *c);

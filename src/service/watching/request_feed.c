@@ -16,15 +16,17 @@
 #define ARGS_SHOWN      64 /* Arguments shown per request, which keeps the line readable. */
 #define ARG_BYTES_SHOWN 256
 
-/* Writes a JSON string that holds the beginning of an argument and then `mark`. `keep` is the
- * number of bytes to take from the argument, and `mark` must be three characters long. */
+#define MARK_BYTES 3 /* The length of the marks "***" and "...", which replace omitted text. */
+
+/* Appends a JSON string that holds the beginning of `argument`, followed by `mark`. At most `keep`
+ * bytes of the argument are shown, and never more than ARG_BYTES_SHOWN. */
 static void put_beginning(struct buf *b, struct span argument, size_t keep, const char *mark)
 {
-    char text[ARG_BYTES_SHOWN + 3];
+    char text[ARG_BYTES_SHOWN + MARK_BYTES];
     struct span shown = text_beginning(argument, keep < ARG_BYTES_SHOWN ? keep : ARG_BYTES_SHOWN);
     memcpy(text, shown.data, shown.len);
-    memcpy(text + shown.len, mark, 3);
-    json_put_string(b, span_make(text, shown.len + 3));
+    memcpy(text + shown.len, mark, MARK_BYTES);
+    json_put_string(b, span_make(text, shown.len + MARK_BYTES));
 }
 
 /* Appends a request's arguments as the JSON member "words", masking secrets and truncating long

@@ -20,10 +20,12 @@ bool seat_map_update(struct seat_map *m, const struct store *s, const struct eve
 uint64_t seat_map_version(const struct seat_map *m);
 uint32_t seat_map_seats(const struct seat_map *m);
 
-/* Returns the JSON object that brings a client from version `since` to the current version. That is
- * the changes, or the whole state if the changes would be larger or the chart has changed. The text
- * lacks the closing brace, so that the caller can add the log index. It is valid until the next
- * call on the map, and is empty if memory runs out. Call seat_map_update() first. */
+/* Returns the JSON object that brings a client from version `since` to the current version. Call
+ * seat_map_update() first.
+ *
+ * The object normally holds only the changes. It holds the whole state if that is smaller, or if
+ * the chart has changed. The text lacks the closing brace, so that the caller can add the log
+ * index. The text is valid until the next call on the map, and is empty if memory runs out. */
 struct span seat_map_text(struct seat_map *m, uint64_t since);
 
 #endif
