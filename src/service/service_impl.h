@@ -65,7 +65,8 @@ struct service {
     struct listeners *listeners;              /* listeners.c */
     struct active_policy *active;             /* upkeep/active_policy.c */
     struct housekeeping *housekeeping;        /* upkeep/housekeeping.c */
-    struct recorder *recorder;      /* upkeep/rejection_recorder.c; NULL if recording is off */
+    /* upkeep/rejection_recorder.c. It is NULL if rejected requests are not being recorded. */
+    struct recorder *recorder;
     struct watching *watching;      /* watching/seat_watch.c */
     struct node_commands *commands; /* requests/node_commands.c */
 };
@@ -90,7 +91,8 @@ static inline void service_resume(struct service *s) { s->env->ops->timer_start(
 /* Returns an empty set of listeners, or NULL if memory runs out. Free it with mem_free(). */
 struct listeners *listeners_new(void);
 
-/* Each function calls the matching callback in every listener's struct service_events. */
+/* Each notify_*() function passes its arguments to the corresponding callback of every listener
+ * that was registered with service_listen(). */
 void notify_role(struct service *s, int role, const char *leader, uint64_t term);
 void notify_committed(struct service *s, uint64_t index, uint64_t term, struct span entry,
                       bool mine);

@@ -1,20 +1,23 @@
 /* The leader's write path. The requests of one event loop iteration become one log entry: the
  * leader opens the entry, adds any background work that is due, evaluates the requests
- * (batch_fill.c), proposes the entry, and responds when it commits.
+ * (batch_fill.c), proposes the entry, and responds when the entry commits.
  *
- * An evaluated request changes the speculative store immediately, while its response waits in the
- * entry's group. A batch that wrote nothing proposes no entry. Its responses still depend on
- * speculative state, so they wait until the entries in flight have committed and a round of
- * messages has confirmed that this node was still the leader after the evaluation (GROUP_ROUND).
+ * Evaluating a request changes the store immediately, although the change is not committed yet. The
+ * response waits for the commit, in a group with the other responses of the same entry.
+ *
+ * A batch that wrote nothing proposes no entry, but its responses may still depend on uncommitted
+ * changes. These responses form a GROUP_ROUND group. They wait until all earlier entries have
+ * committed, and a round of messages has confirmed that this node was still the leader after the
+ * evaluation.
  *
  * Failures:
- * - If the pipeline is full, requests stay in the queue unevaluated.
+ * - If too many entries are uncommitted, requests stay in the queue unevaluated.
  * - If leadership is lost before the entry is appended, or cannot be confirmed, the requests are
  *   routed again.
  * - If leadership is lost after the append, the outcome is unknown. A request with an ID is retried
  *   under that ID. This is safe because the new leader evaluates it on top of every entry that can
- *   still commit. A request without an ID gets UNKNOWN. So does a forwarded request, which the
- *   follower then retries.
+ *   still commit. A request without an ID gets the error UNKNOWN. So does a forwarded request,
+ *   which the follower then retries.
  *
  * Invariants: no client callback runs between cluster_batch_open() and the call that proposes or
  * abandons the batch. The entry and the store contain the same transactions in the same order. */
@@ -39,9 +42,10 @@
  * entry. */
 #define GATHER_REQUESTS 32
 #define GATHER_NS       (2ull * 1000 * 1000)
-/* If commits take less than QUICK_COMMIT_NS, the leader polls instead of sleeping, because waking
- * up would account for a fifth of the latency. It polls for as long as the previous commit took,
- * plus NEXT_REQUEST_NS, which is the time that a nearby client needs to send its next request. */
+/* If commits take less than QUICK_COMMIT_NS, the leader polls instead of sleeping. With such fast
+ * commits, the time needed to wake from sleep would be a fifth of a request's latency. The leader
+ * polls for as long as the previous commit took, plus NEXT_REQUEST_NS. NEXT_REQUEST_NS is the time
+ * that a nearby client needs to send its next request. */
 #define QUICK_COMMIT_NS (700ull * 1000)
 #define NEXT_REQUEST_NS (150ull * 1000)
 
@@ -101,7 +105,8 @@ static bool is_round_ready(const struct service *s, const struct response_group 
     if (g->kind == GROUP_ENTRY || !g->confirmed) {
         return false;
     }
-    /* The groups that precede `g` in the queue include those whose entries have not committed. */
+    /* The groups are queued in evaluation order. A GROUP_ENTRY group ahead of `g` is still waiting
+     * for its log entry to commit. `g` depends on all entries up to g->index. */
     for (; earlier != NULL && earlier != g; earlier = earlier->next) {
         if (earlier->kind == GROUP_ENTRY && earlier->index <= g->index) {
             return false;
@@ -132,7 +137,8 @@ static void on_round_confirmed(void *group, int status)
     struct response_group *g = group;
     struct service *s = g->service;
     g->confirming = false;
-    if (g->dead) { /* The group's requests were queued again during the check. */
+    if (g->dead) {
+        /* The group's requests were queued again while the check ran, so the group is empty. */
         response_group_free(g);
         return;
     }
@@ -153,6 +159,7 @@ static void on_round_confirmed(void *group, int status)
 static void start_round(struct service *s, struct response_group *g)
 {
     g->kind = GROUP_ROUND;
+    /* The responses may depend on any uncommitted entry, so they also wait for the newest one. */
     g->index = s->batches->newest_in_flight;
     g->confirming = true;
     response_groups_push(&s->batches->flight, g);
@@ -166,13 +173,15 @@ static void reject_out_of_memory(struct service *s, struct response_group *g)
     struct error e;
     (void)error_set(&e, ERR_NOMEM, "out of memory; nothing was done");
     struct pending *p;
+    /* The new group goes straight to s->ready, so its responses wait for nothing. */
     struct response_group *refused = response_group_new(s, GROUP_ROUND);
     while ((p = pending_pop(&g->requests)) != NULL) {
         p->wrote = false;
         if (p->may_be_in_log) {
             pending_respond_unknown(p, "the leader is out of memory");
         }
-        /* A request that got UNKNOWN above gets no second response. The group only frees it. */
+        /* If the request has just received the error UNKNOWN, the group only frees the request and
+         * does not send `e`. */
         response_group_reject(refused, p, &e);
     }
     response_group_free(g);
@@ -189,7 +198,8 @@ static void stay_awake(struct service *s, uint64_t commit_at_ns)
 }
 
 /* Proposes the batch as a log entry, and keeps its responses until that entry commits. If the batch
- * wrote nothing, no entry is proposed and the responses wait for a leadership check. */
+ * wrote nothing, no entry is proposed and the responses wait for a leadership check. If memory runs
+ * out, the requests are rejected. If the proposal fails, they are queued again. */
 static void close_batch(struct service *s, struct batch *b)
 {
     struct batches *all = s->batches;
@@ -197,7 +207,8 @@ static void close_batch(struct service *s, struct batch *b)
     error_clear(&e);
     s->counters.batches++;
     s->counters.batched_requests += b->requests;
-    /* These rejections do not have to wait for the entry to commit. */
+    /* b->immediate holds the rejections that can be sent without waiting for the entry to
+     * commit. */
     response_groups_push(&s->ready, b->immediate);
     if (b->transactions == 0) {
         cluster_batch_abandon(s->cluster);
@@ -245,7 +256,8 @@ static void reject_queued_writes(struct service *s, const struct error *e)
         if (p->may_be_in_log) {
             pending_respond_unknown(p, "the leader's disk is full");
         }
-        /* A request that got UNKNOWN above gets no second response. The group only frees it. */
+        /* If the request has just received the error UNKNOWN, the group only frees the request and
+         * does not send `e`. */
         response_group_reject(g, p, e);
     }
     response_groups_push(&s->ready, g);
@@ -263,11 +275,12 @@ static bool run_one_batch(struct service *s)
         if (rc == ERR_NOSPACE) {
             reject_queued_writes(s, &e);
         }
-        /* The leader tries again when the cluster module reports that this node is ready or has a
-         * new Raft role. */
+        /* batch_run() is called again when the cluster module reports that this node is ready or
+         * has a new Raft role. */
         return false;
     }
-    /* The responses in `evaluated` wait for the commit, and those in `immediate` do not. */
+    /* b.evaluated collects the responses that must wait for the entry to commit. b.immediate
+     * collects the rejections that are sent as soon as the batch is closed. */
     b.evaluated = response_group_new(s, GROUP_ENTRY);
     b.immediate = response_group_new(s, GROUP_ROUND);
     buf_clear(b.entry);
@@ -367,9 +380,10 @@ void batch_committed(struct service *s, uint64_t index)
     release_ready_rounds(s);
 }
 
-/* Handles a request whose log entry was still uncommitted when leadership was lost. The entry may
- * still commit under another leader, so a write can be retried only if it has an ID. A request that
- * wrote nothing is evaluated again. */
+/* Retries or fails a request whose log entry was still uncommitted when leadership was lost. If the
+ * request changed nothing, it is simply evaluated again. Otherwise its changes may still commit
+ * under another leader, so a retry is safe only if the request has an ID. A request without an ID
+ * gets the error UNKNOWN. A request that already has its response is only freed. */
 static void retry_or_fail(struct pending *p)
 {
     if (!p->wrote && !p->responded) {
@@ -377,7 +391,8 @@ static void retry_or_fail(struct pending *p)
         return;
     }
     bool has_id = p->id.len > 0 || (p->call.request.len > 0 && !p->call.dry_run);
-    /* For a forwarded request (`peer`), UNKNOWN makes the forwarding node retry it. */
+    /* If another node (p->peer) forwarded the request, that node retries it on receiving UNKNOWN.
+     * If the request already has its response, pending_respond_unknown() sends nothing. */
     if (p->responded || !has_id || p->peer != NULL) {
         pending_respond_unknown(p, "leadership was lost before the request was committed");
         pending_free(p);
@@ -410,7 +425,8 @@ void batch_undone(struct service *s, uint64_t first)
     struct response_group *g;
     while ((g = response_groups_pop(&old)) != NULL) {
         if (g->kind == GROUP_ENTRY && g->index < first) {
-            /* This entry did commit, so leave it for batch_committed(). */
+            /* This entry is older than the undone entries, so it has committed. Keep its responses
+             * until batch_committed() releases them. */
             response_groups_push(&s->batches->flight, g);
             s->batches->newest_in_flight = g->index;
             continue;
@@ -421,7 +437,8 @@ void batch_undone(struct service *s, uint64_t first)
             retry_or_fail_group(g);
         }
         if (g->confirming) {
-            g->dead = true; /* The callback of the running leadership check frees it. */
+            /* on_round_confirmed() frees the group when its leadership check finishes. */
+            g->dead = true;
         } else {
             response_group_free(g);
         }

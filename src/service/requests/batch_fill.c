@@ -1,7 +1,7 @@
 /* Evaluates queued requests and adds their transactions to the open log entry.
  *
  * A request whose ID is already known gets its earlier result. Any other request is evaluated by
- * the policy, its result is stored under its ID, and its effects are added to the entry. */
+ * the policy, its result is stored under its ID, and its state changes are added to the entry. */
 #include <string.h>
 
 #include "raftio/stages.h"
@@ -14,14 +14,14 @@
 #define TX_OVERHEAD_BYTES 1024
 
 /* Replaces a policy response with an error. */
-static void set_rejection(struct policy_response *a, int code, const char *message,
+static void set_rejection(struct policy_response *response, int code, const char *message,
                           const char *hint)
 {
-    a->code = error_set(&a->error, code, "%s", message);
-    error_hint(&a->error, "%s", hint);
-    buf_clear(&a->fields);
-    buf_clear(&a->facts);
-    a->wrote = false;
+    response->code = error_set(&response->error, code, "%s", message);
+    error_hint(&response->error, "%s", hint);
+    buf_clear(&response->fields);
+    buf_clear(&response->facts);
+    response->wrote = false;
 }
 
 /* Returns whether a result with this code is final and may be replayed to a retry. A transient
@@ -69,9 +69,10 @@ static int store_request_result(struct service *s, const struct batch *b, const 
     return rc;
 }
 
-/* Rebuilds the error of a retried request. Only the error code is stored, so the request is
- * evaluated again, without changing the store, to get the message. If that evaluation gives a
- * different code, the response is built from the stored code alone. */
+/* Rebuilds the error response for a retry of a request that was rejected. The stored result
+ * (`known`) has the error code but no message. To get the message, the request is evaluated again
+ * and any changes are undone. If that evaluation gives a different code, the response is built from
+ * the stored code alone. */
 static void rebuild_rejection(struct service *s, const struct batch *b, const struct pending *p,
                               const struct result *known)
 {
@@ -116,16 +117,22 @@ static bool replay_resent_result(struct service *s, const struct batch *b, const
 {
     struct resend r;
     char earlier_id_text[RESEND_ID_BYTES];
-    return resend_read(id, &r) &&
-           replay_known_result(s, b, p,
-                               resend_of(cluster_store(s->cluster), p->user.name, &r,
-                                         call_digest(&p->call), b->time_ms, earlier_id_text));
+    if (!resend_read(id, &r)) {
+        return false;
+    }
+    struct span earlier_id = resend_of(cluster_store(s->cluster), p->user.name, &r,
+                                       call_digest(&p->call), b->time_ms, earlier_id_text);
+    return replay_known_result(s, b, p, earlier_id);
 }
 
-/* Adds the store's open transaction to the log entry that is being built. If the entry is too full,
- * the function undoes the transaction and returns false, and the request must wait for the next
- * entry. A transaction that does not even fit into an empty entry is undone and rejected with
- * TOOBIG, and the result is true. */
+/* Ends the store's open transaction and adds its changes, if any, to the log entry that is being
+ * built. If the changes do not fit, the transaction is undone instead:
+ *
+ * - If the entry already has transactions, the function returns false, and the request must wait
+ *   for the next entry.
+ * - If the entry has none, the request can never fit, so its response becomes the error TOOBIG.
+ *
+ * The function returns true unless the request must wait. */
 static bool add_transaction(struct service *s, struct batch *b, struct pending *p, struct span id)
 {
     struct store *store = cluster_store(s->cluster);
@@ -159,11 +166,12 @@ static bool add_transaction(struct service *s, struct batch *b, struct pending *
     return true;
 }
 
-/* Saves a rejected request that left no trace in the log. The request can then be
- * replayed later when a new policy is tested against past requests. */
+/* Saves a rejected request that is not stored in the Raft log. The request can then be replayed
+ * when a new policy is tested against past requests. */
 static void record_rejection(struct service *s, const struct batch *b, const struct pending *p)
 {
-    /* Only real writes (READ_NONE) are recorded, and only if the failure was not transient. */
+    /* Record only writes that are not dry runs and whose failure was not transient. READ_NONE means
+     * that the command writes. */
     if (s->recorder != NULL && !p->call.dry_run && p->call.def->read == READ_NONE &&
         is_final_result(b->response->code)) {
         struct rejection_record r = {
@@ -179,12 +187,16 @@ static void record_rejection(struct service *s, const struct batch *b, const str
     }
 }
 
-/* Evaluates one request in the open batch. Returns false if it must wait for the next batch. */
+/* Evaluates one request in the open batch, and adds the request with its response to one of the
+ * batch's response groups. A retry gets its stored result instead of being evaluated. Returns false
+ * if the request does not fit into the log entry and must wait for the next batch. */
 static bool evaluate_request(struct service *s, struct batch *b, struct pending *p)
 {
     struct store *store = cluster_store(s->cluster);
     struct error e;
     error_clear(&e);
+    /* A client transaction (MULTI ... EXEC) is a list of commands. transaction_evaluate() puts
+     * those commands at the front of the queue. */
     if (pending_is_transaction(p)) {
         transaction_evaluate(s, b, p);
         return true;
@@ -194,13 +206,14 @@ static bool evaluate_request(struct service *s, struct batch *b, struct pending 
         return true;
     }
     struct span id = p->call.request.len > 0 ? p->call.request : p->id;
-    /* The commands of an EXEC may include reads, which are evaluated in the batch too. */
+    /* A read can get here as one of the commands of a client transaction (MULTI ... EXEC). */
     if (p->call.dry_run || p->call.def->read != READ_NONE) {
         /* Dry runs and reads change nothing, so their results are not stored. */
         id = (struct span){ "", 0 };
     }
     if (!replay_known_result(s, b, p, id) && !replay_resent_result(s, b, p, id)) {
-        /* While no policy is loaded, only the `policy` commands are allowed, which can fix that. */
+        /* If the cluster's policy failed to load, allow only the `policy` commands, so that the
+         * operator can deploy a working policy. */
         if (active_policy_missing(s) && strcmp(p->call.def->group, "policy") != 0) {
             (void)error_set(&e, ERR_INTERNAL,
                             "policy %u failed to load on the leader; see the leader's log",
@@ -214,7 +227,8 @@ static bool evaluate_request(struct service *s, struct batch *b, struct pending 
         if (b->response->code == ERR_INTERNAL) {
             active_policy_report_error(s, &b->response->error);
         }
-        /* A rejection without an ID leaves no result in the log, so record it separately. */
+        /* If a rejected request has no ID, nothing about it is written to the Raft log. Record the
+         * request separately, for testing new policies. */
         if (b->response->code != 0 && id.len == 0) {
             record_rejection(s, b, p);
         }
@@ -228,9 +242,10 @@ static bool evaluate_request(struct service *s, struct batch *b, struct pending 
         }
     }
     if (b->response->code == ERR_INTERNAL) {
-        /* ERR_INTERNAL indicates a bug in the policy and says nothing about the state, so respond
-         * without confirming leadership. Otherwise a failed confirmation would retry the request on
-         * the next leader, and a policy that loops would stall every node in turn. */
+        /* ERR_INTERNAL indicates a bug in the policy. This error makes no claim about the stored
+         * data, so it is sent without confirming leadership. If it waited for a confirmation that
+         * then failed, the request would be retried on the next leader. A policy with an endless
+         * loop would then stall every node in turn. */
         response_group_reject(b->immediate, p, &b->response->error);
         return true;
     }
@@ -253,7 +268,7 @@ static void look_ahead(struct service *s)
     const struct pending *p = s->queue.first;
     size_t count = 0;
     for (size_t i = 0; p != NULL && i < POLICY_LOOK_AHEAD; i++, p = p->next) {
-        if (p->parsed != 0) {
+        if (p->parsed != 0) { /* p->call is valid only after the request has been parsed. */
             calls[count++] = &p->call;
         }
     }

@@ -20,7 +20,7 @@ static void on_role(void *arg, int role, const char *leader, uint64_t term)
     (void)snprintf(s->leader, sizeof s->leader, "%s", leader);
     s->role = role;
     s->leadership_check_failed = false;
-    /* `leaderless_ms` is the time since which no leader has been known. */
+    /* If no leader is known, remember when this node was first without one. */
     if (s->leader[0] != 0) {
         s->leaderless_ms = 0;
     } else if (s->leaderless_ms == 0) {
@@ -43,8 +43,9 @@ static void on_ready(void *arg)
     service_wake(s);
 }
 
-/* Notifies watchers and listeners of a committed entry. `mine` is true if this node proposed the
- * entry, in which case the entry's responses are released too. */
+/* Announces a committed log entry to the subscribers to seat changes and commits, and to the
+ * callbacks registered with service_listen(). `mine` is true if this node proposed the entry. In
+ * that case the responses that were waiting for the entry can now be sent. */
 static void on_committed(void *arg, uint64_t index, uint64_t term, struct span entry, bool mine)
 {
     struct service *s = arg;
@@ -69,8 +70,9 @@ static void on_undone(void *arg, uint64_t first)
     service_wake(s);
 }
 
-/* Marks the policy for reloading and notifies watchers and listeners, after a snapshot has replaced
- * the store. */
+/* Called after a snapshot has replaced the store. Marks the policy for reloading, tells the
+ * subscribers to seat changes that they have missed changes, and calls the callbacks registered
+ * with service_listen(). */
 static void on_restored(void *arg, struct store *store)
 {
     struct service *s = arg;
@@ -92,7 +94,8 @@ static void on_frame(void *arg, const struct transport_peer *peer, const uint8_t
 {
     struct service *s = arg;
     bool well_formed = true;
-    /* The first byte is the frame type. Types from this one up belong to the rejection recorder. */
+    /* The first byte is the frame type. FRAME_REJECTIONS_REQUEST and all higher types belong to the
+     * recorder of rejected requests. */
     if (len > 0 && data[0] >= FRAME_REJECTIONS_REQUEST) {
         recorder_frame(s->recorder, peer, data, len);
         return;

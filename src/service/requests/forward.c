@@ -20,8 +20,8 @@
  * - If no response arrives, the request is sent again at growing intervals until its deadline.
  * - If the leader changes, all requests are requeued and sent to the new leader.
  * - After OUTCOME_NOT_LEADER, the request is sent again on the next tick or leader change.
- * - After UNKNOWN from a deposed leader, the request is sent again; its ID prevents a second
- *   effect.
+ * - If a node that has lost leadership responds with the error UNKNOWN, the request is sent again.
+ *   The request's ID keeps it from being applied twice.
  * - If the leader cannot evaluate a write that was sent before, for example because its disk is
  *   full, the client gets UNKNOWN. The earlier attempt may have taken effect.
  *
@@ -34,11 +34,16 @@
 #include "base/mem.h"
 #include "service/requests/requests.h"
 
-/* The lowest SLOT_BITS bits of a forwarded request's number select its slot in the table. That
- * gives more slots than QUEUE_REQUESTS_MAX. */
+/* The lowest SLOT_BITS bits of a forwarded request's number select its slot in the table. SLOT_BITS
+ * is chosen so that the table can have more than QUEUE_REQUESTS_MAX slots. */
 #define SLOT_BITS 17
 #define SLOTS_MAX (1u << SLOT_BITS)
 #define SLOT_MASK (SLOTS_MAX - 1)
+
+/* The initial size of the table of forwarded requests. It must be a power of two. */
+#define SLOTS_INITIAL        1024
+/* How many times the delay before resending a request is doubled, at most. */
+#define RESEND_DOUBLINGS_MAX 4
 
 struct forwarding {
     struct pending **slots; /* Forwarded requests, indexed by the low bits of their number. */
@@ -80,7 +85,7 @@ static bool acquire_slot(struct forwarding *f, struct pending *p)
 {
     /* Try to grow the table once it is half full. If that fails, any free slot is still usable. */
     if (f->slots_used * 2 >= f->slots_count) {
-        uint32_t new_count = f->slots_count == 0 ? 1024 : f->slots_count * 2;
+        uint32_t new_count = f->slots_count == 0 ? SLOTS_INITIAL : f->slots_count * 2;
         struct pending **slots =
             new_count > SLOTS_MAX ? NULL : mem_realloc(f->slots, new_count * sizeof *slots);
         if (slots == NULL && f->slots_used == f->slots_count) {
@@ -92,7 +97,8 @@ static bool acquire_slot(struct forwarding *f, struct pending *p)
             f->slots_count = new_count;
         }
     }
-    /* Search for a free slot, starting after the one that was assigned last. */
+    /* Search for a free slot, starting after the one that was assigned last. The table's size is a
+     * power of two, so the mask makes the search wrap around. */
     uint32_t at = f->slots_hint;
     while (f->slots[at & (f->slots_count - 1)] != NULL) {
         at++;
@@ -134,7 +140,7 @@ static struct pending *find_slot(const struct forwarding *f, uint64_t number)
  * byte `mark`, which tells it apart from ordinary roles, and the NUL-terminated `text`. */
 static void put_marked_role(struct buf *b, char mark, const char *text)
 {
-    buf_put_varint(b, strlen(text) + 2); /* The length includes the mark and the NUL. */
+    buf_put_varint(b, strlen(text) + 2); /* The length includes the `mark` byte and the NUL. */
     buf_put_u8(b, (uint8_t)mark);
     buf_put(b, text, strlen(text) + 1);
 }
@@ -143,33 +149,34 @@ static void put_marked_role(struct buf *b, char mark, const char *text)
  * list. A guest ID is sent the same way, if the cluster's feature level supports that. */
 static void put_user(struct buf *b, const struct policy_user *user, const struct store *store)
 {
-    bool guest = user->guest != NULL && store_feature_level(store) >= LEVEL_ORDERS_AND_PLUGINS;
-    bool share = guest && user->guest_share != NULL;
-    /* `marked` counts the extra entries: one for the guest ID or the staff role, and one for a
-     * guest's `guest_share`. */
-    size_t marked = share ? 2 : guest || user->staff_role != STAFF_UNSET;
-    size_t roles = 0;
-    while (user->roles != NULL && user->roles[roles] != NULL &&
-           marked + roles < FORWARD_ROLES_MAX) {
-        roles++;
+    bool send_guest = user->guest != NULL && store_feature_level(store) >= LEVEL_ORDERS_AND_PLUGINS;
+    bool send_share = send_guest && user->guest_share != NULL;
+    /* Count the extra entries of the role list. The first one holds the guest ID or the staff role.
+     * A guest can have a second one, with the data for limiting unpaid seats per IP address. */
+    size_t extra_entries = send_share ? 2 : (send_guest || user->staff_role != STAFF_UNSET ? 1 : 0);
+    size_t role_count = 0;
+    while (user->roles != NULL && user->roles[role_count] != NULL &&
+           extra_entries + role_count < FORWARD_ROLES_MAX) {
+        role_count++;
     }
     buf_put_span(b, user->name);
     buf_put_u8(b, (uint8_t)user->access);
-    buf_put_varint(b, marked + roles);
-    if (guest) {
+    buf_put_varint(b, extra_entries + role_count);
+    if (send_guest) {
         put_marked_role(b, FORWARD_GUEST_MARK, user->guest);
-    } else if (marked) {
+    } else if (extra_entries > 0) {
         put_marked_role(b, FORWARD_STAFF_MARK, staff_role_name(user->staff_role));
     }
-    if (share) {
+    if (send_share) {
         put_marked_role(b, FORWARD_SHARE_MARK, user->guest_share);
     }
-    for (size_t i = 0; i < roles; i++) {
+    for (size_t i = 0; i < role_count; i++) {
         buf_put_bytes(b, user->roles[i], strlen(user->roles[i]) + 1);
     }
 }
 
-/* Appends a request to the frame for the leader, and sets the time at which to resend it. */
+/* Appends a request to the frame for the leader, and sets the time at which to resend the request.
+ * If the frame has become large, it is sent immediately. */
 static void put_request(struct forwarding *f, struct pending *p)
 {
     struct buf *b = &f->out;
@@ -180,6 +187,7 @@ static void put_request(struct forwarding *f, struct pending *p)
     }
     buf_put_varint(b, p->number);
     put_user(b, &p->user, cluster_store(p->service->cluster));
+    /* Send the time that is left until the deadline, but at least 1 ms. */
     buf_put_varint(b, p->deadline_ms > now ? p->deadline_ms - now : 1);
     buf_put_span(b, p->id);
     buf_put_varint(b, p->argc);
@@ -188,16 +196,18 @@ static void put_request(struct forwarding *f, struct pending *p)
     }
     p->frame = f->frame;
     p->sent = true;
-    /* The delay doubles with each of the first four resends. */
-    p->resend_ms = now + ((uint64_t)RESEND_MS << (p->resends < 4 ? p->resends : 4));
+    /* The delay doubles with each resend, up to a limit. */
+    int doublings = p->resends < RESEND_DOUBLINGS_MAX ? p->resends : RESEND_DOUBLINGS_MAX;
+    p->resend_ms = now + ((uint64_t)RESEND_MS << doublings);
     if (b->len >= FORWARD_BYTES_SOFT) {
         forward_flush(p->service);
     }
 }
 
-/* Returns true if the request relies on its user's staff role and the leader may be running a
- * version that has no staff roles. An older leader would reject the request with a misleading
- * message. */
+/* Returns true if the request must not be forwarded because the leader may be too old to know staff
+ * roles. This applies if the user has a staff role, the parsed command is not public, and the
+ * cluster's feature level predates staff roles. An older leader would reject such a request with a
+ * misleading message. */
 static bool needs_newer_leader(const struct pending *p)
 {
     return p->user.staff_role != STAFF_UNSET && p->parsed != 0 &&
@@ -257,7 +267,7 @@ void forward_flush(struct service *s)
     bool sent = !f->out.failed && s->leader[0] != 0 && cluster_send(s->cluster, s->leader, &f->out);
     buf_clear(&f->out);
     f->out.failed = false;
-    /* After a failure, find the requests that were in this frame. */
+    /* If the frame could not be sent, mark each request in it as unsent. */
     for (uint32_t i = 0; !sent && i < f->slots_count; i++) {
         if (f->slots[i] != NULL && f->slots[i]->frame == f->frame) {
             f->slots[i]->sent = false;
@@ -265,8 +275,8 @@ void forward_flush(struct service *s)
     }
 }
 
-/* Records that the request may be in the Raft log, if it is a write that has already been sent to a
- * leader. */
+/* Sets p->may_be_in_log if the request is a write that has already been sent to a leader. That
+ * leader may have appended the write to its Raft log. */
 static void mark_if_sent(struct pending *p)
 {
     p->may_be_in_log = p->may_be_in_log || (p->sent && !p->is_read);
@@ -311,8 +321,11 @@ void forward_resend(struct service *s, uint64_t now)
             pending_free(p);
         } else if (s->leader[0] != 0 && (!p->sent || now >= p->resend_ms)) {
             mark_if_sent(p);
-            /* Count up to four resends, each of which doubles the delay before the next. */
-            p->resends = p->sent && p->resends < 4 ? (uint8_t)(p->resends + 1) : p->resends;
+            /* Count this resend, so that put_request() doubles the delay before the next one. It is
+             * not counted if the previous attempt was marked as unsent. */
+            if (p->sent && p->resends < RESEND_DOUBLINGS_MAX) {
+                p->resends++;
+            }
             put_request(f, p);
         }
     }
@@ -320,6 +333,7 @@ void forward_resend(struct service *s, uint64_t now)
 
 /* ---- Responses from the leader ---------------------------------------------------- */
 
+/* Copies `text` to `out` as a NUL-terminated string, truncated to fit into `cap` bytes. */
 static void copy_text(char *out, size_t cap, struct span text)
 {
     size_t n = text.len < cap - 1 ? text.len : cap - 1;
@@ -363,31 +377,34 @@ static bool is_temporary_failure(int code, uint64_t reason)
            code == ERR_NOQUORUM || reason == REASON_OUT_OF_MEMORY;
 }
 
-/* Passes the leader's response to the client. An older leader sends no metadata, so in that case
- * the metadata is recovered from the response's text. */
-static void deliver_response(struct pending *p, const struct leader_response *a, int code)
+/* Passes the leader's response to the client. `code` is the response's error code, or 0. An older
+ * leader sends no metadata (facts), so in that case the metadata is recovered from the response's
+ * text. */
+static void deliver_response(struct pending *p, const struct leader_response *response, int code)
 {
-    struct buf recovered = BUF_INIT;
-    struct span encoded = a->facts;
+    struct buf recovered_facts = BUF_INIT;
+    struct span encoded_facts = response->facts;
     struct error e;
-    /* `facts` is the response's metadata. */
-    if (encoded.data == NULL) {
-        if (a->outcome == OUTCOME_OK) {
-            old_leader_result(&recovered, a->json);
+    if (encoded_facts.data == NULL) { /* The leader sent no metadata. */
+        if (response->outcome == OUTCOME_OK) {
+            old_leader_result(&recovered_facts, response->json);
         } else {
-            old_leader_error(&recovered, code, a->message, a->hint, a->fields);
+            old_leader_error(&recovered_facts, code, response->message, response->hint,
+                             response->fields);
         }
-        encoded = buf_span(&recovered);
+        encoded_facts = buf_span(&recovered_facts);
     }
-    struct answer_facts facts = facts_read(encoded);
-    if (recovered.failed) {
+    struct answer_facts facts = facts_read(encoded_facts);
+    if (recovered_facts.failed) {
         pending_respond_unknown(p, "out of memory for the response");
-    } else if (a->outcome == OUTCOME_OK) {
-        pending_respond(
-            p, &(struct answer){ .json = a->json, .index = facts.index, .facts = encoded });
+    } else if (response->outcome == OUTCOME_OK) {
+        pending_respond(p, &(struct answer){ .json = response->json,
+                                             .index = facts.index,
+                                             .facts = encoded_facts });
     } else if (p->may_be_in_log && is_temporary_failure(code, facts.reason)) {
-        /* The retry failed, but an earlier attempt may have taken effect. A temporary failure with
-         * the code INTERNAL means that the leader ran out of memory. */
+        /* The retry failed, but an earlier attempt may have taken effect, so the outcome is
+         * unknown. ERR_INTERNAL gets here only if the leader ran out of memory, so the message
+         * names ERR_NOMEM instead. */
         char why[100];
         (void)snprintf(why, sizeof why, "the leader could not process the retry (%s)",
                        error_text(code == ERR_INTERNAL ? ERR_NOMEM : code));
@@ -396,12 +413,12 @@ static void deliver_response(struct pending *p, const struct leader_response *a,
         e.code = code != 0 ? code : ERR_INTERNAL;
         e.reason = (int)facts.reason;
         copy_text(e.message, sizeof e.message, facts.message);
-        copy_text(e.hint, sizeof e.hint, a->hint);
+        copy_text(e.hint, sizeof e.hint, response->hint);
         pending_respond(
             p, &(struct answer){
-                   .code = e.code, .error = &e, .fields = facts.fields, .facts = encoded });
+                   .code = e.code, .error = &e, .fields = facts.fields, .facts = encoded_facts });
     }
-    buf_free(&recovered);
+    buf_free(&recovered_facts);
 }
 
 /* Completes the forwarded request that a response refers to. If the responding node was not the

@@ -30,8 +30,8 @@ struct node_run {
     struct request proxy; /* The copy of the request that the script receives. */
     struct shared_args *args;
     struct pending *pending;
-    /* The newest log index that the client has seen. The script's own requests use this index, so
-     * that they see the client's earlier writes. */
+    /* The newest log index that the client has seen. The script's own requests wait until this node
+     * has reached this index, so that they see the client's earlier writes. */
     uint64_t seen_index;
 };
 
@@ -53,7 +53,8 @@ static struct node_run *node_run_new(const struct request *r)
     if (run == NULL) {
         return NULL;
     }
-    /* Copy the arguments and then the user name into one block, and point the copy into it. */
+    /* Copy the arguments and then the user name into one block of memory. The arguments and the
+     * user name of run->proxy will point into that block. */
     for (size_t i = 0; i < r->argc; i++) {
         buf_put(&bytes, r->argv[i].data, r->argv[i].len);
     }
@@ -136,8 +137,8 @@ void service_answer(struct service *s, struct request *r, int code, const struct
         *seen = run->seen_index;
     }
     struct buf offers = BUF_INIT;
-    /* A user's script can suggest alternative seats in the error's hint. Convert those suggestions
-     * to JSON fields. */
+    /* A user-written script can suggest alternative seats with an error hint such as "free nearby:
+     * C3 C4" or "possible: G2". Convert such a suggestion to a JSON field of the error. */
     if (code != 0) {
         (void)offer_put_from_hint(&offers, OFFER_FREE_NEARBY, span_of(e->hint));
         (void)offer_put_from_hint(&offers, OFFER_POSSIBLE, span_of(e->hint));
@@ -163,7 +164,8 @@ static struct request *streaming_client(struct request *r)
 }
 
 /* Sends the intermediate output of a command that runs as a script to the command's client. Returns
- * false if the command should wait because the client is not keeping up. */
+ * false if the command should wait because the client is not keeping up. If text.data is NULL,
+ * nothing is sent, and the call only checks whether the command should wait. */
 bool node_command_output(struct service *s, struct request *r, const char *kind, struct span text)
 {
     struct request *client = streaming_client(r);
@@ -171,8 +173,8 @@ bool node_command_output(struct service *s, struct request *r, const char *kind,
     if (client != NULL && text.data != NULL) {
         client->output(client, kind, text);
     }
-    /* Look the client up again, because the output callback may have cancelled the request. `room`
-     * reports whether the client can accept more output. */
+    /* Look the client up again, because the output callback may have cancelled the request. The
+     * optional callback client->room() returns whether the client can accept more output. */
     client = streaming_client(r);
     return client == NULL || client->room == NULL || client->room(client);
 }

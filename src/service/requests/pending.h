@@ -1,14 +1,16 @@
 /* A `struct pending` is a request that this node is processing.
  *
- * It is always in exactly one container, which is responsible for freeing it. Its state says which:
+ * A request is always in exactly one container, which is responsible for freeing it. The request's
+ * state (PENDING_*) determines the container:
  *
- * - QUEUED: s->queue. It is unevaluated because the leader is busy or unknown.
- * - FLIGHT: a response group. It is evaluated and waits for a commit or a leadership check.
- * - FORWARDED: forward.c. It was sent to the leader.
- * - READ: s->reads. It is evaluated in the next read window.
- * - CONFIRMING: a response group. It is a read that waits for a leadership check.
- * - INDEX: the cluster. It waits until this node reaches a log index.
- * - NODE: node_commands.c. A script is running it.
+ * - QUEUED: the request is in s->queue, because the leader is busy or unknown.
+ * - FLIGHT: the request has been evaluated. It waits for a commit or a leadership check in a
+ *   response group, which is a set of requests whose responses are sent together.
+ * - FORWARDED: the request was sent to the leader, and is in the table in forward.c.
+ * - READ: the request is in s->reads, and the next read_window_run() evaluates it.
+ * - CONFIRMING: the request is a read that waits for a leadership check in a response group.
+ * - INDEX: the cluster module holds the request until this node reaches a certain log index.
+ * - NODE: node_commands.c holds the request while a script runs its command.
  *
  * Responding marks the request but does not free it, so a deadline, a disconnect and the real
  * response can occur in any order. A request gets at most one response, and none after it is
@@ -30,8 +32,9 @@ enum pending_state {
     PENDING_STATES
 };
 
-/* A reference-counted copy of request arguments. It is used when the original buffer may be freed
- * first: a frame from another node, or the request of a client that may disconnect. */
+/* A reference-counted copy of request arguments. A copy is needed if the original buffer may be
+ * freed before the request finishes. That can happen to a frame from another node, and to the
+ * request of a client that disconnects. */
 struct shared_args {
     unsigned refs;
     struct buf bytes;
@@ -79,8 +82,9 @@ struct pending {
      * `number` is the command's position in the transaction. */
     struct transaction *transaction;
 
-    /* In state PENDING_FLIGHT: the response that is waiting to be sent. The offset and lengths
-     * refer to the `text` buffer of the request's response group. */
+    /* In state PENDING_FLIGHT, these fields describe the response that is waiting to be sent. The
+     * response's bytes start at `response_offset` in the `text` buffer of the request's response
+     * group. The *_len fields give the lengths of the response's parts. */
     int code, reason;
     uint64_t response_index;
     uint32_t response_offset, json_len, message_len, hint_len, fields_len, facts_len;
@@ -95,11 +99,11 @@ struct pending {
     /* The request is a linearizable read, and leadership has been confirmed for it. */
     bool confirmed;
     bool sent; /* The request has been sent to the leader. */
-    /* True if the read waits for `min_index` only because this node has already returned that log
-     * index to another client. */
+    /* True if the read waits for the log index `min_index` only in order to see other clients'
+     * writes, which this node has already acknowledged to those clients. */
     bool waits_for_others;
-    /* True if the read has already waited once for this node to catch up. It then does not wait
-     * again for other clients' writes. */
+    /* True if the read has already waited for this node to reach a log index. Such a read does not
+     * wait a second time just to see other clients' newer writes. */
     bool waited_for_others;
     bool reached; /* This node has reached the log index that the read waited for. */
 

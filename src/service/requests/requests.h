@@ -71,15 +71,16 @@ enum { OUTCOME_OK, OUTCOME_ERROR, OUTCOME_NOT_LEADER };
 
 #define FORWARD_ROLES_MAX  64 /* Maximum number of roles sent for one user. */
 /* In the role list of a forwarded request, an entry that starts with this byte holds a guest's
- * customer ID. Such entries are sent only from feature level 3, because an older leader would treat
- * them as roles. */
+ * customer ID. Such entries are sent only if the cluster's feature level is at least 3, because an
+ * older leader would treat them as roles. */
 #define FORWARD_GUEST_MARK '\1'
-/* A forwarded request carries the user's staff role as an extra first entry in its list of roles.
- * This byte is the prefix that marks that entry. An older leader ignores the entry, and sees a user
- * with public access. */
+/* In the role list of a forwarded request, a first entry that starts with this byte holds the
+ * user's staff role. An older leader ignores such an entry, and treats the user as having public
+ * access. */
 #define FORWARD_STAFF_MARK '\2'
-/* In the role list of a forwarded request, an entry that starts with this byte holds the user's
- * `guest_share`. It may follow the entry that starts with FORWARD_GUEST_MARK. */
+/* In the role list of a forwarded request, an entry that starts with this byte holds the data for
+ * limiting unpaid seats per IP address (policy_user.guest_share). If present, this entry follows
+ * the one that starts with FORWARD_GUEST_MARK. */
 #define FORWARD_SHARE_MARK '\3'
 
 struct forwarding *forwarding_new(struct env *env); /* Returns NULL if memory runs out. */
@@ -105,9 +106,10 @@ void forwarded_free(struct service *s);
 
 /* ---- Responses from an old leader (old_leader.c) ---------------------------------------- */
 
-/* Compatibility with a leader before version 0.3.0, which sends no metadata ("facts", see
- * command/answer_facts.h) with its responses. This is the only code that recovers the metadata from
- * a response's JSON or message. It runs only during an upgrade. */
+/* The old_leader_*() functions support a leader that runs a version older than 0.3.0, so they are
+ * used only during an upgrade. Such a leader sends no metadata ("facts", see
+ * command/answer_facts.h) with its responses. No other code recovers the metadata from a response's
+ * JSON or message. */
 
 /* Extracts the metadata from the JSON of an older leader's successful response, and appends it to
  * `facts`. */

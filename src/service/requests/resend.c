@@ -1,13 +1,14 @@
 /* Finds the earlier write that an automatic retry repeats (see resend.h).
  *
- * For a user whose profile entry sets a retry window (`resends`), each successful write stores a
- * second result in the log under a derived ID. Time is divided into slices that are as long as the
- * retry window. The derived ID consists of a hash of the arguments, the number of the slice, and
- * the number of earlier identical writes in that slice. Any leader can therefore find the last
- * identical write by looking up IDs, even after a restart.
+ * The configuration can give a user a retry window (`resends`). Each successful write of such a
+ * user stores a second result in the log, under a derived ID. Time is divided into slices that are
+ * as long as the retry window. The derived ID consists of a hash of the arguments, the number of
+ * the slice, and the number of earlier identical writes in that slice. Any leader can therefore
+ * find the last identical write by looking up IDs, even after a restart.
  *
- * Only the leader does this lookup, against the speculative state. An earlier write that has not
- * committed yet is found too, and the response waits for it. */
+ * Only the leader does this lookup. The leader's store includes uncommitted changes, so the lookup
+ * also finds an earlier write that has not committed yet. The response to the retry then waits
+ * until that write commits. */
 #include "service/requests/resend.h"
 
 #include <inttypes.h>
@@ -26,8 +27,9 @@ void resend_id(const struct resend *r, char out[RESEND_ID_BYTES])
     (void)snprintf(out, RESEND_ID_BYTES, FORMAT, r->window_ms, r->back, r->name, r->unique);
 }
 
-/* Decodes a request ID that resend_id() made to detect a client's automatic retries. Returns false
- * for any other ID. */
+/* Decodes a request ID that was built by resend_id(), which lets the leader detect a client's
+ * automatic retries. Such an ID has the form ~WINDOW.BACK.NAME.UNIQUE, with four hexadecimal
+ * numbers. Returns false for any other ID. */
 bool resend_read(struct span id, struct resend *out)
 {
     char text[RESEND_ID_BYTES], reencoded[RESEND_ID_BYTES];
@@ -73,6 +75,7 @@ static uint64_t count_identical(const struct store *store, struct span user, con
                                 uint64_t args_digest, uint64_t slice)
 {
     uint64_t low = 0, high = 1;
+    /* There are at least k writes if result number k - 1 exists. */
     while (has_result(store, user, r, args_digest, slice, high - 1)) {
         low = high;
         high *= 2;
@@ -94,7 +97,8 @@ struct span resend_of(const struct store *store, struct span user, const struct 
                       uint64_t args_digest, uint64_t time_ms, char out[RESEND_ID_BYTES])
 {
     struct result known;
-    /* `back` says which earlier identical write is wanted: 1 is the most recent, and 0 is none. */
+    /* `back` identifies the earlier identical write that this write may be repeating: 1 is the most
+     * recent one, 2 is the one before that, and so on. 0 means that this write is not a retry. */
     uint64_t slice = time_ms / r->window_ms, back = r->back;
     /* Time is divided into intervals (slices) that are as long as the retry window, so the earlier
      * write can only be in the current or the previous interval. */
@@ -106,7 +110,7 @@ struct span resend_of(const struct store *store, struct span user, const struct 
                 store_result(store, user, id, &known) && known.time_ms + r->window_ms >= time_ms;
             return recent ? id : span_make("", 0);
         }
-        back -= n;
+        back -= n; /* Skip this interval's writes, and keep counting in the previous interval. */
     }
     return span_make("", 0);
 }
@@ -116,6 +120,6 @@ struct span resend_next(const struct store *store, struct span user, const struc
                         uint64_t args_digest, uint64_t time_ms, char out[RESEND_ID_BYTES])
 {
     uint64_t slice = time_ms / r->window_ms;
-    return result_id(r, args_digest, slice, count_identical(store, user, r, args_digest, slice),
-                     out);
+    uint64_t earlier_writes = count_identical(store, user, r, args_digest, slice);
+    return result_id(r, args_digest, slice, earlier_writes, out);
 }

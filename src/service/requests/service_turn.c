@@ -1,11 +1,11 @@
 /* Processes pending requests at the end of each event loop iteration in which something happened.
  *
- * It sends the responses of committed entries. The leader then evaluates its queue in batches. A
- * follower instead packs its queue into one frame for the leader. Finally, all waiting reads are
- * evaluated together and the frames are sent.
+ * service_turn() first sends the responses of committed entries. The leader then evaluates its
+ * queue in batches. A follower instead packs its queue into one frame for the leader. Finally, all
+ * waiting reads are evaluated together and the frames are sent.
  *
- * Client callbacks run only before and after the evaluation, never while a batch is open or the
- * store is rewound to the committed state. */
+ * Client callbacks run only before and after the evaluation. They never run while a batch is open,
+ * or while the store's uncommitted changes are temporarily reverted for reads. */
 #include "raftio/stages.h"
 #include "service/requests/requests.h"
 #include "service/requests/response_group.h"
@@ -13,8 +13,8 @@
 #include "service/upkeep/upkeep.h"
 
 /* Forwards a follower's queued requests to the leader, or keeps them queued if there is no leader.
- * Requests that other nodes forwarded while this node was the leader are returned to their senders,
- * which find the new leader themselves. */
+ * The queue may also contain requests that other nodes forwarded while this node was the leader.
+ * Those nodes are told to retry, and they find the new leader themselves. */
 static void forward_queue(struct service *s)
 {
     struct pending_list all = s->queue;
@@ -66,8 +66,8 @@ void service_turn(void *arg)
     /* The response callbacks may submit new requests. A new request schedules another call of this
      * function immediately. */
     send_ready_responses(s);
-    forward_flush(s);
-    forwarded_flush(s);
+    forward_flush(s);   /* Send this node's requests to the leader. */
+    forwarded_flush(s); /* Send responses to the nodes that forwarded requests to this node. */
 }
 
 /* Periodically fails overdue requests and resends forwarded requests that have no response yet. It

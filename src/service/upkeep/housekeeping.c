@@ -1,5 +1,6 @@
-/* The leader's background work: expiring holds, advancing waiting rooms, deleting old results and
- * orders, migrating orders to typed fields, and deploying the first policy of a new cluster.
+/* The leader's background work: expiring holds, admitting customers from waiting rooms, deleting
+ * old results and orders, converting legacy orders to the current format, and deploying the first
+ * policy of a new cluster.
  *
  * Each action is a transaction at the start of the open batch, so a request never sees a hold that
  * is past its expiry. If no requests arrive, a timer opens a batch. The work per batch is limited.
@@ -15,28 +16,29 @@
 #define LOG_MODULE "service"
 #include "base/log.h"
 
-/* One effect deletes only the request results that were stored within this many milliseconds of the
- * oldest, which keeps each event loop iteration short. */
+/* One call of drop_results() deletes only the request results that were stored within this many
+ * milliseconds of the oldest result. The limit keeps each event loop iteration short. */
 #define RESULT_SLICE_MS    50
 /* The housekeeping timer fires at least this often on the leader. */
 #define LOOK_AHEAD_MS      60000
 /* The delay before failed background work is retried. It prevents a busy loop. */
 #define PAUSE_MS           5000
-/* Limits for migrating orders from the legacy format: the number of orders in one batch, and the
- * size of effects at which the batch stops. */
+/* Limits on how much one batch migrates from the legacy order format: the number of orders, and the
+ * size of the encoded state changes. */
 #define MIGRATE_ORDERS_MAX 256
 #define MIGRATE_BYTES_MAX  (128 * 1024)
 
 struct housekeeping {
     struct service *service;
     struct env_timer *timer;
-    /* How long an ended order is kept after its last change. */
+    /* How long a released, cancelled or expired order is kept after its last change. */
     uint64_t keep_ended_ms;
-    bool due;                  /* A batch must be opened for housekeeping. */
-    bool failed;               /* An action failed, so the next attempt is delayed. */
-    struct buf *entry;         /* The log entry of the open batch. */
-    uint32_t added;            /* Number of transactions that housekeeping added to `entry`. */
-    uint64_t stop_ns;          /* Monotonic time at which this batch stops expiring holds. */
+    bool due;          /* A batch must be opened for housekeeping. */
+    bool failed;       /* An action failed, so the next attempt is delayed. */
+    struct buf *entry; /* The log entry of the open batch. */
+    uint32_t added;    /* Number of transactions that housekeeping added to `entry`. */
+    /* Monotonic time at which the background work of this batch must stop. */
+    uint64_t stop_ns;
     uint64_t tick;             /* When policy_tick() last ran, in minutes of cluster time. */
     bool ticking;              /* policy_tick() ran out of time and must continue. */
     uint32_t migration_cursor; /* Where the search for orders to migrate continues. */
@@ -51,6 +53,8 @@ static void on_timer(void *arg)
     service_wake(h->service);
 }
 
+/* Creates the housekeeping state, or returns NULL if memory runs out. A `keep_ended_ms` of 0
+ * selects the default retention time for released, cancelled and expired orders. */
 struct housekeeping *housekeeping_new(struct service *s, uint64_t keep_ended_ms)
 {
     struct housekeeping *h = mem_zalloc(sizeof *h);
@@ -89,7 +93,8 @@ bool housekeeping_is_due(const struct service *s) { return s->housekeeping->due;
 
 static const struct span no_args = { "\0", 1 }; /* An encoded empty argument list. */
 
-/* Adds encoded effects to the open log entry, as a transaction with no user or request. */
+/* Adds encoded state changes (`effects`) to the open log entry, as a transaction that has no user
+ * and no request ID. */
 static void add_transaction(struct housekeeping *h, const char *command, struct span effects)
 {
     struct entry_tx tx = {
@@ -103,8 +108,9 @@ static void add_transaction(struct housekeeping *h, const char *command, struct 
     h->added++;
 }
 
-/* Applies one effect and adds it to the open log entry as a transaction. Returns false if the store
- * rejects the effect. */
+/* Applies the state change `f` to the store, and adds it to the open log entry as a transaction. If
+ * the store rejects the change, the function logs the error, delays the next attempt and returns
+ * false. */
 static bool add_effect(struct service *s, const char *command, const struct effect *f)
 {
     struct store *store = cluster_store(s->cluster);
@@ -137,15 +143,15 @@ static bool results_due(const struct store *store, uint64_t time_ms)
            (oldest != UINT64_MAX && oldest + RESULTS_KEEP_MS < time_ms);
 }
 
-/* Returns true if the oldest ended order is past its retention time. */
+/* Returns true if the oldest released, cancelled or expired order is past its retention time. */
 static bool ended_orders_due(const struct service *s, const struct store *store, uint64_t time_ms)
 {
     const struct order *o = store_oldest_ended(store);
     return o != NULL && o->changed_ms + s->housekeeping->keep_ended_ms < time_ms;
 }
 
-/* Deploys the policy from this node's profile as the cluster's first policy, by adding an effect to
- * the open log entry. It does nothing if that policy does not compile. */
+/* Deploys the policy from this node's configuration as the cluster's first policy, by adding the
+ * deployment to the open log entry. Does nothing if that policy does not compile. */
 static void put_first_policy(struct service *s)
 {
     struct effect f;
@@ -159,26 +165,29 @@ static void put_first_policy(struct service *s)
  * RESULT_SLICE_MS of the oldest. */
 static void drop_results(struct service *s, struct store *store, uint64_t time_ms)
 {
-    uint64_t oldest = store_oldest_result_ms(store);
-    /* If there are too many results, drop the oldest ones regardless of their age. Otherwise drop
-     * those that are older than RESULTS_KEEP_MS. */
-    uint64_t before =
-        store_results_total(store) > RESULTS_MAX ? oldest + 1 : time_ms - RESULTS_KEEP_MS;
-    if (before > oldest + RESULT_SLICE_MS) {
-        before = oldest + RESULT_SLICE_MS;
+    uint64_t oldest_ms = store_oldest_result_ms(store);
+    /* The results that were stored before `cutoff_ms` are deleted. If there are too many results,
+     * delete the oldest ones regardless of their age. Otherwise delete the results that are older
+     * than RESULTS_KEEP_MS. */
+    uint64_t cutoff_ms =
+        store_results_total(store) > RESULTS_MAX ? oldest_ms + 1 : time_ms - RESULTS_KEEP_MS;
+    if (cutoff_ms > oldest_ms + RESULT_SLICE_MS) {
+        cutoff_ms = oldest_ms + RESULT_SLICE_MS;
     }
-    struct effect f = { .kind = EFFECT_RESULT_DROP, .time_ms = before };
+    struct effect f = { .kind = EFFECT_RESULT_DROP, .time_ms = cutoff_ms };
     (void)add_effect(s, "drop-results", &f);
 }
 
-/* Deletes up to BATCH_EXPIRE_MAX ended orders that are past their retention time. It also deletes
- * each order's legacy note, the key-value record in which older versions stored its extra data. */
+/* Deletes up to BATCH_EXPIRE_MAX released, cancelled or expired orders that are past their
+ * retention time. If an order has a legacy note, the note is deleted too. A note is the key-value
+ * record in which older versions stored an order's extra data. */
 static void drop_ended_orders(struct service *s, struct store *store, uint64_t time_ms)
 {
     for (uint32_t n = 0; n < BATCH_EXPIRE_MAX && ended_orders_due(s, store, time_ms); n++) {
         const struct order *o = store_oldest_ended(store);
         char key[ORDER_NOTE_KEY_BYTES];
         struct span note_text;
+        /* Setting a key to an empty value deletes the key. */
         struct effect drop_note = { .kind = EFFECT_KV_SET, .id = order_note_key(order_id(o), key) };
         struct effect drop_order = { .kind = EFFECT_ORDER_DROP, .id = order_id(o) };
         bool has_note = store_kv(store, drop_note.id, &note_text);
@@ -197,9 +206,10 @@ static bool migration_due(const struct store *store)
            store_feature_level(store) >= LEVEL_ORDERS_AND_PLUGINS;
 }
 
-/* Converts some of the remaining legacy orders (from before feature level 3) to the current format,
- * in one transaction. Each order records that it has been migrated, so a new leader continues
- * without any other state. */
+/* Converts some of the remaining legacy orders to the current format, in one transaction. A legacy
+ * order is one that was created while the cluster's feature level was below 3. Each order records
+ * whether it has been converted, so a new leader can continue the migration without any other
+ * state. */
 static void migrate_orders(struct housekeeping *h, struct store *store)
 {
     struct error e;
@@ -230,7 +240,8 @@ static void migrate_orders(struct housekeeping *h, struct store *store)
 static bool on_policy_transaction(void *arg, const char *command, struct span effects)
 {
     struct service *s = arg;
-    s->counters.expired += strcmp(command, POLICY_EXPIRE) == 0;
+    bool is_expiry = strcmp(command, POLICY_EXPIRE) == 0;
+    s->counters.expired += is_expiry;
     add_transaction(s->housekeeping, command, effects);
     return s->env->ops->mono_ns(s->env) < s->housekeeping->stop_ns;
 }
@@ -242,15 +253,16 @@ static void expire_holds(struct service *s, struct store *store, uint64_t index,
     struct housekeeping *h = s->housekeeping;
     struct error e;
     if (active_policy_missing(s)) {
-        /* Try again later. While the policy is not loaded, seats would be offered to waiting
-         * customers with no check of the venue's rules. */
+        /* The policy is not loaded, so try again later. Continuing now would offer seats to waiting
+         * customers without checking the venue's rules. */
         h->failed = true;
         return;
     }
     if (!expiry_due(store, time_ms) && !policy_waiting_due(store)) {
         return;
     }
-    /* Work was due, so a result of 0 transactions means that memory ran out. */
+    /* policy_expire() returns the number of transactions that it added. Work is due at this point,
+     * so it returns 0 only if memory ran out. */
     h->failed = policy_expire(s->policy, store, time_ms, index, BATCH_EXPIRE_MAX,
                               on_policy_transaction, s) == 0;
     if (policy_failed(s->policy, &e)) {
@@ -258,8 +270,8 @@ static void expire_holds(struct service *s, struct store *store, uint64_t index,
     }
 }
 
-/* Returns true if the policy's periodic tick is unfinished, or if a new minute has begun and the
- * policy has work for the tick. */
+/* Returns true if policy_tick(), the policy's once-a-minute work, must run now. That is the case if
+ * its previous run is unfinished, or if a new minute has begun and there is work to do. */
 static bool tick_due(const struct service *s, const struct store *store, uint64_t time_ms)
 {
     const struct housekeeping *h = s->housekeeping;
@@ -267,7 +279,8 @@ static bool tick_due(const struct service *s, const struct store *store, uint64_
            (time_ms / POLICY_TICK_MS > h->tick && policy_wants_tick(s->policy, store));
 }
 
-/* Starts or continues the policy's periodic tick in the open log entry, if the tick is due. */
+/* Starts or continues the policy's once-a-minute work (policy_tick()), if that work is due. The
+ * resulting transactions are added to the open log entry. */
 static void run_tick(struct service *s, struct store *store, uint64_t index, uint64_t time_ms)
 {
     struct housekeeping *h = s->housekeeping;
@@ -277,8 +290,8 @@ static void run_tick(struct service *s, struct store *store, uint64_t index, uin
     }
     h->tick = time_ms / POLICY_TICK_MS;
     if (active_policy_missing(s)) {
-        /* Skip this tick. Without the policy, it would offer seats to waiting customers without
-         * checking the venue's rules. */
+        /* The policy is not loaded, so skip this minute's work. Otherwise policy_tick() would offer
+         * seats to waiting customers without checking the venue's rules. */
         h->ticking = false;
         return;
     }
@@ -290,7 +303,8 @@ static void run_tick(struct service *s, struct store *store, uint64_t index, uin
     }
 }
 
-/* Advances the waiting rooms that are due, in the open log entry. */
+/* Lets the waiting rooms that are due admit their next customers, and adds the changes to the open
+ * log entry. If the policy is not loaded or nothing changes, the next attempt is delayed. */
 static void advance_rooms(struct service *s, struct store *store, uint64_t index, uint64_t time_ms)
 {
     struct housekeeping *h = s->housekeeping;
@@ -354,22 +368,25 @@ void housekeeping_schedule(struct service *s)
     const struct store *store = cluster_store(s->cluster);
     uint64_t now = s->env->ops->wall_ms(s->env);
     if (anything_due(s, store, now)) {
+        /* Run the work in 1 ms. If the previous attempt failed, pause first to avoid a busy
+         * loop. */
         s->env->ops->timer_start(h->timer, h->failed ? PAUSE_MS : 1);
         return;
     }
-    /* Wait until the earliest of: a hold's expiry, a waiting room's turn and the policy's tick. */
+    /* Wait until the next hold expires, the next waiting room is due, or the policy's once-a-minute
+     * work is due, whichever comes first. Never wait longer than LOOK_AHEAD_MS. */
     const struct order *o = store_next_expiry(store);
-    uint64_t wait = LOOK_AHEAD_MS;
-    if (o != NULL && o->expires_ms - now < wait) {
-        wait = o->expires_ms - now;
+    uint64_t wait_ms = LOOK_AHEAD_MS;
+    if (o != NULL && o->expires_ms - now < wait_ms) {
+        wait_ms = o->expires_ms - now;
     }
-    uint64_t next_room = policy_rooms_due_ms(store) - now;
-    if (next_room < wait) {
-        wait = next_room;
+    uint64_t until_room_ms = policy_rooms_due_ms(store) - now;
+    if (until_room_ms < wait_ms) {
+        wait_ms = until_room_ms;
     }
-    uint64_t next_tick = POLICY_TICK_MS - now % POLICY_TICK_MS;
-    if (next_tick < wait && policy_wants_tick(s->policy, store)) {
-        wait = next_tick;
+    uint64_t until_tick_ms = POLICY_TICK_MS - now % POLICY_TICK_MS;
+    if (until_tick_ms < wait_ms && policy_wants_tick(s->policy, store)) {
+        wait_ms = until_tick_ms;
     }
-    s->env->ops->timer_start(h->timer, wait);
+    s->env->ops->timer_start(h->timer, wait_ms);
 }

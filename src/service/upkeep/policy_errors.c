@@ -15,6 +15,8 @@
 #define LOG_INTERVAL_MS    60000
 #define POLICY_FAILED_MS   300000 /* How long `doctor` reports an error. */
 #define LOCATION_BYTES_MAX 120
+#define LUA_SUFFIX         ".lua:"
+#define LUA_SUFFIX_LEN     (sizeof LUA_SUFFIX - 1)
 
 static bool is_path_char(char c)
 {
@@ -22,27 +24,30 @@ static bool is_path_char(char c)
            c == '-' || c == '.' || c == '/';
 }
 
-/* Returns the first NAME.lua:LINE in a message, or an empty span if there is none. */
+/* Returns the first NAME.lua:LINE in a message, or an empty span if there is none. A match that is
+ * longer than LOCATION_BYTES_MAX is skipped. */
 static struct span find_location(const char *message)
 {
-    /* Extend each ".lua:" (5 bytes) backward over the path and forward over the line number. */
-    for (const char *at = message; (at = strstr(at, ".lua:")) != NULL; at += 5) {
-        const char *begin = at, *end = at + 5;
+    /* At each ".lua:", scan backward to the start of the path and forward to the end of the line
+     * number. */
+    for (const char *at = message; (at = strstr(at, LUA_SUFFIX)) != NULL; at += LUA_SUFFIX_LEN) {
+        const char *begin = at, *end = at + LUA_SUFFIX_LEN;
         while (begin > message && is_path_char(begin[-1])) {
             begin--;
         }
         while (*end >= '0' && *end <= '9') {
             end++;
         }
-        if (end > at + 5 && end - begin <= LOCATION_BYTES_MAX) {
+        bool has_line_number = end > at + LUA_SUFFIX_LEN;
+        if (has_line_number && end - begin <= LOCATION_BYTES_MAX) {
             return span_make(begin, (size_t)(end - begin));
         }
     }
     return span_make(NULL, 0);
 }
 
-/* Stores the FILE:LINE of an error. If that text is too long, its beginning is cut off, so that the
- * file name and the line are kept. */
+/* Stores an error's FILE:LINE in all->location. If FILE:LINE does not fit, the beginning of the
+ * path is cut off, so that the file name and the line number are kept. */
 void policy_errors_set_location(struct policy_errors *all, const struct error *e)
 {
     struct span location = find_location(e->message);
@@ -69,8 +74,8 @@ void policy_errors_log(struct policy_errors *all, uint64_t now_ms, uint32_t vers
               location.data != NULL ? location.data : "");
 }
 
-/* Records the time of a plugin's runtime error and the plugin's name, and logs the error's
- * FILE:LINE at a limited rate. */
+/* Records the time of a plugin's runtime error, and logs the error's FILE:LINE at a limited rate.
+ * For a plugin, all->location is set to the plugin's name instead of to FILE:LINE. */
 void plugin_errors_log(struct policy_errors *all, uint64_t now_ms, const char *plugin,
                        const struct error *e)
 {

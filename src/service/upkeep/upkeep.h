@@ -25,9 +25,9 @@ void active_policy_note_commit(struct service *s);
  * not call it while a batch is open. Returns whether the active version changed since the last
  * call. */
 bool active_policy_update(struct service *s);
-/* Returns whether a new policy has been proposed but is not loaded yet. The leader evaluates no
- * requests until the policy is loaded, so that a policy applies to every request after the log
- * entry that deploys it. */
+/* Returns whether the deployment of a new policy is in the log, but this node has not loaded that
+ * policy yet. In the meantime the leader evaluates no requests. This ensures that the new policy
+ * applies to every request that follows the deployment in the log. */
 bool active_policy_is_pending(const struct service *s);
 
 /* Returns the committed policy version that failed to load on this node, or 0. */
@@ -39,16 +39,18 @@ bool active_policy_missing(const struct service *s);
 /* Records a runtime error of the policy and logs its location, at a limited rate. */
 void active_policy_report_error(struct service *s, const struct error *e);
 
-/* Returns whether the cluster is new and has no policy, and this node's profile provides one. */
+/* Returns whether the cluster is new and has no policy, and this node's configuration provides
+ * one. */
 bool first_policy_is_due(const struct service *s, const struct store *store);
-/* Builds the effect that deploys the first policy. The effect's spans point into the service and
- * into `sha`. Returns false if the policy does not compile, which is logged once. */
+/* Fills `f` with the state change that deploys the cluster's first policy. The spans in `f` point
+ * into `sha` and into memory that the service owns. Returns false if the policy does not compile.
+ * That error is logged only once. */
 bool first_policy_effect(struct service *s, struct effect *f, char sha[SHA256_HEX_BYTES]);
 
 /* ---- The leader's background work (housekeeping.c) ------------------------------------------- */
 
-/* Creates the housekeeping state, or returns NULL if memory runs out. `keep_ended_ms` is as in
- * struct service_options. */
+/* Creates the housekeeping state, or returns NULL if memory runs out. `keep_ended_ms` is how long
+ * released, cancelled and expired orders are kept, or 0 for the default. */
 struct housekeeping *housekeeping_new(struct service *s, uint64_t keep_ended_ms);
 void housekeeping_free(struct housekeeping *h);
 
@@ -56,10 +58,12 @@ void housekeeping_free(struct housekeeping *h);
  * node is not the leader. */
 void housekeeping_schedule(struct service *s);
 void housekeeping_stop(struct service *s);
-/* Returns whether a batch must be opened even if no request is queued. */
+/* Returns whether background work is due. If so, the leader must start a log entry for that work
+ * even if no request is queued. */
 bool housekeeping_is_due(const struct service *s);
-/* Runs the housekeeping actions that are due, such as expiring holds. Call it in an open batch,
- * before any request. Returns the number of transactions added to `entry`. */
+/* Runs the housekeeping actions that are due, such as expiring holds. Call it after starting the
+ * log entry `entry` and before evaluating any request for that entry. Returns the number of
+ * transactions added to `entry`. */
 uint32_t housekeeping_run(struct service *s, struct buf *entry, uint64_t index, uint64_t time_ms);
 
 /* ---- Rejected requests (rejection_recorder.c) --------------------------------------------------
@@ -104,8 +108,8 @@ void policy_errors_set_location(struct policy_errors *all, const struct error *e
 /* Records that policy `version` failed and logs the location, at a limited rate. */
 void policy_errors_log(struct policy_errors *all, uint64_t now_ms, uint32_t version,
                        const struct error *e);
-/* Records that a plugin failed and logs the error's FILE:LINE, at a limited rate. The plugin's name
- * is stored in `location`. */
+/* Records that a plugin failed, and logs the error's FILE:LINE at a limited rate. For a plugin,
+ * all->location is set to the plugin's name instead of to FILE:LINE. */
 void plugin_errors_log(struct policy_errors *all, uint64_t now_ms, const char *plugin,
                        const struct error *e);
 bool policy_errors_are_recent(const struct policy_errors *all, uint64_t now_ms);

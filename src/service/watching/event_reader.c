@@ -24,13 +24,13 @@ struct event_reader {
     void *arg;
     uint64_t after;
     struct history_cursor cursor;
-    /* The full state of the event that the reader will return next. The state may still be
-     * loading. */
+    /* The event's full state, if the reader has requested it but not yet returned it. The state may
+     * still be loading. */
     struct event_state *state;
-    /* The full state of the event that the reader most recently returned. It stays allocated until
-     * the next event_reader_next(). */
+    /* The full state that event_reader_next() returned last. It stays allocated until the next call
+     * of that function. */
     struct event_state *delivered;
-    /* Links in the state's list of waiting readers. */
+    /* Links in state->waiting, the list of readers that wait for `state` to load. */
     struct event_reader *next, *prev;
     bool waiting; /* Whether the reader is waiting for `state` to load. */
     /* The reader's unread changes up to this log index are known to fit within
@@ -38,13 +38,15 @@ struct event_reader {
     uint64_t backlog_checked;
     /* The client's user, with only the access level and the staff role set. */
     struct policy_user user;
-    /* True if the event's full state was requested only to check that the reader's log index
-     * (`after`) is not ahead of the leader's. */
+    /* True if the reader requested the event's full state in order to learn the leader's log index.
+     * The reader uses that index to check that its own index (`after`) is not ahead of the
+     * leader. */
     bool validating;
-    bool state_shared; /* The state was requested by another reader, so it may be older than
-                          `after`. */
-    bool index_valid;  /* The log index in `after` is known to exist in this cluster. */
-    bool missing;      /* This node does not have the event, but the leader might. */
+    /* True if another reader requested the event's full state and this reader reuses it. A reused
+     * state may be older than the log index `after`. */
+    bool state_shared;
+    bool index_valid; /* The log index in `after` is known to exist in this cluster. */
+    bool missing;     /* This node does not have the event, but the leader might. */
     uint32_t id_len;
     char id[ID_BYTES_MAX];
 };
@@ -86,6 +88,7 @@ struct event_reader *event_reader_open(struct service *s, struct span event, uin
         mem_free(r);
         return NULL;
     }
+    /* Only operators may follow an event that is an unpublished draft. */
     if (user_nearest_level(user) >= ACCESS_OPERATOR) {
         watch_include_drafts(r->watch);
     }
@@ -120,9 +123,9 @@ void event_reader_wake(struct event_reader *r)
 static void release_state(struct event_state **st)
 {
     if (*st != NULL) {
-        struct event_state *given = *st;
+        struct event_state *released = *st;
         *st = NULL;
-        event_state_release(given);
+        event_state_release(released);
     }
 }
 
@@ -133,38 +136,44 @@ static bool is_transient(int code)
            code == ERR_UNKNOWN || code == ERR_CANCELED || code == ERR_NOTLEADER;
 }
 
-/* Delivers the event's full state, which has finished loading, as the reader's next update. Returns
- * the kind of update. The result is UPDATE_NONE if the state is too old or was loaded only to
- * validate the reader's log index. In that case the caller must call next_need() again. */
+/* Delivers the event's full state, which has finished loading, as the reader's next update.
+ * Returns:
+ *
+ * - UPDATE_STATE if the state is in `out`.
+ * - UPDATE_LATER if loading failed with a transient error, or UPDATE_FAILED for a permanent one.
+ * - UPDATE_NONE if there is nothing to deliver, and the caller must call next_need() again. This
+ *   happens if the state is too old, if it was loaded only to validate the reader's log index, or
+ *   if the leader must confirm that the event does not exist. */
 static enum event_update_kind deliver_state(struct event_reader *r, struct event_update *out)
 {
     r->delivered = r->state;
     r->state = NULL;
     const struct event_state *st = r->delivered;
-    /* NOTFOUND is final only if this reader got it from the leader (`newest`). Otherwise the event
-     * may just be too new for this node, or for the state that another reader requested. */
+    /* Trust NOTFOUND only if this reader itself requested the state from the leader (st->newest).
+     * Otherwise the event may exist after all: this node may be lagging, or the event may have been
+     * created after another reader requested the state. */
     if (st->error.code == ERR_NOTFOUND && (!st->newest || r->state_shared)) {
         r->missing = true;
         return UPDATE_NONE;
     }
     if (st->error.code != 0) {
-        /* An event that does not exist may be created later. Its changes will then wake the reader,
-         * so there is no need to poll. */
+        /* After NOTFOUND, treat the reader's log index as valid, so that the reader stops asking
+         * the leader. If the event is created later, the event's changes wake the reader. */
         r->index_valid = r->index_valid || st->error.code == ERR_NOTFOUND;
         out->error = &st->error;
         return is_transient(st->error.code) ? UPDATE_LATER : UPDATE_FAILED;
     }
     bool is_recent_enough = r->after == EVENT_READER_NEW || st->index >= r->after;
-    /* If the state was requested by another reader and is too old for this one, `state_shared`
-     * stays set, which makes this reader request a new state. Otherwise the flag is cleared. */
+    /* Keep `state_shared` set only if the state was reused from another reader and is too old.
+     * request_state() then loads a new state instead of reusing one again. */
     r->state_shared = r->state_shared && !is_recent_enough;
     if (r->validating && is_recent_enough) {
         r->index_valid = true;
         return UPDATE_NONE;
     }
     if (!is_recent_enough && r->state_shared) {
-        /* The state that another reader requested is too old, so this reader will request the state
-         * itself. */
+        /* The state was reused from another reader and is older than this reader's log index.
+         * Discard it, so that this reader requests a new state. */
         return UPDATE_NONE;
     }
     r->after = st->index;
@@ -176,8 +185,8 @@ static enum event_update_kind deliver_state(struct event_reader *r, struct event
 enum need {
     NEED_NOTHING,
     NEED_STATE,
-    NEED_NEWEST, /* The reader needs the event's full state, read through the leader. */
-    NEED_CHECK   /* The reader needs the leader's log index, to check that it is not ahead. */
+    NEED_NEWEST, /* The reader needs the event's full state from a linearizable read. */
+    NEED_CHECK   /* The reader must check that its own log index is not ahead of the leader's. */
 };
 
 /* Returns true if this node's store lacks the reader's event, and the history has no change to that
@@ -193,30 +202,35 @@ static bool is_unknown_event(const struct event_reader *r)
 static enum need next_need(struct event_reader *r)
 {
     const struct change_history *h = watch_history(r->service);
-    uint64_t from, reached;
+    uint64_t history_start, newest_index;
+    /* If this node did not find the event earlier (r->missing), the full state must come from the
+     * leader. */
     enum need need_full_state = r->missing ? NEED_NEWEST : NEED_STATE;
     if (r->after == EVENT_READER_NEW) {
         return need_full_state;
     }
-    if (!watch_range(r->service, &from, &reached)) {
+    if (!watch_range(r->service, &history_start, &newest_index)) {
         return NEED_NOTHING; /* The node is starting. */
     }
-    /* The reader's index or event is unknown on this node, so ask the leader. */
-    if (!r->index_valid && (r->after > reached || is_unknown_event(r))) {
+    /* Ask the leader to validate the reader's log index if this node has not reached that index or
+     * does not know the event. */
+    if (!r->index_valid && (r->after > newest_index || is_unknown_event(r))) {
         return NEED_CHECK;
     }
-    /* The history no longer has the missed changes, or they are too large to be worth sending. */
-    if (r->after < from || (r->backlog_checked != reached &&
-                            history_exceeds(h, event_of(r), r->after, EVENT_BACKLOG_BYTES_MAX))) {
+    /* Send the full state if the history no longer has the changes that the reader missed, or if
+     * those changes are too large. Their size is checked only once for each newest log index. */
+    if (r->after < history_start ||
+        (r->backlog_checked != newest_index &&
+         history_exceeds(h, event_of(r), r->after, EVENT_BACKLOG_BYTES_MAX))) {
         return need_full_state;
     }
-    r->backlog_checked = reached;
+    r->backlog_checked = newest_index;
     return NEED_NOTHING;
 }
 
-/* Requests the event's full state, from the leader if `newest` is true. Returns UPDATE_NONE if the
- * state is available immediately, UPDATE_LATER if the reader must wait, or UPDATE_FAILED if the
- * reader lacks access. */
+/* Requests the event's full state. If `newest` is true, the state comes from a linearizable read.
+ * Returns UPDATE_NONE if the state is available immediately, UPDATE_LATER if it is still loading or
+ * memory ran out, or UPDATE_FAILED if the reader lacks access. */
 static enum event_update_kind request_state(struct event_reader *r, bool newest,
                                             struct event_update *out)
 {
@@ -227,9 +241,11 @@ static enum event_update_kind request_state(struct event_reader *r, bool newest,
         out->error = &forbidden;
         return UPDATE_FAILED;
     }
-    /* If `state_shared` is still set, another reader's state was too old, so do not share again. */
-    r->state = event_state_get(r->service, event_of(r), r->after == EVENT_READER_NEW ? 0 : r->after,
-                               newest, !r->state_shared);
+    /* Normally a state that another reader requested can be reused. If `state_shared` is still set,
+     * this reader has just tried that and could not use the result, so it needs a new state. */
+    bool may_reuse = !r->state_shared;
+    uint64_t min_index = r->after == EVENT_READER_NEW ? 0 : r->after;
+    r->state = event_state_get(r->service, event_of(r), min_index, newest, may_reuse);
     r->state_shared = r->state != NULL && r->state->shared;
     if (r->state != NULL && r->state->loading) {
         start_waiting(r);
@@ -275,8 +291,8 @@ enum event_update_kind event_reader_next(struct event_reader *r, struct event_up
     if (is_hidden(r, out)) {
         return UPDATE_FAILED;
     }
-    /* Deliver a full state that was requested earlier, if there is one. Otherwise deliver the next
-     * change, or request the full state if a change is not enough. */
+    /* If the reader has already requested the event's full state, deliver that state. Otherwise
+     * next_need() decides whether to deliver the next change or to request the full state. */
     while (update == UPDATE_NONE) {
         release_state(&r->delivered);
         if (r->state != NULL) {
@@ -285,6 +301,8 @@ enum event_update_kind event_reader_next(struct event_reader *r, struct event_up
         }
         enum need need = next_need(r);
         if (need == NEED_NOTHING) {
+            /* next_need() found no problem with the reader's log index. That counts as a validation
+             * only if the service is attached to a cluster. */
             r->index_valid = r->index_valid || r->service->cluster != NULL;
             return deliver_change(r, out);
         }

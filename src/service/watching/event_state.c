@@ -31,7 +31,8 @@ void event_states_free(struct event_state **all)
  * over its limits. */
 static void evict_unused(struct service *s)
 {
-    /* The list is sorted newest first, so it is the oldest states that exceed the limits. */
+    /* Add up the number and size of the states from the newest to the oldest. When a total exceeds
+     * its limit, the remaining older states are freed unless they are in use. */
     size_t bytes = 0, count = 0;
     for (struct event_state **at = watch_states(s); *at != NULL;) {
         const struct event_state *st = *at;
@@ -46,8 +47,8 @@ static void evict_unused(struct service *s)
     }
 }
 
-/* Stores the result of `seats` as the event's state, and wakes the readers that are waiting for
- * it. */
+/* Stores the response of the `seats` command as the event's state, and wakes the readers that are
+ * waiting for that state. */
 static void on_response(struct request *r, const struct answer *a)
 {
     struct event_state *st = r->arg;
@@ -63,7 +64,9 @@ static void on_response(struct request *r, const struct answer *a)
         }
     }
     st->loading = false;
-    st->readers++; /* Hold a reference, because the woken readers may release their references. */
+    /* Take a temporary reference. Otherwise `st` could be freed during the loop, when a woken
+     * reader releases its own reference. */
+    st->readers++;
     while (st->waiting != NULL) {
         event_reader_wake(st->waiting);
     }
@@ -75,7 +78,8 @@ bool event_state_is_draft(const struct service *s, struct span event)
     return s->cluster != NULL && event_is_draft(store_event(cluster_store(s->cluster), event));
 }
 
-/* Submits a `seats` request for the event's full state, as a linearizable read if st->newest is
+/* Submits a `seats` request for the event's full state. The request runs as a nameless user with
+ * the access level that the `seats` command requires. It is a linearizable read if st->newest is
  * set. */
 static void load_state(struct event_state *st)
 {
@@ -86,14 +90,14 @@ static void load_state(struct event_state *st)
     st->loading = true;
     st->request = (struct request){
         .argv = st->argv,
-        .argc = st->newest ? 3 : 2,
+        .argc = st->newest ? 3 : 2, /* A count of 2 omits --linearizable. */
         .user = { .name = span_of(""), .access = seats != NULL ? seats->access : ACCESS_PUBLIC },
         .seen_index = &st->seen_index,
         .cb = on_response,
         .arg = st,
     };
-    /* If the event is a draft, read it with operator access. That is safe, because
-     * event_reader_next() has already rejected readers who are not operators. */
+    /* Only operators may see an unpublished draft, so read a draft with operator access. This
+     * reveals nothing, because event_reader_next() rejects all other readers of a draft. */
     if (st->request.user.access < ACCESS_OPERATOR &&
         event_state_is_draft(st->service, st->argv[1])) {
         st->request.user.access = ACCESS_OPERATOR;
@@ -106,24 +110,26 @@ static void load_state(struct event_state *st)
  * still in progress qualifies. */
 static bool can_reuse(const struct event_state *st, struct span event, uint64_t index, bool newest)
 {
-    uint64_t from, reached;
+    uint64_t history_start, history_end;
     if (!span_eq(span_make(st->id, st->id_len), event) || (newest && !st->newest)) {
         return false;
     }
     if (st->loading) {
         return true;
     }
-    /* A loaded state must be new enough, and the history must have all changes since then. Those
-     * changes must also stay well below the backlog at which a reader reloads the state. */
+    /* A loaded state must be new enough, and the history must have all changes made since the state
+     * was read. A reader reloads the state if such changes exceed EVENT_BACKLOG_BYTES_MAX, so reuse
+     * the state only while they are within a quarter of that limit. */
     const struct change_history *h = watch_history(st->service);
     return !newest && st->error.code == 0 && st->index >= index &&
-           history_range(h, &from, &reached) && st->index >= from &&
+           history_range(h, &history_start, &history_end) && st->index >= history_start &&
            !history_exceeds(h, event, st->index, EVENT_BACKLOG_BYTES_MAX / 4);
 }
 
 /* Returns a reference to an event's full seat state as of log index `index` or later. The state may
- * still be loading. If `shared` is true, a cached state may be reused. If `newest` is true, the
- * state must be read through the leader. Returns NULL if memory runs out. */
+ * still be loading. If `shared` is true, a state that another reader requested may be reused. If
+ * `newest` is true, the state must come from a linearizable read. Returns NULL if memory runs
+ * out. */
 struct event_state *event_state_get(struct service *s, struct span event, uint64_t index,
                                     bool newest, bool shared)
 {
@@ -148,7 +154,8 @@ struct event_state *event_state_get(struct service *s, struct span event, uint64
     return st;
 }
 
-/* Releases a reader's reference to a cached event state, which may then be evicted. */
+/* Releases a reader's reference to a cached event state. A state without references may be
+ * freed. */
 void event_state_release(struct event_state *st)
 {
     st->readers--;

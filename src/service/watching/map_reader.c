@@ -1,10 +1,13 @@
 /* Shares one seat map among all readers of an event, and keeps it up to date.
  *
- * A commit does almost no work here. It only wakes the readers that are waiting for a change, and
- * the map's watch is paused while there are none. The map is updated when a reader asks for it.
- * That rewinds the store, so the map never contains an uncommitted change.
+ * A commit does almost no work here. It only wakes the readers that are waiting for a change. While
+ * no reader is waiting, the map's subscription to seat changes (its watch) is paused.
  *
- * A map without readers stays cached, because responses use a reader only for a moment. */
+ * The map is updated when a reader asks for it. During the update, the store's uncommitted changes
+ * are temporarily reverted, so the map never contains an uncommitted change.
+ *
+ * A map without readers stays cached, because a single request opens a reader only for a moment,
+ * and the next request would have to rebuild the map. */
 #include "service/watching/map_reader.h"
 
 #include <string.h>
@@ -21,8 +24,9 @@
 /* The limits of the cache of maps that have no reader. A map needs about 7 bytes per seat. */
 #define UNUSED_MAPS_MAX     256
 #define UNUSED_SEATS_MAX    2000000
-/* The minimum time between two updates of a map for its streams. An update reads every seat, so a
- * large chart gets a longer interval, which keeps the cost near 1% of the node's time. */
+/* The minimum time between two updates of a map for clients that stream its changes is UPDATE_MS,
+ * plus 1 ms for every UPDATE_SEATS_PER_MS seats. An update reads every seat, so the longer interval
+ * for large charts keeps the cost near 1% of the node's time. */
 #define UPDATE_MS           20
 #define UPDATE_SEATS_PER_MS 10000
 
@@ -34,7 +38,7 @@ struct shared_map {
     struct watch *watch;
     struct map_reader *waiting; /* The readers to wake at the next change. */
     size_t readers;
-    uint64_t index;       /* The committed log index at which the map was last known to be right. */
+    uint64_t index;       /* The newest committed log index that the map is known to reflect. */
     uint64_t event_index; /* The event's `index` when the map was last updated. */
     uint64_t updated_ms;
     bool exists, draft;
@@ -74,6 +78,8 @@ static void on_change(void *arg, struct span event, uint64_t index, struct span 
     (void)event;
     (void)index;
     (void)json;
+    /* No reader will be waiting after this loop, so stop the notifications until one waits
+     * again. */
     watch_pause(m->watch, true);
     while (m->waiting != NULL) {
         struct map_reader *r = m->waiting;
@@ -109,6 +115,7 @@ void shared_maps_free(struct shared_maps *all)
     mem_free(all);
 }
 
+/* Removes a map from the list of cached maps that have no reader. */
 static void unlink_unused(struct shared_maps *all, struct shared_map *m)
 {
     DEQUE_UNLINK(&all->unused, m);
@@ -132,6 +139,8 @@ static struct shared_map *new_map(struct service *s, struct span event)
         .service = s, .map = map, .watch = watch, .id_len = (uint32_t)event.len
     };
     memcpy(m->id, event.data, event.len);
+    /* Operators share this map and may see unpublished drafts, so subscribe to changes of drafts
+     * too. The subscription stays paused until a reader waits for a change. */
     watch_include_drafts(watch);
     watch_pause(watch, true);
     return m;
@@ -192,7 +201,8 @@ static void release_map(struct shared_map *m)
 
 /* ---- Updating a map -------------------------------------------------------------------------- */
 
-/* Returns true if `ev`, which may be NULL, has not changed since it was copied to the map. */
+/* Returns true if the map holds a copy of the event `ev`, and the event has not changed since it
+ * was copied. Returns false if `ev` is NULL. */
 static bool matches(const struct shared_map *m, const struct event *ev)
 {
     return m->exists && ev != NULL && ev->index == m->event_index;
@@ -204,8 +214,9 @@ static bool update_map(struct shared_map *m, uint64_t index)
 {
     struct store *store = cluster_store(m->service->cluster);
     bool ok = true;
-    /* Rewinding the store to the committed state is needed only if the event has changed, in a
-     * committed or an uncommitted entry. */
+    /* The store includes uncommitted changes. If the map matches the event even with those changes,
+     * there is nothing to do. Otherwise revert them temporarily with store_rewind(), compare the
+     * map with the committed event, and reapply them with store_replay(). */
     if (!matches(m, store_event(store, id_of(m)))) {
         store_rewind(store);
         const struct event *ev = store_event(store, id_of(m));
@@ -224,13 +235,15 @@ static bool update_map(struct shared_map *m, uint64_t index)
     return ok;
 }
 
-/* Returns true if the reader can be served without updating the map, because the map was updated a
- * moment ago and has something new for this reader. */
+/* Returns true if the reader can be served without updating the map. The map must reflect
+ * `min_index`, must have been updated a moment ago, and must be newer than the reader's version. A
+ * reader's first update never qualifies, because it must be current. */
 static bool is_recent_enough(const struct map_reader *r, uint64_t min_index)
 {
     const struct shared_map *m = r->shared;
     uint64_t interval_ms = UPDATE_MS + seat_map_seats(m->map) / UPDATE_SEATS_PER_MS;
-    return m->exists && m->index >= min_index && r->version != SEAT_MAP_NO_VERSION &&
+    bool is_first_update = r->version == SEAT_MAP_NO_VERSION;
+    return m->exists && m->index >= min_index && !is_first_update &&
            r->version != seat_map_version(m->map) &&
            service_now(m->service) < m->updated_ms + interval_ms;
 }
@@ -258,15 +271,19 @@ struct map_reader *map_reader_open(struct service *s, struct span event,
 enum map_result map_reader_next(struct map_reader *r, uint64_t min_index, struct event_update *out)
 {
     struct shared_map *m = r->shared;
-    uint64_t from, reached;
+    uint64_t unused_start, committed_index;
     struct error e;
     stop_waiting(r);
-    if (!watch_range(m->service, &from, &reached) || reached < min_index ||
+    /* Give up if this node is starting or stopping, has not reached `min_index`, or may not serve
+     * reads from its own state yet. */
+    if (!watch_range(m->service, &unused_start, &committed_index) || committed_index < min_index ||
         cluster_local_ready(m->service->cluster, &e) != 0) {
         return MAP_BEHIND;
     }
-    /* Bring the map up to the newest committed index (`reached`), unless it is recent enough. */
-    if (m->index != reached && !is_recent_enough(r, min_index) && !update_map(m, reached)) {
+    /* Update the map to the newest committed index, unless the map is recent enough for this
+     * reader. */
+    if (m->index != committed_index && !is_recent_enough(r, min_index) &&
+        !update_map(m, committed_index)) {
         return MAP_NO_MEMORY;
     }
     *out = (struct event_update){ .index = m->index };

@@ -11,22 +11,28 @@ struct shared_maps;
 
 enum map_result {
     MAP_UPDATED,
-    MAP_UNCHANGED, /* The reader's callback runs when the event's seats next change. */
-    MAP_BEHIND,    /* This node is starting, or has not reached the requested log index. */
-    MAP_MISSING,   /* This node has no such event, or it is a draft that the user may not see. */
+    /* There is no update. The reader's callback runs when the event's seats next change. */
+    MAP_UNCHANGED,
+    MAP_BEHIND,  /* This node is starting, or has not reached the requested log index. */
+    MAP_MISSING, /* This node has no such event, or it is a draft that the user may not see. */
     MAP_NO_MEMORY
 };
 
-/* Opens a reader. `cb` may be NULL. Otherwise it runs during a commit, and must not call any of
- * these functions. Returns NULL if memory runs out or the event ID is too long. */
+/* Opens a reader of an event's seat map. Returns NULL if memory runs out or the event ID is too
+ * long. The callback `cb` is optional. It runs during a commit, and must not call any
+ * map_reader_*() function. */
 struct map_reader *map_reader_open(struct service *s, struct span event,
                                    const struct policy_user *user, event_reader_cb cb, void *arg);
-/* Gets the next update, which reflects at least the log index `min_index`. A reader's first update
- * is up to date, and later ones may lag by a few milliseconds, so ask again after each update. Also
- * ask once per second, because changes to the event's settings do not run the callback.
+/* Gets the reader's next update, which reflects at least the log index `min_index`.
  *
- * out->json lacks its closing brace, and is valid until the next call on any reader. out->index is
- * also set for MAP_MISSING. Do not call this during a commit or while the store is rewound. */
+ * A reader's first update is current, but later updates may lag by a few milliseconds. The caller
+ * should therefore call this function again after each update. The caller should also call it once
+ * per second, because a change to the event's settings does not run the reader's callback.
+ *
+ * out->json is a JSON object without its closing brace. It is valid until the next call on any
+ * reader. out->index is set even if the result is MAP_MISSING.
+ *
+ * Do not call this function during a commit, or between store_rewind() and store_replay(). */
 enum map_result map_reader_next(struct map_reader *r, uint64_t min_index, struct event_update *out);
 void map_reader_close(struct map_reader *r);
 
@@ -34,8 +40,8 @@ void map_reader_close(struct map_reader *r);
  * index contains every write that a client has made through this node. */
 uint64_t map_reader_responded_index(const struct service *s);
 
-/* Frees the cached seat maps, without closing their watches. All readers must be closed first.
- * `all` may be NULL. */
+/* Frees the cached seat maps, without cancelling their subscriptions to seat changes. All readers
+ * must be closed first. `all` may be NULL. */
 void shared_maps_free(struct shared_maps *all);
 
 #endif

@@ -1,11 +1,13 @@
 /* Keeps a copy of an event's seat statuses, and encodes it.
  *
- * Each seat and area has a stamp, which identifies the version in which it last changed. The
- * changes since any version are therefore found in one pass, and no history is needed. A block of
- * seats has the newest stamp of its seats, so that the pass can skip unchanged blocks.
+ * The map has a version, which increases whenever its contents change. Each seat and area has a
+ * stamp, which identifies the version in which it last changed. The changes since any version are
+ * therefore found in one pass, and no history is needed. A block of seats has the newest stamp of
+ * its seats, so that the pass can skip unchanged blocks.
  *
- * A stamp is the version minus `first`. When the chart changes or the stamps run out, the map
- * restarts with a new `first`, and clients with an older version get the whole state. */
+ * A stamp is a version minus seat_map.first, which is the version at which the map was last
+ * rebuilt. The map is rebuilt when the chart changes or a stamp would overflow. Clients with a
+ * version from before the rebuild then get the whole state. */
 #include "service/watching/seat_map.h"
 
 #include <string.h>
@@ -16,8 +18,8 @@
 #include "base/mem.h"
 
 #define BLOCK_SEATS 64
-/* The number of cached JSON messages with changes. A few are enough: clients are served in turn, so
- * consecutive clients usually have the same version and need the same message. */
+/* How many JSON messages that list changed seats are cached. A few are enough: clients are served
+ * in turn, so consecutive clients usually have the same version and need the same message. */
 #define TEXTS_KEPT  4
 /* A run of consecutive seats with the same code is encoded as the varint `length * RUN_CODES +
  * code`. The code is an enum seat_status, or RUN_SAME for unchanged seats. */
@@ -43,7 +45,9 @@ struct seat_map {
     /* `areas` is the start of one allocation that holds all of these arrays. */
     struct map_area *areas;
     uint32_t *stamps, *block_stamps;
-    uint8_t *statuses, *fresh; /* `fresh` is scratch space for seat_map_update(). */
+    /* One status per seat. `fresh` is scratch space into which seat_map_update() reads the new
+     * statuses. */
+    uint8_t *statuses, *fresh;
     /* The event's ID, the chart's ID, and the names of the areas. */
     struct buf names;
     size_t event_end, chart_end;
@@ -72,6 +76,7 @@ uint64_t seat_map_version(const struct seat_map *m) { return m->version; }
 
 uint32_t seat_map_seats(const struct seat_map *m) { return m->seats_count; }
 
+/* Returns the index just past the last seat of the block that begins at seat `start`. */
 static uint32_t block_end(const struct seat_map *m, uint32_t start)
 {
     return m->seats_count - start > BLOCK_SEATS ? start + BLOCK_SEATS : m->seats_count;
@@ -84,8 +89,9 @@ static uint64_t chart_hash_of(const struct event *ev)
     return hash64(ev->chart_id.data, ev->chart_id.len);
 }
 
-/* Returns true if the map must be rebuilt, because it is new, its change stamps would overflow, or
- * the event's chart has changed. */
+/* Returns true if the map must be rebuilt. That is the case if the map is new, if the number of
+ * versions since the last rebuild would no longer fit in 32 bits, or if the event's seating chart
+ * has changed. */
 static bool needs_restart(const struct seat_map *m, const struct event *ev)
 {
     return m->version == SEAT_MAP_NO_VERSION || m->version - m->first == UINT32_MAX ||
@@ -93,25 +99,26 @@ static bool needs_restart(const struct seat_map *m, const struct event *ev)
            m->areas_count != chart_areas(ev->chart);
 }
 
-/* Starts a new version that has the event's chart, with all seats free. Returns false if memory
- * runs out. */
+/* Rebuilds the map from the event's seating chart, with all seats free, and increments the map's
+ * version. Returns false if memory runs out. */
 static bool restart(struct seat_map *m, const struct event *ev)
 {
-    size_t seats = chart_seats(ev->chart), areas = chart_areas(ev->chart);
+    size_t seat_count = chart_seats(ev->chart), area_count = chart_areas(ev->chart);
     /* One allocation holds the areas, a change stamp per seat and per block of seats, and two
      * arrays of status bytes (`statuses` and `fresh`). */
-    size_t stamps = seats + seats / BLOCK_SEATS + 1;
-    struct map_area *all = mem_zalloc(areas * sizeof *all + stamps * sizeof(uint32_t) + 2 * seats);
+    size_t stamp_count = seat_count + seat_count / BLOCK_SEATS + 1;
+    struct map_area *new_areas = mem_zalloc(area_count * sizeof *new_areas +
+                                            stamp_count * sizeof(uint32_t) + 2 * seat_count);
     struct buf names = BUF_INIT;
     buf_put(&names, ev->id.data, ev->id.len);
     buf_put(&names, ev->chart_id.data, ev->chart_id.len);
-    for (uint32_t i = 0; all != NULL && i < areas; i++) {
+    for (uint32_t i = 0; new_areas != NULL && i < area_count; i++) {
         struct chart_area area = chart_area(ev->chart, i);
         buf_put(&names, area.name.data, area.name.len);
-        all[i] = (struct map_area){ .capacity = area.capacity, .name_end = names.len };
+        new_areas[i] = (struct map_area){ .capacity = area.capacity, .name_end = names.len };
     }
-    if (all == NULL || names.failed) {
-        mem_free(all);
+    if (new_areas == NULL || names.failed) {
+        mem_free(new_areas);
         buf_free(&names);
         return false;
     }
@@ -119,21 +126,22 @@ static bool restart(struct seat_map *m, const struct event *ev)
     buf_free(&m->names);
     m->first = ++m->version;
     m->chart_hash = chart_hash_of(ev);
-    m->seats_count = (uint32_t)seats;
-    m->areas_count = (uint32_t)areas;
-    m->areas = all;
-    m->stamps = (uint32_t *)(void *)(all + areas);
-    m->block_stamps = m->stamps + seats;
-    m->statuses = (uint8_t *)(m->stamps + stamps);
-    m->fresh = m->statuses + seats;
+    m->seats_count = (uint32_t)seat_count;
+    m->areas_count = (uint32_t)area_count;
+    m->areas = new_areas;
+    m->stamps = (uint32_t *)(void *)(new_areas + area_count);
+    m->block_stamps = m->stamps + seat_count;
+    m->statuses = (uint8_t *)(m->stamps + stamp_count);
+    m->fresh = m->statuses + seat_count;
     m->names = names;
     m->event_end = ev->id.len;
     m->chart_end = ev->id.len + ev->chart_id.len;
     return true;
 }
 
-/* Copies the newly read seat statuses (m->fresh) to m->statuses, and records `stamp` as the version
- * of each seat whose status has changed. Returns true if any status has changed. */
+/* Copies the newly read seat statuses (m->fresh) to m->statuses. Each seat whose status has changed
+ * is marked with `stamp`, which identifies the map's next version. Returns true if any status has
+ * changed. */
 static bool update_seats(struct seat_map *m, uint32_t stamp)
 {
     bool changed = false;
@@ -159,8 +167,8 @@ bool seat_map_update(struct seat_map *m, const struct store *s, const struct eve
     if (needs_restart(m, ev) && !restart(m, ev)) {
         return false;
     }
-    /* A stamp is the version of a change, counted from the last rebuild so that it fits in 32
-     * bits. */
+    /* Changed seats and areas are marked with the map's next version. This mark (the stamp) is
+     * relative to the version of the last rebuild, m->first, so that it fits in 32 bits. */
     uint32_t stamp = (uint32_t)(m->version + 1 - m->first);
     store_seats(s, ev, m->fresh);
     bool changed = update_seats(m, stamp);
@@ -187,13 +195,15 @@ static void pack_bits(struct seat_map *m)
 {
     buf_clear(&m->packed);
     for (uint32_t i = 0; i < m->seats_count; i += 4) {
-        uint8_t four[4] = { 0 };
-        const uint8_t *p = m->statuses + i;
+        uint8_t padded[4] = { 0 };
+        const uint8_t *status = m->statuses + i;
         /* Pad the last byte with zeros if fewer than four seats remain. */
         if (m->seats_count - i < 4) {
-            p = memcpy(four, p, m->seats_count - i);
+            memcpy(padded, status, m->seats_count - i);
+            status = padded;
         }
-        buf_put_u8(&m->packed, (uint8_t)(p[0] | p[1] << 2 | p[2] << 4 | p[3] << 6));
+        buf_put_u8(&m->packed,
+                   (uint8_t)(status[0] | status[1] << 2 | status[2] << 4 | status[3] << 6));
     }
 }
 
@@ -203,7 +213,7 @@ struct status_run {
 };
 
 /* Adds `length` seats with the status code `code` to the run-length encoding. If the current run
- * has another code, it writes that run to `out` and starts a new run. */
+ * has a different code, that run is first written to `out`, and a new run begins. */
 static inline void extend_run(struct buf *out, struct status_run *run, uint8_t code,
                               uint32_t length)
 {
@@ -215,10 +225,10 @@ static inline void extend_run(struct buf *out, struct status_run *run, uint8_t c
     run->length += length;
 }
 
-/* Fills m->packed with the run-length encoding of all seats. A seat that last changed before the
- * stamp `oldest` gets the code RUN_SAME. Returns false if the result needs more than two bits per
- * seat. */
-static bool pack_runs(struct seat_map *m, uint64_t oldest)
+/* Fills m->packed with the run-length encoding of all seats. A seat's stamp identifies the version
+ * in which it last changed. Seats with a stamp below `min_stamp` are encoded as unchanged
+ * (RUN_SAME). Returns false if the result needs more than two bits per seat. */
+static bool pack_runs(struct seat_map *m, uint64_t min_stamp)
 {
     struct status_run run = { 0 };
     buf_clear(&m->packed);
@@ -226,30 +236,33 @@ static bool pack_runs(struct seat_map *m, uint64_t oldest)
          start += BLOCK_SEATS) {
         uint32_t end = block_end(m, start);
         /* Skip a whole block of seats if none of them has changed. */
-        if (m->block_stamps[start / BLOCK_SEATS] < oldest) {
+        if (m->block_stamps[start / BLOCK_SEATS] < min_stamp) {
             extend_run(&m->packed, &run, RUN_SAME, end - start);
             continue;
         }
         for (uint32_t i = start; i < end; i++) {
-            extend_run(&m->packed, &run, m->stamps[i] < oldest ? RUN_SAME : m->statuses[i], 1);
+            extend_run(&m->packed, &run, m->stamps[i] < min_stamp ? RUN_SAME : m->statuses[i], 1);
         }
     }
-    extend_run(&m->packed, &run, RUN_CODES, 0); /* No run has this code, so the last run ends. */
+    /* Write out the last run, by starting an empty run with a code that no real run has. */
+    extend_run(&m->packed, &run, RUN_CODES, 0);
     return m->packed.len <= bits_size(m);
 }
 
+/* Returns the name that lies between the byte offsets `start` and `end` in m->names. */
 static struct span name_between(const struct seat_map *m, size_t start, size_t end)
 {
     return span_make((const char *)m->names.data + start, end - start);
 }
 
-/* Appends the member "areas" with the areas whose stamp is at least `oldest`, if there are any. */
-static void put_areas(struct buf *out, const struct seat_map *m, uint64_t oldest)
+/* Appends the JSON member "areas", which lists the standing areas that changed in the version
+ * identified by `min_stamp` or later. Appends nothing if there are no such areas. */
+static void put_areas(struct buf *out, const struct seat_map *m, uint64_t min_stamp)
 {
     bool any = false;
     for (uint32_t i = 0; i < m->areas_count; i++) {
         const struct map_area *area = &m->areas[i];
-        if (area->stamp < oldest) {
+        if (area->stamp < min_stamp) {
             continue;
         }
         size_t name_start = i > 0 ? m->areas[i - 1].name_end : m->chart_end;
@@ -264,17 +277,18 @@ static void put_areas(struct buf *out, const struct seat_map *m, uint64_t oldest
     buf_put_str(out, any ? "]" : "");
 }
 
-/* Builds a JSON message in text->json, with m->packed in base64 as the member `key`. It lists the
- * areas that changed at the stamp `oldest` or later. An `oldest` of 0 means the whole state.
- * Returns an empty span if memory runs out. */
-static struct span build_text(struct seat_map *m, struct cached_text *text, const char *key,
-                              uint64_t oldest)
+/* Builds a JSON message in text->json and returns it, or returns an empty span if memory runs out.
+ * The message contains m->packed in base64, in a member whose name is given by `packed_name`. It
+ * also lists the areas that changed in the version identified by `min_stamp` or later. If
+ * `min_stamp` is 0, the message describes the whole state. */
+static struct span build_text(struct seat_map *m, struct cached_text *text, const char *packed_name,
+                              uint64_t min_stamp)
 {
     struct buf *out = &text->json;
     buf_clear(out);
     buf_put_u8(out, '{');
     json_field_string(out, "event", name_between(m, 0, m->event_end));
-    if (oldest == 0) {
+    if (min_stamp == 0) {
         json_field_string(out, "chart", name_between(m, m->event_end, m->chart_end));
         json_field_int(out, "seats", m->seats_count);
     }
@@ -282,10 +296,10 @@ static struct span build_text(struct seat_map *m, struct cached_text *text, cons
     for (int i = 0; i < SEAT_STATUS_COUNT; i++) {
         json_field_int(out, seat_status_name(i), m->counts[i]);
     }
-    buf_printf(out, "},\"%s\":\"", key);
+    buf_printf(out, "},\"%s\":\"", packed_name);
     base64_put(out, buf_span(&m->packed));
     buf_put_u8(out, '"');
-    put_areas(out, m, oldest);
+    put_areas(out, m, min_stamp);
     bool failed = out->failed || m->packed.failed;
     text->version = failed ? SEAT_MAP_NO_VERSION : m->version;
     return failed ? SPAN_EMPTY : buf_span(out);
@@ -298,8 +312,8 @@ static struct span whole_text(struct seat_map *m)
     if (m->whole.version == m->version) {
         return buf_span(&m->whole.json);
     }
-    /* Try the run-length encoding, and use two bits per seat if that is smaller. A stamp of 0
-     * includes every seat. */
+    /* Try the run-length encoding, and use two bits per seat if that is smaller. Passing 0 as
+     * `min_stamp` encodes the status of every seat, whether or not it has changed. */
     bool runs = pack_runs(m, 0);
     if (!runs) {
         pack_bits(m);
@@ -316,16 +330,20 @@ struct span seat_map_text(struct seat_map *m, uint64_t since)
     }
     for (const struct cached_text *t = m->changes; t < m->changes + TEXTS_KEPT; t++) {
         if (t->since == since && t->version == m->version) {
+            /* An empty cached message means that the whole state is sent instead of the changes. */
             return t->json.len > 0 ? buf_span(&t->json) : whole_text(m);
         }
     }
     struct cached_text *text = &m->changes[m->next_text++ % TEXTS_KEPT];
-    uint64_t oldest = since - m->first + 1; /* The stamp of the first version after `since`. */
+    /* The client needs the changes from version `since` + 1 onward. Make that version relative to
+     * m->first, like the versions (stamps) that are stored for the seats. */
+    uint64_t min_stamp = since - m->first + 1;
     text->since = since;
-    if (pack_runs(m, oldest)) {
-        return build_text(m, text, "changed", oldest);
+    if (pack_runs(m, min_stamp)) {
+        return build_text(m, text, "changed", min_stamp);
     }
-    /* An empty text records that the whole state is smaller than these changes. */
+    /* The list of changes would be larger than the status of all seats, so send the whole state.
+     * Cache an empty message, so that the next client with this version skips the attempt. */
     text->version = m->version;
     buf_clear(&text->json);
     return whole_text(m);
