@@ -1,9 +1,11 @@
 /* Jobs are pieces of work that a transaction leaves for the leader to run after the commit.
  *
  * A job belongs to a queue, which is identified by an owner (a plugin's name or JOB_OWNER_POLICY)
- * and a job name. Jobs are stored in the key-value data, so they share its undo, snapshots and
- * digest. Only EFFECT_JOB writes them. No function here takes time proportional to the number of
- * jobs. Returned spans are valid until the next write to the store. */
+ * and a job name. Jobs are stored as key-value data. Like other such data, they can be rolled back,
+ * and they are included in snapshots and in the store's digest. Only EFFECT_JOB writes them.
+ *
+ * No function here takes time proportional to the number of jobs. Returned spans are valid until
+ * the next write to the store. */
 #ifndef USHER_STORE_JOBS_H
 #define USHER_STORE_JOBS_H
 
@@ -30,13 +32,13 @@ enum job_action {
     /* Adds a job. In the effect, `text` is the job's data and `request` is its deduplication key.
      * `number` is the maximum number of attempts, or 0 for the default. */
     JOB_ADD,
-    /* JOB_REMOVE deletes a job, and JOB_RETRY returns a failing or dead job to JOB_WAITING. If the
-     * effect has no job ID, the action applies to the first jobs in one state. The effect's `set`
-     * field holds that state, and its `number` field holds the number of jobs. */
+    /* JOB_REMOVE deletes a job, and JOB_RETRY returns a failing or dead job to JOB_WAITING. An
+     * effect without a job ID applies to several jobs: the first `number` jobs of the queue whose
+     * state equals `set`. Both `number` and `set` are fields of the effect. */
     JOB_REMOVE,
     JOB_RETRY,
     /* Records a failed attempt with the error message `text`. The next attempt is at `until_ms`. If
-     * `until_ms` is 0, the job becomes dead. */
+     * `until_ms` is 0, no attempt is scheduled and the job's state becomes JOB_DEAD. */
     JOB_FAIL,
     /* JOB_PAUSE and JOB_RESUME apply to one queue, to all queues of an owner if the name is empty,
      * or to all queues if the owner is empty too. Resuming a set of queues also ends the individual
@@ -64,9 +66,10 @@ const char *job_state_name(enum job_state state);
 /* Returns whether `text` can be a job's name or owner: ASCII letters, digits, `_`, `-` and `.`. */
 bool job_name_valid(struct span text);
 
-/* Writes a job ID, without a NUL. The ID has the format of a ULID. IDs sort by their three parts:
- * when the job is first due, the log index of the entry that adds it, and a number that is unique
- * within that entry. A restored cluster never reuses a log index, so it never reuses an ID. */
+/* Writes a job ID in the format of a ULID, without a NUL. IDs sort by their three parts: when the
+ * job is first due, the index of the log entry that adds the job, and a number that is unique
+ * within that entry. IDs are never reused, because log indexes are not reused even after a cluster
+ * is restored from a backup. */
 void job_id_make(uint64_t due_ms, uint64_t index, uint32_t sequence, char out[JOB_ID_BYTES]);
 bool job_id_valid(struct span id);
 /* Returns the log index that a job ID contains. The ID must be valid. */

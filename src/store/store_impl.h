@@ -4,8 +4,8 @@
  * and undoing changes), effects/ (validating changes), store_check.c and snapshot/.
  *
  * Undo must never fail. Two rules guarantee that:
- *   1 Anything that can fail, such as allocation, happens before a change. The change itself
- *     swaps two versions of an object, with the same function in both directions.
+ *   1 Anything that can fail, such as allocation, happens before a change. The change itself only
+ *     swaps the old version of an object for the new one, and undo swaps them back.
  *   2 Pools, heaps and tables never shrink, so returning to an earlier state needs no memory. */
 #ifndef USHER_STORE_STORE_IMPL_H
 #define USHER_STORE_STORE_IMPL_H
@@ -14,7 +14,7 @@
 #include "store/ledger/ledger_impl.h"
 #include "store/records/objects.h"
 
-/* Debug and sanitizer builds verify the objects that a transaction touched when it ends. */
+/* At the end of each transaction, debug and sanitizer builds verify the objects that it changed. */
 #if !defined(__OPTIMIZE__) || defined(__SANITIZE_ADDRESS__)
 #define STORE_PARANOID 1
 #else
@@ -27,14 +27,16 @@ struct snapshot;
 struct store {
     struct slab slab;
     uint64_t time_ms, index;
-    uint64_t sum; /* Sum of the hashes of all objects. The digest also covers a few counters. */
+    /* Sum of the hashes of all objects. The store's digest combines this sum with a few
+     * counters. */
+    uint64_t sum;
 
     struct pool records, pairs, customers;
     struct table orders, pair_table, customer_table, event_table, name_table, result_table;
     struct heap held, ended;
     uint64_t next_serial;
-    /* The slot of the order that changed last, or 0. The slot is cached because a request usually
-     * looks that order up again. */
+    /* The slot of the most recently changed order, or 0. This is a lookup cache, because a request
+     * usually reads an order again after changing it. */
     uint32_t changed_last;
     uint32_t order_first, order_last; /* List of all orders, oldest first. */
     /* One bit per order slot, which is set when the order changes (order_slots.h). It is local to
@@ -68,11 +70,12 @@ struct store {
     struct undo_group *groups;
     unsigned groups_cap, groups_first, groups_len;
     bool group_open, tx_open, rewound;
-    /* Position of the open transaction's first undo record in the newest group of undo records. */
+    /* Where the open transaction's undo records start, as an index into the newest of `groups`. */
     size_t tx_start;
     uint32_t effect_start;
     struct buf effects;
-    /* The time and index to restore after a rewind. */
+    /* `time_ms` and `index` as they were before store_rewind() hid the uncommitted changes.
+     * store_replay() restores them. */
     uint64_t time_before_rewind, index_before_rewind;
 
     struct snapshot *snapshot; /* The snapshot that is being written, or NULL. */
@@ -110,7 +113,8 @@ void snapshot_before_order(struct store *s, uint32_t slot);
 void snapshot_before_event(struct store *s, struct event_object *ev);
 void snapshot_before_blocked_seats(struct store *s, struct event_object *ev);
 void snapshot_before_kv(struct store *s, struct kv_node *old, struct kv_node *fresh);
-/* Returns the position of the oldest result that a snapshot still needs, or UINT64_MAX if none. */
+/* Returns the position in `results` of the oldest request result that the snapshot in progress has
+ * not written yet. Returns UINT64_MAX if no snapshot needs any results. */
 uint64_t snapshot_results_keep(const struct store *s);
 
 #endif

@@ -35,7 +35,9 @@ struct chart_index {
 
 /* The result of a name lookup: the exact match, and the names that differ only in case. */
 struct chart_match {
-    int64_t exact, folded; /* The exact match and the last case-insensitive match, or -1. */
+    /* `exact` is the number of the name that matches exactly. `folded` is the number of a name that
+     * differs only in case (the last one found). Each is -1 if there is no such name. */
+    int64_t exact, folded;
     uint32_t folded_count;
 };
 

@@ -12,7 +12,8 @@
 
 /* ---- Charts ---- */
 
-/* Applies the effect that adds or replaces a chart. A chart that is in use cannot be changed. */
+/* Applies the effect that adds or replaces the chart f->id. f->text is the encoded chart. A chart
+ * that is in use cannot be changed. */
 int do_chart_put(struct store *s, const struct effect *f, struct error *e)
 {
     int rc = check_id(f->id, "the chart's id", e);
@@ -42,6 +43,7 @@ int do_chart_put(struct store *s, const struct effect *f, struct error *e)
     return 0;
 }
 
+/* Sets *cell to the stored chart with this ID. Returns ERR_NOTFOUND if there is none. */
 static int find_chart(const struct store *s, struct span id, struct chart_cell **cell,
                       struct error *e)
 {
@@ -72,11 +74,13 @@ int do_chart_remove(struct store *s, const struct effect *f, struct error *e)
 
 /* ---- Events ---- */
 
+/* Checks that a ruleset name is empty or a valid ID. */
 static int check_ruleset(struct span ruleset, struct error *e)
 {
     return ruleset.len == 0 ? 0 : check_id(ruleset, "the ruleset", e);
 }
 
+/* Checks that a currency code is empty or consists of three capital letters. */
 static int check_currency(struct span currency, struct error *e)
 {
     bool ok = currency.len == 0 || currency.len == 3;
@@ -87,7 +91,9 @@ static int check_currency(struct span currency, struct error *e)
               : error_set(e, ERR_BADARG, "a currency must be three capital letters, such as EUR");
 }
 
-/* Applies the effect that creates an event. Fails if the event's ID already exists. */
+/* Applies the effect that creates an event. In the effect, `id` is the event's ID, `number` its
+ * number, `id2` its chart's ID and `text` its attributes as JSON. Fails if the ID already exists or
+ * if the number is not the next event number. */
 int do_event_put(struct store *s, const struct effect *f, struct error *e)
 {
     struct chart_cell *cell;
@@ -137,8 +143,8 @@ int do_event_put(struct store *s, const struct effect *f, struct error *e)
 static int save_names_in_orders(struct store *s, const struct event_object *ev, struct error *e)
 {
     int rc = 0;
-    /* `extra` lists the orders whose first place is at another event, and the linked list has the
-     * rest. */
+    /* The event's orders are in two collections. The array `extra` has the orders whose first item
+     * is for another event. The linked list that starts at `first` has all the others. */
     for (uint32_t i = 0; i < ev->extra_len && rc == 0; i++) {
         rc = save_place_names(s, ev->extra[i], &ev->pub, e);
     }
@@ -148,7 +154,7 @@ static int save_names_in_orders(struct store *s, const struct event_object *ev, 
     return rc;
 }
 
-/* Applies the effect that removes an event. Fails if the event has held or booked places. */
+/* Applies the effect that removes an event. Fails if any of its tickets are held or booked. */
 int do_event_remove(struct store *s, const struct effect *f, struct error *e)
 {
     struct event_object *ev = event_find(s, f->id);
@@ -159,7 +165,8 @@ int do_event_remove(struct store *s, const struct effect *f, struct error *e)
         return error_set(e, ERR_CONFLICT, "event %.*s has %llu places in live orders",
                          SPAN_ARG(f->id), (unsigned long long)event_live_places(ev));
     }
-    /* From feature level 3 on (`typed`), the event's ended orders keep the names of their seats. */
+    /* Copy the seat names into the event's ended orders before the event disappears. This needs the
+     * order format of feature level 3, which f->typed indicates. */
     int rc = f->typed ? save_names_in_orders(s, ev, e) : 0;
     if (rc != 0) {
         return rc;
@@ -192,12 +199,14 @@ static int64_t map_to_new_chart(const struct chart_move *move, uint32_t number)
      * is identical. */
     if (number & PLACE_AREA) {
         struct span name = chart_area(from, number & ~PLACE_AREA).name;
-        int64_t n = chart_find_area(to, name);
-        return n >= 0 && span_eq(chart_area(to, (uint32_t)n).name, name) ? n | PLACE_AREA : -1;
+        int64_t found = chart_find_area(to, name);
+        return found >= 0 && span_eq(chart_area(to, (uint32_t)found).name, name)
+                   ? found | PLACE_AREA
+                   : -1;
     }
     struct span label = chart_label(from, number);
-    int64_t n = chart_find(to, label);
-    return n >= 0 && span_eq(chart_label(to, (uint32_t)n), label) ? n : -1;
+    int64_t found = chart_find(to, label);
+    return found >= 0 && span_eq(chart_label(to, (uint32_t)found), label) ? found : -1;
 }
 
 /* Copies the state of every held, booked or blocked seat into `to`, the event's state for the new
@@ -205,22 +214,23 @@ static int64_t map_to_new_chart(const struct chart_move *move, uint32_t number)
 static int copy_seats_to_chart(const struct event_object *ev, const struct chart_move *move,
                                struct body *to, struct error *e)
 {
-    const struct chart *old = move->from;
-    for (uint32_t i = 0; i < chart_seats(old); i++) {
-        uint32_t word = ev->body->seats[i];
-        if (word == 0) { /* The seat is free. */
+    const struct chart *old_chart = move->from;
+    for (uint32_t i = 0; i < chart_seats(old_chart); i++) {
+        uint32_t state = ev->body->seats[i];
+        if (state == 0) { /* The seat is free. */
             continue;
         }
-        int64_t n = map_to_new_chart(move, i);
-        if (n < 0) {
-            struct span label = chart_label(old, i);
+        int64_t new_seat = map_to_new_chart(move, i);
+        if (new_seat < 0) {
+            struct span label = chart_label(old_chart, i);
             return error_set(e, ERR_CONFLICT, "the new chart has no seat %.*s, which is %s",
-                             SPAN_ARG(label), seat_status_name(word_status(word)));
+                             SPAN_ARG(label), seat_status_name(word_status(state)));
         }
-        to->seats[n] = word;
+        to->seats[new_seat] = state;
+        /* Every seat of `to` starts as free, so move this seat to the count of its real status. */
         to->counts[SEAT_FREE]--;
-        to->counts[word_status(word)]++;
-        to->seat_sum += seat_hash(ev->pub.number, (uint32_t)n, word);
+        to->counts[word_status(state)]++;
+        to->seat_sum += seat_hash(ev->pub.number, (uint32_t)new_seat, state);
     }
     return 0;
 }
@@ -230,33 +240,35 @@ static int copy_seats_to_chart(const struct event_object *ev, const struct chart
 static int copy_areas_to_chart(const struct event_object *ev, const struct chart_move *move,
                                struct body *to, struct error *e)
 {
-    const struct chart *old = move->from, *chart = move->to;
-    for (uint32_t i = 0; i < chart_areas(old); i++) {
+    const struct chart *old_chart = move->from, *new_chart = move->to;
+    for (uint32_t i = 0; i < chart_areas(old_chart); i++) {
         struct area_use use = ev->body->areas[i];
-        struct chart_area area = chart_area(old, i);
+        struct chart_area old_area = chart_area(old_chart, i);
         if (use.held == 0 && use.booked == 0) {
             continue;
         }
-        int64_t n = map_to_new_chart(move, i | PLACE_AREA);
-        if (n < 0) {
+        int64_t new_number = map_to_new_chart(move, i | PLACE_AREA);
+        if (new_number < 0) {
             return error_set(e, ERR_CONFLICT, "the new chart has no area %.*s, which is in use",
-                             SPAN_ARG(area.name));
+                             SPAN_ARG(old_area.name));
         }
-        uint32_t capacity = chart_area(chart, (uint32_t)n & ~PLACE_AREA).capacity;
-        /* An area that is already overbooked may stay so, as long as it does not shrink. */
-        if ((uint64_t)use.held + use.booked > capacity && capacity < area.capacity) {
+        uint32_t new_capacity = chart_area(new_chart, (uint32_t)new_number & ~PLACE_AREA).capacity;
+        /* Fail if the new capacity is too small for the tickets in use. An area that is already
+         * overbooked is accepted, as long as its capacity does not decrease. */
+        if ((uint64_t)use.held + use.booked > new_capacity && new_capacity < old_area.capacity) {
             return error_set(e, ERR_CONFLICT,
                              "area %.*s has %u places in the new chart; %u are "
                              "taken",
-                             SPAN_ARG(area.name), capacity, use.held + use.booked);
+                             SPAN_ARG(old_area.name), new_capacity, use.held + use.booked);
         }
-        to->areas[(uint32_t)n & ~PLACE_AREA] = use;
+        to->areas[(uint32_t)new_number & ~PLACE_AREA] = use;
     }
     return 0;
 }
 
-/* Replaces the order in `slot` with a version that uses the new chart's seat and area numbers for
- * its places at `event`. */
+/* Replaces the order in `slot` with a version that uses the new chart's seat and area numbers. Only
+ * the order's items at `event` are changed. An item is removed if the new chart lacks its seat or
+ * area. */
 static int renumber_order(struct store *s, uint32_t slot, uint32_t event,
                           const struct chart_move *move, struct error *e)
 {
@@ -273,8 +285,9 @@ static int renumber_order(struct store *s, uint32_t slot, uint32_t event,
         if (places[kept].event == event) {
             int64_t number = map_to_new_chart(move, places[kept].number);
             if (number < 0) {
-                /* Only an ended order can have a seat that the new chart lacks, because
-                 * copy_seats_to_chart() has checked the seats of live orders. */
+                /* The new chart lacks this seat or area, so remove the item. This happens only for
+                 * ended orders. If a held or booked order were affected, the chart change would
+                 * already have failed. */
                 dropped[i] = true;
                 continue;
             }
@@ -282,26 +295,30 @@ static int renumber_order(struct store *s, uint32_t slot, uint32_t event,
         }
         kept++;
     }
-    struct order *to =
+    struct order *renumbered =
         order_make(s, o, order_id(o), customer_of(o), places, kept, order_metadata(o));
-    to = kept < o->places_count ? draft_drop_tickets(s, to, o, dropped) : to;
+    renumbered =
+        kept < o->places_count ? draft_drop_tickets(s, renumbered, o, dropped) : renumbered;
     slab_free(&s->slab, places, bytes);
-    if (to == NULL || !undo_reserve(s, 1) || !order_reserve(s, to)) {
-        order_free(s, to);
+    if (renumbered == NULL || !undo_reserve(s, 1) || !order_reserve(s, renumbered)) {
+        order_free(s, renumbered);
         return no_memory(e);
     }
-    /* A live order uses UNDO_RENUMBER, which leaves the already copied seat states alone. */
+    /* For a held or booked order, UNDO_ORDER would also update the states of its seats. Those
+     * states were already copied to the new chart, so use UNDO_RENUMBER, which does not touch
+     * them. */
     apply_change(s, (struct undo){ .kind = order_live(o) ? UNDO_RENUMBER : UNDO_ORDER,
                                    .number = slot,
                                    .old.p = o,
-                                   .new.p = to });
+                                   .new.p = renumbered });
     return 0;
 }
 
-/* Converts the seat and area numbers in all of an event's orders to those of its new chart. An
- * ended order can lose all its seats at the event, and is then removed from the event's indexes
- * while they are being traversed. The array ev->extra is therefore traversed backward, and each
- * link of the event's order list is read in advance. */
+/* Converts the seat and area numbers in all of an event's orders to those of its new chart.
+ *
+ * An ended order may lose all its seats at this event, which removes it from ev->extra or from the
+ * event's linked list. To allow such a removal during the loops, the first loop runs backward, and
+ * the second reads each link before it changes the order. */
 static int renumber_orders(struct store *s, struct event_object *ev, const struct chart_move *move,
                            struct error *e)
 {
@@ -316,17 +333,19 @@ static int renumber_orders(struct store *s, struct event_object *ev, const struc
     return rc;
 }
 
-/* Replaces the event's settings and seat state (its body) with `to`, and takes ownership of `to`.
- * If `to` has a different chart, the seat states and orders are moved to that chart. For each old
- * seat number, `seats` holds the new seat number plus 1. If `seats` is NULL, seats are matched by
- * label. */
+/* Replaces the event's body (its settings and seat states) with `to`. Takes ownership of `to`.
+ *
+ * If `to` has a different chart, the seat states and orders are converted to that chart. The array
+ * `seats` then maps each old seat number to the new seat number plus 1, or to 0 if the new chart
+ * lacks the seat. If `seats` is NULL, seats are matched by label. */
 static int change_body(struct store *s, struct event_object *ev, struct body *to,
                        const uint32_t *seats, struct error *e)
 {
     const struct chart_move move = { ev->pub.chart, to->chart->chart, seats };
     bool new_chart = to->chart != ev->body->chart;
     int rc = 0;
-    if (!new_chart) { /* With the same chart, both versions share the seat and area arrays. */
+    if (!new_chart) {
+        /* The chart is the same, so `to` shares the seat and area arrays of the current body. */
         to->seats = ev->body->seats;
         to->areas = ev->body->areas;
     } else if (!body_alloc_seats(s, to)) {
@@ -350,7 +369,8 @@ static int change_body(struct store *s, struct event_object *ev, struct body *to
     return new_chart ? renumber_orders(s, ev, &move, e) : 0;
 }
 
-/* Applies the effect that changes an event. The bits of f->set select the properties to change. */
+/* Applies the effect that changes the event f->id. The bits of f->set select the properties to
+ * change. f->text holds the new attributes as JSON, and f->id2 the ID of the new chart. */
 int do_event_set(struct store *s, const struct effect *f, struct error *e)
 {
     struct event_object *ev = event_find(s, f->id);
@@ -393,20 +413,20 @@ int do_event_set(struct store *s, const struct effect *f, struct error *e)
 static int decode_seat_mapping(struct span text, const struct chart *from, const struct chart *to,
                                uint32_t **out, struct error *e)
 {
-    uint32_t count = chart_seats(from), new_count = chart_seats(to);
-    uint32_t *seats = mem_alloc(sizeof *seats * ((size_t)count + 1));
+    uint32_t old_count = chart_seats(from), new_count = chart_seats(to);
+    uint32_t *seats = mem_alloc(sizeof *seats * ((size_t)old_count + 1));
     bool *taken = mem_zalloc((size_t)new_count + 1);
     bool ok = seats != NULL && taken != NULL;
     int rc = ok ? 0 : no_memory(e);
     struct reader r;
     reader_init(&r, text.data, text.len);
-    for (uint32_t i = 0; i < count && ok; i++) {
-        uint64_t n = reader_varint(&r);
-        /* `n` is the new seat number plus 1, or 0 if the new chart lacks the seat. */
-        ok = !r.failed && n <= new_count && (n == 0 || !taken[n]);
+    for (uint32_t i = 0; i < old_count && ok; i++) {
+        uint64_t target = reader_varint(&r);
+        /* `target` is the new seat number plus 1, or 0 if the new chart lacks the seat. */
+        ok = !r.failed && target <= new_count && (target == 0 || !taken[target]);
         if (ok) {
-            seats[i] = (uint32_t)n;
-            taken[n] = true;
+            seats[i] = (uint32_t)target;
+            taken[target] = true;
         }
     }
     if (rc == 0 && (!ok || reader_left(&r) > 0)) {
@@ -421,8 +441,8 @@ static int decode_seat_mapping(struct span text, const struct chart *from, const
     return 0;
 }
 
-/* Applies EFFECT_EVENT_RECHART, which moves an event to another chart with an explicit mapping of
- * seats. */
+/* Applies EFFECT_EVENT_RECHART, which moves the event f->id to the chart f->id2. f->text holds the
+ * encoded mapping from old seats to new seats. */
 int do_event_rechart(struct store *s, const struct effect *f, struct error *e)
 {
     struct event_object *ev = event_find(s, f->id);
@@ -471,17 +491,18 @@ static int find_seat(const struct store *s, const struct place *p, struct event_
 
 /* Sets a seat's packed 32-bit state, as a change that can be undone, and marks its event as
  * changed. */
-static int change_seat(struct store *s, struct event_object *ev, uint32_t seat, uint32_t word,
+static int change_seat(struct store *s, struct event_object *ev, uint32_t seat, uint32_t state,
                        struct error *e)
 {
     if (!undo_reserve(s, 1)) {
         return no_memory(e);
     }
+    /* In an UNDO_SEAT record, `number` is the event's number and `word` is the seat's number. */
     apply_change(s, (struct undo){ .kind = UNDO_SEAT,
                                    .number = ev->pub.number,
                                    .word = seat,
                                    .old.u = ev->body->seats[seat],
-                                   .new.u = word });
+                                   .new.u = state });
     return mark_event_changed(s, ev, /* sold= */ false, e);
 }
 
@@ -501,7 +522,8 @@ int do_block(struct store *s, const struct effect *f, struct error *e)
             rc = fail_seat_taken(ev, seat, ev->body->seats[seat], e);
         }
         if (rc == 0) {
-            /* A seat's state packs its status together with the ID of the reason. */
+            /* A blocked seat's 32-bit state has SEAT_BLOCKED in the top bits. The other bits hold
+             * the ID of the text that says why the seat is blocked. */
             rc = change_seat(s, ev, seat, (uint32_t)SEAT_BLOCKED << WORD_SHIFT | reason, e);
         }
     }

@@ -36,8 +36,8 @@ int do_result(struct store *s, const struct effect *f, struct error *e);
 int do_result_drop(struct store *s, const struct effect *f, struct error *e);
 int do_policy_put(struct store *s, const struct effect *f, struct error *e);
 int do_record_set(struct store *s, const struct effect *f, struct error *e);
-/* Installs `to` as the new version of the order in `slot`, or drops the order if `to` is NULL, and
- * marks the affected events as changed. It takes ownership of `to`, even on error. */
+/* Installs `to` as the new version of the order in `slot`, or deletes the order if `to` is NULL.
+ * Marks the affected events as changed. The function takes ownership of `to`, even on error. */
 int change_order(struct store *s, uint32_t slot, struct order *to, struct error *e);
 int mark_event_changed(struct store *s, struct event_object *ev, bool sold, struct error *e);
 /* Sets the value of a key, or deletes the key if the value is empty. The caller must have validated
@@ -46,8 +46,9 @@ int change_kv(struct store *s, struct kv_node *old, struct span key, struct span
               struct error *e);
 int intern_name(struct store *s, struct span text, uint32_t *id, struct error *e);
 
-/* An effect's places, with their ticket types as name IDs. `places` points to the effect's own
- * array, or to a copy if the types were given as text. */
+/* The seats and standing tickets of an effect, with each ticket type as a numeric name ID. If the
+ * effect gives the types as text, `places` points to a converted copy. Otherwise it points to the
+ * effect's own array. */
 struct effect_places {
     const struct place *places;
     uint32_t count;
@@ -57,11 +58,12 @@ int effect_places_init(struct store *s, const struct effect *f, struct effect_pl
                        struct error *e);
 void effect_places_free(struct store *s, struct effect_places *p);
 
-/* An order's places, divided into those that an effect names (`taken`) and the rest (`kept`). */
+/* An order's places (its seats and standing tickets), divided into two arrays. `taken` has the
+ * places that an effect applies to, and `kept` has the rest. */
 struct parts {
     struct place *kept, *taken;
     uint32_t kept_count, taken_count;
-    int64_t taken_price; /* Total price of the `taken` places. */
+    int64_t taken_price; /* Total price of the tickets in `taken`. */
     size_t bytes;        /* Size of the allocation that holds both arrays. */
 };
 int divide_places(struct store *s, const struct order *o, const struct effect *f, struct parts *p,
@@ -85,13 +87,15 @@ struct order *draft_patch(struct store *s, struct order *draft, struct span patc
  * ERASED_BY_FORGET. */
 struct order *draft_erase(struct store *s, struct order *draft, unsigned flag);
 /* Copies the per-ticket data of the order version `from` to the matching tickets of its next
- * version, `draft`. A ticket in a new seat gets the data of a ticket whose seat was released. If
- * `draft` keeps only some of several identical tickets, it keeps the first ones, or the last ones
- * if `keeps_last` is true. */
+ * version, `draft`.
+ *
+ * A seat that is new in `draft` inherits the data of a seat that the order gave up. If `from` has
+ * several identical tickets and `draft` has fewer, the data of the first ones is kept. If
+ * `keeps_last` is true, the data of the last ones is kept instead. */
 struct order *draft_follow_tickets(struct store *s, struct order *draft, const struct order *from,
                                    bool keeps_last);
-/* Copies the per-ticket data of the order version `from` to its next version, `draft`, but skips
- * the tickets of place i if dropped[i] is true. */
+/* Copies the per-ticket data of the order version `from` to its next version, `draft`. If
+ * dropped[i] is true, the tickets of the item from->places[i] are skipped. */
 struct order *draft_drop_tickets(struct store *s, struct order *draft, const struct order *from,
                                  const bool *dropped);
 /* Copies the seat and area names of the event `ev` into the order in `slot`, so that the order can
@@ -104,8 +108,8 @@ int check_id(struct span id, const char *what, struct error *e);
 int check_json(struct span text, const char *what, struct error *e);
 int check_price(int64_t price, struct error *e);
 int check_new_order_id(const struct store *s, struct span id, struct error *e);
-/* Checks that the events of the given places exist, use the same currency and, if must_be_open is
- * set, are open for sale. */
+/* Checks the events that the seats and standing tickets in `places` are for. The events must exist
+ * and use the same currency. If `must_be_open` is true, they must also be open for sale. */
 int check_events(const struct store *s, const struct place *places, uint32_t count,
                  bool must_be_open, struct error *e);
 int check_expiry_time(const struct store *s, uint64_t until_ms, struct error *e);

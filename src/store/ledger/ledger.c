@@ -1,8 +1,11 @@
 /* Stores the ledger's encoded entries and finds them by serial number, order, period or owed
  * refund.
  *
- * Undo only lowers the count and leaves the bytes in place, so replaying an entry needs no memory.
- * Each page has small indexes, which are derived from its entries and are not in the digest. */
+ * Undoing an entry only decrements the entry count and leaves the entry's bytes in place. Adding
+ * the same entry again therefore needs no allocation.
+ *
+ * Each page of entries has small indexes. They are derived from the entries, so they are not part
+ * of the store's digest. */
 #include "store/ledger/ledger_impl.h"
 
 #include "store/records/records.h"
@@ -13,16 +16,17 @@
 struct ledger_page {
     char *data;
     uint32_t cap;
-    /* Lower and upper bounds for the times of the ledger entries in this page. The bounds stay as
-     * they are when an entry is undone. */
+    /* No ledger entry in this page has a time outside this range. The range may be wider than
+     * necessary, because undoing an entry does not narrow it. */
     uint64_t earliest_ms, latest_ms;
-    /* One bit per entry, which is set if the entry is the newest of its order and a refund for that
-     * order is still outstanding. */
+    /* One bit per ledger entry. For each order that is still owed a refund, the bit of that order's
+     * newest entry is set. */
     uint64_t owing[PAGE_ENTRIES / 64];
     uint32_t end[PAGE_ENTRIES]; /* The offset in `data` at which each entry ends. */
     uint16_t tag[PAGE_ENTRIES]; /* Part of the hash of each entry's order ID. */
 };
 
+/* Returns the page that holds the entry with this serial number. Serial numbers start at 1. */
 static struct ledger_page *page_of(const struct store *s, uint32_t serial)
 {
     return s->ledger.pages[(serial - 1) / PAGE_ENTRIES];
@@ -90,7 +94,9 @@ static bool grow_page(struct store *s, struct ledger_page *page, uint32_t positi
     size_t used = start_of(page, position), needed = used + bytes;
     /* Cap the estimate at 256 bytes per entry, so that one large entry does not inflate it. */
     size_t average = needed / (position + 1);
-    size_t cap = needed + (PAGE_ENTRIES - 1 - position) * (average < 256 ? average + 1 : 256);
+    size_t entry_estimate = average < 256 ? average + 1 : 256;
+    size_t entries_left = PAGE_ENTRIES - 1 - position;
+    size_t cap = needed + entries_left * entry_estimate;
     char *data = slab_alloc(&s->slab, cap);
     if (data == NULL) {
         return false;
@@ -146,6 +152,8 @@ struct span ledger_bytes(const struct store *s, uint32_t serial)
 static uint64_t entry_hash(const struct store *s, uint32_t serial)
 {
     struct span bytes = ledger_bytes(s, serial);
+    /* Mix in the serial number, with SEED_LEDGER in the top byte to set ledger entries apart from
+     * other kinds of object. */
     return hash_mix(hash64(bytes.data, bytes.len), serial + ((uint64_t)SEED_LEDGER << 56));
 }
 
@@ -153,21 +161,24 @@ static uint64_t entry_hash(const struct store *s, uint32_t serial)
 static void set_owing(struct store *s, uint32_t serial, bool owing)
 {
     uint32_t position = position_in_page(serial);
-    uint64_t *word = &page_of(s, serial)->owing[position / 64], bit = (uint64_t)1 << position % 64;
+    uint64_t *word = &page_of(s, serial)->owing[position / 64];
+    uint64_t bit = (uint64_t)1 << (position % 64);
     *word = owing ? *word | bit : *word & ~bit;
 }
 
-/* If `present` is true, adds the entry that ledger_stage() prepared to the ledger. Otherwise
- * removes the newest entry. `slot` is the slot of the entry's order, or 0 if the order is no longer
- * stored. `previous` is the serial number of that order's previous entry. `owing` is true if a
- * refund is outstanding after the entry. */
+/* Adds or removes the last entry of the ledger. If `present` is true, it adds the entry that
+ * ledger_stage() prepared. If `present` is false, it removes the last entry.
+ *
+ * `slot` is the slot of the entry's order, or 0 if the order is not in the store. `previous` is the
+ * serial number of that order's previous entry, or 0. `owing` is true if the order is still owed a
+ * refund after the entry. */
 void ledger_link(struct store *s, uint32_t slot, uint32_t previous, bool owing, bool present)
 {
     uint32_t serial = present ? ++s->ledger.count : s->ledger.count--;
     s->sum += present ? entry_hash(s, serial) : -entry_hash(s, serial);
     set_owing(s, serial, present && owing);
-    /* Only an order's newest entry may be marked as owing, so clear or restore the previous
-     * mark. */
+    /* Only an order's newest entry may be marked as owing. When adding an entry, clear the mark of
+     * the previous one. When removing an entry, restore the mark of the previous one. */
     if (previous != 0) {
         struct ledger_entry before;
         ledger_read(s, previous, &before);
@@ -192,7 +203,7 @@ int ledger_load(struct store *s, struct span bytes, struct error *e)
         return no_memory(e);
     }
     /* The order's slot is passed as 0, because orders are loaded later. */
-    ledger_link(s, 0, entry.previous, entry.account.owed > 0, true);
+    ledger_link(s, 0, entry.previous, entry.account.owed > 0, /* present= */ true);
     return 0;
 }
 
@@ -203,6 +214,8 @@ void ledger_link_orders(struct store *s)
     for (uint32_t serial = 1; serial <= s->ledger.count; serial++) {
         ledger_read(s, serial, &entry);
         uint32_t slot = order_find(s, entry.order);
+        /* Compare the orders' serial numbers too, because the entry may belong to a removed order
+         * that had the same ID. */
         if (slot != 0 && record_at(s, slot)->serial == entry.order_serial) {
             record_at(s, slot)->ledger = serial;
         }
@@ -223,6 +236,7 @@ uint64_t ledger_digest_sum(const struct store *s)
 
 uint32_t ledger_count(const struct store *s) { return s->ledger.count; }
 
+/* Decodes the ledger entry with this serial number, which must exist. */
 void ledger_read(const struct store *s, uint32_t serial, struct ledger_entry *out)
 {
     ASSERT(serial >= 1 && serial <= s->ledger.count);
@@ -256,13 +270,13 @@ bool ledger_next_in_period(const struct store *s, uint32_t after, uint64_t from_
 uint32_t ledger_next_owing(const struct store *s, uint32_t after)
 {
     while (after < s->ledger.count) {
-        /* Scan the bitmap of owed refunds one 64-bit word at a time. The shift puts the bit of
-         * entry `after + 1` lowest. */
-        uint64_t bits = page_of(s, after + 1)->owing[after % PAGE_ENTRIES / 64] >> after % 64;
+        /* Scan the bitmap of owed refunds one 64-bit word at a time. Serial numbers start at 1, so
+         * entry `after + 1` has bit number `after`. The shift discards the bits before it. */
+        uint64_t bits = page_of(s, after + 1)->owing[after % PAGE_ENTRIES / 64] >> (after % 64);
         if (bits != 0) {
             return after + 1 + (uint32_t)__builtin_ctzll(bits);
         }
-        after += 64 - after % 64;
+        after += 64 - after % 64; /* Go to the start of the next word. */
     }
     return 0;
 }
@@ -292,8 +306,9 @@ uint32_t ledger_newest(const struct store *s, struct span order)
  * serial number of the first of them, and sets *count to their number. */
 uint32_t ledger_committing(const struct store *s, uint32_t *count)
 {
-    /* Step back over the ledger entries of all uncommitted log entries, but count only those of the
-     * oldest one (i == 0). */
+    /* Each uncommitted Raft log entry has one group of undo records, and group 0 is the oldest.
+     * Each UNDO_LEDGER record stands for one entry at the end of the ledger. Subtract one from
+     * `first` for every such record, and count the ones in group 0. */
     uint32_t first = s->ledger.count + 1;
     *count = 0;
     for (unsigned i = 0; i < s->groups_len; i++) {
@@ -319,7 +334,8 @@ struct ledger_account order_account_at(const struct store *s, const struct order
 {
     struct ledger_entry entry;
     for (uint32_t serial = ledger_newest(s, order_id(o)); serial != 0; serial = entry.previous) {
-        /* The totals of the most recently written (staged) entry are cached. */
+        /* ledger_stage() caches the totals of the last entry that it wrote, so that entry need not
+         * be decoded. */
         if (serial == s->ledger.staged && serial <= last) {
             return s->ledger.staged_account;
         }

@@ -1,7 +1,7 @@
 /* Adds the objects of a snapshot to the new store in dependency order. Charts and policies are
- * added as soon as they are complete. After the last block, the loader adds the events, the blocked
- * seats and the orders (oldest first), and links request results to their orders. Finally the
- * digest and all invariants are verified. */
+ * added as soon as they have been read. After the snapshot's last block, the loader adds the
+ * events, the blocked seats and the orders (oldest first). It then links the stored outcomes of
+ * requests to their orders. Finally it verifies the digest and all invariants. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -27,7 +27,7 @@ static int load_chart(struct store_loader *l, struct reader *head, struct error 
         chart_free(chart);
         return no_memory(e);
     }
-    chart_cell_link(s, c, true);
+    chart_cell_link(s, c, /* present= */ true);
     return 0;
 }
 
@@ -51,7 +51,7 @@ static int load_policy(struct store_loader *l, struct reader *head, struct error
     if (p == NULL) {
         return no_memory(e);
     }
-    policy_push(s, p, NULL);
+    policy_push(s, p, /* evicted= */ NULL);
     return 0;
 }
 
@@ -87,7 +87,7 @@ static int link_event(struct store_loader *l, const struct event_item *it, struc
         event_free(s, ev);
         return no_memory(e);
     }
-    event_link(s, ev, true);
+    event_link(s, ev, /* present= */ true);
     return 0;
 }
 
@@ -144,8 +144,10 @@ static int link_blocked(struct store_loader *l, struct error *e)
     struct reader r;
     reader_init(&r, l->blocked.data, l->blocked.len);
     while (reader_left(&r) > 0) {
-        uint64_t number = reader_varint(&r), count = reader_varint(&r);
-        struct event_object *ev = number < UINT32_MAX ? event_at(s, (uint32_t)number) : NULL;
+        /* Each list is an event number, a count, and that many pairs of seat and reason. */
+        uint64_t event_number = reader_varint(&r), count = reader_varint(&r);
+        struct event_object *ev =
+            event_number < UINT32_MAX ? event_at(s, (uint32_t)event_number) : NULL;
         for (uint64_t i = 0; i < count; i++) {
             uint64_t seat = reader_varint(&r), reason = reader_varint(&r);
             /* The seat must exist and still be free, and the reason must be a known name ID. */
@@ -162,8 +164,8 @@ static int link_blocked(struct store_loader *l, struct error *e)
 
 /* ---- Orders ---- */
 
-/* Returns true if an order's places refer to valid event numbers, seats and ticket types. A place
- * at an event that has been removed is valid too. */
+/* Returns true if every item of an order has a valid event number, ticket type, and seat or area
+ * number. The seat or area number is not checked if the event has been removed. */
 static bool places_are_valid(const struct store_loader *l, const struct order *o)
 {
     const struct store *s = l->store;
@@ -173,9 +175,10 @@ static bool places_are_valid(const struct store_loader *l, const struct order *o
         if (p->event == 0 || p->event >= l->meta.next_event || p->type >= s->names_len) {
             return false;
         }
+        bool is_area = (p->number & PLACE_AREA) != 0;
         uint32_t number = p->number & ~PLACE_AREA;
-        if (ev != NULL && number >= (p->number & PLACE_AREA ? chart_areas(ev->pub.chart)
-                                                            : chart_seats(ev->pub.chart))) {
+        if (ev != NULL &&
+            number >= (is_area ? chart_areas(ev->pub.chart) : chart_seats(ev->pub.chart))) {
             return false;
         }
     }
@@ -200,8 +203,8 @@ static int link_order(struct store_loader *l, struct staged_order *staged, struc
     if (slot == 0) {
         return no_memory(e);
     }
-    staged->order = NULL;
-    order_swap(s, slot, NULL, o, true);
+    staged->order = NULL; /* The store owns the order from now on. */
+    order_swap(s, slot, /* from= */ NULL, o, /* first= */ true);
     s->next_serial++;
     return 0;
 }
@@ -212,8 +215,8 @@ static int compare_serials(const void *a, const void *b)
     return (x->serial > y->serial) - (x->serial < y->serial);
 }
 
-/* Returns the first slot whose order has a serial number of at least `serial`. The slots must be
- * sorted by serial number, as they are right after loading. */
+/* Returns the first slot whose order has a serial number of at least `serial`, or s->records.next
+ * if there is none. The slots must be sorted by serial number, as they are right after loading. */
 static uint32_t first_slot_from_serial(const struct store *s, uint64_t serial)
 {
     uint32_t low = 1, high = s->records.next;
@@ -228,20 +231,23 @@ static uint32_t first_slot_from_serial(const struct store *s, uint64_t serial)
     return low;
 }
 
-/* Finds the slots of the orders that the loaded request results refer to. A result stores only the
- * low 32 bits of an order's serial, so the high bits are inferred from the store's next serial. */
+/* Links each stored request result (the outcome that is kept for retries) to the slots of its
+ * orders. A result stores only the low 32 bits of an order's serial number. The high bits are taken
+ * from the next serial number that the store will assign. */
 static void link_results(struct store_loader *l)
 {
     struct store *s = l->store;
     for (uint64_t at = s->results.head; at < s->results.tail; at++) {
         struct result_entry *r = result_at(s, at);
-        for (int i = 0; i < 2; i++) {
+        for (int i = 0; i < 2; i++) { /* A result refers to at most two orders. */
             uint64_t serial = (l->meta.next_serial & ~(uint64_t)UINT32_MAX) | r->serial[i];
-            /* If that serial is not assigned yet, the low bits have wrapped around since. */
+            /* An existing order's serial is below next_serial. If this one is not, the low 32 bits
+             * have wrapped around since the order was created, so subtract 2^32. */
             if (serial >= l->meta.next_serial && serial > UINT32_MAX) {
                 serial -= (uint64_t)UINT32_MAX + 1;
             }
-            /* A stored serial of 0 means no order. s->records.next is not a valid slot. */
+            /* A stored serial of 0 means that there is no order. In that case use s->records.next,
+             * which is past the last slot, so that `present` is false. */
             uint32_t slot = r->serial[i] != 0 ? first_slot_from_serial(s, serial) : s->records.next;
             bool present = slot < s->records.next && record_at(s, slot)->serial == serial;
             r->slot[i] = present ? slot : 0;

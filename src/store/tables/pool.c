@@ -65,8 +65,9 @@ static bool add_page(struct pool *p)
  * memory. */
 bool pool_reserve(struct pool *p, uint32_t count)
 {
-    /* The unused elements are those on the free list, plus those that were never used: from p->next
-     * to the end of the last page. */
+    /* Count the unused elements: p->free on the free list, plus those from p->next to the end of
+     * the last page. The pages hold pages_len << POOL_SHIFT elements in total. p->next starts at 1,
+     * so it must not be subtracted while there are no pages. */
     while (p->free + ((uint64_t)p->pages_len << POOL_SHIFT) - (p->pages_len == 0 ? 0 : p->next) <
            count) {
         if (((uint64_t)p->pages_len << POOL_SHIFT) >= POOL_NUMBER_MAX || !add_page(p)) {

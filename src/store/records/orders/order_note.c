@@ -91,8 +91,9 @@ static bool read_column(struct json_scan *scan, struct parsed_row *p, unsigned c
     return true;
 }
 
-/* Reads the members of an object, after its opening brace, into the columns with the same names.
- * Other members are skipped. */
+/* Reads a JSON object, whose opening brace has already been read, into p->row. Each member is
+ * stored in the column of the same name, or skipped if there is no such column. Returns false if
+ * the object is malformed. */
 static bool read_named_columns(struct json_scan *scan, struct parsed_row *p)
 {
     const struct order_column *columns = order_field_def(p->tag)->columns;
@@ -136,8 +137,8 @@ static bool read_element(struct json_scan *scan, enum json_token first, struct p
     if (first != JSON_KEY) {
         return false;
     }
-    /* The legacy note stores codes and check-ins as JSON objects. Each member of such an object
-     * becomes one row, and the member's key becomes the row's first column. */
+    /* The element is a code, "CODE":true, or a check-in, "KEY":{...}. In both cases the JSON key is
+     * stored in the first column of p->row. */
     set_text(p, 0, scan->text);
     return p->tag == ORDER_CODES ? json_next(scan) == JSON_TRUE
                                  : json_next(scan) == JSON_OBJECT && read_named_columns(scan, p);
@@ -194,11 +195,12 @@ static void read_member(struct json_scan *scan, struct parsed_note *note)
         note->booked_ms = (uint64_t)scan->integer;
     } else if (first != JSON_FAILED &&
                (tag == ORDER_NOTE_REST || !convert_member(raw, tag, &note->values[tag]))) {
+        /* The member is unknown or cannot be converted, so keep it in note->rest. */
         buf_put_u8(&note->rest, ':');
         buf_put(&note->rest, raw.data, raw.len);
         return;
     }
-    note->rest.len = rest_len;
+    note->rest.len = rest_len; /* Remove the key: the value was converted or is invalid JSON. */
 }
 
 /* Converts an order's legacy JSON note to encoded fields, and returns the booking time in the note,
@@ -220,6 +222,7 @@ uint64_t order_note_parse(struct span json, bool patch, struct buf *out)
         out->failed |= note.values[tag].failed;
         buf_free(&note.values[tag]);
     }
+    /* The note's unrecognized members go into the field ORDER_NOTE_REST, as one JSON object. */
     if (patch || note.rest.len > 0) {
         size_t start = order_field_begin(out, ORDER_NOTE_REST);
         if (note.rest.len > 0) {
@@ -254,7 +257,9 @@ static void put_element(struct buf *out, enum order_field tag, struct order_row 
     } else if (tag == ORDER_CODES) {
         buf_put_str(out, ":true");
     } else {
-        row->text[0] = SPAN_EMPTY; /* The first column has been written as the key. */
+        /* The first column was already written as the JSON key. Clear the column, so that
+         * order_row_put_json() does not repeat it inside the object. */
+        row->text[0] = SPAN_EMPTY;
         buf_put_u8(out, ':');
         order_row_put_json(out, tag, row);
     }
@@ -306,10 +311,12 @@ void order_note_put(struct buf *out, struct span fields, uint64_t booked_ms)
 
 /* ---- Guests' contact details ---- */
 
-/* If the customer is a guest of the shop and the order's metadata has a name or an email address,
- * appends the contact details as the field ORDER_CONTACT. Returns whether it did. */
+/* Appends the field ORDER_CONTACT to `out`, with the contact details from the order's metadata.
+ * Returns false and appends nothing if the customer is not a guest (a buyer without an account), or
+ * if the metadata has neither a name nor an email address. */
 bool order_put_guest_contact(struct buf *out, struct span customer, struct span metadata)
 {
+    /* A guest's customer ID is GUEST_PREFIX followed by GUEST_DIGITS hex digits. */
     size_t prefix = sizeof GUEST_PREFIX - 1;
     if (customer.len != prefix + GUEST_DIGITS || memcmp(customer.data, GUEST_PREFIX, prefix) != 0) {
         return false;
@@ -343,15 +350,15 @@ static uint64_t convert_order(const struct store *s, const struct order *o)
     uint64_t booked_ms = 0;
     buf_clear(out);
     if (store_kv(s, order_note_key(order_id(o), key), &note)) {
-        booked_ms = order_note_parse(note, false, out);
+        booked_ms = order_note_parse(note, /* patch= */ false, out);
     }
     (void)order_put_guest_contact(out, order_customer(o), order_metadata(o));
     return booked_ms;
 }
 
-/* If the order has been migrated to typed fields, returns its newest version. Otherwise returns
- * `o`. This is needed because webhooks read older versions of an order, and the migration may
- * already have deleted the JSON note that those versions need. */
+/* Returns the newest version of order `o` if that version has been migrated to typed fields, and
+ * otherwise returns `o`. Webhooks need this, because they read older versions of an order. An older
+ * version keeps its fields in a JSON note, which the migration deletes. */
 static const struct order *migrated_version(const struct store *s, const struct order *o)
 {
     const struct order *newest = store_order(s, order_id(o));
@@ -400,8 +407,8 @@ uint64_t store_order_booked_ms(const struct store *s, const struct order *o)
         return o->booked_ms;
     }
     const struct order *newest = migrated_version(s, o);
-    /* The time from the JSON note is in the migrated version if there is one. Otherwise
-     * convert_order() reads it from the note. */
+    /* The migration copies the booking time from the JSON note to `booked_ms`. If the order has not
+     * been migrated yet, convert_order() reads the time from the note. */
     return untyped_booked_ms(o, order_typed(newest) ? newest->booked_ms : convert_order(s, o));
 }
 
@@ -431,6 +438,7 @@ int store_migrate_order(struct store *s, const struct order *o, struct error *e)
     struct span note;
     struct effect drop_note = { .kind = EFFECT_KV_SET, .id = order_note_key(order_id(o), key) };
     struct effect migrate = { .kind = EFFECT_ORDER_MIGRATE, .id = order_id(o) };
+    /* convert_order() also writes the order's fields to s->converted, which is used below. */
     migrate.time_ms = untyped_booked_ms(o, convert_order(s, o));
     /* Tickets that were printed before the migration show only the order ID, so that ID must remain
      * valid for admission. */
@@ -449,8 +457,9 @@ int store_migrate_order(struct store *s, const struct order *o, struct error *e)
     if (rc == 0 && store_kv(s, drop_note.id, &note)) {
         rc = store_do(s, &drop_note, e);
     }
-    /* A booked order gets a ledger entry that says that it was paid outside Usher. A free order
-     * gets a plain sale. The entry is dated at the booking time, or now (0) if that is later. */
+    /* Record a booked order in the ledger as paid outside Usher, or as a sale without a payment if
+     * the order was free. The entry gets the booking time if that time is in the past. Otherwise it
+     * gets time_ms = 0, which means the current time. */
     if (rc == 0 && o->status == ORDER_BOOKED) {
         struct effect sale = { .kind = EFFECT_LEDGER,
                                .code = o->price > 0 ? LEDGER_PAYMENT : LEDGER_SALE,

@@ -12,6 +12,7 @@ struct listing {
     const struct order_record *after; /* The listing resumes after this order. May be NULL. */
 };
 
+/* Returns true if any item of the order is for the event with this number. */
 static bool is_at_event(const struct order *o, uint32_t number)
 {
     for (uint32_t i = 0; i < o->places_count; i++) {
@@ -35,8 +36,8 @@ static bool is_order_wanted(const struct order_filter *f, const struct order *o)
            (f->event == NULL || is_at_event(o, f->event->number));
 }
 
-/* Passes the order in `slot` to the callback if it matches. Returns false if the callback wants to
- * stop. */
+/* Passes the order in `slot` to the callback, unless it was on an earlier page or does not match
+ * the filter. Returns false if the callback wants to stop. */
 static bool list_one(const struct listing *l, uint32_t slot)
 {
     const struct order_record *r = record_at(l->s, slot);
@@ -57,18 +58,20 @@ static void list_by_customer(const struct listing *l)
     }
 }
 
-/* Returns true if the order is in this event's linked list, which contains the orders whose first
- * place is at the event. */
+/* Returns true if the order is in this event's linked list. An order is in the list of the event
+ * that its first item is for. */
 static bool is_in_event_list(const struct order *o, const struct event_object *ev)
 {
     return o->places_count > 0 && o->places[0].event == ev->pub.number;
 }
 
-/* Returns the slot of the first order in the event's linked list that is newer than l->after, or 0.
+/* Returns the slot of the first order in the event's linked list that is newer than l->after, or 0
+ * if there is none. If l->after is NULL, returns the head of the list.
  *
- * l->after is not in that list if its first place is at another event. Three searches therefore
- * advance together until one finds the position: forward from the list's head, backward from its
- * tail, and backward from l->after through the list of all orders. */
+ * l->after may not be in this list, because an order is linked only to the event of its first item.
+ * The position must then be searched for. The loop advances three searches by one step each, and
+ * stops when any of them succeeds. `head` walks forward through the event's list, and `tail` walks
+ * backward through it. `earlier` walks backward from l->after through the list of all orders. */
 static uint32_t event_list_resume(const struct listing *l, const struct event_object *ev)
 {
     const struct order_record *earlier = l->after;
@@ -87,9 +90,9 @@ static uint32_t event_list_resume(const struct listing *l, const struct event_ob
     return head;
 }
 
-/* Lists an event's orders in order of creation. It merges two sorted indexes: the linked list of
- * orders whose first place is at the event, and the `take_from_extra` array of the event's other
- * orders. */
+/* Lists an event's orders in order of creation, by merging two sorted collections. The event's
+ * linked list has the orders whose first item is for this event. The array ev->extra has the
+ * event's other orders. */
 static void list_by_event(const struct listing *l)
 {
     const struct event_object *ev = event_at(l->s, l->f->event->number);

@@ -38,6 +38,7 @@ const struct order *store_slot_order(const struct store *s, uint32_t slot, uint6
     return o;
 }
 
+/* Returns the creation sequence number of the order with this ID, or 0 if it does not exist. */
 uint64_t store_order_serial(const struct store *s, struct span id)
 {
     uint32_t slot = order_find(s, id);

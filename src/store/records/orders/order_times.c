@@ -25,17 +25,19 @@ static uint32_t coarse_time(uint64_t time_ms)
     return units > UINT32_MAX ? UINT32_MAX : (uint32_t)units;
 }
 
-/* Compares two entries of an order heap by time, and by order of creation if the times are
- * equal. */
+/* Returns true if heap entry `a` has an earlier time than `b`. If the times are equal, the order
+ * that was created first is earlier. `context` is the store. */
 static bool entry_is_earlier(const void *context, const void *a, const void *b)
 {
     const struct heap_entry *x = a, *y = b;
+    /* The keys are rounded times, so the exact times are needed only if the keys are equal. */
     if (x->key != y->key) {
         return x->key < y->key;
     }
-    const struct order_record *rx = record_at(context, x->slot), *ry = record_at(context, y->slot);
-    uint64_t tx = exact_time(rx->v), ty = exact_time(ry->v);
-    return tx != ty ? tx < ty : rx->serial < ry->serial;
+    const struct order_record *record_x = record_at(context, x->slot),
+                              *record_y = record_at(context, y->slot);
+    uint64_t time_x = exact_time(record_x->v), time_y = exact_time(record_y->v);
+    return time_x != time_y ? time_x < time_y : record_x->serial < record_y->serial;
 }
 
 /* Stores a heap entry's new position in its order's record. */
@@ -54,6 +56,7 @@ bool heap_reserve(struct store *s, struct heap *h)
     if (h->len < h->cap) {
         return true;
     }
+    /* Start with 64 entries, and then grow by one eighth. */
     uint32_t cap = h->cap == 0 ? 64 : h->cap + h->cap / 8;
     struct heap_entry *entries = slab_alloc(&s->slab, sizeof *entries * cap);
     if (entries == NULL) {
@@ -77,8 +80,8 @@ void heap_insert(struct store *s, struct heap *h, uint32_t slot)
     heap_put(&by_time, s, h->entries, h->len, h->len - 1, &entry);
 }
 
-/* Removes an order from the heap. The order's slot must still hold the version of the order that
- * was inserted into the heap. */
+/* Removes the order in `slot` from the heap. Call this before the order is replaced by a new
+ * version. */
 void heap_remove(struct store *s, struct heap *h, uint32_t slot)
 {
     uint32_t at = record_at(s, slot)->pos;
