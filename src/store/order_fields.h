@@ -102,9 +102,9 @@ struct order_row {
 
 /* ---- Reading ---- */
 
-/* Returns the encoded value of an order's field, or an empty span. The span stays valid as long as
- * the order `o` does. For an unmigrated order (one without ORDER_TYPED), the span is valid only
- * until this function is called for another order. */
+/* Returns the encoded value of an order's field, or an empty span. The span normally stays valid as
+ * long as the order `o` does. An order in the legacy format (one without ORDER_TYPED) is converted
+ * in a shared buffer, so its span is valid only until this function is called for another order. */
 struct span store_order_field(const struct store *s, const struct order *o, enum order_field tag);
 /* Decodes the first record (row) of the encoded order field `*value`, and advances `*value` past
  * that record. Returns false, with a zeroed row, if there is none. */
@@ -169,16 +169,18 @@ void order_note_put(struct buf *out, struct span fields, uint64_t booked_ms);
 
 /* Returns the number of orders that have not been migrated to typed fields. */
 uint64_t store_untyped_orders(const struct store *s);
-/* Finds the next order that has not been migrated to typed fields. The search starts after the
- * order slot `*cursor`, which may have any value, and wraps around at the last slot. It advances
- * `*cursor`, and returns NULL if a few thousand slots have no such order. */
+/* Returns the next order that still has the legacy format (no ORDER_TYPED). The search starts after
+ * the order slot `*cursor`, which may have any value, and wraps around at the last slot. Each call
+ * examines at most a few thousand slots and advances `*cursor`. It returns NULL if it finds no such
+ * order in those slots, even if there are some in other slots. */
 const struct order *store_next_untyped(const struct store *s, uint32_t *cursor);
 /* Converts an order without ORDER_TYPED to typed fields and deletes its legacy JSON note, in the
  * open transaction. This requires feature level 3. Returns 0 or an error from store_do(). After an
  * error, the store is unchanged. */
 int store_migrate_order(struct store *s, const struct order *o, struct error *e);
-/* Appends the field ORDER_CONTACT if the customer is a guest of the shop and the metadata holds the
- * guest's contact details. Returns whether it did. */
+/* Appends the field ORDER_CONTACT with the contact details from an order's JSON `metadata`. This
+ * happens only if `customer` is the ID of a web shop guest ("guest-...") and the metadata has a
+ * name or an email address. Returns true if the field was appended. */
 bool order_put_guest_contact(struct buf *out, struct span customer, struct span metadata);
 
 #endif

@@ -24,8 +24,8 @@ struct store *store_new(void)
 static void free_tree(struct store *s, struct tree_node *n,
                       void (*free_node)(struct store *, void *))
 {
-    /* Free the tree without recursion: rotate it until the root has no left child, and then free
-     * the root. */
+    /* This avoids recursion. If the root `n` has a left child, a right rotation makes that child
+     * the root. Otherwise the root is freed, and its right child becomes the root. */
     while (n != NULL) {
         struct tree_node *left = n->left;
         if (left != NULL) {
@@ -50,7 +50,8 @@ static void free_orders(struct store *s)
         struct order *o = record_at(s, slot)->v;
         if (o != NULL) {
             struct customer *c = customer_of(o);
-            /* A customer is freed with its last order, and must have an empty list by then. */
+            /* order_free() also frees the customer if this is the customer's last order, and
+             * asserts that the customer's order list is empty. So clear that list first. */
             c->first = c->last = 0;
             order_free(s, o);
         }
@@ -81,6 +82,7 @@ void store_free(struct store *s)
     free_tree(s, s->kv, free_kv);
     free_tree(s, s->blobs, free_blob);
     free_tree(s, s->charts, free_chart);
+    /* Name IDs start at 1. */
     for (uint32_t i = 1; i < s->names_len; i++) {
         name_free(s, s->names[i]);
     }
@@ -101,6 +103,7 @@ void store_free(struct store *s)
     }
     struct pool *pools[] = { &s->records, &s->pairs, &s->customers };
     for (size_t i = 0; i < sizeof pools / sizeof pools[0]; i++) {
+        /* A pool is uninitialized if store_new() failed before reaching it. */
         if (pools[i]->memory != NULL) {
             pool_close(pools[i]);
         }

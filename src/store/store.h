@@ -92,8 +92,8 @@ struct order {
     uint8_t flags;    /* ORDER_TYPED or 0. */
     /* The ID of the order's customer. It has customer_len bytes and is not NUL-terminated. */
     const char *customer;
-    /* The members from here on were added with feature level 3. Their raw bytes are hashed into the
-     * store's digest. */
+    /* The members from here on were added in version 3 of the data format (feature level 3). Their
+     * raw bytes are hashed into the store's digest. */
     uint64_t booked_ms; /* When the order was booked, or 0. Read it with store_order_booked_ms(). */
     uint32_t fields_len;
     uint32_t spare; /* Padding, always 0. */
@@ -202,8 +202,8 @@ struct change {
     const struct order *order; /* The affected order, or NULL if a seat was blocked or unblocked. */
 };
 void store_changes(struct store *s, void (*cb)(void *arg, const struct change *c), void *arg);
-/* Like store_changes(), but also reports orders whose places stayed the same but whose customer,
- * metadata, price or ticket types changed. The places of such an order are reported with a count of
+/* Like store_changes(), but also reports an order if only its customer, metadata, price or ticket
+ * types changed. For such an order, `cb` is called for each of its places, with `count` set to
  * 0. */
 void store_order_changes(struct store *s, void (*cb)(void *arg, const struct change *c), void *arg);
 /* Calls `cb` for each event that was removed by the oldest uncommitted log entry. */
@@ -222,13 +222,13 @@ void store_replay(struct store *s);
 uint64_t store_digest(const struct store *s);
 uint64_t store_time_ms(const struct store *s); /* Time of the newest applied log entry. */
 uint64_t store_index(const struct store *s);   /* Index of the newest applied log entry. */
-/* Returns the index of the newest log entry that the current state depends on. The entry that is
- * being built counts only once it has changed something. If `undone` is true, the open transaction
- * is ignored because the caller will undo it. The result is never the index of an entry that
- * bypasses the store, such as a new leader's first entry. */
+/* Returns the index of the newest log entry that the current state depends on. While an entry is
+ * being built but has not changed anything, this is the index of the entry applied before it. If
+ * `undone` is true, the open transaction is ignored because the caller will undo it. Entries that
+ * are never applied to the store, such as a new leader's first entry, are not considered. */
 uint64_t store_index_shown(const struct store *s, bool undone);
-/* Blocks or unblocks one seat without an effect, so that this replica diverges. It is only for
- * tests and `debug tamper`. */
+/* Blocks or unblocks one seat without writing the change to the log, so that this replica diverges
+ * from the others. It is only for tests and `debug tamper`. */
 void store_tamper(struct store *s);
 
 const struct event *store_event(const struct store *s, struct span id);
@@ -277,7 +277,7 @@ struct customer_use store_tickets(const struct store *s, const struct event *ev,
 struct order_filter {
     struct span customer;      /* Empty for any customer. */
     const struct event *event; /* NULL for any event. */
-    int status;                /* An enum order_status, -1 for any, or -2 for live orders. */
+    int status;                /* An enum order_status, -1 for any, or -2 for held or booked. */
     uint64_t since_ms;         /* Only orders changed at or after this time. */
     struct span after;
 };
@@ -285,8 +285,9 @@ void store_orders(const struct store *s, const struct order_filter *f,
                   bool (*cb)(void *arg, const struct order *o), void *arg);
 /* Returns the held order that expires first, or NULL if there is none. */
 const struct order *store_next_expiry(const struct store *s);
-/* Counts the holds that expire before time_ms. Times are compared to within about a second. Pass
- * UINT64_MAX to count all holds. The call takes a few nanoseconds per hold. */
+/* Counts the holds that expire before time_ms. The comparison is in units of 1024 ms, so holds that
+ * expire up to about a second later may be counted too. Pass UINT64_MAX to count all holds. The
+ * call takes a few nanoseconds per hold. */
 size_t store_holds_before(const struct store *s, uint64_t time_ms);
 /* Returns the released, cancelled or expired order that ended earliest, or NULL if there is none.
  * That order is the next to be deleted from the store. */
@@ -331,10 +332,10 @@ int store_check(const struct store *s, struct error *e);
 
 /* ---- Snapshots ---- */
 
+struct snapshot;
 /* Begins a snapshot of the committed state. The snapshot is written in bounded steps on the event
  * loop while the store keeps changing. If an object is about to change and is not in the snapshot
  * yet, its old version is written first. Returns ERR_BUSY if another snapshot is in progress. */
-struct snapshot;
 int store_snapshot_begin(struct store *s, struct snapshot **out, struct error *e);
 /* Continues writing the snapshot for a bounded time, and appends the next part to `out`. That part
  * may be empty, and its size is at most `bytes`. Sets *done when the snapshot is complete. */

@@ -63,8 +63,8 @@ static void apply_order(struct store *s, const struct undo *u, bool forward, boo
     }
     order_swap(s, u->number, from, to, first);
     if (u->old.p == NULL) {
-        /* The record creates the order, which uses up a serial number. Reverting frees that
-         * number. */
+        /* This change creates the order, which uses up a serial number. Reverting the change makes
+         * that number available again. */
         s->next_serial = record_at(s, u->number)->serial + (forward ? 1 : 0);
     }
 }
@@ -80,8 +80,9 @@ static void apply_event(struct store *s, const struct undo *u, bool forward)
     case UNDO_BODY: event_swap_body(s, ev, to.p); break;
     case UNDO_TOUCH: event_set_touch(s, ev, to.u, forward ? u->flags_new : u->flags_old); break;
     default: /* UNDO_EVENT: `old` is NULL for an added event, and `new` for a removed one. */
-        event_link(s, u->old.p != NULL ? u->old.p : u->new.p, to.p != NULL);
+        event_link(s, u->old.p != NULL ? u->old.p : u->new.p, /* present= */ to.p != NULL);
         if (u->old.p == NULL) {
+            /* Adding an event uses up its number. Reverting makes that number available again. */
             s->next_event = u->number + (forward ? 1 : 0);
         } else if (!forward) { /* A removed event is being restored. */
             lists_repair(s, u->old.p);
@@ -104,38 +105,53 @@ void undo_apply(struct store *s, const struct undo *u, bool forward, bool first)
     case UNDO_EVENT: apply_event(s, u, forward); break;
     case UNDO_CHART:
         if (from != NULL) {
-            chart_cell_link(s, from, false);
+            chart_cell_link(s, from, /* present= */ false);
         }
         if (to != NULL) {
-            chart_cell_link(s, to, true);
+            chart_cell_link(s, to, /* present= */ true);
         }
         break;
     case UNDO_KV:
         if (from != NULL && to != NULL) {
             kv_replace(s, from, to);
         } else {
-            kv_link(s, from != NULL ? from : to, to != NULL);
+            kv_link(s, from != NULL ? from : to, /* present= */ to != NULL);
         }
         break;
     case UNDO_KV_PATCH: kv_patch(s, u->old.p, u->word, u->new.u); break;
     case UNDO_RECORD:
         if (from != NULL) {
-            blob_link(s, from, false);
+            blob_link(s, from, /* present= */ false);
         }
         if (to != NULL) {
-            blob_link(s, to, true);
+            blob_link(s, to, /* present= */ true);
         }
         break;
+    /* The *_link() functions add the object if their last argument is true, and else remove it. */
     case UNDO_RESULT: results_link(s, forward); break;
-    case UNDO_RESULT_DROP: (forward ? results_drop : results_restore)(s, u->word); break;
+    case UNDO_RESULT_DROP:
+        if (forward) {
+            results_drop(s, u->word);
+        } else {
+            results_restore(s, u->word);
+        }
+        break;
     case UNDO_LEDGER: ledger_link(s, u->number, u->word, u->flags_new != 0, forward); break;
     case UNDO_NAME: name_link(s, u->new.p, forward); break;
-    case UNDO_POLICY: (forward ? policy_push : policy_pop)(s, u->new.p, u->old.p); break;
+    case UNDO_POLICY:
+        if (forward) {
+            policy_push(s, u->new.p, /* evicted= */ u->old.p);
+        } else {
+            policy_pop(s, u->new.p, /* evicted= */ u->old.p);
+        }
+        break;
     }
 }
 
 /* Frees one of the two object versions in an undo record: the old version if `committed` is true,
- * or else the new version, because the change was undone. */
+ * or else the new version, because the change was undone. An interned name has no old version, so
+ * it is freed only after an undo. Dropped request results are freed only after a commit. Some kinds
+ * of record own no memory. */
 void undo_discard(struct store *s, const struct undo *u, bool committed)
 {
     void *dead = committed ? u->old.p : u->new.p, *kept = committed ? u->new.p : u->old.p;
@@ -186,8 +202,9 @@ void snapshot_barrier(struct store *s, const struct undo *u)
     case UNDO_BODY:
     case UNDO_EVENT: {
         struct event_object *ev = event_at(s, u->number);
-        /* UNDO_SEAT changes only the blocked seats, and UNDO_TOUCH only the event's own fields. The
-         * other two kinds can change both. */
+        /* A snapshot saves an event's fields and its blocked seats separately. UNDO_SEAT changes
+         * only the blocked seats, and UNDO_TOUCH only the fields. UNDO_BODY and UNDO_EVENT can
+         * change the fields and the blocked seats. */
         if (ev != NULL && u->kind != UNDO_SEAT) {
             snapshot_before_event(s, ev);
         }
@@ -200,8 +217,8 @@ void snapshot_barrier(struct store *s, const struct undo *u)
     case UNDO_KV_PATCH:
         snapshot_before_kv(s, u->old.p, NULL);
         break;
-        /* These objects are immutable or were written when the snapshot began (snapshot_write.c).
-         */
+        /* The remaining kinds need no action. Their objects are immutable, or were already saved
+         * when the snapshot began (snapshot_write.c). */
     case UNDO_CHART:
     case UNDO_RESULT:
     case UNDO_RESULT_DROP:
@@ -212,8 +229,9 @@ void snapshot_barrier(struct store *s, const struct undo *u)
     }
 }
 
-/* Applies a new change and keeps its undo record. apply_change() has already written that record
- * into the first unused element of the newest group's array. */
+/* Finishes apply_change(), which has written an undo record just past the last record of the newest
+ * uncommitted log entry. Applies the change in that record, and adds the record to the entry's
+ * count. */
 void apply_next_record(struct store *s)
 {
     struct undo_group *g = group_newest(s);
@@ -222,13 +240,13 @@ void apply_next_record(struct store *s)
         snapshot_barrier(s, u);
     }
     u->effects_at = s->effect_start;
-    /* The two flags apply the record forward instead of undoing it, and for the first time. */
+    /* Both `forward` and `first` are true: this applies the change, and is not a replay. */
     undo_apply(s, u, true, true);
     g->len++;
 }
 
-/* Reverts and discards the undo records of the newest uncommitted log entry, until their number is
- * down to `len`. */
+/* Reverts and discards the undo records of the newest uncommitted log entry, newest first, until
+ * only `len` records remain. */
 void undo_down_to(struct store *s, size_t len)
 {
     struct undo_group *g = group_newest(s);
@@ -247,6 +265,7 @@ static void grow_groups(struct store *s)
     unsigned cap = s->groups_cap == 0 ? 4 : s->groups_cap * 2;
     struct undo_group *groups = mem_must_alloc(sizeof *groups * cap);
     memset(groups, 0, sizeof *groups * cap);
+    /* Copy the unused groups too, because they keep their record arrays for reuse. */
     for (unsigned i = 0; i < s->groups_cap; i++) {
         groups[i] = *group_nth(s, i);
     }
@@ -256,8 +275,8 @@ static void grow_groups(struct store *s)
     s->groups_first = 0;
 }
 
-/* Opens a group, which collects the changes of one log entry. The store's time never goes
- * backwards. */
+/* Opens a group, which collects the changes of one log entry, and sets the store's log index and
+ * time. If `time_ms` is earlier than the store's current time, the time stays unchanged. */
 void store_group_begin(struct store *s, uint64_t time_ms, uint64_t index)
 {
     ASSERT(!s->group_open && !s->rewound);
@@ -269,7 +288,8 @@ void store_group_begin(struct store *s, uint64_t time_ms, uint64_t index)
     g->len = 0;
     g->time_before = s->time_ms;
     g->index_before = s->index;
-    g->time_ms = s->time_ms = time_ms > s->time_ms ? time_ms : s->time_ms;
+    s->time_ms = time_ms > s->time_ms ? time_ms : s->time_ms;
+    g->time_ms = s->time_ms;
     g->index = s->index = index;
     s->group_open = true;
 }
@@ -282,7 +302,8 @@ uint64_t store_index_shown(const struct store *s, bool undone)
         return s->index;
     }
     const struct undo_group *g = group_newest(s);
-    /* The entry that is being built counts only once it has changed something. */
+    /* If the log entry that is being built has changed nothing, return the index from before it.
+     * s->tx_start is the number of changes that the entry made before the open transaction. */
     size_t changes = undone && s->tx_open ? s->tx_start : g->len;
     return changes > 0 ? g->index : g->index_before;
 }
@@ -362,9 +383,9 @@ void store_tx_begin(struct store *s)
     buf_clear(&s->effects);
 }
 
-/* Returns a savepoint in the open transaction, which is the current length of its encoded effects.
- * Each undo record stores the offset of its effect, which shows whether the record was made after
- * the savepoint. */
+/* Returns a savepoint for store_tx_undo_to(). The savepoint is the current length of the open
+ * transaction's encoded effects. Each undo record stores the offset of its effect in that encoding,
+ * so the records made after the savepoint have an offset of at least this length. */
 size_t store_tx_mark(const struct store *s)
 {
     ASSERT(s->tx_open);
@@ -409,7 +430,7 @@ static void check_touched_objects(struct store *s)
 void store_tx_end(struct store *s)
 {
     ASSERT(s->tx_open && !s->rewound);
-    if (STORE_PARANOID) {
+    if (STORE_PARANOID) { /* True in debug and sanitizer builds. */
         check_touched_objects(s);
     }
     s->tx_open = false;

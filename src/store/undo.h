@@ -6,7 +6,7 @@
 
 enum undo_kind {
     /* The order in slot `number` changed. The field `old` is NULL if the order was created, and the
-     * field `new` is NULL if it was dropped. */
+     * field `new` is NULL if it was deleted. */
     UNDO_ORDER,
     UNDO_RENUMBER, /* Like UNDO_ORDER, but only the seat numbers changed, for a new chart. */
     /* A seat was blocked or unblocked. The record's `number` is the event's number, and its `word`
@@ -14,8 +14,8 @@ enum undo_kind {
     UNDO_SEAT,
     UNDO_EVENT, /* An event was added or removed. */
     UNDO_BODY,  /* An event's settings or chart changed, so the event got a new `struct body`. */
-    /* One of two values of an event was updated: the log index of its latest change, or the flag
-     * that says whether it has ever had an order. */
+    /* An event's `index` (the log index of its latest change), its `sold` flag (set once it has had
+     * an order) or both were updated. */
     UNDO_TOUCH,
     UNDO_CHART, /* A chart was added, removed or replaced. */
     UNDO_KV,
@@ -30,15 +30,16 @@ enum undo_kind {
      * any. */
     UNDO_POLICY,
     UNDO_RECORD,
-    /* A ledger entry was added for the order in slot `number`. The field `word` is the serial
-     * number of that order's previous entry, and `flags_new` is 1 if a refund for the order is
-     * outstanding. */
+    /* A ledger entry was added for the order in slot `number`. In the undo record, `word` holds the
+     * serial number of that order's previous ledger entry. `flags_new` is 1 if the order has an
+     * outstanding refund after the new entry. */
     UNDO_LEDGER,
 };
 
 struct undo {
     uint8_t kind;
-    /* For UNDO_TOUCH: whether the event had ever had an order, before and after the change. */
+    /* For UNDO_TOUCH: the old and new value of the event's `sold` flag, which is set once the event
+     * has had an order. */
     uint8_t flags_old, flags_new;
     /* Offset of the effect that caused this change, in the transaction's encoded effects. */
     uint32_t effects_at;
@@ -58,18 +59,19 @@ struct undo_group {
 
 bool undo_reserve(struct store *s, size_t count);
 /* Applies the change in an undo record if `forward` is true, and otherwise reverts the change. It
- * never allocates, so it cannot fail. `first` is true when the change is made for the first
- * time. */
+ * never allocates, so it cannot fail. `first` is true when the change is made for the first time,
+ * and false for an undo or a replay. */
 void undo_apply(struct store *s, const struct undo *u, bool forward, bool first);
-/* Applies a new change and keeps its undo record. apply_change() has already written that record
- * into the first unused element of the newest group's array. */
+/* Finishes apply_change(), which has written an undo record just past the last record of the newest
+ * uncommitted log entry. Applies the change in that record, and adds the record to the entry's
+ * count. */
 void apply_next_record(struct store *s);
 void undo_discard(struct store *s, const struct undo *u, bool committed);
-/* Lets a snapshot in progress save the object that the change in undo record `u` is about to
- * modify. */
+/* Call this before applying the undo record `u` while a snapshot is in progress. It lets the
+ * snapshot save the affected object before the object changes. */
 void snapshot_barrier(struct store *s, const struct undo *u);
-/* Reverts and discards the undo records of the newest uncommitted log entry, until their number is
- * down to `len`. */
+/* Reverts and discards the undo records of the newest uncommitted log entry, newest first, until
+ * only `len` records remain. */
 void undo_down_to(struct store *s, size_t len);
 /* Returns the undo records of the i-th uncommitted log entry, where 0 is the oldest. */
 struct undo_group *group_nth(const struct store *s, unsigned i);

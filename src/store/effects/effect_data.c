@@ -1,5 +1,6 @@
-/* Implements the effects on key-value data, request results, policies and cluster records. It also
- * interns names (ticket types and block reasons). */
+/* Implements the effects (logged state changes) that modify key-value data, request results,
+ * policies and cluster records. This file also interns names, which are ticket types and block
+ * reasons. */
 #include <string.h>
 
 #include "base/text.h"
@@ -22,6 +23,7 @@ int intern_name(struct store *s, struct span text, uint32_t *id, struct error *e
     if (*id != 0) {
         return 0;
     }
+    /* names_len includes the unused ID 0, so it is one more than the number of names. */
     if (s->names_len > NAMES_MAX) {
         return error_set(e, ERR_LIMIT,
                          "cannot store more than %d different ticket types and reasons", NAMES_MAX);
@@ -86,7 +88,8 @@ static int drop_results(struct store *s, uint32_t count, struct error *e)
 }
 
 /* Makes a stored request result refer to the order `id`, or to no order if that ID does not exist.
- * A result can refer to two orders, and `i` (0 or 1) selects which reference is set. */
+ * A result can refer to two orders, and `i` (0 or 1) selects which reference is set. Slots are
+ * reused, so a reference consists of the order's slot and its serial number. */
 static void set_result_order(const struct store *s, struct result_entry *r, int i, struct span id)
 {
     r->slot[i] = id.len > 0 ? order_find(s, id) : 0;
@@ -116,6 +119,7 @@ int do_result(struct store *s, const struct effect *f, struct error *e)
     }
     struct result_entry *r = result_push(s);
     memcpy(r->key, key, sizeof key);
+    /* To keep the entry small, wide values are split into a low 32-bit part and a high part. */
     r->args[0] = (uint32_t)f->args_digest;
     r->args[1] = (uint32_t)(f->args_digest >> 32);
     r->index_low = (uint32_t)s->index;
@@ -123,14 +127,15 @@ int do_result(struct store *s, const struct effect *f, struct error *e)
     r->time_low = (uint32_t)s->time_ms;
     r->time_high = (uint16_t)(s->time_ms >> 32);
     r->code = (uint16_t)f->code;
+    /* f->id2 and f->id3 are the IDs of the orders that the request affected, if any. */
     set_result_order(s, r, 0, f->id2);
     set_result_order(s, r, 1, f->id3);
     apply_change(s, (struct undo){ .kind = UNDO_RESULT });
     return 0;
 }
 
-/* Applies EFFECT_RESULT_DROP, which removes up to RESULTS_DROP_MAX stored request results from
- * before f->time_ms. */
+/* Applies EFFECT_RESULT_DROP, which removes the stored request results that are older than
+ * f->time_ms. It removes at most RESULTS_DROP_MAX of them, oldest first. */
 int do_result_drop(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t n = 0;
@@ -184,7 +189,8 @@ int do_policy_put(struct store *s, const struct effect *f, struct error *e)
     return 0;
 }
 
-/* Applies the effect that sets a named cluster record. An empty text deletes the record. */
+/* Applies the effect that sets the cluster record named f->id to f->text. An empty text deletes the
+ * record. The records are stored in the tree s->blobs. */
 int do_record_set(struct store *s, const struct effect *f, struct error *e)
 {
     int rc = check_id(f->id, "the record's name", e);
@@ -200,9 +206,14 @@ int do_record_set(struct store *s, const struct effect *f, struct error *e)
         return rc; /* Deleting a record that does not exist succeeds and changes nothing. */
     }
     struct blob_object *fresh = NULL;
-    if (!undo_reserve(s, 1) ||
-        (f->text.len > 0 && (fresh = blob_make(s, f->id, f->text)) == NULL)) {
+    if (!undo_reserve(s, 1)) {
         return no_memory(e);
+    }
+    if (f->text.len > 0) {
+        fresh = blob_make(s, f->id, f->text);
+        if (fresh == NULL) {
+            return no_memory(e);
+        }
     }
     apply_change(s, (struct undo){ .kind = UNDO_RECORD, .old.p = old, .new.p = fresh });
     return 0;

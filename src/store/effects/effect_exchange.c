@@ -19,18 +19,22 @@
  * the second order's final places. Both arrays are in one allocation. */
 struct exchange {
     struct place *kept, *second;
-    uint32_t kept_count, second_count, given, gained;
+    uint32_t kept_count, second_count;
+    uint32_t given, gained; /* The numbers of seats that the first order gives up and receives. */
     /* Price of the seats that the second order receives, minus the price of the seats that it gives
      * up. */
     int64_t balance;
     size_t bytes;
 };
 
+/* Returns true if `a` and `b` are the same seat, or the same number of standing places in the same
+ * area. Prices and ticket types are ignored. */
 static bool same_place(const struct place *a, const struct place *b)
 {
     return a->event == b->event && a->number == b->number && a->count == b->count;
 }
 
+/* Counts the entries of `list` that have the same event, seat or area, and count as `p`. */
 static uint32_t count_same_places(const struct place *list, uint32_t count, const struct place *p)
 {
     uint32_t n = 0;
@@ -40,10 +44,11 @@ static uint32_t count_same_places(const struct place *list, uint32_t count, cons
     return n;
 }
 
-/* Divides the first order's places into two groups. `p` lists the places that it has after the
- * exchange, so it keeps those, and the rest go to the second order. Returns ERR_BADARG if a kept
- * place appears more or less often in `p` than in the order, or if a standing area would be
- * exchanged. */
+/* Decides which places the first order keeps in an exchange. `p` lists that order's final places.
+ * Each current place that is in `p` is added to x->kept. The others go to the second order: they
+ * are added to x->second, and their prices to x->balance. Returns ERR_BADARG if a standing area
+ * would be exchanged, or if `p` lists a kept place a different number of times than the order
+ * does. */
 static int divide_first_order(struct exchange *x, const struct order *first,
                               const struct effect_places *p, struct error *e)
 {
@@ -66,9 +71,10 @@ static int divide_first_order(struct exchange *x, const struct order *first,
     return 0;
 }
 
-/* Removes the seat `want` from the second order's places in x->second. Only the first `own_count`
- * entries of x->second are searched, which are the places that the order had before the exchange.
- * Returns ERR_CONFLICT if the seat is not among them. */
+/* Removes the seat `want` from the second order's places in x->second, because the first order
+ * receives it. The seat is counted in x->gained, and its price is subtracted from x->balance. The
+ * search covers only the first `own_count` entries, which the second order had before the exchange.
+ * Returns ERR_CONFLICT if `want` is not among them or is a standing area. */
 static int take_from_second(struct exchange *x, const struct order *second, uint32_t own_count,
                             const struct place *want, struct error *e)
 {
@@ -91,8 +97,8 @@ static int exchange_init(struct store *s, const struct order *first, const struc
                          const struct effect_places *p, struct exchange *x, struct error *e)
 {
     memset(x, 0, sizeof *x);
-    /* One block holds x->kept and then x->second, which may receive all of the first order's
-     * places. */
+    /* One allocation holds x->kept followed by x->second. x->kept needs room for the first order's
+     * places. x->second needs room for the places of both orders. */
     x->bytes = sizeof(struct place) * (first->places_count * 2u + second->places_count);
     x->kept = slab_alloc(&s->slab, x->bytes);
     if (x->kept == NULL) {
@@ -102,7 +108,8 @@ static int exchange_init(struct store *s, const struct order *first, const struc
     memcpy(x->second, second->places, sizeof(struct place) * second->places_count);
     x->second_count = second->places_count;
     int rc = divide_first_order(x, first, p, e);
-    /* `p` lists the first order's final places. Those that it lacks come from the second order. */
+    /* `p` lists the first order's final places. Any of them that the first order does not have yet
+     * must be taken from the second order. */
     for (uint32_t i = 0; i < p->count && rc == 0; i++) {
         if (count_same_places(first->places, first->places_count, &p->places[i]) == 0) {
             rc = take_from_second(x, second, second->places_count, &p->places[i], e);
@@ -116,6 +123,7 @@ static int exchange_init(struct store *s, const struct order *first, const struc
         }
     }
     x->second_count = n;
+    /* The first order must receive at least one seat, and give up as many as it receives. */
     if (rc == 0 && (x->gained == 0 || x->gained != x->given || p->count != first->places_count)) {
         rc = error_set(e, ERR_BADARG, "both orders must exchange the same number of seats");
     }
@@ -139,13 +147,15 @@ static int exchange_orders(struct store *s, const struct effect *f, const uint32
                            const struct effect_places *p, const struct exchange *x, struct error *e)
 {
     const struct order *first = record_at(s, slot[0])->v, *second = record_at(s, slot[1])->v;
+    /* x->balance is the amount by which the second order's price rises. The first order's new
+     * price, f->price, must be lower than its old price by the same amount. */
     int64_t second_price = second->price + x->balance;
     if (f->price != first->price - x->balance || second_price < 0) {
         return error_set(e, ERR_BADARG,
                          "an exchange must not change the total price of both orders");
     }
-    /* The order version that each step installs. Step 1 is the second order, and the others are the
-     * first. */
+    /* The order versions to install, in sequence: the first order with only the places that it
+     * keeps, the second order with its final places, and the first order with its final places. */
     struct order *steps[3] = {
         order_make(s, first, order_id(first), customer_of(first), x->kept, x->kept_count,
                    order_metadata(first)),
@@ -155,7 +165,8 @@ static int exchange_orders(struct store *s, const struct effect *f, const uint32
                    order_metadata(first)),
     };
     for (int i = 0; i < 3; i++) {
-        steps[i] = draft_follow_tickets(s, steps[i], i == 1 ? second : first, false);
+        steps[i] =
+            draft_follow_tickets(s, steps[i], i == 1 ? second : first, /* keeps_last= */ false);
     }
     int rc = steps[0] == NULL || steps[1] == NULL || steps[2] == NULL ? no_memory(e) : 0;
     for (int i = 0; i < 3 && rc == 0; i++) {
@@ -163,8 +174,9 @@ static int exchange_orders(struct store *s, const struct effect *f, const uint32
         ASSERT(to != NULL);
         steps[i] = NULL; /* change_order() takes ownership, even if it fails. */
         mark_exchanged(s, f, to);
-        to->price = i == 1 ? second_price : f->price;
-        rc = change_order(s, slot[i == 1], to, e);
+        bool is_second_order = i == 1;
+        to->price = is_second_order ? second_price : f->price;
+        rc = change_order(s, slot[is_second_order ? 1 : 0], to, e);
     }
     for (int i = 0; i < 3; i++) {
         order_free(s, steps[i]);

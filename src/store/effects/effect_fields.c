@@ -65,6 +65,7 @@ static struct order *apply_built_patch(struct store *s, struct order *draft, str
 struct order *draft_erase(struct store *s, struct order *draft, unsigned flag)
 {
     struct buf patch = BUF_INIT;
+    /* The patch stays empty if `draft` is NULL or has no fields. */
     for (unsigned tag = 1; draft != NULL && draft->fields_len > 0 && tag < ORDER_FIELDS_END;
          tag++) {
         const struct order_field_def *def = order_field_def(tag);
@@ -101,7 +102,8 @@ static void list_tickets(const struct order *o, struct ticket_list *out)
     }
 }
 
-/* What two tickets must have in common to be matched, from strict to loose. */
+/* When an order changes, each ticket of its new version is matched with a ticket of the old
+ * version. These are the criteria for a match, from strictest to loosest. */
 enum likeness { SAME_PLACE_AND_TYPE, SAME_PLACE, SAME_TYPE, ANY_PLACE };
 
 /* Returns true if two places agree in the properties that are selected by `likeness`. */
@@ -116,9 +118,9 @@ static bool are_alike(const struct place *a, const struct place *b, enum likenes
     }
 }
 
-/* Matches the tickets of two order versions. Each new ticket that has no partner yet gets the first
- * unmatched old ticket that is similar enough. `likeness` says what the two must have in common. If
- * `backward` is true, both lists are traversed from the end. */
+/* Matches the tickets of an order's new version with those of its old version. Each unmatched new
+ * ticket is paired with the first unmatched old ticket that meets the criterion `likeness`, such as
+ * having the same seat. If `backward` is true, both lists are traversed from the end. */
 static void pair_tickets(struct ticket_list *old, struct ticket_list *new, enum likeness likeness,
                          bool backward)
 {
@@ -249,8 +251,9 @@ int save_place_names(struct store *s, uint32_t slot, const struct event *ev, str
     struct span saved = order_fields_find(order_fields(o), ORDER_REMOVED_PLACES);
     struct buf patch = BUF_INIT, row = BUF_INIT;
     size_t start = order_field_begin(&patch, ORDER_REMOVED_PLACES);
-    /* Write one run of tickets per place. `ticket` is the position of the place's first ticket.
-     * Places at other events keep the names that were saved earlier, if any. */
+    /* For each place, write its number of tickets and then the names that those tickets share.
+     * Places at other events keep the names that were saved earlier, if any. `ticket` is the index,
+     * within the order, of the first ticket of place i. */
     for (uint32_t i = 0, ticket = 0; i < o->places_count; ticket += o->places[i++].count) {
         struct span names = order_ticket_row(saved, ticket);
         if (o->places[i].event == ev->number) {
@@ -271,8 +274,9 @@ int save_place_names(struct store *s, uint32_t slot, const struct event *ev, str
 
 /* ---- Effects ---- */
 
-/* Implements EFFECT_ORDER_FIELDS and EFFECT_ORDER_MIGRATE. Neither changes the order's `changed_ms`
- * or `index`. */
+/* Implements EFFECT_ORDER_FIELDS and EFFECT_ORDER_MIGRATE. Both apply the patch f->fields to an
+ * order's optional fields, and set its booking time to f->time_ms unless that is 0. Neither changes
+ * the order's `changed_ms` or `index`. */
 int do_order_fields(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);
@@ -282,7 +286,8 @@ int do_order_fields(struct store *s, const struct effect *f, struct error *e)
     const struct order *o = record_at(s, slot)->v;
     /* EFFECT_ORDER_MIGRATE needs an order in the legacy format, and EFFECT_ORDER_FIELDS needs one
      * that has been migrated (typed). */
-    if (order_typed(o) == (f->kind == EFFECT_ORDER_MIGRATE)) {
+    bool needs_typed = f->kind != EFFECT_ORDER_MIGRATE;
+    if (order_typed(o) != needs_typed) {
         return error_set(e, ERR_CONFLICT, "order %.*s has %s been migrated", SPAN_ARG(f->id),
                          order_typed(o) ? "already" : "not");
     }

@@ -24,7 +24,7 @@ int mark_event_changed(struct store *s, struct event_object *ev, bool sold, stru
 {
     sold |= ev->sold;
     if (ev->pub.index == s->index && ev->sold == sold) {
-        return 0; /* This log entry has already marked the event. */
+        return 0; /* The event's `index` and `sold` already have the new values. */
     }
     if (!undo_reserve(s, 1)) {
         return no_memory(e);
@@ -46,7 +46,9 @@ static int mark_events_changed(struct store *s, const struct order *o, struct er
     for (uint32_t i = 0; o != NULL && i < o->places_count && rc == 0; i++) {
         struct event_object *ev = event_at(s, o->places[i].event);
         bool same_as_previous = i > 0 && o->places[i].event == o->places[i - 1].event;
-        rc = ev == NULL || same_as_previous ? 0 : mark_event_changed(s, ev, /* sold= */ true, e);
+        if (ev != NULL && !same_as_previous) {
+            rc = mark_event_changed(s, ev, /* sold= */ true, e);
+        }
     }
     return rc;
 }
@@ -63,8 +65,9 @@ static bool seats_differ(const struct order *a, const struct order *b)
            memcmp(a->places, b->places, sizeof(struct place) * a->places_count) != 0;
 }
 
-/* Replaces the order in `slot` with the version `to`, or drops it if `to` is NULL, as a change that
- * can be undone. It takes ownership of `to`, even on error. */
+/* Replaces the order in `slot` with the version `to`, or deletes it if `to` is NULL, as a change
+ * that can be undone. If any seat may be affected, the events of both versions are marked as
+ * changed. The function takes ownership of `to`, even on error. */
 int change_order(struct store *s, uint32_t slot, struct order *to, struct error *e)
 {
     struct order *from = record_at(s, slot)->v;
@@ -169,7 +172,7 @@ int check_expiry_time(const struct store *s, uint64_t until_ms, struct error *e)
 int check_events(const struct store *s, const struct place *places, uint32_t count,
                  bool must_be_open, struct error *e)
 {
-    const struct event *with_currency = NULL; /* The previous event that has a currency. */
+    const struct event *with_currency = NULL; /* The last event seen that has a currency. */
     for (uint32_t i = 0; i < count; i++) {
         if (i > 0 && places[i].event == places[i - 1].event) {
             continue;
@@ -207,7 +210,7 @@ void effect_places_free(struct store *s, struct effect_places *p)
 int effect_places_init(struct store *s, const struct effect *f, struct effect_places *p,
                        struct error *e)
 {
-    *p = (struct effect_places){ f->places, f->places_count, NULL };
+    *p = (struct effect_places){ .places = f->places, .count = f->places_count, .own = NULL };
     if (p->count > ORDER_SEATS_MAX) {
         return error_set(e, ERR_TOOBIG, "the order has %u places, but the limit is %d", p->count,
                          ORDER_SEATS_MAX);
@@ -270,7 +273,8 @@ int do_confirm(struct store *s, const struct effect *f, struct error *e)
     }
     to->status = ORDER_BOOKED;
     to->expires_ms = 0;
-    /* An order in the legacy format does not store its booking time in this field. */
+    /* Only an order with ORDER_TYPED stores its booking time in booked_ms. For an order in the
+     * older format, the member stays 0. */
     to->booked_ms = order_typed(to) ? s->time_ms : 0;
     return change_order(s, slot, to, e);
 }
@@ -299,7 +303,7 @@ int do_extend(struct store *s, const struct effect *f, struct error *e)
 static int check_finish(const struct order *o, int new_status, struct error *e)
 {
     struct span id = order_id(o);
-    /* The statuses in this range are released, cancelled and expired. */
+    /* The new status must be released, cancelled or expired. These are consecutive in the enum. */
     if (new_status < ORDER_RELEASED || new_status > ORDER_EXPIRED) {
         return error_set(e, ERR_BADARG, "an order cannot end as %s", order_status_name(new_status));
     }
@@ -314,8 +318,9 @@ static int check_finish(const struct order *o, int new_status, struct error *e)
     return 0;
 }
 
-/* Applies EFFECT_FINISH, which releases, cancels or expires an order. If the effect lists only some
- * of the order's places, the order stays live and keeps its other places. */
+/* Applies EFFECT_FINISH, which releases, cancels or expires an order. f->code is the final status.
+ * If the effect lists only some of the order's places, the order stays live and keeps its other
+ * places. */
 int do_finish(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);
@@ -391,7 +396,8 @@ int do_reseat(struct store *s, const struct effect *f, struct error *e)
     }
     struct order *to =
         order_make(s, o, order_id(o), customer_of(o), p.places, p.count, order_metadata(o));
-    to = draft_patch(s, draft_follow_tickets(s, to, o, /* keeps_last= */ false), f->fields);
+    to = draft_follow_tickets(s, to, o, /* keeps_last= */ false);
+    to = draft_patch(s, to, f->fields);
     if (to == NULL) {
         rc = no_memory(e);
     } else {

@@ -8,16 +8,17 @@
 #include "store/effects/effects_impl.h"
 #include "store/order_fields.h"
 
-/* Moves an order's places from a removed event to `ev`, the restored event with the same ID. The
- * change is made in `places`, which is a copy of the order's places. Sets *old_number to the
- * removed event's number. */
+/* Updates `places`, a copy of the order's places, for an event that was removed and has been
+ * restored as `ev` under a new number. Each place at that event gets the new event number, and its
+ * seat or area is looked up again by name. Sets *old_number to the removed event's number. Returns
+ * ERR_CONFLICT if a name is not in the chart, or if the order had no places at the event. */
 static int move_places(const struct order *o, const struct event *ev, struct place *places,
                        uint32_t *old_number, struct error *e)
 {
     struct span saved = order_fields_find(order_fields(o), ORDER_REMOVED_PLACES);
     bool moved = false;
-    /* When the event was removed, each ticket saved its event ID and seat label. `ticket` is the
-     * position of the first ticket of place i. */
+    /* When the event was removed, the event's ID and the seat's label were saved for each ticket.
+     * `ticket` is the index, within the order, of the first ticket of place i. */
     for (uint32_t i = 0, ticket = 0; i < o->places_count; ticket += o->places[i++].count) {
         struct span names = order_ticket_row(saved, ticket);
         struct order_row row;
@@ -43,8 +44,9 @@ static int move_places(const struct order *o, const struct event *ev, struct pla
                              SPAN_ARG(order_id(o)), SPAN_ARG(ev->id));
 }
 
-/* Appends a patch that moves the order's charges to another event, and deletes the saved names of
- * the order's places. `from` and `to` are the old and the new event number. */
+/* Appends a patch for the order's optional fields. The patch reassigns the charges at event number
+ * `from` to event number `to`. It also deletes the seat and area names that were saved when the
+ * event was removed. */
 static void put_patch(struct buf *patch, const struct order *o, uint32_t from, uint32_t to)
 {
     struct span charges = order_fields_find(order_fields(o), ORDER_CHARGES);
@@ -67,10 +69,12 @@ static int book_again(struct store *s, uint32_t slot, const struct event *ev, st
     const struct order *o = record_at(s, slot)->v;
     uint32_t old_number = 0;
     int rc = move_places(o, ev, places, &old_number, e);
-    rc = rc != 0 ? rc : check_events(s, places, o->places_count, /* must_be_open= */ false, e);
-    rc = rc != 0
-             ? rc
-             : places_check(s, 0 /* no current places */, places, o->places_count, o->overbook, e);
+    if (rc == 0) {
+        rc = check_events(s, places, o->places_count, /* must_be_open= */ false, e);
+    }
+    if (rc == 0) {
+        rc = places_check(s, 0 /* no current places */, places, o->places_count, o->overbook, e);
+    }
     if (rc != 0) {
         return rc;
     }

@@ -42,8 +42,8 @@ static void move_part(struct parts *p, struct place *from, uint32_t count)
     p->taken_price += to->price;
 }
 
-/* Moves the requested places (`want`) from p->kept to p->taken. Returns ERR_NOTFOUND if the
- * order does not have them. */
+/* Moves the requested places (`want`) from p->kept to p->taken. Returns ERR_NOTFOUND if the order
+ * does not have them, or if want->count is 0. */
 static int take_part(const struct store *s, const struct order *o, struct parts *p,
                      const struct place *want, struct error *e)
 {
@@ -70,7 +70,8 @@ int divide_places(struct store *s, const struct order *o, const struct effect *f
                          f->places_count, ORDER_SEATS_MAX);
     }
     /* One block holds both arrays. `kept` starts as a copy of all of the order's places, and
-     * take_part() moves places from there to `taken`. */
+     * take_part() moves places from there to `taken`. A standing area can be taken in several
+     * parts, so `taken` has room for the order's places plus the requested ones. */
     uint32_t capacity = o->places_count * 2u + f->places_count;
     p->bytes = sizeof(struct place) * capacity;
     p->kept = slab_alloc(&s->slab, p->bytes);
@@ -96,8 +97,9 @@ int divide_places(struct store *s, const struct order *o, const struct effect *f
     return 0;
 }
 
-/* Splits order `o` in two. The order keeps the places in p->kept, and a new order with the ID
- * f->id2 gets the places in p->taken. */
+/* Splits the order `o` in two. The original order keeps the places in p->kept. A new order with the
+ * ID f->id2 gets the places in p->taken and the price f->price, which is subtracted from the
+ * original order's price. */
 static int split_off(struct store *s, const struct order *o, uint32_t slot, const struct effect *f,
                      const struct parts *p, struct error *e)
 {
@@ -106,10 +108,12 @@ static int split_off(struct store *s, const struct order *o, uint32_t slot, cons
         order_make(s, o, order_id(o), customer_of(o), p->kept, p->kept_count, metadata);
     struct order *new_order =
         order_make(s, o, f->id2, customer_of(o), p->taken, p->taken_count, metadata);
-    /* Of several identical tickets, the new order gets the first ones and `rest` the last ones. */
+    /* Copy the per-ticket data to both orders. If identical tickets are divided between them, the
+     * new order gets the data of the first ones, and the original order (`rest`) that of the last
+     * ones. */
     rest = draft_follow_tickets(s, rest, o, /* keeps_last= */ true);
-    new_order = draft_erase(s, draft_follow_tickets(s, new_order, o, /* keeps_last= */ false),
-                            NOT_COPIED_BY_SPLIT);
+    new_order = draft_follow_tickets(s, new_order, o, /* keeps_last= */ false);
+    new_order = draft_erase(s, new_order, NOT_COPIED_BY_SPLIT);
     uint32_t new_slot = rest != NULL && new_order != NULL ? order_slot(s) : 0;
     if (new_slot == 0) {
         order_free(s, rest);
@@ -169,8 +173,8 @@ int do_split(struct store *s, const struct effect *f, struct error *e)
 
 /* ---- Give ---- */
 
-/* Applies EFFECT_GIVE, which transfers a live order to another customer and erases the order's
- * personal data. */
+/* Applies EFFECT_GIVE, which transfers a held or booked order to another customer. It erases the
+ * order's personal fields, such as the contact details, but keeps its metadata. */
 int do_give(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);
@@ -190,10 +194,11 @@ int do_give(struct store *s, const struct effect *f, struct error *e)
         return rc;
     }
     struct customer *customer = customer_intern(s, f->customer);
-    struct order *new_version = customer == NULL
-                                    ? NULL
-                                    : order_make(s, o, order_id(o), customer, o->places,
-                                                 o->places_count, order_metadata(o));
+    struct order *new_version = NULL;
+    if (customer != NULL) {
+        new_version =
+            order_make(s, o, order_id(o), customer, o->places, o->places_count, order_metadata(o));
+    }
     new_version = draft_erase(s, new_version, ERASED_BY_GIVE);
     if (new_version == NULL) {
         rc = no_memory(e);
@@ -209,7 +214,8 @@ int do_give(struct store *s, const struct effect *f, struct error *e)
 
 /* ---- Forget ---- */
 
-/* Moves the order in `slot` to customer `to` and erases its metadata and personal fields. */
+/* Moves the order in `slot` to customer `to` and erases its metadata and personal fields. The
+ * order's log index is updated, but its `changed_ms` stays the same. */
 static int anonymize_order(struct store *s, uint32_t slot, struct customer *to, struct error *e)
 {
     const struct order *o = record_at(s, slot)->v;
@@ -242,7 +248,8 @@ int do_forget(struct store *s, const struct effect *f, struct error *e)
     if (to == NULL) {
         return no_memory(e);
     }
-    /* Each call removes the first order from the old customer's list. */
+    /* from->first is the head of the old customer's order list. anonymize_order() moves that order
+     * to the new customer, so the loop ends when the list is empty. */
     while (rc == 0 && from->first != 0) {
         rc = anonymize_order(s, from->first, to, e);
     }

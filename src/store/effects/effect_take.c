@@ -15,6 +15,7 @@ static void set_take_fields(const struct store *s, const struct effect *f, struc
     o->policy = f->version;
     o->unjudged = f->unjudged;
     o->overbook |= f->overbook;
+    /* booked_ms stays 0 for a hold, and for an order in the legacy format (without ORDER_TYPED). */
     o->booked_ms = order_typed(o) && f->until_ms == 0 ? s->time_ms : 0;
 }
 
@@ -55,7 +56,9 @@ static bool lists_same_places(const struct effect_places *p, const struct order 
     return same;
 }
 
-/* Holds or books an expired order again, provided that its original seats are still available. */
+/* Holds or books an expired order again, provided that its original seats are still available. `p`
+ * must list exactly those seats, or be empty, in which case it is set to them. The effect may also
+ * replace the order's metadata (f->text) and patch its optional fields (f->fields). */
 static int confirm_late(struct store *s, const struct effect *f, struct effect_places *p,
                         struct error *e)
 {
@@ -104,6 +107,7 @@ void effect_prefetch_take(const struct store *s, const struct effect *f, struct 
     for (uint32_t i = 0; i < f->places_count && i < 8; i++) {
         const struct event_object *ev = event_at(s, f->places[i].event);
         uint32_t number = f->places[i].number;
+        /* This skips standing areas and invalid places. The effect has not been validated yet. */
         if (ev != NULL && number < chart_seats(ev->pub.chart)) {
             prefetch_add(list, &ev->body->seats[number]);
         }
@@ -119,13 +123,14 @@ int do_take(struct store *s, const struct effect *f, struct error *e)
     if (rc == 0) {
         rc = check_price(f->price, e);
     }
-    if (rc == 0 && f->fields.len > 0 && !order_fields_valid(f->fields, f->late)) {
+    if (rc == 0 && f->fields.len > 0 && !order_fields_valid(f->fields, /* patch= */ f->late)) {
         rc = error_set(e, ERR_BADARG, "the order's fields are malformed or too large");
     }
     if (rc == 0 && f->until_ms != 0) {
         rc = check_expiry_time(s, f->until_ms, e);
     }
-    /* `late` means that the effect revives an expired order. confirm_late() checks that case. */
+    /* These checks are for a new order. If f->late is set, the effect instead reserves the seats of
+     * an expired order again, and confirm_late() does its own checks. */
     if (rc == 0 && !f->late) {
         rc = check_new_order_id(s, f->id, e);
         if (rc == 0) {
@@ -145,7 +150,8 @@ int do_take(struct store *s, const struct effect *f, struct error *e)
     if (rc != 0) {
         return rc;
     }
-    /* confirm_late() may change p.count, but effect_places_free() needs the original value. */
+    /* Save p.count and restore it after the call. confirm_late() may change it, but
+     * effect_places_free() computes the size of the allocation from it. */
     uint32_t count = p.count;
     rc = f->late ? confirm_late(s, f, &p, e) : create_order(s, f, &p, e);
     p.count = count;

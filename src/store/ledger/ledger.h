@@ -6,8 +6,10 @@
  *
  * Invariants (store_check() verifies them)
  *   L1 An entry's totals (`account`) equal those of the order's previous entry plus its amount.
- *   L2 No order refunds, owes or transfers more of a payment than it has received of that payment.
- *   L3 A transfer is two adjacent entries that cancel out, so the parts add up to the whole.
+ *   L2 For each payment, the amounts that an order has refunded, owes or has transferred out do not
+ *      exceed the part of that payment that the order received.
+ *   L3 A transfer between orders is two adjacent entries, one outgoing and one incoming, with the
+ *      same amount.
  *   L4 All amounts of an order are in one currency.
  *   L5 Every order refers to its newest entry. */
 #ifndef USHER_STORE_LEDGER_H
@@ -32,7 +34,7 @@ enum ledger_kind {
     LEDGER_SALE,         /* Tickets were sold, changed or cancelled, and no money moved. */
     LEDGER_PAYMENT,      /* The venue received `amount`. The entry may also record a sale. */
     LEDGER_REFUND_OWED,  /* The venue owes the customer `amount`. No money has moved yet. */
-    LEDGER_REFUND,       /* The venue refunded `amount`, which first reduces what it owes. */
+    LEDGER_REFUND,       /* The venue refunded `amount`. An owed refund is settled first. */
     LEDGER_TRANSFER_OUT, /* `amount` moved to `other_order`, which was split off this order. */
     LEDGER_TRANSFER_IN,  /* `amount` came from `other_order`. */
     /* An owed refund of `amount` was withdrawn, so the amount counts as paid again. */
@@ -45,16 +47,16 @@ enum ledger_kind {
 
 /* The running totals of one order. None is negative. */
 struct ledger_account {
-    /* The sum of payments and incoming transfers, minus outgoing transfers and refunds. Refunds
-     * that are still owed are subtracted too. */
+    /* Payments plus incoming transfers, minus outgoing transfers, completed refunds and refunds
+     * that are still owed. */
     int64_t paid;
     int64_t refunded; /* Refunds that were made. */
     int64_t owed;     /* Refunds that are owed and not yet made. */
-    /* Non-refundable charges that the venue kept when tickets were cancelled. They are part of
-     * `paid`. */
+    /* Non-refundable charges that the venue kept when tickets were cancelled. This amount is
+     * included in `paid`. */
     int64_t kept;
-    /* True if the order is paid outside Usher. That also covers payments for later price
-     * changes. */
+    /* True if the order is paid outside Usher. If its price rises later, the increase is then
+     * assumed to be paid outside Usher too. */
     bool elsewhere;
 };
 
@@ -66,8 +68,9 @@ struct ledger_entry {
      * a payment has its own serial number here. */
     uint32_t payment;
     enum ledger_kind kind;
-    /* When the sale or payment happened. For a booking that was imported or made before feature
-     * level 3, this is the original booking time. Entries are not strictly sorted by this field. */
+    /* When the sale or payment happened. For a booking that was imported or that predates the
+     * ledger (feature level 3), this is the original booking time. Entries are not strictly sorted
+     * by this field. */
     uint64_t time_ms;
     uint64_t recorded_ms;  /* When the entry was written. This time never decreases. */
     uint64_t order_serial; /* Distinguishes orders that had the same ID at different times. */
@@ -77,8 +80,9 @@ struct ledger_entry {
     int64_t sold;
     struct ledger_account account; /* The order's totals after this entry. */
     struct span order, other_order;
-    /* The ID of the order's first event. When an order moves to another event, an extra entry
-     * cancels the order's charges at the old event. That entry has the old event's ID. */
+    /* The ID of the order's first event. There is one exception: when an order moves to another
+     * event, an extra entry cancels its charges at the old event, and that entry has the old
+     * event's ID here. */
     struct span event;
     struct span currency; /* Empty if the event has no currency. */
     struct span method;   /* Empty for LEDGER_SALE. */
@@ -103,7 +107,7 @@ int ledger_check_details(const struct store *s, struct span method, struct span 
                          uint64_t time_ms, struct error *e);
 
 /* Finds the ledger entries that were added by the oldest uncommitted Raft log entry. Returns the
- * serial number of the first of them, and sets *count to their number. Call it just before
+ * serial number of the first of them, and sets *count to how many there are. Call it just before
  * store_group_commit(). */
 uint32_t ledger_committing(const struct store *s, uint32_t *count);
 /* Returns the number of entries, which is also the serial number of the newest entry. */
@@ -123,8 +127,8 @@ bool ledger_next_in_period(const struct store *s, uint32_t after, uint64_t from_
  * none. */
 uint32_t ledger_next_owing(const struct store *s, uint32_t after);
 /* Returns the serial number of an order's newest ledger entry, or 0. Each entry's `previous` field
- * leads to the order's older entries. For a dropped order, this has to scan the whole ledger,
- * reading two bytes per entry. */
+ * leads to the order's older entries. For an order that has been deleted from the store, this has
+ * to scan the whole ledger, reading two bytes per entry. */
 uint32_t ledger_newest(const struct store *s, struct span order);
 
 /* The part of an order's `paid` and `owed` totals that comes from one payment. */
@@ -137,7 +141,7 @@ struct payment_share {
 struct payment_share ledger_share(const struct store *s, uint32_t newest, uint32_t payment);
 
 /* Returns an order's payment totals. If a booked order has no ledger entries, it was booked before
- * feature level 3, and counts as fully paid outside Usher. */
+ * the ledger was introduced (feature level 3), and counts as fully paid outside Usher. */
 struct ledger_account order_account(const struct store *s, const struct order *o);
 /* Like order_account(), but ignores the ledger entries whose serial number is greater than
  * `last`. */

@@ -15,7 +15,7 @@
 
 static const char *const status_names[] = { "free", "held", "booked", "blocked" };
 
-/* Returns the name of a seat status, such as "free", or "unknown". */
+/* Returns the name of a seat status, such as "free". Returns "unknown" for an invalid status. */
 const char *seat_status_name(int status)
 {
     return status >= 0 && status < SEAT_STATUS_COUNT ? status_names[status] : "unknown";
@@ -28,15 +28,20 @@ uint64_t seat_hash(uint32_t event, uint32_t seat, uint32_t word)
     if (word == 0) {
         return 0;
     }
+    /* The top byte distinguishes seats from other hashed objects. The status starts at bit 32. */
     uint64_t state = (uint64_t)SEED_SEAT << 56 | (uint64_t)word_status(word) << 32;
-    /* The reason for a block is hashed. An order's slot is not, because slots differ by node. */
+    /* The low bits of `word` are hashed only for a blocked seat, where they identify the reason.
+     * For a held or booked seat, they are the order's storage slot, which may differ between
+     * replicas. */
     if (word_status(word) == SEAT_BLOCKED) {
         state |= word & WORD_MASK;
     }
     return hash_mix((uint64_t)event << 32 | seat, state);
 }
 
-/* Sets a seat's packed state to `word`, and updates the event's counts and the store digest. */
+/* Sets a seat's packed state to `word`, and updates the event's counts. It also updates the two
+ * sums of hashes that the store digest is based on: the event's `seat_sum` and the store's
+ * `sum`. */
 void seat_set(struct store *s, struct event_object *ev, uint32_t seat, uint32_t word)
 {
     uint32_t *at = &ev->body->seats[seat];
@@ -57,9 +62,10 @@ int fail_seat_taken(const struct event_object *ev, uint32_t seat, uint32_t word,
                      SPAN_ARG(ev->pub.id), seat_status_name(word_status(word)));
 }
 
-/* Checks that the seat in p is free or belongs to the order in `slot`. It then sets the seat's
- * state to WORD_MARK, which reveals a seat that is listed twice. The previous state is saved in
- * s->scratch[i], and the caller must restore it. */
+/* Checks that the seat `p` is free or belongs to the order in `slot`, which is 0 for a new order.
+ * On success, the function sets the seat's state to WORD_MARK, so that a later call can detect that
+ * the same seat is listed twice. It saves the previous state in s->scratch[i], and the caller must
+ * restore that state. */
 static int check_seat(struct store *s, struct event_object *ev, const struct place *p, uint32_t i,
                       uint32_t slot, struct error *e)
 {
@@ -101,8 +107,9 @@ static uint32_t count_earlier_in_area(const struct place *places, uint32_t i)
     return n;
 }
 
-/* Checks that a standing area has enough capacity left for the item places[i]. It then temporarily
- * adds the item to the area's held count, which the caller must restore. */
+/* Checks that a standing area has enough capacity left for places[i]. If `overbook` is true, the
+ * capacity may be exceeded. On success, the function adds the requested count to the area's held
+ * count, so that later entries of `places` see it. The caller must subtract it again. */
 static int check_area(struct event_object *ev, const struct place *places, uint32_t i,
                       bool overbook, struct error *e)
 {
@@ -120,9 +127,11 @@ static int check_area(struct event_object *ev, const struct place *places, uint3
     struct chart_area info = chart_area(ev->pub.chart, area);
     struct area_use *use = &ev->body->areas[area];
     uint64_t used = (uint64_t)use->held + use->booked;
-    /* Overbooking ignores the capacity, but the 32-bit counts must still not overflow. */
+    /* With overbooking, the limit is not the capacity but UINT32_MAX / 2, which keeps the area's
+     * 32-bit counts from overflowing. */
     if (used + p->count > (overbook ? (uint64_t)UINT32_MAX / 2 : info.capacity)) {
-        /* `used` includes this request's earlier items, which the message must not count. */
+        /* `used` includes the earlier entries of `places` in this area. Subtract them, so that the
+         * error reports how many places were left before this request. */
         uint64_t others = used - count_earlier_in_area(places, i);
         uint64_t left = others < info.capacity ? info.capacity - others : 0;
         return error_set(e, ERR_TAKEN, "area %.*s of event %.*s has %llu places left",
@@ -134,7 +143,7 @@ static int check_area(struct event_object *ev, const struct place *places, uint3
 
 /* Makes the standing places of the order in `slot` count as free during an availability check. Call
  * it with `subtract` true to subtract them from the areas' counts, and with `subtract` false to add
- * them back. */
+ * them back. It does nothing if `slot` is 0 or the order is neither held nor booked. */
 static void exclude_own_area_places(struct store *s, uint32_t slot, bool subtract)
 {
     const struct order *o = slot != 0 ? record_at(s, slot)->v : NULL;
@@ -149,8 +158,9 @@ static void exclude_own_area_places(struct store *s, uint32_t slot, bool subtrac
 }
 
 /* Checks that seats and standing places are available to the order in `slot`, or to a new order if
- * `slot` is 0. To detect duplicates, the function temporarily marks each place, and removes the
- * marks before it returns. */
+ * `slot` is 0. If `overbook` is true, standing areas may exceed their capacity. To detect
+ * duplicates, the function temporarily marks each place, and removes the marks before it
+ * returns. */
 int places_check(struct store *s, uint32_t slot, const struct place *places, uint32_t count,
                  bool overbook, struct error *e)
 {
@@ -206,7 +216,8 @@ void places_apply(struct store *s, uint32_t slot, const struct order *o, bool ta
     uint32_t word = (uint32_t)(booked ? SEAT_BOOKED : SEAT_HELD) << WORD_SHIFT | slot;
     struct customer *customer = customer_of(o);
     struct event_object *ev = NULL;
-    /* The customer's count is updated once for each run of places at the same event. */
+    /* The change in the number of places that the customer has at the event `ev`. It is summed over
+     * consecutive places at that event, and then applied with one call. */
     int64_t event_delta = 0;
     for (uint32_t i = 0; i < o->places_count; i++) {
         const struct place *p = &o->places[i];
@@ -228,6 +239,7 @@ void places_apply(struct store *s, uint32_t slot, const struct order *o, bool ta
         int64_t count = take ? (int64_t)p->count : -(int64_t)p->count;
         event_delta += count;
         if (p->type != 0) {
+            /* Ticket types are counted in the per-customer table, under fake customer numbers. */
             pair_add(s, p->event, ticket_type_customer(p->type), booked, count);
         }
     }

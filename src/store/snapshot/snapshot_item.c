@@ -45,6 +45,7 @@ void item_put_record(struct buf *out, const struct blob_object *b)
 {
     buf_put_u8(out, ITEM_RECORD);
     buf_put_span(out, b->node.key);
+    /* `text` holds the name followed by the value. */
     buf_put_bytes(out, b->text + b->node.key.len, b->len);
 }
 
@@ -53,17 +54,22 @@ void item_put_kv(struct buf *out, const struct kv_node *n)
 {
     buf_put_u8(out, ITEM_KV);
     buf_put_span(out, n->node.key);
+    /* `text` holds the key followed by the value. */
     buf_put_bytes(out, n->text + n->node.key.len, n->value_len);
 }
 
 /* ---- Events ---- */
+
+/* The flags of an event in a snapshot. */
+#define EVENT_ITEM_OPEN 1 /* The event is open for sale. */
+#define EVENT_ITEM_SOLD 2 /* The event has had an order. */
 
 /* Appends an event, without its seat states, as a snapshot item. */
 void item_put_event(struct buf *out, const struct event_object *ev)
 {
     buf_put_u8(out, ITEM_EVENT);
     buf_put_varint(out, ev->pub.number);
-    buf_put_u8(out, (uint8_t)(ev->pub.open | ev->sold << 1)); /* Two flags in one byte. */
+    buf_put_u8(out, (uint8_t)(ev->pub.open * EVENT_ITEM_OPEN | ev->sold * EVENT_ITEM_SOLD));
     buf_put_varint(out, ev->pub.index);
     buf_put_span(out, ev->pub.id);
     buf_put_span(out, ev->pub.chart_id);
@@ -84,11 +90,11 @@ bool item_get_event(struct reader *r, struct event_item *out)
     out->attributes = reader_bytes(r);
     out->ruleset = reader_bytes(r);
     out->currency = reader_bytes(r);
-    /* Only two flag bits are defined: bit 0 for `open` and bit 1 for `sold`. */
-    out->open = flags & 1;
-    out->sold = (flags & 2) != 0;
+    out->open = flags & EVENT_ITEM_OPEN;
+    out->sold = (flags & EVENT_ITEM_SOLD) != 0;
     out->number = (uint32_t)number;
-    return !r->failed && flags < 4 && number > 0 && number < EVENT_NUMBER_MAX;
+    return !r->failed && flags <= (EVENT_ITEM_OPEN | EVENT_ITEM_SOLD) && number > 0 &&
+           number < EVENT_NUMBER_MAX;
 }
 
 /* Appends an event's blocked seats in the range [first, end), with their reasons, as a snapshot
@@ -117,9 +123,14 @@ bool item_put_blocked(struct buf *out, const struct event_object *ev, uint32_t f
 
 /* ---- Orders ---- */
 
-/* This bit of an order's status byte is set if the encoding includes the members that were added
- * with feature level 3. */
-#define ORDER_ITEM_EXTENDED 64
+/* An order in a snapshot has one byte that holds its status and three flags. The top bit of that
+ * byte is unused. ORDER_ITEM_EXTENDED is set if the encoding includes the order's `flags`,
+ * `booked_ms` and optional fields, which older data formats lack (before feature level 3). */
+#define ORDER_ITEM_STATUS_MASK  15
+#define ORDER_ITEM_UNJUDGED_BIT 4
+#define ORDER_ITEM_OVERBOOK_BIT 5
+#define ORDER_ITEM_EXTENDED     64
+#define ORDER_ITEM_UNUSED       128
 
 /* Appends an order as a snapshot item. */
 void item_put_order(struct buf *out, const struct order *o, uint64_t serial)
@@ -127,7 +138,8 @@ void item_put_order(struct buf *out, const struct order *o, uint64_t serial)
     buf_put_u8(out, ITEM_ORDER);
     buf_put_varint(out, serial);
     /* One byte holds the status (bits 0 to 3) and three flags. */
-    buf_put_u8(out, (uint8_t)(o->status | o->unjudged << 4 | o->overbook << 5 |
+    buf_put_u8(out, (uint8_t)(o->status | o->unjudged << ORDER_ITEM_UNJUDGED_BIT |
+                              o->overbook << ORDER_ITEM_OVERBOOK_BIT |
                               (order_extended(o) ? ORDER_ITEM_EXTENDED : 0)));
     buf_put_varint(out, o->expires_ms);
     buf_put_varint(out, o->first_held_ms);
@@ -162,16 +174,15 @@ static uint32_t get_u32(struct reader *r)
     return (uint32_t)v;
 }
 
-/* Decodes an order from a snapshot, except for its places. Its first flags byte holds the status
- * (bits 0 to 3), `unjudged`, `overbook` and ORDER_ITEM_EXTENDED. Returns false if it is
- * malformed. */
+/* Decodes an order from a snapshot, except for its places, which the caller reads with place_get().
+ * Returns false if the order is malformed. */
 bool item_get_order(struct reader *r, struct order_item *out)
 {
     *out = (struct order_item){ .serial = reader_varint(r) };
     uint8_t flags = reader_u8(r);
-    out->status = flags & 15;
-    out->unjudged = flags >> 4 & 1;
-    out->overbook = flags >> 5 & 1;
+    out->status = flags & ORDER_ITEM_STATUS_MASK;
+    out->unjudged = (flags >> ORDER_ITEM_UNJUDGED_BIT) & 1;
+    out->overbook = (flags >> ORDER_ITEM_OVERBOOK_BIT) & 1;
     out->expires_ms = reader_varint(r);
     out->first_held_ms = reader_varint(r);
     out->changed_ms = reader_varint(r);
@@ -187,9 +198,11 @@ bool item_get_order(struct reader *r, struct order_item *out)
         out->fields = reader_bytes(r);
     }
     out->places_count = get_u32(r);
-    /* The top bit of the flags is unused. Exactly the held orders have an expiry time. */
-    return !r->failed && flags < 128 && order_fields_valid(out->fields, /* patch= */ false) &&
-           out->status <= ORDER_EXPIRED && out->places_count <= ORDER_SEATS_MAX &&
+    /* The unused top bit of `flags` must be clear. A held order must have an expiry time, and any
+     * other order must not have one. */
+    return !r->failed && flags < ORDER_ITEM_UNUSED &&
+           order_fields_valid(out->fields, /* patch= */ false) && out->status <= ORDER_EXPIRED &&
+           out->places_count <= ORDER_SEATS_MAX &&
            (out->expires_ms != 0) == (out->status == ORDER_HELD);
 }
 
@@ -207,7 +220,9 @@ bool place_get(struct reader *r, struct place *p)
 
 /* ---- Results ---- */
 
-/* Appends a stored request result as a snapshot item. */
+/* Appends a stored request result as a snapshot item. `key` is a hash of the user and the request
+ * ID, and `args` is a hash of the request's arguments. `serial` identifies up to two affected
+ * orders. */
 void item_put_result(struct buf *out, const struct result_entry *r)
 {
     buf_put_u8(out, ITEM_RESULT);
@@ -223,8 +238,9 @@ void item_put_result(struct buf *out, const struct result_entry *r)
     buf_put_varint(out, r->serial[1]);
 }
 
-/* Decodes a request result's snapshot item whose type byte has already been read. Returns false if
- * the item is malformed. */
+/* Decodes a request result's snapshot item whose type byte has already been read. `key` is a hash
+ * of the user and the request ID, and `args` is a hash of the request's arguments. `serial`
+ * identifies up to two affected orders. Returns false if the item is malformed. */
 bool item_get_result(struct reader *r, struct result_entry *out)
 {
     memset(out, 0, sizeof *out);

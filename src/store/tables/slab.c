@@ -29,7 +29,8 @@ struct slab_chunk {
     uint64_t bytes;
 };
 
-/* Returns the size class of a block, which is its size in units of SLAB_STEP, rounded up. */
+/* Returns the size class of a block, which is its size in units of SLAB_STEP, rounded up. An empty
+ * block gets the smallest class, 1. */
 static size_t class_of(size_t bytes)
 {
     return bytes == 0 ? 1 : (bytes + SLAB_STEP - 1) / SLAB_STEP;
@@ -66,7 +67,8 @@ static bool add_chunk(struct slab *m, size_t class)
 }
 
 /* Allocates a block from the free list of its size class, or from the newest chunk if that list is
- * empty. Large blocks come from the heap. Returns NULL if out of memory. */
+ * empty. Large blocks come from the heap, as do all blocks under AddressSanitizer (SLAB_DIRECT).
+ * Returns NULL if out of memory. */
 void *slab_alloc(struct slab *m, size_t bytes)
 {
     if (SLAB_DIRECT || bytes > SLAB_MAX) {
@@ -78,20 +80,23 @@ void *slab_alloc(struct slab *m, size_t bytes)
         memcpy(&m->free[class], p, sizeof p); /* A free block starts with a link to the next. */
         return p;
     }
+    /* `bump` points to the unused part of the newest chunk, and `bump_left` is that part's size. */
     if (m->bump_left[class] < size && !add_chunk(m, class)) {
         return NULL;
     }
     p = m->bump[class];
     m->bump[class] += size;
     m->bump_left[class] -= (uint32_t)size;
-    /* Newly allocated memory is not in the CPU cache, so prefetch the block that the next call
-     * returns. */
+    /* The chunk's unused part is not in the CPU cache, so prefetch the next block of this size for
+     * writing. That block directly follows `p`. The loop walks backward from its last byte. */
     for (size_t at = 0; at < size; at += CACHE_LINE_BYTES) {
         __builtin_prefetch((const void *)((uintptr_t)p + 2 * size - 1 - at), 1);
     }
     return p;
 }
 
+/* Allocates a large, aligned block from the heap, and counts its bytes in the slab's total. Returns
+ * NULL if out of memory. */
 void *slab_alloc_aligned(struct slab *m, size_t align, size_t bytes)
 {
     ASSERT(bytes > SLAB_MAX);
@@ -100,6 +105,8 @@ void *slab_alloc_aligned(struct slab *m, size_t align, size_t bytes)
     return p;
 }
 
+/* Frees a block, which may be NULL. `bytes` must be the size that it was allocated with. Large
+ * blocks go back to the heap, as do all blocks under AddressSanitizer (SLAB_DIRECT). */
 void slab_free(struct slab *m, void *p, size_t bytes)
 {
     if (p == NULL) {

@@ -1,9 +1,9 @@
 /* Implements a hash table with linear hashing (Litwin 1980). It grows one bucket at a time and
  * never rehashes everything at once, so a store with a million orders does not pause.
  *
- * The table stores element numbers. Let m be the largest power of two that does not exceed
- * `buckets`. An element is in bucket (hash mod 2m) if that bucket exists, and otherwise in bucket
- * (hash mod m).
+ * The caller owns the elements and identifies each by a nonzero number. The table stores those
+ * numbers. Let m be the largest power of two that does not exceed the number of buckets. An element
+ * is in bucket (hash mod 2m) if that bucket exists, and otherwise in bucket (hash mod m).
  *
  * Lookups in a large table are dominated by cache misses, and reading an element causes one more
  * miss. Buckets therefore store the hashes next to the numbers, so splits and lookups of absent
@@ -12,7 +12,8 @@
  *
  * Invariants
  *   1 Insertion never fails. If the table cannot grow, the overflow chains get longer.
- *   2 `marks` has the mark bit of every element in the chain, and is 0 if the chain is empty. */
+ *   2 For each element in a bucket's overflow chain, the bit mark_of(hash) is set in the bucket's
+ *     `marks`. If the chain is empty, `marks` is 0. */
 #include <string.h>
 
 #include "store/tables/tables.h"
@@ -28,8 +29,9 @@
 /* A bucket fills two cache lines. A lookup of an absent key reads only the first line. */
 struct table_bucket {
     uint32_t hashes[BUCKET_SLOTS];
-    uint16_t used;  /* Number of slots in use, counted from the first. */
-    uint16_t marks; /* A filter of the hashes in the overflow chain (see mark_of()). */
+    uint16_t used; /* Number of slots in use, counted from the first. */
+    /* A 16-bit Bloom filter of the hashes in the overflow chain (see mark_of()). */
+    uint16_t marks;
     uint32_t numbers[BUCKET_SLOTS];
     uint32_t chain; /* First element of the overflow chain, or 0. */
 };
@@ -40,6 +42,7 @@ struct table_bucket {
  * its overflow chain. A search skips the chain if the bit is not set. */
 static uint16_t mark_of(uint32_t hash) { return (uint16_t)(1u << (hash >> 28)); }
 
+/* Returns bucket number `b`. The buckets are stored in pages of PAGE_BUCKETS each. */
 static struct table_bucket *bucket_at(const struct table *t, uint32_t b)
 {
     return &t->pages[b >> PAGE_SHIFT][b & (PAGE_BUCKETS - 1)];
@@ -55,7 +58,8 @@ static struct table_bucket *bucket_of(const struct table *t, uint32_t hash)
     /* `half` is the largest power of two that does not exceed the number of buckets. */
     uint32_t half = top_bit(t->buckets);
     uint32_t b = hash & (2 * half - 1);
-    /* This avoids an `if`, because the CPU could not predict the branch. */
+    /* If bucket `b` does not exist yet, use bucket b - half. The multiplication replaces an `if`,
+     * because the CPU could not predict the branch. */
     return bucket_at(t, b - (b >= t->buckets) * half);
 }
 
@@ -84,9 +88,10 @@ static bool add_page(struct table *t)
     return true;
 }
 
-/* Initializes a hash table of element numbers. The table grows when the average number of elements
- * per bucket reaches `load`. The callbacks return an element's hash and the address of its chain
- * link. Returns false if memory runs out. */
+/* Initializes a hash table that stores the nonzero numbers by which the caller identifies its
+ * elements. The table grows when the average number of elements per bucket exceeds `load`. Given
+ * `arg` and an element's number, `hash` returns the element's hash, and `next` returns the address
+ * of its link to the next element in an overflow chain. Returns false if memory runs out. */
 bool table_init(struct table *t, struct slab *memory, uint32_t load,
                 uint64_t (*hash)(const void *, uint32_t), uint32_t *(*next)(const void *, uint32_t),
                 const void *arg)
@@ -100,7 +105,8 @@ bool table_init(struct table *t, struct slab *memory, uint32_t load,
     return add_page(t);
 }
 
-/* Frees the hash table's buckets, but not its elements. */
+/* Frees the hash table's buckets, but not its elements. The table may be all zeros because it was
+ * never initialized. Its `memory` is then NULL. */
 void table_close(struct table *t)
 {
     for (uint32_t i = 0; i < t->pages_len; i++) {
@@ -124,7 +130,9 @@ static uint32_t matching_slots(const struct table_bucket *b, uint32_t hash)
                                                  0x400, 0x800, 0x1000, 0x2000, 0x4000 };
     uint32_t slots = 0;
     for (size_t i = 0; i < BUCKET_SLOTS; i++) {
-        slots |= bits[i] & -(uint32_t)(b->hashes[i] == hash); /* -1 has all bits set. */
+        /* Set bit i if the hash matches, without a branch. Negating the comparison gives a mask of
+         * all ones for a match, and 0 otherwise. */
+        slots |= bits[i] & -(uint32_t)(b->hashes[i] == hash);
     }
     return slots & ((1u << b->used) - 1);
 }
@@ -137,14 +145,15 @@ struct table_search table_search(const struct table *t, uint64_t hash)
     return (struct table_search){ .table = t,
                                   .numbers = b->numbers,
                                   .slots = matching_slots(b, (uint32_t)hash),
-                                  .chained = b->marks & mark_of((uint32_t)hash) ? b->chain : 0 };
+                                  .chained = (b->marks & mark_of((uint32_t)hash)) ? b->chain : 0 };
 }
 
 /* Returns the next candidate of a lookup, or 0 at the end. The caller must compare the keys. */
 uint32_t table_next(struct table_search *q)
 {
     if (q->slots != 0) {
-        /* Return the matching slots first, lowest bit first, and then follow the overflow chain. */
+        /* The bucket's matching slots come before its overflow chain. q->slots has one bit for each
+         * slot that is still to be returned. Find the lowest set bit, and clear it. */
         int slot = __builtin_ctz(q->slots);
         q->slots &= q->slots - 1;
         return q->numbers[slot];
@@ -188,9 +197,9 @@ static void split_bucket(const struct table *t, struct table_bucket *const halve
     for (size_t i = 0; i < old.used; i++) {
         put_element(t, halves[(old.hashes[i] & bit) != 0], old.numbers[i], old.hashes[i]);
     }
-    for (uint32_t n = old.chain, after; n != 0; n = after) {
+    for (uint32_t n = old.chain, next; n != 0; n = next) {
         uint32_t hash = (uint32_t)t->hash(t->arg, n);
-        after = *t->next(t->arg, n);
+        next = *t->next(t->arg, n);
         put_element(t, halves[(hash & bit) != 0], n, hash);
     }
 }
@@ -199,13 +208,15 @@ static void split_bucket(const struct table *t, struct table_bucket *const halve
 static bool add_bucket(struct table *t)
 {
     uint32_t fresh = t->buckets;
+    /* `fresh` is the new bucket's number. If it lies beyond the last page, add a page. */
     if (fresh >= BUCKETS_MAX || ((fresh >> PAGE_SHIFT) == t->pages_len && !add_page(t))) {
         return false;
     }
-    /* Linear hashing: the new bucket takes elements from the one whose number lacks its top bit. */
+    /* Split an existing bucket to fill the new one (linear hashing). The number of the bucket to
+     * split is `fresh` with the highest set bit cleared. */
     uint32_t bit = top_bit(fresh);
     struct table_bucket *const halves[] = { bucket_at(t, fresh ^ bit), bucket_at(t, fresh) };
-    /* Prefetch the bucket that the next call will split. */
+    /* Prefetch the bucket that the next call of add_bucket() will split. */
     const struct table_bucket *next = bucket_at(t, (fresh + 1) & (bit - 1));
     __builtin_prefetch(next->hashes);
     __builtin_prefetch(next->numbers);
@@ -214,8 +225,8 @@ static bool add_bucket(struct table *t)
     return true;
 }
 
-/* Grows the table to the right size for `count` elements, as far as memory allows. Growing is cheap
- * while the table is empty. */
+/* Grows the table to the right size for `count` elements, as far as memory allows. Call it before
+ * inserting the elements, because an empty table grows without moving any. */
 void table_reserve(struct table *t, uint32_t count)
 {
     while (count > (uint64_t)t->buckets * t->load && add_bucket(t)) {
@@ -234,7 +245,9 @@ void table_insert(struct table *t, uint64_t hash, uint32_t n)
     }
 }
 
-/* Removes element `n` from a bucket's overflow chain, which must contain it. */
+/* Removes element `n` from a bucket's overflow chain, which must contain it. The element's bit in
+ * the filter `marks` stays set until the chain is empty, because other elements may share that
+ * bit. */
 static void remove_chained(const struct table *t, struct table_bucket *b, uint32_t n)
 {
     uint32_t *at = &b->chain;

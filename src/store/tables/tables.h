@@ -117,9 +117,9 @@ void tree_remove(struct tree_node **root, struct tree_node *n);
 /* Puts `to` in the place of `from`, which must be in the tree and have the same key. */
 void tree_replace(struct tree_node **root, struct tree_node *from, struct tree_node *to);
 struct tree_node *tree_find(struct tree_node *root, struct span key);
-/* tree_prefetch() loads the search paths of up to this many keys into the CPU cache. A single
- * search misses the cache at each of about twenty levels. Descending for all keys together lets
- * those misses overlap. */
+/* The maximum number of keys for tree_prefetch(), which loads the tree nodes on their search paths
+ * into the CPU cache. A search in a large tree has a cache miss at each of about twenty levels.
+ * tree_prefetch() descends for all keys together, so the CPU waits for their nodes in parallel. */
 #define TREE_PREFETCH_MAX 16
 void tree_prefetch(const struct tree_node *root, const struct span *keys, size_t count);
 /* Returns the first node whose key is greater than `after` (or equal, if `equal` is set), or NULL

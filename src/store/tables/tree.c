@@ -1,8 +1,9 @@
 /* Implements a search tree with keys in bytewise order, as a treap (Seidel and Aragon 1996).
  *
- * A node's rank is the hash of its key, so the tree's shape depends only on its keys. The depth is
- * logarithmic unless the keys are crafted against XXH3. The tree never allocates, because its nodes
- * are embedded in the objects. */
+ * Each node has a priority (`rank`), and no node has a higher rank than its parent. The rank is the
+ * hash of the key, so the tree's shape depends only on its keys. The depth is logarithmic unless an
+ * attacker chooses the keys by their XXH3 hashes. The tree never allocates, because its nodes are
+ * embedded in the objects. */
 #include <endian.h>
 #include <string.h>
 
@@ -33,8 +34,9 @@ int span_compare(struct span a, struct span b)
     }
     int c = 0;
     if (at > 0) {
-        /* Compare the remaining bytes by loading the last eight. Some of those were already
-         * compared, which is harmless because they are equal. */
+        /* Both keys have at least eight bytes. Compare the rest of the first n bytes by loading the
+         * last eight of them. Some of these were already compared, which is harmless because they
+         * are equal. */
         uint64_t x = load_big_endian(a.data + n - sizeof x),
                  y = load_big_endian(b.data + n - sizeof y);
         c = (x > y) - (x < y);
@@ -44,11 +46,13 @@ int span_compare(struct span a, struct span b)
     return c != 0 ? c : (a.len > b.len) - (a.len < b.len);
 }
 
-/* Splits tree t into the nodes below and above `key`, which must not be in t. */
+/* Splits the tree `t` in two. *below receives the nodes whose keys are less than `key`, and *above
+ * those whose keys are greater. `key` must not be in `t`. */
 static void split_tree(struct tree_node *t, struct span key, struct tree_node **below,
                        struct tree_node **above)
 {
-    /* `below` and `above` point to the links at which each half takes its next node. */
+    /* `below` and `above` each point to the child pointer at which the next node of that output
+     * tree will be attached. */
     while (t != NULL) {
         if (span_compare(t->key, key) < 0) {
             *below = t;
@@ -65,12 +69,14 @@ static void split_tree(struct tree_node *t, struct span key, struct tree_node **
 
 static uint32_t size_of(const struct tree_node *t) { return t != NULL ? t->size : 0; }
 
-/* Recomputes the subtree sizes that a split has changed. It follows the tree's rightmost path if
- * `right` is true, and otherwise the leftmost path. Returns the tree's size. */
+/* Recomputes the subtree sizes in a tree that split_tree() has produced, and returns the tree's
+ * size. A split changes the sizes along one path only. That is the rightmost path if `right` is
+ * true, and otherwise the leftmost path. */
 static uint32_t recount_edge(struct tree_node *t, bool right)
 {
-    /* The subtrees beside the path are intact. First add up the total from them, and then go down
-     * again and give each node on the path the size that remains. */
+    /* The subtrees that branch off the path have correct sizes. The first loop adds them and the
+     * path's nodes to get the total. The second loop sets the size of each node on the path,
+     * subtracting that node and its side subtree before it descends. */
     uint32_t total = 0;
     for (const struct tree_node *at = t; at != NULL; at = right ? at->right : at->left) {
         total += 1 + size_of(right ? at->left : at->right);
@@ -82,9 +88,10 @@ static uint32_t recount_edge(struct tree_node *t, bool right)
     return total;
 }
 
-/* Inserts a node into the treap. It descends to the first subtree whose root has a lower rank than
- * the new node (a rank is the hash of a key), and splits that subtree into the node's two
- * children. */
+/* Inserts the node `n` into the search tree. Each node has a rank, which is the hash of its key,
+ * and higher ranks are nearer to the root (a treap). `n` replaces the first subtree on its search
+ * path whose root has a lower rank. The smaller keys of that subtree become the left child of `n`,
+ * and the larger keys the right child. */
 void tree_insert(struct tree_node **root, struct tree_node *n)
 {
     n->rank = (uint32_t)(hash64(n->key.data, n->key.len) >> 32);
@@ -95,8 +102,10 @@ void tree_insert(struct tree_node **root, struct tree_node *n)
     struct tree_node *t = *root;
     *root = n;
     split_tree(t, n->key, &n->left, &n->right);
-    /* The split changed the sizes along the right edge of the left child, and vice versa. */
-    n->size = 1 + recount_edge(n->left, true) + recount_edge(n->right, false);
+    /* The split invalidated the sizes on the rightmost path of the left subtree, and on the
+     * leftmost path of the right subtree. */
+    n->size =
+        1 + recount_edge(n->left, /* right= */ true) + recount_edge(n->right, /* right= */ false);
 }
 
 /* Unlinks a node, which must be in the tree, without freeing it. */
@@ -107,22 +116,23 @@ void tree_remove(struct tree_node **root, struct tree_node *n)
         (*root)->size--;
         root = span_compare((*root)->key, n->key) < 0 ? &(*root)->right : &(*root)->left;
     }
-    /* Merge the node's two subtrees into its place, keeping the higher rank on top. */
-    struct tree_node *a = n->left, *b = n->right;
-    while (a != NULL && b != NULL) {
-        if (a->rank >= b->rank) {
-            a->size += b->size;
-            *root = a;
-            root = &a->right;
-            a = a->right;
+    /* Replace the node by merging its two subtrees. In each step, the root with the higher rank
+     * goes on top. The whole other subtree ends up below that root, and so adds to its size. */
+    struct tree_node *smaller = n->left, *larger = n->right;
+    while (smaller != NULL && larger != NULL) {
+        if (smaller->rank >= larger->rank) {
+            smaller->size += larger->size;
+            *root = smaller;
+            root = &smaller->right;
+            smaller = smaller->right;
         } else {
-            b->size += a->size;
-            *root = b;
-            root = &b->left;
-            b = b->left;
+            larger->size += smaller->size;
+            *root = larger;
+            root = &larger->left;
+            larger = larger->left;
         }
     }
-    *root = a != NULL ? a : b;
+    *root = smaller != NULL ? smaller : larger;
     n->left = n->right = NULL;
 }
 
@@ -133,7 +143,11 @@ void tree_replace(struct tree_node **root, struct tree_node *from, struct tree_n
         ASSERT(*root != NULL);
         root = span_compare((*root)->key, from->key) < 0 ? &(*root)->right : &(*root)->left;
     }
-    *to = (struct tree_node){ from->left, from->right, from->rank, from->size, to->key };
+    *to = (struct tree_node){ .left = from->left,
+                              .right = from->right,
+                              .rank = from->rank,
+                              .size = from->size,
+                              .key = to->key };
     *root = to;
     from->left = from->right = NULL;
 }
@@ -166,16 +180,19 @@ void tree_prefetch(const struct tree_node *root, const struct span *keys, size_t
         paths[i].at = root;
         paths[i].key = keys[i];
     }
-    /* Each round descends one level on every path, and drops the paths that have ended. A single
-     * path has nothing to overlap with, so it is not followed. */
+    /* Each round descends one level on every search path, and drops the paths that have ended. The
+     * loop stops at one remaining path, because prefetching helps only if several nodes are loaded
+     * in parallel. */
     while (root != NULL && count > 1) {
         size_t kept = 0;
         for (size_t i = 0; i < count; i++) {
             const struct tree_node *at = paths[i].at;
             int c = span_compare(at->key, paths[i].key);
+            /* Select the child by index, because the CPU could not predict an `if`. */
             const struct tree_node *const children[] = { at->left, at->right };
-            at = children[c < 0]; /* No `if`, because the CPU could not predict the branch. */
+            at = children[c < 0];
             if (c != 0 && at != NULL) {
+                /* Prefetch the first and the last byte, which may be in different cache lines. */
                 prefetch_add(&list, at);
                 prefetch_add(&list, (const void *)((uintptr_t)at + NODE_PREFETCH_BYTES - 1));
                 paths[kept].key = paths[i].key;
@@ -208,7 +225,8 @@ struct tree_node *tree_after(struct tree_node *root, struct span after, bool equ
  * there, or NULL. */
 struct tree_node *tree_skip(struct tree_node *root, struct span from, uint64_t skip)
 {
-    /* Add the number of keys below `from`, which gives the wanted node's position in key order. */
+    /* The wanted node's position in key order is `skip` plus the number of keys that are less than
+     * `from`. This loop counts those keys. */
     uint64_t position = skip;
     for (const struct tree_node *t = root; t != NULL;) {
         bool before = span_compare(t->key, from) < 0;

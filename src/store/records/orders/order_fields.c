@@ -56,6 +56,8 @@ static bool is_number(const struct order_column *column)
     return column->type == COLUMN_INT || column->type == COLUMN_OPTIONAL_INT;
 }
 
+/* Returns a reader for `bytes`. An empty span may have a NULL pointer, so "" is used instead to
+ * avoid arithmetic on NULL. */
 static struct reader reader_of(struct span bytes)
 {
     const uint8_t *start = (const uint8_t *)(bytes.len > 0 ? bytes.data : "");
@@ -69,7 +71,8 @@ static struct reader reader_of(struct span bytes)
 static void read_row(struct reader *r, const struct order_field_def *def, struct order_row *row)
 {
     *row = (struct order_row){ 0 };
-    /* Bit i is set if column i is present. A bit that is left at the end is an unknown column. */
+    /* Bit i is set if column i is present. The loop shifts out one bit per declared column, so any
+     * bit that is still set after the loop belongs to an unknown column. */
     unsigned present = reader_u8(r);
     for (unsigned i = 0; present != 0 && def->columns[i].name != NULL; i++, present >>= 1) {
         if (!(present & 1)) {
@@ -168,23 +171,25 @@ void order_tickets_read(struct span value, struct span *rows, uint32_t tickets)
     for (uint32_t i = 0; i < tickets;) {
         uint64_t run = reader_varint(&r);
         struct span row = reader_bytes(&r);
-        /* Once the field has ended, `row` is empty, and all remaining tickets get that empty
-         * row. */
-        for (run = r.failed ? tickets : run; run > 0 && i < tickets; run--) {
+        /* Reading past the end of the field sets r.failed and returns an empty `row`. All remaining
+         * tickets then get that empty row. */
+        run = r.failed ? tickets : run;
+        for (; run > 0 && i < tickets; run--) {
             rows[i++] = row;
         }
     }
 }
 
-/* Returns the encoded row of one ticket from a per-ticket field, or an empty span. The field stores
- * runs: a count of consecutive tickets, followed by the row that they share. */
+/* Returns the encoded record (row) of ticket number `ticket` from a per-ticket order field, or an
+ * empty span if the ticket has none. The field is run-length encoded: each run is a count of
+ * consecutive tickets, followed by the row that they share. */
 struct span order_ticket_row(struct span value, uint32_t ticket)
 {
     struct reader r = reader_of(value);
-    for (uint64_t end = 0; !r.failed;) {
-        end += reader_varint(&r);
+    for (uint64_t tickets_read = 0; !r.failed;) {
+        tickets_read += reader_varint(&r);
         struct span row = reader_bytes(&r);
-        if (ticket < end) {
+        if (ticket < tickets_read) {
             return row;
         }
     }
@@ -210,7 +215,9 @@ void order_tickets_put(struct buf *out, const struct span *rows, uint32_t ticket
 
 /* ---- Fields ---- */
 
-/* Reads the next field and returns its tag, or ORDER_FIELDS_END if there is none. */
+/* Reads the next field of an order, sets *value to its value and returns its tag. Returns
+ * ORDER_FIELDS_END at the end of the input. For malformed input, it also returns ORDER_FIELDS_END,
+ * and sets r->failed. */
 static unsigned next_field(struct reader *r, struct span *value)
 {
     if (r->failed || r->p == r->end) {
@@ -250,18 +257,19 @@ static bool are_rows(const struct order_field_def *def, struct span bytes, bool 
 }
 
 /* Returns true if the bytes are a valid per-ticket value: a sequence of (ticket count, record)
- * pairs that covers at most ORDER_SEATS_MAX tickets. */
+ * pairs that covers at most ORDER_SEATS_MAX tickets. A count must not be 0, but a record may be
+ * empty. */
 static bool are_runs(const struct order_field_def *def, struct span bytes)
 {
     struct reader r = reader_of(bytes);
-    for (uint64_t left = ORDER_SEATS_MAX; r.p < r.end;) {
-        uint64_t run = reader_varint(&r);
+    for (uint64_t tickets_left = ORDER_SEATS_MAX; r.p < r.end;) {
+        uint64_t count = reader_varint(&r);
         struct span row = reader_bytes(&r);
-        if (r.failed || run == 0 || run > left ||
+        if (r.failed || count == 0 || count > tickets_left ||
             (row.len > 0 && !are_rows(def, row, /* many= */ false))) {
             return false;
         }
-        left -= run;
+        tickets_left -= count;
     }
     return true;
 }
@@ -270,18 +278,19 @@ static bool are_runs(const struct order_field_def *def, struct span bytes)
 static bool is_value(const struct order_field_def *def, struct span value)
 {
     return def->shape == SHAPE_TICKETS ? are_runs(def, value)
-                                       : are_rows(def, value, def->shape == SHAPE_LIST);
+                                       : are_rows(def, value, /* many= */ def->shape == SHAPE_LIST);
 }
 
-/* Returns whether the bytes encode known order fields in ascending order of tags. Empty values are
- * allowed only if `patch` is true. */
+/* Returns whether the bytes encode known order fields in ascending order of tags, and fit in
+ * ORDER_FIELDS_BYTES_MAX. Empty values are allowed only if `patch` is true. */
 bool order_fields_valid(struct span fields, bool patch)
 {
     struct reader r = reader_of(fields);
     struct span value;
     for (unsigned last = 0, tag; (tag = next_field(&r, &value)) != ORDER_FIELDS_END; last = tag) {
         const struct order_field_def *def = order_field_def(tag);
-        /* A value must be well-formed. An empty value, which deletes the field, needs `patch`. */
+        /* The tag must be known and greater than the previous tag. A nonempty value must be
+         * well-formed. An empty value deletes the field, so it is allowed only in a patch. */
         if (def == NULL || tag <= last || !(value.len > 0 ? is_value(def, value) : patch)) {
             return false;
         }
@@ -315,6 +324,7 @@ void order_field_end(struct buf *out, size_t start)
         memmove(out->data + start + extra, out->data + start, len);
         out->len += extra;
     }
+    /* Write the varint, lowest 7 bits first. 0x80 means that another byte follows. */
     for (size_t i = 0; i <= extra; i++) {
         out->data[start - 1 + i] = (uint8_t)((len >> (7 * i) & 0x7f) | (i < extra ? 0x80 : 0));
     }

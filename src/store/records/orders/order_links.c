@@ -11,9 +11,9 @@
  *
  * Invariants
  *   1 The lists and arrays are sorted by serial.
- *   2 Nothing follows or updates the list and the array of a removed event. They stay as they were
- *     at the removal, in case that is undone. The exception is an order that was reinstated, which
- *     has lost its links; lists_repair() restores them. */
+ *   2 After an event is removed, its list and its array are neither read nor updated, so they are
+ *     still valid if the removal is undone. There is one exception: booking one of its orders again
+ *     (EFFECT_REINSTATE) overwrites that order's links. lists_repair() restores them. */
 #include <string.h>
 
 #include "store/records/records.h"
@@ -66,7 +66,7 @@ static struct list list_of_all(struct store *s)
  * order. If `b` is 0, `a` becomes the last. */
 static void join_slots(struct store *s, const struct list *l, uint32_t a, uint32_t b)
 {
-    if (l->first == NULL) { /* The list's event has been removed (invariant 2). */
+    if (l->first == NULL) { /* The list of a removed event must stay unchanged. */
         return;
     }
     /* Set a's next link (or the list's head) to b, and b's previous link (or the tail) to a. */
@@ -74,6 +74,7 @@ static void join_slots(struct store *s, const struct list *l, uint32_t a, uint32
     *(b != 0 ? previous_link(l, record_at(s, b)) : l->last) = a;
 }
 
+/* Unlinks the order in `slot` from the list. The order keeps its own links for list_restore(). */
 static void list_remove(struct store *s, const struct list *l, uint32_t slot)
 {
     struct order_record *r = record_at(s, slot);
@@ -98,7 +99,8 @@ static void list_insert(struct store *s, const struct list *l, uint32_t slot)
         *next_link(l, r) = *previous_link(l, r) = 0;
         return;
     }
-    /* Search backward from the tail, unless the order is older than the head. */
+    /* Find the order after which to insert, searching backward from the tail. If the inserted order
+     * is older than the head, skip the search: `previous` = 0 inserts at the front. */
     uint32_t previous = *l->last;
     if (*l->first != 0 && record_at(s, *l->first)->serial > r->serial) {
         previous = 0;
@@ -113,13 +115,14 @@ static void list_insert(struct store *s, const struct list *l, uint32_t slot)
 
 /* ---- Orders with places at several events ---- */
 
-/* Returns true if places[i] is at an event at which none of the order's earlier places is. For an
- * order that spans several events, callers use this to visit each additional event once. `i` must
- * be at least 1. */
+/* Returns true if the event of places[i] differs from the events of all earlier places in the
+ * order. Callers use this to visit each additional event of a multi-event order once. `i` must be
+ * at least 1. */
 static bool is_first_of_extra_event(const struct order *o, uint32_t i)
 {
     uint32_t event = o->places[i].event;
-    /* Check the two most likely matches first, and then the places between them. */
+    /* The first place and the preceding place are the most likely to have the same event, so
+     * compare them before the others. */
     if (event == o->places[0].event || event == o->places[i - 1].event) {
         return false;
     }
@@ -173,8 +176,9 @@ static void update_extra_arrays(struct store *s, uint32_t slot, const struct ord
     }
 }
 
-/* Makes room for the order `to` in the `extra` arrays of its second and later events, if it has
- * places at several events. Returns false if out of memory. */
+/* Reserves memory for listing the order `to` under each of its events except the first. Such an
+ * event lists the order in its `extra` array, which this function grows if it is full. Returns
+ * false if out of memory. */
 bool lists_reserve(struct store *s, const struct order *to)
 {
     for (uint32_t i = 1; i < to->places_count; i++) {
@@ -240,22 +244,23 @@ static uint32_t first_event(const struct order *o)
 void lists_move(struct store *s, uint32_t slot, const struct order *from, const struct order *to)
 {
     if (from->customer != to->customer) {
-        struct list a = customer_list(from), b = customer_list(to);
-        list_remove(s, &a, slot);
-        list_insert(s, &b, slot);
+        struct list old_list = customer_list(from), new_list = customer_list(to);
+        list_remove(s, &old_list, slot);
+        list_insert(s, &new_list, slot);
     }
     update_extra_arrays(s, slot, from, /* add= */ false);
     if (first_event(from) != first_event(to)) {
-        struct list a = event_list(s, from), b = event_list(s, to);
-        list_remove(s, &a, slot);
-        list_insert(s, &b, slot);
+        struct list old_list = event_list(s, from), new_list = event_list(s, to);
+        list_remove(s, &old_list, slot);
+        list_insert(s, &new_list, slot);
     }
     update_extra_arrays(s, slot, to, /* add= */ true);
 }
 
-/* Repairs the order list of an event whose removal has just been undone. An order that was
- * reinstated at another event in the meantime has lost its links in this list. The event's next
- * order is then found by walking the list of all orders. */
+/* Repairs the linked list of an event's orders after the event's removal has been undone. If one of
+ * those orders was booked again at another event in the meantime (EFFECT_REINSTATE), it has lost
+ * its links in this list, and its `event_next` is 0. The function finds the successor of such an
+ * order by walking the list of all orders. It also rebuilds the backward links. */
 void lists_repair(struct store *s, struct event_object *ev)
 {
     for (uint32_t slot = ev->first; slot != ev->last;) {
