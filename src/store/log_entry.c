@@ -115,7 +115,8 @@ static bool has_more(const struct effect_window *w)
 static int fill_window(struct effect_window *w, struct error *e)
 {
     int rc = 0;
-    for (w->count = 0; rc == 0 && w->count < WINDOW_EFFECTS && has_more(w);) {
+    w->count = 0;
+    while (rc == 0 && w->count < WINDOW_EFFECTS && has_more(w)) {
         if (reader_left(&w->tx) > 0) {
             rc = effect_decode(&w->tx, &w->effects[w->count], &w->scratch[w->count], e);
             w->ends_tx[w->count++] = reader_left(&w->tx) == 0;
@@ -147,8 +148,9 @@ static void prefetch_window(const struct store *s, const struct effect_window *w
     store_prefetch_keys(s, keys, keys_count);
 }
 
-/* Applies the decoded effects. The leader's store has already accepted them, so a rejected effect
- * means that the replicas differ, and it is reported as ERR_CORRUPT. */
+/* Applies the decoded effects, and begins and ends their transactions. The leader's store has
+ * already accepted these effects, so a rejected effect means that the replicas differ. Every error
+ * except ERR_NOMEM is therefore returned as ERR_CORRUPT. */
 static int apply_window(struct store *s, const struct effect_window *w, struct error *e)
 {
     prefetch_window(s, w);
@@ -168,8 +170,8 @@ static int apply_window(struct store *s, const struct effect_window *w, struct e
     return 0;
 }
 
-/* Applies all transactions of an entry. After an error, a transaction may still be open, and the
- * caller must cancel the group. */
+/* Applies all transactions of a log entry. After an error, a transaction may still be open, and the
+ * caller must undo the entry's changes with store_group_cancel(). */
 static int apply_transactions(struct store *s, struct reader *r, uint32_t transactions,
                               struct error *e)
 {

@@ -31,6 +31,8 @@ static int check_places(const struct store *s, uint32_t slot, const struct order
         if (ev == NULL) {
             return fail_invariant(e, "S1", "a live order refers to a missing event", id);
         }
+        /* A standing place needs an existing area and a nonzero count. A seat must exist, and its
+         * packed state must hold the order's status and slot. */
         if (p->number & PLACE_AREA) {
             if ((p->number & ~PLACE_AREA) >= chart_areas(ev->pub.chart) || p->count == 0) {
                 return fail_invariant(e, "S1", "an order has places of an unknown area", id);
@@ -43,8 +45,9 @@ static int check_places(const struct store *s, uint32_t slot, const struct order
     return 0;
 }
 
-/* Verifies one order: that it can be found by its ID, and that its status, expiry time, places and
- * position in the heap are valid. */
+/* Verifies one order: that it can be found by its ID, and that its status, expiry time and places
+ * are valid. A held order must also be in the heap s->held, and an ended order in the heap
+ * s->ended, at the position that its record specifies. */
 int check_order(const struct store *s, uint32_t slot, struct error *e)
 {
     const struct order_record *r = record_at(s, slot);
@@ -57,8 +60,8 @@ int check_order(const struct store *s, uint32_t slot, struct error *e)
         return fail_invariant(e, "S1", "an order has an impossible status or serial", id);
     }
     const struct heap *h = o->status == ORDER_HELD ? &s->held : &s->ended;
-    bool queued = o->status != ORDER_BOOKED;
-    if (queued && (r->pos >= h->len || h->entries[r->pos].slot != slot)) {
+    bool belongs_in_heap = o->status != ORDER_BOOKED;
+    if (belongs_in_heap && (r->pos >= h->len || h->entries[r->pos].slot != slot)) {
         return fail_invariant(e, "S4", "an order is not in its queue", id);
     }
     if ((o->status == ORDER_HELD) != (o->expires_ms != 0)) {
@@ -83,18 +86,19 @@ static int check_orders(const struct store *s, uint64_t *seats, struct error *e)
         }
         *(order_live(o) ? &live : &ended) += 1;
         held += o->status == ORDER_HELD;
+        /* An untyped order still stores its optional fields in the older JSON format. */
         untyped += !order_typed(o);
         for (uint32_t i = 0; order_live(o) && i < o->places_count; i++) {
             *seats += !(o->places[i].number & PLACE_AREA); /* Standing places do not count. */
         }
     }
-    struct span all = span_of("orders");
+    struct span subject = span_of("orders");
     if (live != s->orders_live || ended != s->orders_ended || live + ended != s->orders.count ||
         untyped != s->orders_untyped) {
-        return fail_invariant(e, "S3", "orders are miscounted", all);
+        return fail_invariant(e, "S3", "orders are miscounted", subject);
     }
     if (held != s->held.len || ended != s->ended.len) {
-        return fail_invariant(e, "S4", "the expiry queues do not match the orders", all);
+        return fail_invariant(e, "S4", "the expiry queues do not match the orders", subject);
     }
     return 0;
 }
@@ -109,8 +113,9 @@ static int check_customer(const struct store *s, const struct customer *c, uint6
     uint32_t previous_slot = 0;
     for (uint32_t slot = c->first; slot != 0; slot = record_at(s, slot)->customer_next) {
         const struct order_record *r = record_at(s, slot);
-        /* Each order must belong to the customer, link back to its predecessor and be newer than
-         * it. */
+        /* Each order must belong to the customer, link back to the previous order in the list, and
+         * be newer than that order. An order's `customer` points directly at the customer's `id`,
+         * so the pointers can be compared. */
         if (r->v == NULL || r->v->customer != c->id || r->customer_prev != previous_slot ||
             (previous_slot != 0 && record_at(s, previous_slot)->serial >= r->serial)) {
             return fail_invariant(e, "S3", "a customer's list is broken", id);
@@ -130,8 +135,8 @@ static void count_place(struct customer_use *use, const struct order *o, const s
     *(o->status == ORDER_HELD ? &use->held : &use->booked) += p->count;
 }
 
-/* Verifies the counts of held and booked places that are stored in a customer. They cover only the
- * customer's first event (c->home), and are recomputed from the customer's orders. */
+/* Verifies c->home_use, the customer's numbers of held and booked places at the event c->home, by
+ * recounting them from the customer's orders. */
 static int check_home_counts(const struct store *s, const struct customer *c, struct error *e)
 {
     struct customer_use use = { 0, 0 };
@@ -149,13 +154,15 @@ static int check_home_counts(const struct store *s, const struct customer *c, st
                                 span_make(c->id, c->len));
 }
 
-/* Adds the order item `p` to the array `use`, which holds the recomputed ticket counts per event
- * and customer. Returns false if the store has no counter for that event and customer. */
+/* Adds `p`, a seat or standing places of order `o`, to the recomputed counts for its event and
+ * `customer`. The array `use` has one element for each stored counter in s->pairs, at the same
+ * index. Returns false if s->pairs has no counter for that event and customer. */
 static bool count_in_pair(const struct store *s, struct customer_use *use, const struct order *o,
                           const struct place *p, uint32_t customer)
 {
     uint32_t at = pair_number(s, p->event, customer);
-    /* Without a counter, `at` is 0, which is an unused element of `use`. */
+    /* If the store has no such counter, `at` is 0. Adding to use[0] is harmless, because that
+     * element is never checked. */
     count_place(&use[at], o, p);
     return at != 0;
 }
@@ -167,7 +174,7 @@ static int count_in_pairs(const struct store *s, struct customer_use *use, const
 {
     const struct customer *c = customer_of(o);
     for (const struct place *p = o->places; p < o->places + o->places_count; p++) {
-        /* The counts for the customer's first (`home`) event are stored in the customer instead. */
+        /* Skip the event c->home, whose counts are stored in the customer and not in s->pairs. */
         if (p->event != c->home && !count_in_pair(s, use, o, p, c->number)) {
             return fail_invariant(e, "S3", "a live order is not counted for its customer",
                                   order_id(o));
@@ -185,7 +192,9 @@ static int count_in_pairs(const struct store *s, struct customer_use *use, const
 static int check_pairs(const struct store *s, struct error *e)
 {
     uint32_t n = s->pairs.next;
-    struct customer_use *use = slab_alloc((struct slab *)(uintptr_t)&s->slab, sizeof *use * n);
+    /* Cast away const to allocate a temporary array from the store's allocator. */
+    struct slab *slab = (struct slab *)(uintptr_t)&s->slab;
+    struct customer_use *use = slab_alloc(slab, sizeof *use * n);
     if (use == NULL) {
         return no_memory(e);
     }
@@ -208,7 +217,7 @@ static int check_pairs(const struct store *s, struct error *e)
     if (rc == 0 && used != s->pair_table.count) {
         rc = fail_invariant(e, "S3", "customers' counts are left over", span_of("pair"));
     }
-    slab_free((struct slab *)(uintptr_t)&s->slab, use, sizeof *use * n);
+    slab_free(slab, use, sizeof *use * n);
     return rc;
 }
 
@@ -258,8 +267,8 @@ static int check_lists(const struct store *s, const struct event_object *ev, str
     uint32_t previous_slot = 0;
     for (uint32_t slot = ev->first; slot != 0; slot = record_at(s, slot)->event_next) {
         const struct order_record *r = record_at(s, slot);
-        /* Each order must start at this event, link back to its predecessor and be newer than
-         * it. */
+        /* Each order must have its first place at this event, link back to the previous order in
+         * the list, and be newer than that order. */
         if (r->v == NULL || r->v->places_count == 0 || r->v->places[0].event != ev->pub.number ||
             r->event_prev != previous_slot ||
             (previous_slot != 0 && record_at(s, previous_slot)->serial >= r->serial)) {
@@ -270,7 +279,8 @@ static int check_lists(const struct store *s, const struct event_object *ev, str
     }
     for (uint32_t i = 0; i < ev->extra_len; i++) {
         const struct order_record *r = record_at(s, ev->extra[i]);
-        /* Each order must start at another event and be newer than its predecessor. */
+        /* Each order must have its first place at another event, and be newer than the previous
+         * order in the array. */
         if (r->v == NULL || r->v->places[0].event == ev->pub.number ||
             (i > 0 && record_at(s, ev->extra[i - 1])->serial >= r->serial)) {
             return fail_invariant(e, "S3", "an event's array of extra orders is broken",
@@ -287,10 +297,11 @@ static int check_lists(const struct store *s, const struct event_object *ev, str
 static int check_areas(const struct store *s, const struct event_object *ev, struct error *e)
 {
     uint32_t n = chart_areas(ev->pub.chart);
-    /* One temporary block holds two arrays, which check_lists() fills from the orders: each area's
-     * counts, and whether an order may overbook the area. */
+    /* Allocate two temporary arrays in one block. check_lists() fills them from the orders.
+     * counted[i] is the number of held and booked places in area i. overbooked[i] is true if some
+     * order was allowed to exceed that area's capacity. */
     size_t bytes = (sizeof(struct area_use) + sizeof(bool)) * n;
-    struct slab *slab = (struct slab *)(uintptr_t)&s->slab;
+    struct slab *slab = (struct slab *)(uintptr_t)&s->slab; /* Casts away const. */
     struct area_use *counted = slab_alloc(slab, bytes);
     if (counted == NULL) {
         return no_memory(e);
@@ -327,8 +338,9 @@ int check_event(const struct store *s, const struct event_object *ev, struct err
             return fail_invariant(e, "S1", "a taken seat does not refer to a live order",
                                   ev->pub.id);
         }
-        /* Without an order, the `slot` bits must be 0 (free) or the name ID of a reason
-         * (blocked). */
+        /* A free or blocked seat has no order, so `slot` has another meaning. For a free seat, it
+         * must be 0. For a blocked seat, it is the ID of the interned string that gives the
+         * reason. */
         if ((status == SEAT_FREE && slot != 0) ||
             (status == SEAT_BLOCKED && slot >= s->names_len)) {
             return fail_invariant(e, "S1", "a seat's word is malformed", ev->pub.id);
@@ -356,13 +368,14 @@ static uint64_t hash_node(const void *n, int kind)
     }
 }
 
-/* Returns the sum of the digest contributions of all nodes in a tree. */
+/* Returns the sum of the hashes of all nodes in a tree. `kind` specifies the type of the nodes:
+ * SEED_KV, SEED_CHART or SEED_RECORD. */
 static uint64_t sum_tree(const struct tree_node *root, int kind)
 {
     uint64_t sum = 0;
-    struct tree_node *tree = (struct tree_node *)(uintptr_t)root;
-    for (const struct tree_node *n = tree_after(tree, SPAN_EMPTY, true /* or equal */); n != NULL;
-         n = tree_after(tree, n->key, false)) {
+    struct tree_node *tree = (struct tree_node *)(uintptr_t)root; /* Casts away const. */
+    for (const struct tree_node *n = tree_after(tree, SPAN_EMPTY, /* equal= */ true); n != NULL;
+         n = tree_after(tree, n->key, /* equal= */ false)) {
         sum += hash_node(n, kind);
     }
     return sum;
@@ -393,9 +406,9 @@ uint64_t digest_sum(const struct store *s)
     return sum;
 }
 
-/* Computes the store's digest from `sum`, the sum of all object hashes, and from the counters that
- * supply the numbers of new orders, events and names. The time is not included, because
- * entry_apply() checks it separately. */
+/* Computes the store's digest from `sum`, the sum of all object hashes, and from the next unused
+ * order serial, event number and name ID. The store's current time is not part of the digest,
+ * because entry_apply() checks the time separately. */
 uint64_t digest_of(const struct store *s, uint64_t sum)
 {
     uint64_t h = hash_mix(sum, s->next_serial);
@@ -404,7 +417,8 @@ uint64_t digest_of(const struct store *s, uint64_t sum)
 
 uint64_t store_digest(const struct store *s) { return digest_of(s, s->sum); }
 
-/* Verifies all invariants of the store (see store.h). Returns 0 or ERR_CORRUPT. */
+/* Verifies all invariants of the store (see store.h). Returns 0, ERR_CORRUPT, or ERR_NOMEM if there
+ * is no memory for the temporary counts. */
 int store_check(const struct store *s, struct error *e)
 {
     uint64_t seats_in_orders = 0, seats_taken = 0;

@@ -3,12 +3,14 @@
  *
  * The encoded form holds the names of sections, categories, tables, rows and areas. Then come
  * arrays indexed by seat number: label length, category and flags, and, if used, table, x, y and
- * alias length. The texts of the labels and aliases come last. The lookup structures are hash
- * tables, a text offset and a row number for every 16th seat, and small arrays of rows, sections,
- * categories, tables and areas.
+ * alias length. The texts of the labels and aliases come last.
  *
- * A plain seat takes 8.5 bytes plus its label: 3 in the encoded arrays, 0.5 for offsets and row
- * numbers, and 5 in the hash table.
+ * The lookup structures are hash tables of the names, and small arrays of rows, sections,
+ * categories, tables and areas. In addition, the row number and the offsets of the label and alias
+ * are stored for every 16th seat, as starting points for lookups.
+ *
+ * Without the optional arrays, a seat takes 8.5 bytes plus its label: 3 in the encoded arrays, 0.5
+ * for offsets and row numbers, and 5 in the hash table.
  *
  * The bytes come from a log entry, a snapshot or a peer, so the decoder trusts nothing. It checks
  * each count against the remaining input before allocating, and it rejects everything that the
@@ -57,6 +59,7 @@ static float f32_at(const uint8_t *p, uint32_t i)
     return f;
 }
 
+/* Returns a seat's label. The span points into the chart. */
 struct span chart_label(const struct chart *c, uint32_t seat)
 {
     ASSERT(seat < c->seats);
@@ -67,11 +70,12 @@ struct span chart_label(const struct chart *c, uint32_t seat)
 uint32_t chart_seat_row(const struct chart *c, uint32_t seat)
 {
     ASSERT(seat < c->seats);
-    /* row_marks has the row of every NAMES_STEP-th seat. The marks around this seat bound its
-     * row. */
+    /* row_marks[i] is the row of seat i * NAMES_STEP. The row to find lies between the rows of the
+     * marked seats on either side of `seat`. After the last mark, search up to the last row. */
     uint32_t mark = seat / NAMES_STEP;
-    bool last = mark == (c->seats - 1) / NAMES_STEP;
-    uint32_t low = c->row_marks[mark], high = last ? c->rows_count - 1 : c->row_marks[mark + 1];
+    bool is_last_mark = mark == (c->seats - 1) / NAMES_STEP;
+    uint32_t low = c->row_marks[mark];
+    uint32_t high = is_last_mark ? c->rows_count - 1 : c->row_marks[mark + 1];
     /* Find the last row that starts at or before the seat. That skips empty rows, which start at
      * the same seat as the next row. */
     while (low < high) {
@@ -111,7 +115,8 @@ void chart_seat(const struct chart *c, uint32_t seat, struct chart_seat *out)
     out->row = chart_seat_row(c, seat);
     out->position = seat - c->rows[out->row].first;
     out->category = chart_seat_category(c, seat);
-    /* The table is stored as its number plus one, so that 0 becomes -1 (no table). */
+    /* seat_table holds the table's number plus one, or 0 for no table. In `out`, -1 means no
+     * table. */
     out->table = c->seat_table != NULL ? (int32_t)chart_u32(c->seat_table, seat) - 1 : -1;
     out->flags = chart_seat_flags(c, seat);
     out->x = c->xs != NULL ? f32_at(c->xs, seat) : 0;
@@ -192,8 +197,9 @@ static int fail_corrupt(struct error *e, const char *what)
     return error_set(e, ERR_CORRUPT, "chart: %s", what);
 }
 
-/* Returns the error code `rc`, or `to` if `rc` equals `from`, and stores the same code in `e`. The
- * decoder uses it to report a validation error as corruption. */
+/* Translates an error code: the result is `to` if `rc` equals `from`, and otherwise `rc`. Stores
+ * the result in `e`, which may be NULL, and returns it. The decoder uses this to report a
+ * validation error as corruption. */
 static int replace_code(struct error *e, int rc, int from, int to)
 {
     int code = rc == from ? to : rc;
@@ -254,7 +260,7 @@ static int read_rows(struct chart *c, struct reader *r, struct error *e)
         /* A row's section number is stored as the difference from the previous row's. */
         uint64_t section_delta = reader_varint(r), count = reader_varint(r);
         if (r->failed || section_delta > UINT32_MAX || count > CHART_SEATS_MAX ||
-            !chart_name_is_valid(row->name, true)) {
+            !chart_name_is_valid(row->name, /* may_be_empty= */ true)) {
             return fail_corrupt(e, "bad row");
         }
         section += section_delta;
@@ -318,10 +324,13 @@ static int index_names(struct chart *c, struct chart_index *ix, const struct cha
     return 0;
 }
 
-/* Returns true if an entry of the index matches `name` exactly. The entry with the number `self` is
- * ignored. Pass -1 as `self` to consider all entries. */
-static bool names_another_seat(const struct chart_index *ix, const struct chart_names *n,
-                               struct span name, int64_t self)
+#define NO_SEAT (-1)
+
+/* Returns true if a seat other than seat number `self` has exactly this name. `n` is the list of
+ * the seats' labels or aliases, and `ix` is the hash index of that list. Pass NO_SEAT as `self` to
+ * consider all seats. */
+static bool other_seat_has_name(const struct chart_index *ix, const struct chart_names *n,
+                                struct span name, int64_t self)
 {
     int64_t found = chart_index_find(ix, n, name, chart_hash(name)).exact;
     return found >= 0 && found != self;
@@ -346,16 +355,17 @@ static int check_names(struct chart *c, struct error *e)
             return fail_corrupt(e, "bad label");
         }
         struct span alias = c->aliases.count > 0 ? chart_name(&c->aliases, i) : SPAN_EMPTY;
+        /* An alias may equal the label of its own seat, but not the label of another seat. */
         if (alias.len > 0 &&
-            (!text_is_id(alias) || names_another_seat(&c->by_label, &c->labels, alias, i))) {
+            (!text_is_id(alias) || other_seat_has_name(&c->by_label, &c->labels, alias, i))) {
             return fail_corrupt(e, "bad alias");
         }
     }
     for (uint32_t i = 0; i < c->areas_count; i++) {
         struct span name = c->areas[i].name;
-        /* An area's name must differ from the label and alias of every seat (-1 exempts none). */
-        if (!text_is_label(name) || names_another_seat(&c->by_label, &c->labels, name, -1) ||
-            names_another_seat(&c->by_alias, &c->aliases, name, -1)) {
+        /* An area's name must differ from the label and alias of every seat. */
+        if (!text_is_label(name) || other_seat_has_name(&c->by_label, &c->labels, name, NO_SEAT) ||
+            other_seat_has_name(&c->by_alias, &c->aliases, name, NO_SEAT)) {
             return fail_corrupt(e, "bad area name");
         }
     }
@@ -367,7 +377,8 @@ static int check_names(struct chart *c, struct error *e)
 static int check_seats(struct chart *c, struct error *e)
 {
     for (uint32_t i = 0; i < c->seats; i++) {
-        /* A seat's table is stored as its number plus one, so it may equal `tables_count`. */
+        /* Reject an unknown category, an unknown table, or a coordinate that is not finite. In
+         * seat_table, 0 means no table and the tables are numbered from 1 to `tables_count`. */
         if (chart_seat_category(c, i) >= c->categories_count ||
             (c->seat_table != NULL && chart_u32(c->seat_table, i) > c->tables_count) ||
             (c->xs != NULL && (!isfinite(f32_at(c->xs, i)) || !isfinite(f32_at(c->ys, i))))) {
@@ -419,8 +430,8 @@ static int read_areas(struct chart *c, struct reader *r, struct error *e)
         c->areas[i].capacity = (uint32_t)capacity;
     }
     uint64_t bytes = 0;
-    int rc =
-        init_names(c, &c->area_names, lens, c->areas_count, 1, SEAT_LABEL_BYTES_MAX, &bytes, e);
+    int rc = init_names(c, &c->area_names, lens, c->areas_count, /* shortest= */ 1,
+                        SEAT_LABEL_BYTES_MAX, &bytes, e);
     if (rc != 0) {
         return rc;
     }
@@ -450,9 +461,11 @@ static int read_seats(struct chart *c, struct reader *r, unsigned has, struct er
     if (r->failed) {
         return fail_corrupt(e, "truncated");
     }
-    int rc = init_names(c, &c->labels, lens, c->seats, 1, SEAT_LABEL_BYTES_MAX, &labels_bytes, e);
+    int rc = init_names(c, &c->labels, lens, c->seats, /* shortest= */ 1, SEAT_LABEL_BYTES_MAX,
+                        &labels_bytes, e);
     if (rc == 0 && alias_lens != NULL) {
-        rc = init_names(c, &c->aliases, alias_lens, c->seats, 0, ID_BYTES_MAX, &aliases_bytes, e);
+        rc = init_names(c, &c->aliases, alias_lens, c->seats, /* shortest= */ 0, ID_BYTES_MAX,
+                        &aliases_bytes, e);
     }
     if (rc != 0) {
         return rc;
@@ -471,7 +484,9 @@ static int decode_parts(struct chart *c, struct error *e)
         return fail_corrupt(e, "unknown format");
     }
     unsigned has = reader_u8(&r);
-    /* `has` may contain only known flags. The 3 or 1 is the minimum size of one item in bytes. */
+    /* Reject unknown flags in `has`, and read the counts. An encoded seat, row or area takes at
+     * least 3 bytes, and a section, category or table takes at least 1. read_count() uses these
+     * sizes to reject a count that is too large for the remaining input. */
     if (has > (CHART_HAS_XY | CHART_HAS_ALIASES | CHART_HAS_TABLES) ||
         !read_count(&r, CHART_SEATS_MAX, 3, &c->seats) ||
         !read_count(&r, CHART_SEATS_MAX, 3, &c->rows_count) ||
@@ -503,6 +518,8 @@ static int decode_parts(struct chart *c, struct error *e)
     return rc == 0 ? check_names(c, e) : rc;
 }
 
+/* Decodes and validates a chart. The chart keeps its own copy of `encoded`. The caller frees *out
+ * with chart_free(). On error, *out is NULL. */
 int chart_decode(struct span encoded, struct chart **out, struct error *e)
 {
     *out = NULL;

@@ -48,15 +48,16 @@ static const do_function functions[] = {
 };
 
 /* Applies an effect from a committed log entry, without encoding it again. After an error, the
- * caller must undo the transaction. */
+ * caller must undo the transaction. Must not be called between store_rewind() and
+ * store_replay(). */
 int effect_replay(struct store *s, const struct effect *f, struct error *e)
 {
     ASSERT(s->tx_open && !s->rewound);
     return functions[f->kind](s, f, e);
 }
 
-/* Encodes an effect into the open transaction and applies it. If it is rejected, the store is
- * unchanged. */
+/* Encodes an effect into the open transaction and applies it. If the effect is rejected, the store
+ * is unchanged. Must not be called between store_rewind() and store_replay(). */
 int store_do(struct store *s, const struct effect *f, struct error *e)
 {
     ASSERT(s->tx_open && !s->rewound);
@@ -65,6 +66,7 @@ int store_do(struct store *s, const struct effect *f, struct error *e)
     effect_encode(f, &s->effects);
     int rc = s->effects.failed ? no_memory(e) : 0;
     if (rc == 0) {
+        /* The effect's undo records will store this offset of the effect in s->effects. */
         s->effect_start = (uint32_t)effects_len_before;
         rc = functions[f->kind](s, f, e);
     }

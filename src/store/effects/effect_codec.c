@@ -15,7 +15,8 @@
  *
  * Invariants
  *   1 decode(encode(f)) equals f in every field that the kind carries.
- *   2 encode(decode(b)) equals b, except for overlong varints, because present fields are nonzero.
+ *   2 encode(decode(b)) equals b, unless b contains a varint that is longer than necessary. To
+ *     ensure this, the decoder rejects a field that is marked as present but is zero or empty.
  *   3 The decoder allocates memory only in proportion to the size of its input. */
 #include "store/effects/effect.h"
 
@@ -133,6 +134,8 @@ static uint64_t member_value(const struct effect *f, struct member_layout m)
     if (m.type == T_FLAG) {
         return *(const bool *)at;
     }
+    /* The 64-bit types are T_U64, T_FIXED_U64 and T_I64. The remaining types are read as 32 bits.
+     * For T_PLACES, `at` points to f->places_count. */
     bool is_64_bits = m.type >= T_U64 && m.type <= T_I64;
     return is_64_bits ? *(const uint64_t *)at : *(const uint32_t *)at;
 }
@@ -230,7 +233,8 @@ static void get_place(struct reader *r, struct place *p, bool prices)
  * as failed. */
 static void get_places(struct reader *r, struct effect *f, struct buf *scratch)
 {
-    /* The header is count << 3 | has prices << 2 | format of the ticket types. */
+    /* In the header, bits 0 and 1 hold the format of the ticket types (TYPES_*). Bit 2 is set if
+     * the places have prices. The higher bits hold the number of places. */
     uint64_t head = reader_varint(r);
     uint64_t count = head >> 3;
     unsigned types = head & 3;
@@ -259,8 +263,8 @@ static void get_places(struct reader *r, struct effect *f, struct buf *scratch)
             any_type_number |= places[i].type != 0;
         }
     }
-    /* The encoder sets the header's flag for prices, or for type numbers, only if at least one of
-     * them is not 0. */
+    /* Reject a header that the encoder would not have written. The encoder includes prices only if
+     * some price is nonzero, and uses TYPES_NUMBER only if some type number is nonzero. */
     if (prices != any_price || (types == TYPES_NUMBER) != any_type_number) {
         r->failed = true;
     }
@@ -277,6 +281,7 @@ static void get_member(struct reader *r, struct effect *f, struct member_layout 
     switch (m.type) {
     case T_SPAN: *(struct span *)at = reader_bytes(r); break;
     case T_FLAG: *(bool *)at = true; break;
+    /* A T_U16 field occupies 32 bits in the struct, but its value must fit in 16 bits. */
     case T_U16: *(uint32_t *)at = (uint32_t)get_at_most(r, UINT16_MAX); break;
     case T_U32: *(uint32_t *)at = (uint32_t)get_at_most(r, UINT32_MAX); break;
     case T_U64: *(uint64_t *)at = reader_varint(r); break;

@@ -1,8 +1,8 @@
 /* Implements EFFECT_JOB, which adds, removes, reschedules and pauses jobs (store/jobs.h).
  *
- * The effect checks only what the format requires. The leader decides how many jobs an owner may
- * have, whether a job is a duplicate and when it is retried, so later versions of Usher can change
- * these rules.
+ * This file checks only what is needed to keep the stored jobs well-formed. The leader makes the
+ * other decisions before it creates the effect: how many jobs an owner may have, whether a job is a
+ * duplicate, and when a job is retried. Later versions of Usher can therefore change those rules.
  *
  * Invariants
  *   J1 A job is stored in exactly one state, and its queue's counts include it.
@@ -17,14 +17,15 @@
 #define RECORD_BUFFER_BYTES (JOB_DATA_BYTES_MAX + JOB_KEY_BYTES_MAX + JOB_ERROR_BYTES_MAX + 128)
 #define OWNER_BUFFER_BYTES  ((JOB_QUEUES_MAX + 1) * (JOB_NAME_BYTES_MAX + 64))
 
-/* Sets a key, or deletes it if the value is empty. The old value stays in memory until the commit,
- * so spans that point into it remain valid during the effect. */
+/* Sets a key, or deletes it if the value is empty. The old value stays in memory until the current
+ * log entry commits, so the caller can keep using spans that point into the old value. */
 static int set_entry(struct store *s, struct span key, struct span value, struct error *e)
 {
     return change_kv(s, kv_find(s, key), key, value, e);
 }
 
-/* Adds a job to the counts of its queue if `sign` is 1, or subtracts it if `sign` is -1. */
+/* Adds a job to its queue's job count and byte total if `sign` is 1, or subtracts it if `sign` is
+ * -1. The subtraction relies on unsigned wraparound. */
 static void count_job(struct job_queue *q, const struct job *job, int sign)
 {
     q->counts[job->state] += (uint64_t)sign;
@@ -37,18 +38,19 @@ static void count_job(struct job_queue *q, const struct job *job, int sign)
 static int set_counts(struct store *s, struct kv_node *old, struct span key, struct span value,
                       struct error *e)
 {
-    uint64_t before, after;
-    if (old == NULL || old->value_len != value.len || value.len < sizeof before) {
+    uint64_t before, after; /* The old and the new content of the patched bytes. */
+    const size_t patch_len = sizeof before;
+    if (old == NULL || old->value_len != value.len || value.len < patch_len) {
         return change_kv(s, old, key, value, e);
     }
     const char *stored = old->text + key.len;
     /* A patch covers 8 bytes, from the first byte that differs. If the values also differ after
      * those bytes, replace the whole value. */
     size_t start = 0;
-    while (start + sizeof before < value.len && stored[start] == value.data[start]) {
+    while (start + patch_len < value.len && stored[start] == value.data[start]) {
         start++;
     }
-    size_t end = start + sizeof before;
+    size_t end = start + patch_len;
     if (end < value.len && memcmp(stored + end, value.data + end, value.len - end) != 0) {
         return change_kv(s, old, key, value, e);
     }
@@ -57,6 +59,8 @@ static int set_counts(struct store *s, struct kv_node *old, struct span key, str
     }
     memcpy(&before, stored + start, sizeof before);
     memcpy(&after, value.data + start, sizeof after);
+    /* XOR the bytes at offset `start` of the stored value with a mask that turns `before` into
+     * `after`. Applying the same mask again undoes the change. */
     apply_change(s, (struct undo){ .kind = UNDO_KV_PATCH,
                                    .word = (uint32_t)start,
                                    .old.p = old,
@@ -73,18 +77,18 @@ static int change_counts(struct store *s, struct span key, struct kv_node *old,
 {
     uint8_t bytes[OWNER_BUFFER_BYTES];
     struct buf value = { .data = bytes, .cap = sizeof bytes };
-    struct job_queue q, sum = *change;
+    struct job_queue q, updated = *change;
     struct reader r;
     size_t others = 0;
-    /* Read the stored queues from the node's value, which follows its key. Copy the other queues
-     * unchanged, and add the named queue's counts to `sum`. */
+    /* Read the owner's queues from the stored value, which follows the key in old->text. Add the
+     * stored counts of the queue change->name to `updated`, and copy all other queues unchanged. */
     reader_init(&r, old != NULL ? old->text + key.len : "", old != NULL ? old->value_len : 0);
     while (job_queue_read(&r, &q)) {
         if (span_eq(q.name, change->name)) {
             for (int state = 0; state < JOB_STATES; state++) {
-                sum.counts[state] += q.counts[state];
+                updated.counts[state] += q.counts[state];
             }
-            sum.bytes += q.bytes;
+            updated.bytes += q.bytes;
         } else if (++others < JOB_QUEUES_MAX) {
             job_queue_put(&value, &q);
         } else {
@@ -92,8 +96,10 @@ static int change_counts(struct store *s, struct span key, struct kv_node *old,
                              SPAN_ARG(change->owner), JOB_QUEUES_MAX);
         }
     }
-    if ((sum.counts[JOB_WAITING] | sum.counts[JOB_FAILING] | sum.counts[JOB_DEAD]) != 0) {
-        job_queue_put(&value, &sum);
+    /* Keep the queue only if it still has a job in some state. */
+    if ((updated.counts[JOB_WAITING] | updated.counts[JOB_FAILING] | updated.counts[JOB_DEAD]) !=
+        0) {
+        job_queue_put(&value, &updated);
     }
     return set_counts(s, old, key, buf_span(&value), e);
 }
@@ -140,8 +146,9 @@ static int unlink_job(struct store *s, const struct job *job, struct job_queue *
     return rc;
 }
 
-/* Adds the job that the effect describes, and adds it to the job counts in `change`. Returns
- * ERR_CONFLICT if its ID or its deduplication key is in use. */
+/* Stores the new job that the JOB_ADD effect `f` describes, and increments the job counts in
+ * `change`. Returns ERR_CONFLICT if the job's ID or deduplication key is in use, or if the ID was
+ * made for another log entry. */
 static int add_job(struct store *s, const struct effect *f, struct job_queue *change,
                    struct error *e)
 {
@@ -149,7 +156,7 @@ static int add_job(struct store *s, const struct effect *f, struct job_queue *ch
                              .name = f->id3,
                              .id = f->id,
                              .attempts_max = f->number,
-                             .key = f->request,
+                             .key = f->request, /* The deduplication key. */
                              .data = f->text };
     if (job.data.len > JOB_DATA_BYTES_MAX) {
         return error_set(e, ERR_TOOBIG, "the job's data has %zu bytes as JSON, but the limit is %d",
@@ -158,8 +165,8 @@ static int add_job(struct store *s, const struct effect *f, struct job_queue *ch
     if (!job_id_valid(job.id) || job.key.len > JOB_KEY_BYTES_MAX || !text_is_utf8(job.key)) {
         return error_set(e, ERR_BADARG, "the job's ID or key is invalid");
     }
-    /* A job ID must contain the index of the current log entry. It can then collide only with a job
-     * from the same entry, which link_job() detects. */
+    /* Require the ID to contain the index of the current log entry, so that no job from an earlier
+     * entry can have the same ID. link_job() detects a duplicate ID within the current entry. */
     if (job_id_index(job.id) != s->index ||
         (job.key.len > 0 && jobs_key_holder(s, change, job.key).len > 0)) {
         return error_set(e, ERR_CONFLICT, "the job's ID or key is already in use");
@@ -167,8 +174,9 @@ static int add_job(struct store *s, const struct effect *f, struct job_queue *ch
     return link_job(s, &job, change, e);
 }
 
-/* Returns a copy of the job, updated to record a failed attempt. If the effect schedules no further
- * attempt, the job becomes dead and loses its deduplication key. */
+/* Returns a copy of the job, updated to record a failed attempt. f->until_ms is the time of the
+ * next attempt. If it is 0, the job is not attempted again: it becomes JOB_DEAD and loses its
+ * deduplication key, and its `due_ms` records the time of the failure. */
 static struct job after_failure(const struct store *s, const struct effect *f, struct job job)
 {
     bool dead = f->until_ms == 0;
@@ -185,13 +193,16 @@ static struct job after_failure(const struct store *s, const struct effect *f, s
 static struct job after_retry(struct job job)
 {
     job.failures = job.state == JOB_DEAD ? 0 : job.failures;
-    job.state = JOB_WAITING; /* The job is due at once, because the time in its ID has passed. */
+    /* A waiting job is due at the time that is encoded in its ID. That time has already passed, so
+     * the job is due immediately. */
+    job.state = JOB_WAITING;
     job.error = SPAN_EMPTY;
     return job;
 }
 
-/* Applies JOB_REMOVE, JOB_RETRY or JOB_FAIL to one job. The resulting differences in the queue's
- * job counts are added to `change`. */
+/* Applies JOB_REMOVE, JOB_RETRY or JOB_FAIL to one job, and records in `change` how the queue's job
+ * counts must be adjusted. Returns ERR_CONFLICT for JOB_RETRY on a waiting job, and for JOB_FAIL on
+ * a dead job. */
 static int change_job(struct store *s, const struct effect *f, const struct job *job,
                       struct job_queue *change, struct error *e)
 {
@@ -208,7 +219,8 @@ static int change_job(struct store *s, const struct effect *f, const struct job 
     return link_job(s, &next, change, e);
 }
 
-/* Applies JOB_REMOVE, JOB_RETRY or JOB_FAIL to the job or jobs that the effect selects. */
+/* Applies JOB_REMOVE, JOB_RETRY or JOB_FAIL to the job with the ID f->id, or to several jobs if
+ * f->id is empty. `change` identifies the queue, and collects the adjustments to its job counts. */
 static int change_jobs(struct store *s, const struct effect *f, struct job_queue *change,
                        struct error *e)
 {
@@ -222,11 +234,12 @@ static int change_jobs(struct store *s, const struct effect *f, struct job_queue
                    ? change_job(s, f, &job, change, e)
                    : error_set(e, ERR_NOTFOUND, "there is no such job");
     }
-    /* Without a job ID, the effect applies to the first f->number jobs in the state f->set. */
+    /* The effect has no job ID, so it applies to the first jobs in one state, in the order of their
+     * IDs. f->set holds that state, and f->number the maximum number of jobs. */
+    const enum job_state state = (enum job_state)f->set;
     int rc = 0;
     job.id = SPAN_EMPTY;
-    for (uint32_t n = 0;
-         rc == 0 && n < f->number && jobs_next(s, change, (enum job_state)f->set, job.id, &job);
+    for (uint32_t n = 0; rc == 0 && n < f->number && jobs_next(s, change, state, job.id, &job);
          n++) {
         rc = change_job(s, f, &job, change, e);
     }
@@ -257,17 +270,18 @@ static int delete_prefix(struct store *s, struct span prefix, struct error *e)
 /* Applies EFFECT_JOB, which adds, removes, retries or fails jobs, or pauses or resumes queues. */
 int do_job(struct store *s, const struct effect *f, struct error *e)
 {
+    /* `change` identifies the queue, and collects the adjustments to its job counts. */
     struct job_queue change = { .owner = f->id2, .name = f->id3 };
+    /* For JOB_PAUSE and JOB_RESUME, an empty name selects all queues of the owner. An empty name
+     * together with an empty owner selects every queue. */
     bool all_names = (f->code == JOB_PAUSE || f->code == JOB_RESUME) && change.name.len == 0;
-    /* To pause or resume, an empty name means all of the owner's queues. If the owner is empty
-     * too, it means every queue. */
     bool all_owners = all_names && change.owner.len == 0;
     if (!(all_names || job_name_valid(change.name)) ||
         !(all_owners || job_name_valid(change.owner))) {
         return error_set(e, ERR_BADARG, "the name of the job or of its owner is invalid");
     }
-    /* Look up the owner's job counts before any other key. They are probably the most recently
-     * written key, so kv_find() still has them cached. */
+    /* Look up the key of the owner's job counts before any other key. kv_find() caches the most
+     * recently written key, which is probably this one. */
     struct job_key k;
     struct span owner_key = job_owner_key(&k, change.owner);
     struct kv_node *counts = kv_find(s, owner_key);
@@ -278,6 +292,7 @@ int do_job(struct store *s, const struct effect *f, struct error *e)
     case JOB_RETRY:
     case JOB_FAIL: rc = change_jobs(s, f, &change, e); break;
     case JOB_PAUSE: return set_entry(s, job_pause_key(&k, f->id2, f->id3), span_of("1"), e);
+    /* Deleting by prefix also ends the pauses of single queues within the selection. */
     case JOB_RESUME: return delete_prefix(s, job_pause_key(&k, f->id2, f->id3), e);
     default: return error_set(e, ERR_BADARG, "unknown action %d for a job", f->code);
     }

@@ -1,13 +1,15 @@
 /* Encodes and decodes ledger entries. Memory, the digest and snapshots all use this encoding.
  *
- *   head     1 byte: the kind, plus HEAD_ELSEWHERE.
- *   varints  serial - previous, serial - payment (each 0 for none), recorded_ms,
- *            recorded_ms - time_ms, the order's serial, amount, sold (zigzag), paid, refunded,
- *            owed, kept.
+ *   head     1 byte: the kind, plus the flag HEAD_ELSEWHERE if the order is paid outside Usher.
+ *   varints  These members of struct ledger_entry, or differences between them: serial - previous
+ *            (0 if `previous` is 0), serial - payment (0 if `payment` is 0), recorded_ms,
+ *            recorded_ms - time_ms, order_serial, amount and sold (zigzag). Then the account's
+ *            totals: paid, refunded, owed and kept.
  *   strings  order, other order, event, currency, method, reference and user. Each is a varint
- *            length and bytes. The method is empty for LEDGER_ELSEWHERE, the most frequent one.
- *   lines    Until the end: event (empty if it is the entry's event), category, type, and the
- *            count and amount as zigzag varints. */
+ *            length and bytes. The most frequent payment method, LEDGER_ELSEWHERE, is stored as
+ *            an empty string.
+ *   lines    The sale lines fill the rest. Each has an event (empty if it is the entry's event), a
+ *            category and a ticket type as strings, and a count and an amount as zigzag varints. */
 #include "base/limits.h"
 #include "store/ledger/ledger_impl.h"
 
@@ -48,6 +50,7 @@ static uint8_t *put_signed(uint8_t *to, int64_t v)
 static inline uint8_t *put_text(uint8_t *to, struct span text)
 {
     to = put_number(to, text.len);
+    /* memcpy() returns `to`. It is skipped for an empty span, whose data may be NULL. */
     return text.len > 0 ? (uint8_t *)memcpy(to, text.data, text.len) + text.len : to;
 }
 
@@ -58,12 +61,14 @@ void ledger_encode(const struct ledger_entry *entry, struct buf *out)
     const struct ledger_account *a = &entry->account;
     size_t texts = entry->order.len + entry->other_order.len + entry->event.len +
                    entry->currency.len + entry->method.len + entry->reference.len + entry->user.len;
+    /* The 18 varints are the 11 numbers and the lengths of the 7 strings. */
     if (!buf_reserve(out, 1 + 18 * VARINT_BYTES_MAX + texts)) {
         return;
     }
     uint8_t *to = out->data + out->len;
     *to++ = (uint8_t)((unsigned)entry->kind | (a->elsewhere ? HEAD_ELSEWHERE : 0));
-    /* Earlier entries and the time are stored as distances, which make shorter varints. */
+    /* `previous` and `payment` are stored as differences from `serial`, and `time_ms` as the
+     * difference from `recorded_ms`. The differences are small, so their varints are short. */
     to = put_number(to, entry->previous != 0 ? entry->serial - entry->previous : 0);
     to = put_number(to, entry->payment != 0 ? entry->serial - entry->payment : 0);
     to = put_number(to, entry->recorded_ms);
@@ -79,6 +84,7 @@ void ledger_encode(const struct ledger_entry *entry, struct buf *out)
     to = put_text(to, entry->other_order);
     to = put_text(to, entry->event);
     to = put_text(to, entry->currency);
+    /* To save space, the default payment method is stored as an empty string. */
     to = put_text(to, span_is(entry->method, LEDGER_ELSEWHERE) ? SPAN_EMPTY : entry->method);
     to = put_text(to, entry->reference);
     to = put_text(to, entry->user);
@@ -125,6 +131,8 @@ static struct span unread_bytes(const struct reader *r)
     return span_make((const char *)r->p, reader_left(r));
 }
 
+/* Decodes `bytes` as the ledger entry with this serial number. The strings are not copied, and the
+ * sale lines stay encoded in out->lines. Returns false if the entry is malformed. */
 bool ledger_decode(struct span bytes, uint32_t serial, struct ledger_entry *out)
 {
     struct reader r;
@@ -158,14 +166,15 @@ bool ledger_decode(struct span bytes, uint32_t serial, struct ledger_entry *out)
         out->method = span_of(LEDGER_ELSEWHERE);
     }
     if (out->kind == LEDGER_PAYMENT) {
-        /* A payment refers to itself. */
+        /* `payment` is the serial number of the payment that an entry concerns. For a payment, that
+         * is the entry's own serial number. */
         out->payment = serial;
     }
     return !r.failed && (head & ~HEAD_ELSEWHERE) < LEDGER_KINDS;
 }
 
 /* Decodes the next sale line (the tickets of one event, category and type) of a ledger entry, and
- * removes it from entry->lines. Returns false if there is none. */
+ * removes it from entry->lines. Returns false if no line is left or the line is malformed. */
 bool ledger_next_line(struct ledger_entry *entry, struct ledger_line *out)
 {
     struct reader r;

@@ -42,10 +42,12 @@ static void read_previous(const struct store *s, const struct ledger_entry *entr
 struct payment_share ledger_share(const struct store *s, uint32_t newest, uint32_t payment)
 {
     struct payment_share share = { 0 };
+    /* `entry` starts as a placeholder, so that the first read puts entry `newest` in `before`. */
     struct ledger_entry entry = { .previous = newest }, before;
     read_previous(s, &entry, &before);
-    /* Walk back through the order's entries as far as the payment. Each entry that belongs to the
-     * payment contributes its change in the running totals. */
+    /* Walk backward through the order's entries, from the newest one to the payment. Each entry
+     * stores the order's running totals. If an entry concerns this payment, add the difference
+     * between its totals and those of the entry before it. */
     while (payment != 0 && before.serial >= payment) {
         entry = before;
         read_previous(s, &entry, &before);
@@ -57,28 +59,31 @@ struct payment_share ledger_share(const struct store *s, uint32_t newest, uint32
     return share;
 }
 
-/* Updates an entry's account totals for a refund, an owed refund or an outgoing transfer. Returns
- * ERR_CONFLICT if the amount exceeds what is left of the payment entry->payment (invariant L2). */
+/* Updates an entry's account totals for a refund that was made, a refund that is now owed, or a
+ * transfer to another order. The amount is taken from the earlier payment whose serial number is
+ * entry->payment. Returns ERR_CONFLICT if too little of that payment is left (invariant L2). */
 static int withdraw(const struct store *s, struct ledger_entry *entry, struct error *e)
 {
     struct payment_share share = ledger_share(s, entry->previous, entry->payment);
     struct ledger_account *a = &entry->account;
-    /* Only an actual refund can draw on the amount that is owed. It settles that amount first,
-     * and the rest comes out of `paid`. */
+    /* A refund that was made (LEDGER_REFUND) first reduces what the venue owes the customer, and
+     * any remainder reduces `paid`. The other kinds of entry take their whole amount from
+     * `paid`. */
     int64_t owed = entry->kind == LEDGER_REFUND ? share.owed : 0;
     if (entry->amount > share.paid + owed) {
         return error_set(e, ERR_CONFLICT, "order %.*s has only %lld left of payment %u",
                          SPAN_ARG(entry->order), (long long)(share.paid + owed), entry->payment);
     }
-    int64_t settled = entry->amount < owed ? entry->amount : owed;
-    a->paid -= entry->amount - settled;
-    a->owed += (entry->kind == LEDGER_REFUND_OWED ? entry->amount : 0) - settled;
+    int64_t taken_from_owed = entry->amount < owed ? entry->amount : owed;
+    int64_t newly_owed = entry->kind == LEDGER_REFUND_OWED ? entry->amount : 0;
+    a->paid -= entry->amount - taken_from_owed;
+    a->owed += newly_owed - taken_from_owed;
     a->refunded += entry->kind == LEDGER_REFUND ? entry->amount : 0;
     return 0;
 }
 
 /* Updates an entry's account totals when a refund is no longer owed. The refund's amount then
- * counts as paid again. */
+ * counts as paid again. Returns ERR_CONFLICT if the amount is more than is owed. */
 static int owe_less(const struct store *s, struct ledger_entry *entry, struct error *e)
 {
     int64_t owed = ledger_share(s, entry->previous, entry->payment).owed;
@@ -91,26 +96,29 @@ static int owe_less(const struct store *s, struct ledger_entry *entry, struct er
     return 0;
 }
 
-/* Returns true if the ledger entry just before `in` is the outgoing half of the same transfer
+/* Returns true if the ledger entry just before `incoming` is the outgoing half of the same transfer
  * (invariant L3). */
-static bool completes_transfer(const struct store *s, const struct ledger_entry *in)
+static bool completes_transfer(const struct store *s, const struct ledger_entry *incoming)
 {
-    struct ledger_entry out;
-    if (in->serial == 1) {
+    struct ledger_entry outgoing;
+    if (incoming->serial == 1) {
         return false;
     }
-    ledger_read(s, in->serial - 1, &out);
-    return out.kind == LEDGER_TRANSFER_OUT && out.amount == in->amount &&
-           out.payment == in->payment && span_eq(out.other_order, in->order) &&
-           span_eq(out.order, in->other_order) && !span_eq(out.order, in->order) &&
-           span_eq(out.currency, in->currency);
+    ledger_read(s, incoming->serial - 1, &outgoing);
+    return outgoing.kind == LEDGER_TRANSFER_OUT && outgoing.amount == incoming->amount &&
+           outgoing.payment == incoming->payment &&
+           span_eq(outgoing.other_order, incoming->order) &&
+           span_eq(outgoing.order, incoming->other_order) &&
+           !span_eq(outgoing.order, incoming->order) &&
+           span_eq(outgoing.currency, incoming->currency);
 }
 
-/* Returns true if any of an order's ledger entries, up to the one with serial `newest`, has a
- * nonzero payment, refund, transfer or sale amount. */
+/* Returns true if the ledger entry with the serial number `newest`, or any earlier entry of the
+ * same order, has a nonzero payment, refund, transfer or sale amount. */
 static bool has_amounts(const struct store *s, uint32_t newest)
 {
-    /* Start with an empty dummy entry that leads to `newest`, and walk backward. */
+    /* Walk backward along the `previous` links. `entry` starts as an empty placeholder whose link
+     * points to `newest`. */
     struct ledger_entry entry = { .previous = newest };
     while (entry.previous != 0 && entry.amount == 0 && entry.sold == 0) {
         ledger_read(s, entry.previous, &entry);
@@ -137,7 +145,8 @@ static int carry_totals(const struct store *s, struct ledger_entry *entry, struc
 }
 
 /* Validates a new ledger entry against its order's earlier entries, and computes the order's new
- * totals in entry->account. It does not store the entry. */
+ * `paid`, `refunded` and `owed` totals in entry->account. The caller supplies the `kept` total,
+ * which is only checked. The entry is not stored. */
 int ledger_admit(const struct store *s, struct ledger_entry *entry, struct error *e)
 {
     struct ledger_account *a = &entry->account;
@@ -181,7 +190,8 @@ static int fail_entry(struct error *e, const char *invariant, uint32_t serial, c
 static bool lines_are_valid(struct ledger_entry entry)
 {
     struct ledger_line line;
-    /* A sale's amounts are differences between two totals, so they may be negative. */
+    /* Each amount is the difference between two totals. It may therefore be negative, and up to
+     * twice the limit for a total is allowed in either direction. */
     bool valid = entry.sold >= -2 * LEDGER_TOTAL_MAX && entry.sold <= 2 * LEDGER_TOTAL_MAX;
     while (valid && ledger_next_line(&entry, &line)) {
         valid = line.amount >= -2 * LEDGER_TOTAL_MAX && line.amount <= 2 * LEDGER_TOTAL_MAX &&
@@ -197,6 +207,8 @@ static int check_entry(const struct store *s, uint32_t serial, struct error *e)
     struct error reason;
     ledger_read(s, serial, &entry);
     read_previous(s, &entry, &previous);
+    /* The sale lines must be valid, the entry must not be from the future, and `previous` must link
+     * to an entry of the same order. */
     if (!lines_are_valid(entry) || entry.recorded_ms > s->time_ms ||
         (entry.previous != 0 &&
          (previous.order_serial != entry.order_serial || !span_eq(previous.order, entry.order)))) {
@@ -212,13 +224,16 @@ static int check_entry(const struct store *s, uint32_t serial, struct error *e)
         return fail_entry(e, "L1", serial, "its totals do not add up");
     }
     if (entry.kind == LEDGER_TRANSFER_OUT) {
-        /* The last entry has no successor. It is then read again, and fails the test below. */
+        /* The next entry must be the incoming half of the transfer. If this entry is the last one,
+         * `next` is this entry itself. Its kind is not LEDGER_TRANSFER_IN, so the check fails. */
         struct ledger_entry next;
         ledger_read(s, serial < s->ledger.count ? serial + 1 : serial, &next);
         if (next.kind != LEDGER_TRANSFER_IN) {
             return fail_entry(e, "L3", serial, "no order receives the transfer");
         }
     }
+    /* If the order still exists, its link to its newest entry must point to this entry or a later
+     * one. Comparing the order serials rules out a different order that has the same ID. */
     uint32_t slot = order_find(s, entry.order);
     if (slot != 0 && record_at(s, slot)->serial == entry.order_serial &&
         record_at(s, slot)->ledger < serial) {
@@ -227,6 +242,7 @@ static int check_entry(const struct store *s, uint32_t serial, struct error *e)
     return 0;
 }
 
+/* Verifies every ledger entry against the invariants in ledger.h. Returns 0 or ERR_CORRUPT. */
 int ledger_check(const struct store *s, struct error *e)
 {
     int rc = 0;

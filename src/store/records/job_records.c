@@ -1,8 +1,9 @@
 /* Encodes jobs as key-value entries, and reads them back.
  *
- * A job's key ends with its ID, which starts with the time at which it is first due. The waiting
- * jobs of a queue are therefore sorted by due time without an index, and adding one usually appends
- * to that range. Only failing jobs need a second entry for the time of their next attempt.
+ * A job's key ends with the job's ID, and the ID starts with the time at which the job is first
+ * due. The keys of a queue's waiting jobs are therefore sorted by due time without an index, and a
+ * new job usually sorts last. Only a job that waits for a retry (the state "failing") needs a
+ * second entry, which sorts it by the time of its next attempt.
  *
  * A policy can write any key, so a malformed entry is skipped and does not fail an assertion. */
 #include "store/records/job_records.h"
@@ -16,8 +17,8 @@
 #define PAUSE_PREFIX "\1job-pause/"
 #define TIME_DIGITS  10
 
-/* A queue's keys are divided into ranges: one for each of the three job states, one for retry times
- * and one for deduplication keys. */
+/* A queue's keys are divided into five ranges, each marked by a letter in the key. The job states
+ * have w (waiting), f (failing) and d (dead). Retry times have t, and deduplication keys have k. */
 enum { RANGE_SCHEDULE = JOB_STATES, RANGE_DEDUPLICATION };
 static const char range_letters[] = "wfdtk";
 
@@ -25,7 +26,7 @@ static const char range_letters[] = "wfdtk";
 
 static const char digits[] = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"; /* Crockford's base 32. */
 
-/* The value of each digit plus 1, or 0 for a character that is not a digit. */
+/* Maps a character to its value as a base-32 digit, plus 1. Invalid characters map to 0. */
 static const uint8_t digit_values[256] = {
     ['0'] = 1,  2,  3,  4,  5,  6,          7,  8,          9,  10,         ['A'] = 11,
     12,         13, 14, 15, 16, 17,         18, ['J'] = 19, 20, ['M'] = 21, 22,
@@ -51,6 +52,8 @@ static uint64_t read_digits(const char *text, size_t count)
     return value;
 }
 
+/* Writes a job ID to `out`, without a NUL. `due_ms` is when the job is first due, `index` is the
+ * index of the log entry that adds the job, and `sequence` is unique within that entry. */
 void job_id_make(uint64_t due_ms, uint64_t index, uint32_t sequence, char out[JOB_ID_BYTES])
 {
     /* The ID has 10 base-32 digits for the time, 10 for the log index and 6 for `sequence`. The two
@@ -73,6 +76,7 @@ bool job_id_valid(struct span id)
 
 uint64_t job_id_index(struct span id) { return read_digits(id.data + TIME_DIGITS, 10) >> 2; }
 
+/* Returns true if `text` is valid as the name of a job or of a job's owner. */
 bool job_name_valid(struct span text)
 {
     bool valid = text.len > 0 && text.len <= JOB_NAME_BYTES_MAX;
@@ -167,19 +171,20 @@ struct span job_pause_key(struct job_key *k, struct span owner, struct span name
 
 /* ---- Values ---- */
 
-/* Appends the encoded value under which a job is stored. */
+/* Appends the encoding of a job, which is the value of the job's key-value entry. */
 void job_record_put(struct buf *out, const struct job *job)
 {
     buf_put_varint(out, job->failures);
     buf_put_varint(out, job->attempts_max);
-    /* A waiting job's due time is part of its ID, so it is not stored here. */
+    /* A waiting job's due time is part of its ID, so 0 is written in its place. */
     buf_put_varint(out, job->state == JOB_WAITING ? 0 : job->due_ms);
     buf_put_span(out, job->key);
     buf_put_span(out, job->error);
     buf_put_span(out, job->data);
 }
 
-/* Decodes a job's entry. Returns false if it is malformed. */
+/* Decodes the key-value entry of a job that is in queue `q` and in `state`. The job's ID is the end
+ * of the entry's key. Returns false if the entry is malformed. */
 static bool read_job(const struct job_queue *q, enum job_state state, const struct kv *entry,
                      struct job *out)
 {
@@ -204,8 +209,8 @@ static bool read_job(const struct job_queue *q, enum job_state state, const stru
            out->data.len <= JOB_DATA_BYTES_MAX;
 }
 
-/* Appends the encoding of a job queue's name, its job count for each state, and its size in
- * bytes. */
+/* Appends the encoding of a job queue: its name, its number of jobs in each state, and the total
+ * size in bytes of its jobs' data and deduplication keys. */
 void job_queue_put(struct buf *out, const struct job_queue *q)
 {
     buf_put_span(out, q->name);
@@ -237,7 +242,8 @@ bool job_queue_read(struct reader *r, struct job_queue *q)
 static bool entry_after(const struct store *s, struct span prefix, struct span after,
                         struct kv *out)
 {
-    const struct kv_node *n = (const struct kv_node *)(const void *)tree_after(s->kv, after, false);
+    const struct kv_node *n =
+        (const struct kv_node *)(const void *)tree_after(s->kv, after, /* equal= */ false);
     if (n == NULL || n->node.key.len < prefix.len ||
         memcmp(n->node.key.data, prefix.data, prefix.len) != 0) {
         return false;
@@ -334,8 +340,8 @@ struct span jobs_key_holder(const struct store *s, const struct job_queue *q, st
     return store_kv(s, job_deduplication_key(&k, &job), &id) ? id : SPAN_EMPTY;
 }
 
-/* Reads the queue's first job that is in `state` and has an ID greater than `after`. Returns false
- * if there is none. */
+/* Reads the queue's first job that is in `state` and has an ID greater than `after`. Malformed
+ * entries are skipped. Returns false if there is no such job. */
 bool jobs_next(const struct store *s, const struct job_queue *q, enum job_state state,
                struct span after, struct job *out)
 {
@@ -350,9 +356,10 @@ bool jobs_next(const struct store *s, const struct job_queue *q, enum job_state 
     return false;
 }
 
-/* Iterates over the jobs in `state`, in the order in which they are due. `after` is the previous
- * job, or NULL to get the first job. Waiting jobs are sorted by their IDs, and failing jobs by
- * separate schedule keys. */
+/* Reads the job in `state` that is due next after the job `after`, or the earliest job if `after`
+ * is NULL. Returns false if there is none. `state` must be JOB_WAITING or JOB_FAILING. The IDs of
+ * waiting jobs already sort by due time. Failing jobs are found through extra keys that contain
+ * their retry times. */
 bool jobs_next_due(const struct store *s, const struct job_queue *q, enum job_state state,
                    const struct job *after, struct job *out)
 {
@@ -362,8 +369,8 @@ bool jobs_next_due(const struct store *s, const struct job_queue *q, enum job_st
     struct job_key range, previous;
     const struct span prefix = begin_range(&range, q->owner, q->name, RANGE_SCHEDULE);
     struct kv entry = { .key = after != NULL ? job_schedule_key(&previous, after) : prefix };
-    /* A schedule key is the prefix, the due time and the job ID. A key is skipped unless it matches
-     * a job with that due time. */
+    /* Each key in this range consists of the prefix, a due time and a job ID. Skip a key if it is
+     * malformed, if its job does not exist, or if the job has a different due time. */
     const size_t id_at = prefix.len + TIME_DIGITS;
     while (entry_after(s, prefix, entry.key, &entry)) {
         if (entry.key.len == id_at + JOB_ID_BYTES &&
@@ -396,6 +403,8 @@ static void begin_object(struct buf *out, struct span owner, struct span name)
     buf_printf(out, "{\"queue\":\"%.*s/%.*s\"", SPAN_ARG(owner), SPAN_ARG(name));
 }
 
+/* Appends a job as a JSON object. The job's deduplication key and data are included only if
+ * `with_data` is true. */
 void job_put_json(const struct job *job, bool with_data, struct buf *out)
 {
     bool dead = job->state == JOB_DEAD;
@@ -463,6 +472,8 @@ static bool put_queue_json(void *arg, const struct job_queue *q)
     return true;
 }
 
+/* Appends a JSON array with the status and job counts of every queue. `now_ms` is the current time,
+ * which determines whether a queue is late. */
 void jobs_put_queues_json(const struct store *s, uint64_t now_ms, struct buf *out)
 {
     struct queue_listing l = { s, now_ms, out };

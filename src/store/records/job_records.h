@@ -18,9 +18,9 @@ struct span job_record_key(struct job_key *k, const struct job *job);
 struct span job_schedule_key(struct job_key *k, const struct job *job);
 struct span job_deduplication_key(struct job_key *k, const struct job *job);
 struct span job_owner_key(struct job_key *k, struct span owner);
-/* Builds the key that marks a job queue as paused. If `name` is empty, the key covers all queues of
- * the owner. If `owner` is empty too, it covers all queues. A key that covers several queues is a
- * prefix of the key of each of those queues. */
+/* Builds the key that marks a job queue as paused. If `name` is empty, the key pauses all queues of
+ * the owner. If `owner` is empty too, the key pauses all queues. These broader keys are prefixes of
+ * the single queues' pause keys, so deleting by prefix resumes all the queues that they cover. */
 struct span job_pause_key(struct job_key *k, struct span owner, struct span name);
 
 void job_record_put(struct buf *out, const struct job *job);

@@ -18,7 +18,9 @@ struct order_record {
      * only kept for undo. */
     struct order *v;
     uint64_t serial : 48; /* Creation sequence number, never reused. */
-    uint64_t tag : 16;    /* Part of the ID's hash, which lets lookups skip most other records. */
+    /* 16 bits of the hash of the order's ID. A lookup compares these bits first, so it rarely has
+     * to read an order with a different ID. */
+    uint64_t tag : 16;
     uint32_t event_next, event_prev; /* List of orders whose first place is at the same event. */
     uint32_t customer_next, customer_prev; /* List of the customer's orders. */
     uint32_t all_next, all_prev;           /* List of all orders. */
@@ -26,15 +28,17 @@ struct order_record {
     uint32_t ledger; /* Serial number of the order's newest ledger entry, or 0. */
     /* Padding that puts `pos` in the last four bytes, where the pool keeps its free-list link. */
     uint32_t unused;
-    /* Position in the heap of held or ended orders. In a free slot, it holds the link to the next
-     * free slot. */
+    /* The order's position in the heap store.held if it is a hold, or in the heap store.ended if it
+     * has ended. In a free slot, this field links to the next free slot. */
     uint32_t pos;
 };
 
 struct customer {
     uint64_t hash;
     uint32_t number;
-    uint32_t refs; /* The number of order versions that refer to it, also from undo records. */
+    /* The number of order versions that refer to this customer, including the versions that are
+     * kept for undo. */
+    uint32_t refs;
     uint32_t first, last; /* List of the customer's orders, oldest first. */
     /* The number of the first event at which the customer had places, or 0. The customer's counts
      * for that event are stored in `home_use` instead of a `struct pair`. Once set, `home` never
@@ -53,9 +57,9 @@ struct customer_ref {
     uint32_t chain;
 };
 
-/* The numbers of held and booked places that one customer has at one event. The counts for the
- * customer's first event are in customer.home_use instead. A pair is removed when both counts are
- * zero. */
+/* The numbers of held and booked places that one customer has at one event. A pair is removed when
+ * both numbers are zero. There is no pair for the first event at which the customer ever had
+ * places, because those numbers are stored in customer.home_use. */
 struct pair {
     uint32_t event, customer;
     uint32_t held, booked;
@@ -79,11 +83,12 @@ struct body {
     struct chart_cell *chart;
     uint32_t *seats; /* The packed state of each seat (see seats.c). */
     struct area_use *areas;
-    /* The event's seat counts, which are saved here while another version of its settings is
-     * current. */
+    /* The number of seats in each status. The event holds the up-to-date counts. They are copied
+     * here when a `struct body` with different seat arrays replaces this one, so that an undo can
+     * restore them. */
     uint32_t counts[SEAT_STATUS_COUNT];
-    /* The sum of the event's seat hashes. Like `counts`, it is saved here while another version of
-     * the settings is current. */
+    /* The sum of the event's seat hashes. It is copied here from the event when a `struct body`
+     * with different seat arrays replaces this one, so that an undo can restore it. */
     uint64_t seat_sum;
     bool open;
     uint8_t ruleset_len, currency_len;
@@ -102,8 +107,10 @@ struct event_object {
      * oldest order first. */
     uint32_t *extra;
     uint32_t extra_len, extra_cap;
-    uint32_t next, prev; /* List of all events, by number. */
-    uint32_t chain; /* Next event number in the overflow chain of the hash table of event IDs. */
+    uint32_t next, prev; /* The numbers of the neighbors in the list of all events. */
+    /* In the hash table that finds events by ID: the number of the next event in the same overflow
+     * chain. */
+    uint32_t chain;
     /* The number (epoch) of the last snapshot that wrote the event's settings. */
     uint32_t fields_epoch;
     /* The number (epoch) of the last snapshot that wrote the event's blocked seats. */
@@ -114,9 +121,8 @@ struct event_object {
 
 struct kv_node {
     struct tree_node node; /* Node in store.kv. */
-    /* The number (epoch) of the last snapshot that has handled this key. That snapshot skips the
-     * key, either because it already contains the key or because it began before the key was
-     * set. */
+    /* Snapshots are numbered. The snapshot with this number must skip this node: either it has
+     * already written the node, or the node was created after that snapshot began. */
     uint32_t epoch;
     uint32_t value_len;
     char text[]; /* The key, followed by the value. */
@@ -140,8 +146,8 @@ struct ring {
     struct result_entry **pages; /* Circular array of pages. Its size is a power of two. */
     uint32_t pages_cap;
     uint64_t head, tail; /* The current results are at positions [head, tail). */
-    /* The position of the oldest result in the committed state. Uncommitted log entries may have
-     * dropped that result. */
+    /* The value that `head` would have without the uncommitted log entries. It is less than `head`
+     * if those entries have dropped results. */
     uint64_t committed;
     /* The position of the oldest result that is still in memory. A dropped result stays in memory
      * while a snapshot still needs it. */
@@ -169,8 +175,8 @@ struct blob_object { /* A cluster record. */
 
 /* An entry in a heap of orders sorted by time (order_times.c). */
 struct heap_entry {
-    /* The order's time in units of 1024 ms. If two keys are equal, the orders' exact times are
-     * compared. */
+    /* When the hold expires, or when the ended order last changed, in units of 1024 ms. Entries
+     * with the same `key` are sorted by their orders' exact times. */
     uint32_t key;
     uint32_t slot;
 };

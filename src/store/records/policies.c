@@ -1,5 +1,6 @@
-/* Stores the newest POLICIES_KEPT policy versions and the cluster records. Both are few in number
- * and rarely read. */
+/* Stores the newest POLICIES_KEPT policy versions, and the cluster records. A cluster record is a
+ * named value that applies to the whole cluster, such as the feature level. Policies and cluster
+ * records are few in number and rarely read. */
 #include <string.h>
 
 #include "store/records/records.h"
@@ -18,8 +19,9 @@ struct policy_object *policy_make(struct store *s, const struct policy_record *p
     o->pub = *p;
     struct span *parts[] = { &o->pub.author, &o->pub.sha256, &o->pub.bundle };
     char *at = o->text;
-    /* Copy the strings to o->text, and compute the policy's hash for the store's digest. The seed
-     * in the top byte separates that hash from those of other kinds of objects. */
+    /* Copy the strings to o->text, and compute the policy's hash for the store's digest.
+     * SEED_POLICY is mixed in so that an object of another kind with the same content gets a
+     * different hash. */
     uint64_t h = hash_mix(p->version + ((uint64_t)SEED_POLICY << 56), p->time_ms);
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
         if (parts[i]->len > 0) {
@@ -124,7 +126,7 @@ void blob_link(struct store *s, struct blob_object *b, bool present)
     }
 }
 
-/* Frees a named cluster record. `b` may be NULL. */
+/* Frees a cluster record, which holds a name and a value. `b` may be NULL. */
 void blob_free(struct store *s, struct blob_object *b)
 {
     if (b != NULL) {

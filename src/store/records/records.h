@@ -7,9 +7,10 @@
 
 #include "store/store_impl.h"
 
-/* Seats (seats.c). Each seat is one 32-bit word. It is 0 if the seat is free. Otherwise the top 2
- * bits hold the seat's status. The other 30 bits hold the order's slot, or for a blocked seat the
- * ID of the interned reason. */
+/* Seats (seats.c). Each seat is one 32-bit word, which is 0 if the seat is free. Otherwise the top
+ * 2 bits hold the seat's status. For a held or booked seat, the other 30 bits hold the slot number
+ * of its order. For a blocked seat, they hold the ID of the interned string that says why it is
+ * blocked. */
 #define WORD_SHIFT 30
 #define WORD_MASK  ((1u << WORD_SHIFT) - 1)
 static inline enum seat_status word_status(uint32_t word)
@@ -44,8 +45,9 @@ void pair_add(struct store *s, uint32_t event, uint32_t customer, bool booked, i
 /* Looks up the counter of a customer's held and booked places at an event. Returns its index in
  * s->pairs, or 0 if there is none. */
 uint32_t pair_number(const struct store *s, uint32_t event, uint32_t customer);
-/* Returns the fake customer number that stands for a ticket type. This lets the per-customer
- * counters also count the places of each ticket type. */
+/* Returns the number that is used in place of a customer number to count the tickets of one type.
+ * The table of counts per event and customer can thus also hold counts per event and ticket type.
+ * The top bit distinguishes the result from real customer numbers. */
 static inline uint32_t ticket_type_customer(uint32_t type) { return 0x80000000u | type; }
 
 /* ---- Orders (orders.c) ---- */
@@ -56,13 +58,13 @@ static inline struct order_record *record_at(const struct store *s, uint32_t slo
 }
 uint32_t order_find(const struct store *s, struct span id); /* Returns the order's slot, or 0. */
 /* Allocates an order version with copies of the given ID, places and metadata, and takes a
- * reference to the customer. Everything else is copied from `head`, or zeroed if `head` is NULL.
- * Returns NULL if out of memory. */
+ * reference to the customer. The other members are copied from the template order `head`, or zeroed
+ * if `head` is NULL. Returns NULL if out of memory. */
 struct order *order_make(struct store *s, const struct order *head, struct span id,
                          struct customer *customer, const struct place *places, uint32_t count,
                          struct span metadata);
-/* Like order_make(), but the order's optional fields come from `fields` instead of from the order
- * `head`. */
+/* Like order_make(), but copies the order's optional fields from the argument `fields`.
+ * order_make() copies them from the template order `head`. */
 struct order *order_make_with_fields(struct store *s, const struct order *head, struct span id,
                                      struct customer *customer, const struct place *places,
                                      uint32_t count, struct span metadata, struct span fields);
@@ -82,9 +84,10 @@ uint64_t order_hash(const struct order *o, uint64_t serial);
 /* Reserves the memory that order_swap() needs to install version `to`. Returns false if out of
  * memory. */
 bool order_reserve(struct store *s, const struct order *to);
-/* Replaces version `from` of an order with `to`, either of which may be NULL. The function both
- * applies and undoes changes, and cannot fail. `first` is true for a new change. It is false for an
- * undo or a replay, in which case a restored order reuses its previous list links. */
+/* Replaces version `from` of an order with version `to`, and cannot fail. `from` is NULL to add the
+ * order, and `to` is NULL to remove it. `first` is true when the change is made for the first time,
+ * and false when a change is being undone or redone. If `first` is false, an added order returns to
+ * its former positions in the linked lists of orders. */
 void order_swap(struct store *s, uint32_t slot, struct order *from, struct order *to, bool first);
 void order_renumber(struct store *s, uint32_t slot, struct order *from, struct order *to);
 
@@ -130,7 +133,7 @@ void chart_cell_unref(struct store *s, struct chart_cell *c);
 /* ---- The policy's key-value data (kv.c) ---- */
 struct kv_node *kv_make(struct store *s, struct span key, struct span value);
 void kv_link(struct store *s, struct kv_node *n, bool present);
-/* Replaces the entry `from` with `to`, which must have the same key. */
+/* Replaces the key-value node `from` with the node `to`. Both must have the same key. */
 void kv_replace(struct store *s, struct kv_node *from, struct kv_node *to);
 /* XORs the eight bytes at `offset` in the node's value with `mask`. A second call reverts the
  * change. */
@@ -150,7 +153,8 @@ struct result_entry *result_at(const struct store *s, uint64_t at);
 bool results_reserve(struct store *s);
 void result_key(struct span user, struct span request, uint32_t key[4]);
 struct result_entry *result_find(const struct store *s, const uint32_t key[4]);
-/* Returns a zeroed entry for the next request result. Fill it in and then call results_link(). */
+/* Returns a zeroed entry in which to store the result of a request. Fill it in, and then add it to
+ * the store with results_link(s, true). */
 struct result_entry *result_push(struct store *s);
 void results_link(struct store *s, bool present);   /* Adds or removes the newest result. */
 void results_drop(struct store *s, uint64_t count); /* Drops the oldest results. */

@@ -12,8 +12,9 @@
  *           blocks of another large object may not.
  *   END     The last block: the number of objects of each kind.
  *
- * Names, results and ledger entries are written in order. Other items can appear in any order,
- * because the old version of an object is written as soon as the store changes it. */
+ * Names, results and ledger entries are written in order. Other items can appear in any order.
+ * The reason is that the store keeps changing while a snapshot is written. When an object that has
+ * not been written yet is about to change, the snapshot writes that object immediately. */
 #ifndef USHER_STORE_SNAPSHOT_H
 #define USHER_STORE_SNAPSHOT_H
 
@@ -50,8 +51,9 @@ enum item_kind {
     ITEM_KINDS
 };
 
-/* Returns the number of per-kind object counts in the END block. The ledger's count is omitted if
- * it is 0, so that version 0.2.0 can read the snapshot. */
+/* The END block has one object count for each kind of item. Returns how many of these counts it
+ * contains. The last one, for ledger entries, is omitted if it is 0, so that Usher 0.2.0 can read
+ * the snapshot. */
 static inline int item_kinds_counted(const uint64_t counts[ITEM_KINDS])
 {
     return counts[ITEM_LEDGER] > 0 ? ITEM_KINDS : ITEM_LEDGER;
@@ -115,7 +117,8 @@ struct store_loader {
     bool head_seen, meta_seen, ended;
     struct snapshot_meta meta;
     uint64_t counts[ITEM_KINDS];
-    /* The state of the chart or policy that is being read, which spans several blocks. */
+    /* A chart or a policy spans several blocks. These fields describe the one that is being
+     * read. */
     bool blob_open;
     enum item_kind blob_kind;
     uint64_t blob_bytes;

@@ -2,12 +2,12 @@
  *
  * A customer exists as long as any order version refers to it, including versions in undo records.
  * Each (event, customer) pair holds the numbers of held and booked places, so a limit such as "six
- * per customer" takes one lookup. A pair is removed when both numbers are zero. For quotas, each
- * ticket type is counted as a pseudo customer.
+ * per customer" takes one lookup. A pair is removed when both numbers are zero. Quotas need the
+ * same numbers per ticket type, so a pair can also hold a ticket type in place of a customer.
  *
- * Most customers attend only one event, so the counts for their first event (`home`) are stored in
- * the customer and need no pair. The home event never changes, so an undo never needs a pair that
- * did not exist before. */
+ * Most customers attend only one event. The counts for the first event at which a customer had
+ * places (`home`) are therefore stored in the customer and need no pair. `home` never changes. An
+ * undo thus restores each count where it was stored before, and needs no memory for extra pairs. */
 #include <string.h>
 
 #include "store/records/records.h"
@@ -26,7 +26,9 @@ static uint64_t pair_hash_of(const void *arg, uint32_t n)
  * index `n`. `arg` is the store. */
 static uint32_t *pair_chain(const void *arg, uint32_t n)
 {
-    return &((struct pair *)pool_at(&((const struct store *)arg)->pairs, n))->chain;
+    const struct store *s = arg;
+    struct pair *p = pool_at(&s->pairs, n);
+    return &p->chain;
 }
 
 static struct customer_ref *ref_at(const struct store *s, uint32_t n)
@@ -63,8 +65,8 @@ static struct customer *find_hashed(const struct store *s, struct span id, uint6
     return NULL;
 }
 
-/* Returns the size of a customer object. It omits the struct's trailing padding, because there can
- * be as many customers as orders. */
+/* Returns the number of bytes to allocate for a customer. The struct's trailing padding is left out
+ * to save memory, because there can be as many customers as orders. */
 static size_t customer_bytes(size_t id_len) { return offsetof(struct customer, id) + id_len; }
 
 static uint64_t id_hash(struct span id) { return hash64_seed(id.data, id.len, SEED_CUSTOMER); }
@@ -135,9 +137,9 @@ uint32_t pair_number(const struct store *s, uint32_t event, uint32_t customer)
     return 0;
 }
 
-/* Returns how many places a customer holds and has booked at an event, or zeros if there is no
- * counter for that customer and event. The function does not cover the customer's first event,
- * whose counts are in customer.home_use. */
+/* Returns the numbers of held and booked places that s->pairs stores for a customer at an event, or
+ * zeros if it has no such entry. s->pairs has no entry for the event customer.home, whose counts
+ * are in customer.home_use. */
 static struct customer_use pair_use(const struct store *s, uint32_t event, uint32_t customer)
 {
     uint32_t n = pair_number(s, event, customer);
@@ -146,7 +148,8 @@ static struct customer_use pair_use(const struct store *s, uint32_t event, uint3
 }
 
 /* Adds the number `places`, which may be negative, to a customer's booked or held count at an
- * event. The counter is created from reserved memory if needed, and is removed when both counts are
+ * event. Both counts are in one element of the pool s->pairs. The element is created if it is
+ * missing, so the caller must have reserved space in the pool. It is removed when both counts are
  * 0. */
 void pair_add(struct store *s, uint32_t event, uint32_t customer, bool booked, int64_t places)
 {
@@ -168,7 +171,8 @@ void pair_add(struct store *s, uint32_t event, uint32_t customer, bool booked, i
 }
 
 /* Adds the number `places`, which may be negative, to a customer's booked or held count at an
- * event. The counts for the customer's first event (c->home) are stored in the customer itself. */
+ * event. The first event at which the customer gets places becomes c->home. The counts for that
+ * event are stored in the customer, and the counts for other events in s->pairs. */
 void customer_add_places(struct store *s, struct customer *c, uint32_t event, bool booked,
                          int64_t places)
 {
@@ -186,10 +190,11 @@ void customer_add_places(struct store *s, struct customer *c, uint32_t event, bo
 /* Counts the held and booked places of one ticket type at an event. */
 struct customer_use store_tickets(const struct store *s, const struct event *ev, struct span type)
 {
-    uint32_t name = type.len > 0 ? name_find(s, type) : 0;
-    /* Ticket types share the per-customer counters, under a reserved customer number. */
-    return name != 0 ? pair_use(s, ev->number, ticket_type_customer(name))
-                     : (struct customer_use){ 0, 0 };
+    uint32_t type_id = type.len > 0 ? name_find(s, type) : 0;
+    /* A ticket type's counts are stored like a customer's, with ticket_type_customer() in place of
+     * the customer number. */
+    return type_id != 0 ? pair_use(s, ev->number, ticket_type_customer(type_id))
+                        : (struct customer_use){ 0, 0 };
 }
 
 /* Counts a customer's held and booked places at an event. If `category` is not -1, only the places
@@ -202,12 +207,13 @@ struct customer_use store_customer(const struct store *s, const struct event *ev
     if (c == NULL) {
         return use;
     }
-    /* The counts for the customer's first (`home`) event are stored in the customer itself. */
-    struct customer_use all =
+    /* The counts for the event c->home are stored in the customer, and all others in s->pairs. */
+    struct customer_use total =
         c->home == ev->number ? c->home_use : pair_use(s, ev->number, c->number);
-    if (category < 0 || (all.held == 0 && all.booked == 0)) {
-        return all;
+    if (category < 0 || (total.held == 0 && total.booked == 0)) {
+        return total;
     }
+    /* No counts are stored per category, so add up the places in the customer's orders. */
     for (uint32_t slot = c->first; slot != 0; slot = record_at(s, slot)->customer_next) {
         const struct order *o = record_at(s, slot)->v;
         for (uint32_t i = 0; order_live(o) && i < o->places_count; i++) {
