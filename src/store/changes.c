@@ -3,8 +3,10 @@
  *
  * The old and new versions of each order are compared. Places that are only in the old version
  * became free, and places that are only in the new version were free before. Places that are in
- * both versions change their status if the order's status changed. A later entry may already have
- * removed the event, which is then found in that later entry's undo records. */
+ * both versions change their status if the order's status changed.
+ *
+ * Each change is reported with its event. If a later log entry has already removed that event from
+ * the store, the event is taken from the later entry's undo records. */
 #include "store/records/records.h"
 #include "store/undo.h"
 
@@ -15,8 +17,8 @@ struct change_feed {
     bool reported; /* A change has been reported for the current order. */
 };
 
-/* Returns the event with this number. If an uncommitted log entry has removed the event, the event
- * is taken from that entry's undo records. */
+/* Returns the event with this number, or NULL. If an uncommitted log entry has removed the event,
+ * the event is taken from `old.p` in the undo record of the removal. */
 static const struct event *find_event_even_if_removed(const struct store *s, uint32_t number)
 {
     const struct event_object *ev = event_at(s, number);
@@ -69,9 +71,10 @@ static bool is_listed_earlier(const struct order *o, uint32_t before, const stru
     if (o == NULL || !order_live(o)) {
         return false;
     }
-    /* Shortcut for when `p` is a seat and is itself the order's place at index `before`. */
+    /* Skip the search if `p` points to o->places[before] and is a seat. An order lists each seat
+     * only once, so the same seat cannot also be at a lower index. */
     if (!(p->number & PLACE_AREA) && before <= o->places_count && o->places + before == p) {
-        return false; /* A seat appears only once in an order. */
+        return false;
     }
     for (uint32_t i = 0; i < before; i++) {
         if (o->places[i].event == p->event && o->places[i].number == p->number) {
@@ -81,6 +84,7 @@ static bool is_listed_earlier(const struct order *o, uint32_t before, const stru
     return false;
 }
 
+/* Returns the status of the seats of `o`, which must be a held or booked order. */
 static int seat_status_for_order(const struct order *o)
 {
     return o->status == ORDER_HELD ? SEAT_HELD : SEAT_BOOKED;
@@ -91,8 +95,9 @@ static int seat_status_for_order(const struct order *o)
 static void report_place(struct change_feed *f, const struct order *from, const struct order *to,
                          const struct place *p)
 {
-    /* Places in both versions follow the order's status. Lost places become free, and gained ones
-     * were free. */
+    /* Places that are in both versions change their status if the order's status changed. Places
+     * that are only in the old version become free. Places that are only in the new version were
+     * free before. */
     uint32_t had = count_places(from, p), has = count_places(to, p);
     const struct order *o = to != NULL ? to : from;
     uint32_t both = had < has ? had : has;
@@ -117,7 +122,8 @@ static void report_order(struct change_feed *f, const struct order *from, const 
             report_place(f, from, to, &from->places[i]);
         }
     }
-    /* The first loop covered the old version's places. Now report those that are new. */
+    /* The first loop covered the old version's places. Now report the places that only the new
+     * version has. */
     for (uint32_t i = 0; to != NULL && order_live(to) && i < to->places_count; i++) {
         if (!is_listed_earlier(to, i, &to->places[i]) && count_places(from, &to->places[i]) == 0) {
             report_place(f, from, to, &to->places[i]);
@@ -134,8 +140,9 @@ static bool same_details(const struct order *a, const struct order *b)
            span_eq(order_metadata(a), order_metadata(b));
 }
 
-/* Reports a live order whose seats stayed the same but whose customer, metadata, price or ticket
- * types changed. Each of its seats and areas is reported as a change with a count of 0. */
+/* Reports a held or booked order whose seats stayed the same but whose customer, metadata, price or
+ * ticket types changed. The callback is called for each of the order's seats and areas. `count` is
+ * 0 in these calls, because no place changed its status. */
 static void report_details_changed(const struct change_feed *f, const struct order *from,
                                    const struct order *to)
 {
@@ -168,11 +175,15 @@ static void report_group(struct store *s, bool with_details,
     for (size_t i = 0; i < g->len; i++) {
         const struct undo *u = &g->records[i];
         if (u->kind == UNDO_ORDER) {
+            /* `old.p` and `new.p` are the order's versions before and after the change. */
             report_order(&f, u->old.p, u->new.p);
             if (with_details && !f.reported) {
                 report_details_changed(&f, u->old.p, u->new.p);
             }
-        } else if (u->kind == UNDO_SEAT) { /* The seat `word` was blocked or unblocked. */
+        } else if (u->kind == UNDO_SEAT) {
+            /* A seat was blocked or unblocked. In the undo record, `number` is the event's number
+             * and `word` is the seat's number. `old.u` and `new.u` are the seat's encoded
+             * states. */
             struct place p = { .event = u->number, .number = u->word, .count = 1 };
             report_change(&f, &p, 1, word_status((uint32_t)u->old.u),
                           word_status((uint32_t)u->new.u), NULL);
@@ -199,6 +210,7 @@ void store_events_removed(struct store *s, void (*cb)(void *arg, const struct ev
     const struct undo_group *g = group_nth(s, 0);
     for (size_t i = 0; i < g->len; i++) {
         const struct undo *u = &g->records[i];
+        /* `old.p` is the removed event. It is NULL if the record is for an added event. */
         if (u->kind == UNDO_EVENT && u->old.p != NULL) {
             cb(arg, &((const struct event_object *)u->old.p)->pub);
         }

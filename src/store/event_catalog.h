@@ -8,8 +8,8 @@
  * can use it to check whether data derived from event attributes is still valid. */
 uint64_t store_events_hash(const struct store *s);
 
-/* Returns whether the event is a draft, which only operators may see.
- * A draft is closed and has the attribute `production_draft`. `ev` may be NULL. */
+/* Returns whether the event is a draft, which only operators may see. A draft is closed, and its
+ * attribute `production_draft` is true. `ev` may be NULL. */
 bool event_is_draft(const struct event *ev);
 
 #endif

@@ -19,6 +19,11 @@
 #include "base/text.h"
 #include "store/charts/chart_layout.h"
 
+/* A chart may have as many sections, rows and tables as it may have seats. */
+#define SECTIONS_MAX CHART_SEATS_MAX
+#define ROWS_MAX     CHART_SEATS_MAX
+#define TABLES_MAX   CHART_SEATS_MAX
+
 /* A growable list of names with a hash index. */
 struct name_set {
     struct buf pool, lens, marks;
@@ -43,6 +48,8 @@ struct chart_builder {
     uint32_t seat_row; /* Row of the most recently added seat. */
 };
 
+/* Returns true if `name` is valid for a section, row, table or category: UTF-8 text of at most
+ * ID_BYTES_MAX bytes, without control characters. */
 bool chart_name_is_valid(struct span name, bool may_be_empty)
 {
     if (name.len > ID_BYTES_MAX || (name.len == 0 && !may_be_empty) || !text_is_utf8(name)) {
@@ -56,6 +63,7 @@ bool chart_name_is_valid(struct span name, bool may_be_empty)
     return true;
 }
 
+/* Sets `e` to an out-of-memory error, and returns -1. */
 static int64_t fail_no_memory(struct error *e)
 {
     (void)error_set(e, ERR_NOMEM, "chart: out of memory");
@@ -79,25 +87,27 @@ static int64_t set_find(const struct name_set *s, struct span name)
     return chart_index_find(&s->index, &names, name, chart_hash(name)).exact;
 }
 
-/* Rebuilds a name set's index with space for twice as many names. Returns false on failure. */
-static bool set_grow(struct name_set *s)
+/* Rebuilds a name set's hash index, with space for twice the current number of names. Returns false
+ * if memory runs out or if too many names collide. */
+static bool set_rebuild_index(struct name_set *s)
 {
-    struct chart_index bigger;
+    struct chart_index rebuilt;
     struct chart_names names = set_names(s);
-    /* `present` is the number of indexed names. Empty names are not indexed. */
+    /* `present` is the number of non-empty names, which are the only ones indexed. Make space for
+     * at least 16 names, but for no more than an index can number. */
     uint64_t want = s->present < 8 ? 16 : 2ull * s->present;
-    if (!chart_index_init(&bigger,
-                          (uint32_t)(want < INDEX_NUMBER_MASK ? want : INDEX_NUMBER_MASK - 1))) {
+    uint32_t capacity = (uint32_t)(want < INDEX_NUMBER_MASK ? want : INDEX_NUMBER_MASK - 1);
+    if (!chart_index_init(&rebuilt, capacity)) {
         return false;
     }
     for (uint32_t i = 0; i < names.count; i++) {
-        if (names.lens[i] > 0 && chart_index_add(&bigger, &names, i, "", NULL) != 0) {
-            mem_free(bigger.slots);
+        if (names.lens[i] > 0 && chart_index_add(&rebuilt, &names, i, "", NULL) != 0) {
+            mem_free(rebuilt.slots);
             return false;
         }
     }
     mem_free(s->index.slots);
-    s->index = bigger;
+    s->index = rebuilt;
     return true;
 }
 
@@ -107,14 +117,15 @@ static bool set_add(struct name_set *s, struct span name, const char *what, stru
 {
     /* Grow the index if this name would make it more than 4/5 full, which is the same limit as for
      * the index of a decoded chart. */
-    if ((uint64_t)(s->present + 1) * 5 > (uint64_t)s->index.size * 4 && !set_grow(s)) {
+    if ((uint64_t)(s->present + 1) * 5 > (uint64_t)s->index.size * 4 && !set_rebuild_index(s)) {
         (void)fail_no_memory(e);
         return false;
     }
     /* Save the three buffers' lengths, so that a failure can restore them. */
-    struct buf before[3] = { s->pool, s->lens, s->marks };
+    size_t pool_len = s->pool.len, lens_len = s->lens.len, marks_len = s->marks.len;
     uint32_t at = (uint32_t)s->pool.len;
-    /* `pool` has the names' texts, `lens` their lengths, and `marks` every NAMES_STEP-th offset. */
+    /* `pool` holds the names' texts, and `lens` holds one length byte per name. For every
+     * NAMES_STEP-th name, `marks` holds the offset of that name in `pool`. */
     if (s->lens.len % NAMES_STEP == 0) {
         buf_put(&s->marks, &at, sizeof at);
     }
@@ -126,12 +137,12 @@ static bool set_add(struct name_set *s, struct span name, const char *what, stru
     } else if (name.len > 0) {
         struct chart_names names = set_names(s);
         ok = chart_index_add(&s->index, &names, names.count - 1, what, e) == 0;
-        s->present += ok;
+        s->present += ok ? 1 : 0;
     }
     if (!ok) {
-        s->pool.len = before[0].len;
-        s->lens.len = before[1].len;
-        s->marks.len = before[2].len;
+        s->pool.len = pool_len;
+        s->lens.len = lens_len;
+        s->marks.len = marks_len;
         s->pool.failed = s->lens.failed = s->marks.failed = false;
     }
     return ok;
@@ -142,20 +153,23 @@ static void set_drop_last(struct name_set *s, struct span name)
 {
     s->lens.len--;
     s->pool.len -= name.len;
-    /* `marks` has the offset of every NAMES_STEP-th name. Drop the mark if this name had one. */
+    /* `marks` holds the offset of every NAMES_STEP-th name. If the removed name was one of these,
+     * remove its offset too. */
     if (s->lens.len % NAMES_STEP == 0) {
         s->marks.len -= sizeof(uint32_t);
     }
-    /* This is rare (out of memory, or a rejected alias), so simply rebuild the index. */
+    /* Remove the name from the hash index by rebuilding the whole index. That is slow, but a name
+     * is removed only in the rare case that its seat's alias could not be added. */
     if (name.len > 0) {
         s->present--;
-        if (!set_grow(s)) {
-            /* The builder is now unusable, and encoding reports the error. */
+        if (!set_rebuild_index(s)) {
+            /* The builder is now unusable. This flag makes chart_builder_encode() fail. */
             s->lens.failed = true;
         }
     }
 }
 
+/* Frees a name set's buffers and hash index. */
 static void set_free(struct name_set *s)
 {
     buf_free(&s->pool);
@@ -184,7 +198,8 @@ void chart_builder_free(struct chart_builder *b)
     mem_free(b);
 }
 
-/* Sets the error "WHAT NAME: WHY", and returns -1. */
+/* Sets `e` to ERR_BADARG with a message such as "seat A-1: no such row", and returns -1. `what` is
+ * the kind of item, and `why` is the reason. At most 80 bytes of `name` are shown. */
 static int64_t reject_item(struct error *e, const char *what, struct span name, const char *why)
 {
     (void)error_set(e, ERR_BADARG, "%s %.*s: %s", what, (int)(name.len > 80 ? 80 : name.len),
@@ -192,8 +207,9 @@ static int64_t reject_item(struct error *e, const char *what, struct span name, 
     return -1;
 }
 
-/* Validates a name and appends it to `list`, which holds at most `max` names. Returns the name's
- * position in the list. On failure, it sets `e` and returns -1. */
+/* Validates a name, appends it to `list` and increments *count, the number of names in the list.
+ * The list holds at most `max` names. Returns the name's position in the list. On failure, it sets
+ * `e` and returns -1. `what` is the kind of item, for the error message. */
 static int64_t add_name(struct buf *list, uint32_t *count, uint32_t max, struct span name,
                         bool may_be_empty, const char *what, struct error *e)
 {
@@ -210,7 +226,7 @@ static int64_t add_name(struct buf *list, uint32_t *count, uint32_t max, struct 
 /* Adds a section and returns its number. On failure, it sets `e` and returns -1. */
 int64_t chart_add_section(struct chart_builder *b, struct span name, struct error *e)
 {
-    return add_name(&b->sections, &b->sections_count, CHART_SEATS_MAX, name,
+    return add_name(&b->sections, &b->sections_count, SECTIONS_MAX, name,
                     /* may_be_empty= */ true, "section", e);
 }
 
@@ -218,7 +234,7 @@ int64_t chart_add_section(struct chart_builder *b, struct span name, struct erro
  * -1. */
 int64_t chart_add_table(struct chart_builder *b, struct span name, struct error *e)
 {
-    return add_name(&b->tables, &b->tables_count, CHART_SEATS_MAX, name, /* may_be_empty= */ true,
+    return add_name(&b->tables, &b->tables_count, TABLES_MAX, name, /* may_be_empty= */ true,
                     "table", e);
 }
 
@@ -237,6 +253,7 @@ int64_t chart_add_category(struct chart_builder *b, struct span name, struct err
                     /* may_be_empty= */ false, "category", e);
 }
 
+/* Returns the row with this number. */
 static struct builder_row *row_at(struct chart_builder *b, uint32_t row)
 {
     return (struct builder_row *)(void *)b->rows.data + row;
@@ -256,7 +273,7 @@ int64_t chart_add_row(struct chart_builder *b, struct span name, uint32_t sectio
     if (!buf_reserve(&b->rows, sizeof row)) {
         return fail_no_memory(e);
     }
-    int64_t n = add_name(&b->row_names, &b->rows_count, CHART_SEATS_MAX, name,
+    int64_t n = add_name(&b->row_names, &b->rows_count, ROWS_MAX, name,
                          /* may_be_empty= */ true, "row", e);
     if (n >= 0) {
         buf_put(&b->rows, &row, sizeof row);
@@ -305,6 +322,7 @@ static const char *validate_seat(const struct chart_builder *b, const struct cha
     return NULL;
 }
 
+/* Appends the 32 bits of a float to a buffer. */
 static void put_f32(struct buf *b, float f)
 {
     uint32_t bits;
@@ -320,8 +338,9 @@ int64_t chart_add_seat(struct chart_builder *b, const struct chart_seat *seat, s
         return reject_item(e, "seat", seat->label, fault);
     }
     /* Reserve the seat's bytes first, so that a failure leaves the builder unchanged and usable. */
-    if (!buf_reserve(&b->attrs, 2) || !buf_reserve(&b->seat_table, 4) || !buf_reserve(&b->xs, 4) ||
-        !buf_reserve(&b->ys, 4)) {
+    if (!buf_reserve(&b->attrs, sizeof(uint16_t)) ||
+        !buf_reserve(&b->seat_table, sizeof(uint32_t)) || !buf_reserve(&b->xs, sizeof(float)) ||
+        !buf_reserve(&b->ys, sizeof(float))) {
         b->attrs.failed = b->seat_table.failed = b->xs.failed = b->ys.failed = false;
         return fail_no_memory(e);
     }
@@ -368,7 +387,7 @@ int64_t chart_add_area(struct chart_builder *b, const struct chart_area *area, s
     /* The name is stored separately, in b->area_names. */
     struct chart_area copy = { .category = area->category, .capacity = area->capacity };
     if (!buf_reserve(&b->areas, sizeof copy)) {
-        b->areas.failed = false; /* The builder stays usable. */
+        b->areas.failed = false; /* Clear the error flag, so that the builder stays usable. */
         return fail_no_memory(e);
     }
     if (!set_add(&b->area_names, area->name, "area", e)) {
@@ -421,6 +440,8 @@ int chart_builder_encode(struct chart_builder *b, struct buf *out, struct error 
     put_all(out, &b->categories);
     put_all(out, &b->tables);
     encode_rows(b, out);
+    /* A set of names is written as two arrays: the lengths (`lens`) and, later, the texts (`pool`).
+     * chart_decode() reads all arrays in the order in which they are written here. */
     put_all(out, &b->area_names.lens);
     for (uint32_t i = 0; i < b->areas_count; i++) {
         const struct chart_area *area = (const struct chart_area *)(void *)b->areas.data + i;

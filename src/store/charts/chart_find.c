@@ -49,7 +49,8 @@ static uint32_t first_slot(const struct chart_index *ix, uint64_t hash)
 static uint32_t tag_of_hash(uint64_t hash) { return (uint32_t)hash & ~INDEX_NUMBER_MASK; }
 
 /* Allocates an empty hash index that is large enough to hold `n` names while being at most 4/5
- * full. Returns false if out of memory. */
+ * full. Four spare slots ensure that even a tiny index has an empty slot, at which probing stops.
+ * Returns false if out of memory. */
 bool chart_index_init(struct chart_index *ix, uint32_t n)
 {
     ASSERT(n < INDEX_NUMBER_MASK);
@@ -58,8 +59,10 @@ bool chart_index_init(struct chart_index *ix, uint32_t n)
     return ix->slots != NULL;
 }
 
-/* Looks up a name in a hash index. The result holds the exact match, if any, and the matches that
- * differ only in case. `hash` is chart_hash(name). */
+/* Looks up a name in a hash index. `hash` is chart_hash(name). In the result, `exact` is the number
+ * of the exact match, or -1. `folded_count` counts the names that differ only in case, and `folded`
+ * is the number of the last one found. The search stops at an exact match, so that count is
+ * complete only if there is no exact match. */
 struct chart_match chart_index_find(const struct chart_index *ix, const struct chart_names *names,
                                     struct span name, uint64_t hash)
 {
@@ -113,7 +116,7 @@ int chart_index_add(struct chart_index *ix, const struct chart_names *names, uin
         }
         at = at + 1 == ix->size ? 0 : at + 1;
     }
-    /* The position is stored plus one, because 0 marks an empty slot. */
+    /* The slot holds some bits of the hash, and `number` plus one because 0 marks an empty slot. */
     ix->slots[at] = tag_of_hash(hash) | (number + 1);
     return 0;
 }
@@ -134,10 +137,12 @@ int64_t chart_find(const struct chart *c, struct span label)
     if (by_alias.exact >= 0) {
         return by_alias.exact;
     }
-    /* A seat whose label and alias both match counts as a single match. */
-    if (by_label.folded_count + by_alias.folded_count == 1 ||
-        (by_label.folded_count == 1 && by_alias.folded_count == 1 &&
-         by_label.folded == by_alias.folded)) {
+    /* `folded_count` is the number of case-insensitive matches. A seat whose label and alias both
+     * match counts as a single match. */
+    bool one_match = by_label.folded_count + by_alias.folded_count == 1;
+    bool same_seat_twice = by_label.folded_count == 1 && by_alias.folded_count == 1 &&
+                           by_label.folded == by_alias.folded;
+    if (one_match || same_seat_twice) {
         return by_label.folded_count == 1 ? by_label.folded : by_alias.folded;
     }
     return -1;
@@ -171,18 +176,18 @@ int64_t chart_find_area(const struct chart *c, struct span name)
  * case-insensitive match is accepted, provided that there is only one. */
 int64_t chart_find_category(const struct chart *c, struct span name)
 {
-    int64_t folded = -1;
-    uint32_t folded_count = 0;
+    int64_t caseless_match = -1;
+    uint32_t caseless_count = 0;
     for (uint32_t i = 0; i < c->categories_count; i++) {
         if (span_eq(c->categories[i], name)) {
             return i;
         }
         if (text_ieq(c->categories[i], name)) {
-            folded = i;
-            folded_count++;
+            caseless_match = i;
+            caseless_count++;
         }
     }
-    return folded_count == 1 ? folded : -1;
+    return caseless_count == 1 ? caseless_match : -1;
 }
 
 /* Copies `src` to `out`, replacing `cut_len` bytes at offset `at` with the text `put`. Returns the
@@ -196,9 +201,12 @@ static struct span edit_text(char *out, struct span src, size_t at, size_t cut_l
     return span_make(out, src.len - cut_len + put_len);
 }
 
-/* Finds a seat whose label is one edit away from `label`, by looking up every single-character
- * edit. The cost of these lookups does not depend on the chart's size, whereas computing the
- * distance to every label of a stadium would block the event loop. */
+/* Returns the label of a seat that is one edit away from `label`. Returns an empty span if there is
+ * none, or if `label` is empty or longer than NEAREST_BYTES_MAX.
+ *
+ * The function looks up every possible edit of `label`. The cost of these lookups does not depend
+ * on the chart's size, whereas computing the distance to every label of a stadium would block the
+ * event loop. */
 struct span chart_nearest(const struct chart *c, struct span label)
 {
     static const char alphabet[] = "0123456789abcdefghijklmnopqrstuvwxyz-_.";

@@ -29,19 +29,19 @@
     X(EFFECT_UNBLOCK, 13)                                                                          \
     X(EFFECT_KV_SET, 14)        /* sets a key, or deletes it if the value is empty */              \
     X(EFFECT_RESULT, 15)        /* stores the result of a request */                               \
-    X(EFFECT_RESULT_DROP, 16)   /* drops the results from before time_ms */                        \
+    X(EFFECT_RESULT_DROP, 16)   /* drops request results older than time_ms */                     \
     X(EFFECT_ORDER_DROP, 17)    /* drops an ended order */                                         \
     X(EFFECT_FORGET, 18)        /* replaces a customer ID and erases metadata */                   \
     X(EFFECT_POLICY_PUT, 19)    /* adds the next policy version */                                 \
     X(EFFECT_RECORD_SET, 20)    /* sets a cluster record */                                        \
-    X(EFFECT_EMIT, 21)          /* passes tx:emit data to hooks; changes no state */               \
+    X(EFFECT_EMIT, 21)          /* passes a policy message to hooks; changes no state */           \
     X(EFFECT_CHART_REMOVE, 22)  /* removes an unused chart (feature level 2) */                    \
-    X(EFFECT_EVENT_RECHART, 23) /* maps the seats to a new chart (feature level 2) */              \
+    X(EFFECT_EVENT_RECHART, 23) /* moves an event to a new chart (feature level 2) */              \
     X(EFFECT_GIVE, 24)          /* gives a live order to another customer (feature level 2) */     \
     X(EFFECT_ORDER_FIELDS, 25)  /* replaces optional fields of an order (feature level 3) */       \
-    X(EFFECT_ORDER_MIGRATE, 26) /* gives an older order its typed fields (feature level 3) */      \
+    X(EFFECT_ORDER_MIGRATE, 26) /* turns an order's JSON note into fields (feature level 3) */     \
     X(EFFECT_LEDGER, 28)        /* adds an entry to the ledger (feature level 3) */                \
-    X(EFFECT_REINSTATE, 29)     /* books an order of a removed event again (feature level 3) */    \
+    X(EFFECT_REINSTATE, 29)     /* rebooks an order of a restored event (feature level 3) */       \
     X(EFFECT_JOB, 32)           /* adds or changes jobs; see store/jobs.h (feature level 3) */     \
     X(EFFECT_FORGET_ORDER, 33)  /* like EFFECT_FORGET, for one order (feature level 3) */
 
@@ -101,8 +101,8 @@ struct effect {
     uint32_t places_count; /* For EFFECT_FINISH, 0 means all of the order's places. */
     /* For EFFECT_EVENT_PUT, the new event's number, which must equal store_next_event(). */
     uint32_t number;
-    /* For EFFECT_POLICY_PUT, the policy version to add. For EFFECT_TAKE and EFFECT_RESEAT, the
-     * policy version that evaluated the request. */
+    /* For EFFECT_POLICY_PUT, the version number of the policy to add. For EFFECT_TAKE and
+     * EFFECT_RESEAT, the version number of the policy that evaluated the request. */
     uint32_t version;
     /* The hold's expiry time, for EFFECT_TAKE and EFFECT_EXTEND. If it is 0, EFFECT_TAKE books the
      * order directly. */
@@ -118,19 +118,24 @@ struct effect {
     /* For EFFECT_RESULT, 0 or an enum error_code. For EFFECT_FINISH, the order's final status. */
     int code;
     bool open; /* Whether the event is open for sale, for EFFECT_EVENT_PUT and EFFECT_EVENT_SET. */
-    /* For EFFECT_TAKE and EFFECT_RESEAT: the policy's rules were skipped (rules=false). */
+    /* For EFFECT_TAKE and EFFECT_RESEAT: true if the request was not checked against the policy's
+     * rules, because it was made with the option rules=false. */
     bool unjudged;
     /* For EFFECT_TAKE and EFFECT_RESEAT: a standing area's capacity may be exceeded. */
     bool overbook;
     /* For EFFECT_TAKE: `id` is an expired order, whose seats are held or booked again. */
     bool late;
-    /* Selects the order format of feature level 3. EFFECT_TAKE then creates an order with typed
-     * fields (ORDER_TYPED), and EFFECT_EVENT_REMOVE saves the event's seat names in its orders. */
+    /* Selects the order format of feature level 3. EFFECT_TAKE then stores the order's optional
+     * fields in the order itself (ORDER_TYPED) instead of in a JSON note. EFFECT_EVENT_REMOVE then
+     * saves the names of each order's seats in that order. */
     bool typed;
-    /* For EFFECT_LEDGER (ledger.h), `code` is an enum ledger_kind, `price` is the amount and `text`
-     * is the reference. `number` is the serial number of the payment to refund or transfer, and
-     * `id2` is the order that receives a transfer. A nonzero `time_ms` backdates the entry. The
-     * store derives the sale lines from the order. */
+    /* EFFECT_LEDGER (ledger.h) reuses several of the members above:
+     * - `code` is an enum ledger_kind.
+     * - `price` is the amount of money, and `text` is the payment's or refund's reference.
+     * - `number` is the serial number of the payment to refund or transfer.
+     * - `id2` is the order that receives a transfer.
+     * - A nonzero `time_ms` backdates the entry.
+     * The effect has no sale lines, because the store derives them from the order. */
 
     /* For a sale or payment in the ledger: true if the order is paid outside Usher. */
     bool elsewhere;
@@ -163,7 +168,8 @@ struct entry_head {
 };
 
 struct entry_tx {
-    struct span user, command, args /* a varint count, then length-prefixed strings */;
+    /* `args` is encoded as a varint count, followed by that many length-prefixed strings. */
+    struct span user, command, args;
     struct span request;
     /* 0 on success, or the error code of a rejected request whose result is stored for retries. */
     int code;
@@ -174,7 +180,7 @@ struct entry_tx {
  * digest_before is the store's digest before the entry's first effect. */
 void entry_begin(struct buf *out, uint64_t time_ms, uint64_t digest_before, uint32_t feature_level);
 void entry_add(struct buf *out, const struct entry_tx *tx);
-/* Writes the number of transactions into the header. */
+/* Finishes the log entry in `out` by writing the number of transactions into its header. */
 void entry_end(struct buf *out, uint32_t transactions);
 
 int entry_open(struct reader *r, const void *data, size_t len, struct entry_head *head,

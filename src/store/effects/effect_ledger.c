@@ -4,9 +4,10 @@
  * difference between the order's current tickets and those that its earlier entries record. The
  * sale lines of an order therefore always add up to its tickets.
  *
- * The part of a sale that is not in its lines is the charges, which belong to the entry's event.
- * When an order moves to another event, one entry reverses its charges at the old event, and the
- * next one records them at the new event. */
+ * A sale's amount can differ from the sum of its lines, for example because of fees or discounts.
+ * This file calls the difference "charges". Charges count towards the event of their ledger entry.
+ * When an order moves to another event, one entry reverses the order's charges at the old event,
+ * and the next entry records them at the new event. */
 #include "store/effects/effects_impl.h"
 #include "store/order_fields.h"
 
@@ -61,14 +62,17 @@ static void add_booked_places(struct store *s, const struct order *o)
     }
 }
 
-/* Called when an order has moved to another event. Turns `entry` into one that reverses the
- * `charges` recorded at the previous event, `event`. A payment entry must keep the current event,
- * so it records no sale and the next entry does the reversal. Always returns false, which tells the
- * caller that another entry is needed. */
-static bool reverse_charges(struct ledger_entry *entry, struct span event, int64_t charges)
+/* Makes `entry` cancel the `charges` (such as fees) that were recorded at `old_event`, after the
+ * order has moved to another event.
+ *
+ * An entry that records a payment must name the order's current event, so it cannot cancel them.
+ * Such an entry is left without a sale, and the next entry cancels the charges instead.
+ *
+ * Always returns false, which tells the caller that another entry is needed. */
+static bool reverse_charges(struct ledger_entry *entry, struct span old_event, int64_t charges)
 {
     bool is_payment = entry->kind == LEDGER_PAYMENT;
-    entry->event = is_payment ? entry->event : event;
+    entry->event = is_payment ? entry->event : old_event;
     entry->sold = is_payment ? 0 : -charges;
     entry->lines = SPAN_EMPTY;
     return false;
@@ -83,13 +87,16 @@ static bool derive_sale(struct store *s, const struct order *o, struct ledger_en
     struct ledger *l = &s->ledger;
     struct ledger_entry earlier;
     struct ledger_line line;
-    /* All charges that the ledger has recorded for the order belong to one event: the event of the
-     * newest entry that changed the charges. */
+    /* Charges are the part of a sale's amount that is not in its ticket lines, such as fees. All of
+     * the order's recorded charges count towards one event, `charged_event`. That is the event of
+     * the newest entry that changed the charges. */
     int64_t charges = 0;
     struct span charged_event = SPAN_EMPTY;
     buf_clear(&l->totals);
     buf_clear(&l->lines);
-    /* Start with what the order is worth now, and then subtract every earlier sale. */
+    /* Start with the order's current revenue: the non-refundable charges kept from cancelled
+     * tickets, plus the order's price if it is booked. Then subtract every earlier sale, newest
+     * first. */
     entry->sold = entry->account.kept;
     if (o != NULL && o->status == ORDER_BOOKED) {
         entry->sold += o->price;
@@ -98,21 +105,24 @@ static bool derive_sale(struct store *s, const struct order *o, struct ledger_en
     for (uint32_t serial = entry->previous; serial != 0; serial = earlier.previous) {
         ledger_read(s, serial, &earlier);
         entry->sold -= earlier.sold;
-        int64_t change = earlier.sold; /* Minus the lines, this is the change in charges. */
+        /* The earlier entry's charges are its sale amount minus the amounts of its lines. */
+        int64_t earlier_charges = earlier.sold;
         while (ledger_next_line(&earlier, &line)) {
-            change -= line.amount;
+            earlier_charges -= line.amount;
             line.count = -line.count;
             line.amount = -line.amount;
             add_to_totals(l, &line);
         }
-        if (change != 0 && charged_event.len == 0) {
+        if (earlier_charges != 0 && charged_event.len == 0) {
             charged_event = earlier.event;
         }
-        charges += change;
+        charges += earlier_charges;
     }
+    /* If the order has moved to another event, first cancel its charges at the old event. */
     if (charges != 0 && charged_event.len > 0 && !span_eq(charged_event, entry->event)) {
         return reverse_charges(entry, charged_event, charges);
     }
+    /* Each total that is not zero is a change in the tickets, and becomes one line of the sale. */
     size_t lines = 0;
     for (size_t i = 0; i < totals_count(l); i++) {
         const struct ledger_line *total = total_at(l, i);
@@ -122,7 +132,8 @@ static bool derive_sale(struct store *s, const struct order *o, struct ledger_en
         if (++lines <= LEDGER_LINES_MAX) {
             ledger_encode_line(total, entry->event, &l->lines);
         } else {
-            entry->sold -= total->amount; /* This line is left for the next entry. */
+            /* This entry is full. The next entry records the line, so exclude its amount here. */
+            entry->sold -= total->amount;
         }
     }
     entry->lines = buf_span(&l->lines);
@@ -132,19 +143,20 @@ static bool derive_sale(struct store *s, const struct order *o, struct ledger_en
 /* ---- Writing entries ---- */
 
 /* Sets a ledger entry's event and currency from its order. The event is that of the order's first
- * place. The currency is the first one found among the order's events. For a removed event, it
- * uses the names that the removal saved in the order. */
+ * place. The currency is the first one found among the order's events. If an event has been
+ * removed, its ID and currency are read from the copy in the order's field ORDER_REMOVED_PLACES. */
 static void set_event_and_currency(const struct store *s, const struct order *o,
                                    struct ledger_entry *entry)
 {
-    /* `ticket` is the position of the first ticket of place i. */
+    /* A place in a standing area can stand for several tickets. `ticket` counts the tickets of all
+     * earlier places, so it is the index of the first ticket of place i. */
     for (uint32_t i = 0, ticket = 0; i < o->places_count; ticket += o->places[i++].count) {
         const struct event *ev = store_event_number(s, o->places[i].event);
         struct order_row saved = { 0 };
         if (ev == NULL) {
-            struct span names =
-                order_ticket_row(order_fields_find(order_fields(o), ORDER_REMOVED_PLACES), ticket);
-            (void)order_row_next(ORDER_REMOVED_PLACES, &names, &saved);
+            struct span field = order_fields_find(order_fields(o), ORDER_REMOVED_PLACES);
+            struct span encoded_row = order_ticket_row(field, ticket);
+            (void)order_row_next(ORDER_REMOVED_PLACES, &encoded_row, &saved);
         }
         if (i == 0) {
             entry->event = ev != NULL ? ev->id : saved.text[REMOVED_EVENT];
@@ -167,7 +179,8 @@ static int begin_entry(struct store *s, const struct effect *f, struct span id,
     const struct order_record *r = *slot != 0 ? record_at(s, *slot) : NULL;
     uint32_t previous = r != NULL ? r->ledger : ledger_newest(s, id);
     *entry = (struct ledger_entry){ .order = id, .order_serial = r != NULL ? r->serial : 0 };
-    /* A dropped order can still get an entry if the ledger already has one for it. */
+    /* An order that is no longer stored (`r` is NULL) can get a new ledger entry only if it already
+     * has an earlier one. */
     if (r == NULL && previous == 0) {
         return fail_no_order(id, e);
     }
@@ -182,7 +195,8 @@ static int begin_entry(struct store *s, const struct effect *f, struct span id,
         entry->currency = before.currency;
         entry->account = before.account;
     }
-    /* An ended order that has earlier entries keeps their event and currency. */
+    /* Take the event and currency from the order if it is held or booked, or if this is its first
+     * ledger entry. Otherwise keep the values that were copied from the previous entry. */
     if (r != NULL && (previous == 0 || order_live(r->v))) {
         set_event_and_currency(s, r->v, entry);
     }
@@ -211,7 +225,8 @@ static int append_entry(struct store *s, uint32_t slot, struct ledger_entry *ent
         buf_clear(&l->totals);
         return no_memory(e);
     }
-    /* The undo record holds whether a refund is owed, the order's slot and its previous entry. */
+    /* In the undo record, `flags_new` says whether a refund is owed, `number` is the order's slot,
+     * and `word` is the serial number of the order's previous ledger entry. */
     apply_change(s, (struct undo){ .kind = UNDO_LEDGER,
                                    .flags_new = entry->account.owed > 0,
                                    .number = slot,
@@ -220,8 +235,8 @@ static int append_entry(struct store *s, uint32_t slot, struct ledger_entry *ent
 }
 
 /* Sets a ledger entry's kind, and copies the amount, method and reference from the effect. It also
- * sets entry->payment to the payment that the entry belongs to. An entry that records a payment
- * refers to itself. */
+ * sets entry->payment. For a refund or transfer, that is the serial number of the original payment.
+ * For a payment, it is the entry's own serial number. */
 static void set_money(const struct effect *f, enum ledger_kind kind, struct ledger_entry *entry)
 {
     entry->kind = kind;
@@ -256,10 +271,11 @@ static int record_sale(struct store *s, const struct effect *f, struct error *e)
         if (s->ledger.totals.failed || s->ledger.lines.failed) {
             return no_memory(e);
         }
-        /* Append the entry only if it records something: a payment, a sale, kept charges, or a
-         * change in whether the order is paid outside Usher. */
-        if (entry.kind == LEDGER_PAYMENT || entry.sold != 0 || entry.lines.len > 0 ||
-            (first && (f->kept != 0 || entry.account.elsewhere != was_elsewhere))) {
+        /* Append the entry only if it records something: a payment, a sale, non-refundable charges
+         * (`kept`), or a change in whether the order is paid outside Usher (`elsewhere`). */
+        bool has_sale = entry.sold != 0 || entry.lines.len > 0;
+        bool account_changed = first && (f->kept != 0 || entry.account.elsewhere != was_elsewhere);
+        if (entry.kind == LEDGER_PAYMENT || has_sale || account_changed) {
             rc = append_entry(s, slot, &entry, e);
         }
     }

@@ -35,13 +35,15 @@ struct span ledger_bytes(const struct store *s, uint32_t serial);
  * ledger until ledger_link() adds it. Returns false if out of memory. */
 bool ledger_stage(struct store *s, const struct ledger_entry *entry, struct span bytes);
 /* If `present` is true, adds the entry that ledger_stage() prepared to the ledger. Otherwise
- * removes the newest entry. `slot` is the slot of the entry's order, or 0 if the order is no longer
- * stored. `previous` is the serial number of that order's previous entry. `owing` is true if a
- * refund is outstanding after the entry. The function never allocates, so undo can use it. */
+ * removes the newest entry. The function never allocates, so undo can use it.
+ *
+ * The other parameters describe the entry that is added or removed. `slot` is the slot of its
+ * order, or 0 if the order is no longer stored. `previous` is the serial number of the same order's
+ * previous entry, or 0. `owing` is true if the entry leaves a refund outstanding. */
 void ledger_link(struct store *s, uint32_t slot, uint32_t previous, bool owing, bool present);
 /* Adds an entry from a snapshot. Returns ERR_CORRUPT or ERR_NOMEM on failure. */
 int ledger_load(struct store *s, struct span bytes, struct error *e);
-/* Makes the orders of a loaded snapshot refer to their newest entries. */
+/* Stores in each order the serial number of its newest ledger entry, after a snapshot is loaded. */
 void ledger_link_orders(struct store *s);
 uint64_t ledger_digest_sum(const struct store *s);
 

@@ -1,14 +1,15 @@
 /* Stores events and charts.
  *
- * An event object exists for the event's whole life. `set-event` replaces the event's body, which
- * is one version of its settings and seat states. A body is immutable except for the seat and area
- * arrays. A new body shares the arrays of the previous body, unless the chart changed. The seat
- * counts and seat hash of the current body are kept in the event object. They are copied into the
- * body when that body is replaced.
+ * An event object exists for the event's whole life. It points to a `struct body`, which is one
+ * version of the event's settings and seat states. The `set-event` command replaces the body. A
+ * body is immutable except for its seat and area arrays. A new body shares the arrays of the
+ * previous body, unless the chart changed. The current seat counts and seat hash are kept in the
+ * event object. When the arrays are replaced, both values are saved in the old body for an undo.
  *
- * A chart cell is reference counted. The references come from the chart tree (or the undo record
- * that removed the chart), from event bodies and from a snapshot in progress. `used` counts only
- * the current bodies, and a chart cannot be replaced while it is in use.
+ * Each chart is held by a reference-counted `struct chart_cell`. The references come from the chart
+ * tree (or the undo record that removed the chart), from event bodies and from a snapshot in
+ * progress. A separate counter, `used`, is the number of events that currently use the chart. A
+ * chart cannot be replaced while it is in use.
  *
  * Invariants
  *   1 An event's counts add up to the number of seats in its chart.
@@ -36,6 +37,7 @@ bool events_init(struct store *s)
     return table_init(&s->event_table, &s->slab, TABLE_LOAD, event_hash_of, event_chain, s);
 }
 
+/* Returns the event with this number, or NULL if there is none. */
 struct event_object *event_at(const struct store *s, uint32_t number)
 {
     return number < s->events_cap ? s->events[number] : NULL;
@@ -54,7 +56,7 @@ struct event_object *event_find(const struct store *s, struct span id)
 }
 
 /* Grows the event array so that it has an entry for `number`. Returns false if out of memory. */
-static bool grow_numbers(struct store *s, uint32_t number)
+static bool grow_event_array(struct store *s, uint32_t number)
 {
     if (number < s->events_cap) {
         return true;
@@ -219,6 +221,8 @@ static uint64_t body_hash(const struct event_object *ev)
     const struct body *b = ev->body;
     uint64_t h = hash_mix(id_hash(ev->pub.id), ev->pub.number + ((uint64_t)SEED_EVENT << 56));
     h = hash_mix(h, b->chart->hash);
+    /* `text` is the attributes, ruleset and currency, joined together. Their lengths and the `open`
+     * flag are packed into one word and hashed too. */
     h = hash_mix(h, hash64(b->text, body_bytes(b) - sizeof *b));
     return hash_mix(h, (uint64_t)b->attributes_len << 32 | (uint64_t)b->ruleset_len << 16 |
                            (uint64_t)b->currency_len << 8 | b->open);
@@ -229,7 +233,9 @@ static uint64_t body_hash(const struct event_object *ev)
  * separately from the event's settings, so that the update on every booking is cheap. */
 uint64_t event_touch_hash(const struct event_object *ev)
 {
-    /* `sold` goes into the lowest bit. The seed separates this hash from other kinds of hashes. */
+    /* Pack the log index and the flag `sold` (the event has had an order) into one word. The other
+     * word is the event's number, with a seed in the high bits that separates this hash from other
+     * kinds of hashes. */
     return hash_mix(ev->pub.index * 2 + ev->sold, ev->pub.number + ((uint64_t)SEED_EVENT << 48));
 }
 
@@ -241,9 +247,13 @@ void event_swap_body(struct store *s, struct event_object *ev, struct body *to)
     bool same_seat_arrays = from->areas == to->areas;
     from->chart->used--;
     to->chart->used++;
+    /* Subtract the old hashes from the store's digest (`sum`) and from its hash of all event
+     * settings (`events_sum`). The new hashes are added at the end. */
     s->sum -= ev->hash + ev->seat_sum;
     s->events_sum -= ev->hash;
-    /* With other seat arrays, the counts change too. Save the current ones for an undo. */
+    /* If the new body has its own seat arrays, the event takes over that body's seat counts and
+     * seat hash. Save the current values in the old body first, so that an undo can restore
+     * them. */
     if (!same_seat_arrays) {
         memcpy(from->counts, ev->pub.counts, sizeof from->counts);
         from->seat_sum = ev->seat_sum;
@@ -274,7 +284,7 @@ void event_set_touch(struct store *s, struct event_object *ev, uint64_t index, b
 struct event_object *event_make(struct store *s, uint32_t number, struct span id)
 {
     struct event_object *ev;
-    if (!grow_numbers(s, number) || (ev = slab_alloc(&s->slab, sizeof *ev + id.len)) == NULL) {
+    if (!grow_event_array(s, number) || (ev = slab_alloc(&s->slab, sizeof *ev + id.len)) == NULL) {
         return NULL;
     }
     memset(ev, 0, sizeof *ev);
@@ -303,11 +313,15 @@ void event_link(struct store *s, struct event_object *ev, bool present)
         /* Link the event into the list of all events, between its `prev` and `next`. */
         *(ev->prev != 0 ? &s->events[ev->prev]->next : &s->event_first) = n;
         *(ev->next != 0 ? &s->events[ev->next]->prev : &s->event_last) = n;
+        /* Count the chart as used, and add the event to the store's digest (`sum`) and to its hash
+         * of all event settings (`events_sum`). */
         ev->body->chart->used++;
         s->sum += ev->hash + ev->seat_sum + event_touch_hash(ev);
         s->events_sum += ev->hash;
         s->events_total++;
     } else {
+        /* Unlink the event from the list. It keeps its `prev` and `next`, so that an undo can put
+         * it back at the same position. */
         *(ev->prev != 0 ? &s->events[ev->prev]->next : &s->event_first) = ev->next;
         *(ev->next != 0 ? &s->events[ev->next]->prev : &s->event_last) = ev->prev;
         table_remove(&s->event_table, id_hash(ev->pub.id), n);
@@ -319,7 +333,8 @@ void event_link(struct store *s, struct event_object *ev, bool present)
     }
 }
 
-/* Frees an event and its seat states. `ev` may be NULL. */
+/* Frees an event, its settings and seat states, and its array `extra`, which lists the event's
+ * orders whose first place is at another event. `ev` may be NULL. */
 void event_free(struct store *s, struct event_object *ev)
 {
     if (ev == NULL) {
@@ -362,8 +377,9 @@ uint32_t store_next_event(const struct store *s) { return s->next_event; }
  * `after` is NULL. Returns NULL at the end. */
 const struct event *store_event_next(const struct store *s, const struct event *after)
 {
-    uint32_t n =
-        after == NULL ? s->event_first : ((const struct event_object *)(const void *)after)->next;
+    /* A `struct event` is the first member of its `struct event_object`. */
+    const struct event_object *previous = (const struct event_object *)(const void *)after;
+    uint32_t n = previous == NULL ? s->event_first : previous->next;
     return n != 0 ? &s->events[n]->pub : NULL;
 }
 
@@ -372,8 +388,8 @@ uint32_t store_event_total(const struct store *s) { return s->events_total; }
 
 uint64_t store_events_hash(const struct store *s) { return s->events_sum; }
 
-/* Returns true if the event is an unpublished draft: it is closed and has the attribute
- * `production_draft`. `ev` may be NULL. */
+/* Returns true if the event is an unpublished draft: it is closed, and its attribute
+ * `production_draft` is true. `ev` may be NULL. */
 bool event_is_draft(const struct event *ev)
 {
     struct span value;
@@ -392,8 +408,8 @@ const struct chart *store_chart(const struct store *s, struct span id)
 void store_charts(const struct store *s, struct span after, bool (*cb)(void *arg, struct span id),
                   void *arg)
 {
-    const struct tree_node *at = tree_after(s->charts, after, false);
+    const struct tree_node *at = tree_after(s->charts, after, /* equal= */ false);
     while (at != NULL && cb(arg, at->key)) {
-        at = tree_after(s->charts, at->key, false);
+        at = tree_after(s->charts, at->key, /* equal= */ false);
     }
 }

@@ -1,9 +1,11 @@
 /* Stores the policy's key-value data, sorted bytewise by key. Setting a key replaces its node, and
- * undo puts the old node back. Only the counts of jobs change in place, with kv_patch(). */
+ * undo puts the old node back. The exception is a value that counts the jobs in job queues, which
+ * kv_patch() can update in place. */
 #include <string.h>
 
 #include "store/records/records.h"
 
+/* Returns the allocated size of a node, including its key and value. */
 static size_t node_bytes(const struct kv_node *n)
 {
     return sizeof *n + n->node.key.len + n->value_len;
@@ -48,6 +50,8 @@ void kv_link(struct store *s, struct kv_node *n, bool present)
     }
 }
 
+/* Replaces the entry `from` with `to`, which must have the same key, and updates the digest. `from`
+ * is not freed. */
 void kv_replace(struct store *s, struct kv_node *from, struct kv_node *to)
 {
     tree_replace(&s->kv, &from->node, &to->node);
@@ -77,14 +81,16 @@ void kv_free(struct store *s, struct kv_node *n)
     }
 }
 
+/* Returns a node's value, which is stored directly after its key. */
 static struct span value_of(const struct kv_node *n)
 {
     return span_make(n->text + n->node.key.len, n->value_len);
 }
 
+/* Returns the entry with this key, or NULL if there is none. */
 struct kv_node *kv_find(const struct store *s, struct span key)
 {
-    /* Try the newest key first, because a value that was just set is often read next. */
+    /* Try the most recently set key first, because a value that was just set is often read next. */
     if (s->kv_newest != NULL && span_eq(s->kv_newest->node.key, key)) {
         return (struct kv_node *)(uintptr_t)s->kv_newest;
     }
@@ -102,6 +108,8 @@ bool store_kv(const struct store *s, struct span key, struct span *value)
     return true;
 }
 
+/* Loads the tree nodes that lookups of `keys` will read into the CPU cache. The keys are processed
+ * in batches of at most TREE_PREFETCH_MAX. */
 void store_prefetch_keys(const struct store *s, const struct span *keys, size_t count)
 {
     for (size_t i = 0; i < count; i += TREE_PREFETCH_MAX) {
@@ -117,15 +125,15 @@ void store_keys(const struct store *s, struct span prefix, struct span after,
 {
     /* Start at the prefix itself (inclusive), or after `after` (exclusive) if that is later. */
     bool from_prefix = after.len == 0 || span_compare(after, prefix) < 0;
-    const struct tree_node *at =
-        from_prefix ? tree_after(s->kv, prefix, true) : tree_after(s->kv, after, false);
+    const struct tree_node *at = from_prefix ? tree_after(s->kv, prefix, /* equal= */ true)
+                                             : tree_after(s->kv, after, /* equal= */ false);
     while (at != NULL && at->key.len >= prefix.len &&
            (prefix.len == 0 || memcmp(at->key.data, prefix.data, prefix.len) == 0)) {
         struct kv kv = { at->key, value_of((const struct kv_node *)(const void *)at) };
         if (!cb(arg, &kv)) {
             return;
         }
-        at = tree_after(s->kv, at->key, false);
+        at = tree_after(s->kv, at->key, /* equal= */ false);
     }
 }
 

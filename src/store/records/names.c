@@ -1,6 +1,7 @@
 /* Interns the short strings that orders and seats refer to by number: ticket types and block
- * reasons. Names are numbered in the order in which effects introduce them, so all replicas use the
- * same numbers. Names are removed only by an undo, which removes the newest name first. */
+ * reasons. An interned string is called a name. Names are numbered in the order in which the log
+ * first uses them, so all replicas use the same numbers. Names are removed only by an undo, which
+ * removes the newest name first. */
 #include <string.h>
 
 #include "store/records/records.h"

@@ -2,12 +2,18 @@
  * entries in a ring, oldest first, and are looked up by two hashes of (user, request ID).
  *
  * There can be up to RESULTS_MAX results, so they are kept small: 60 bytes for the entry and 11 for
- * its share of the hash table. An entry does not store order IDs. It refers to an order by its slot
- * and the low 32 bits of its serial number. Those bits show whether the slot still holds that
- * order. The digest covers the serial numbers instead of the IDs.
+ * its share of the hash table. An entry does not store order IDs. It stores the order's slot and
+ * the low 32 bits of the order's serial number. Slots are reused, so the serial number shows
+ * whether the slot still holds the same order. The digest covers the serial numbers, not the IDs.
  *
- * Dropping results only advances `head`. The entries stay in memory until the drop has committed
- * and no snapshot needs them (`keep`), so an undo just moves `head` back.
+ * The ring has four positions:
+ *   keep       The oldest result that is still in memory.
+ *   committed  The oldest result in the committed state.
+ *   head       The oldest result that has not been dropped.
+ *   tail       Where the next result is added.
+ *
+ * Dropping results only advances `head`, so an undo just moves `head` back. The dropped entries
+ * stay in memory until the drop has committed and no snapshot needs them.
  *
  * Invariants
  *   1 keep <= committed <= head <= tail, and the hash table contains exactly [head, tail). */
@@ -24,7 +30,9 @@
 struct result_entry *result_at(const struct store *s, uint64_t at)
 {
     const struct ring *r = &s->results;
-    return &r->pages[(at >> RING_SHIFT) & (r->pages_cap - 1)][at & (RING_PAGE - 1)];
+    /* The array of pages is circular, and its size is a power of two. */
+    struct result_entry *page = r->pages[(at >> RING_SHIFT) & (r->pages_cap - 1)];
+    return &page[at & (RING_PAGE - 1)];
 }
 
 /* The hash table identifies a result by the low 31 bits of its position in the ring, plus one
@@ -35,14 +43,17 @@ struct result_entry *result_at(const struct store *s, uint64_t at)
 /* Converts a result's position in the ring to its nonzero number in the hash table. */
 static uint32_t number_of(uint64_t at) { return ((uint32_t)at & NUMBER_MASK) + 1; }
 
-/* Converts a result's number in the hash table to its position in the ring. The number is the
- * position's low 31 bits plus one, so the position is found by counting forward from the oldest
- * result in memory (`keep`). */
+/* Converts a result's number in the hash table to its position in the ring. `n - 1` is the low 31
+ * bits of the position. The high bits are recovered from `keep`, the position of the oldest result
+ * in memory, which is less than 2^31 positions earlier. */
 static uint64_t position_of(const struct store *s, uint32_t n)
 {
-    return s->results.keep + ((n - 1 - (uint32_t)s->results.keep) & NUMBER_MASK);
+    uint32_t distance = (n - 1 - (uint32_t)s->results.keep) & NUMBER_MASK;
+    return s->results.keep + distance;
 }
 
+/* Returns a result's hash for the hash table. Its key is already a hash, so this is simply the
+ * key's first 64 bits. */
 static uint64_t key_hash(const struct result_entry *r)
 {
     return (uint64_t)r->key[1] << 32 | r->key[0];
@@ -78,7 +89,7 @@ void results_close(struct store *s)
 }
 
 /* Doubles the array of pages of the result ring. Returns false if memory runs out. */
-static bool grow_directory(struct store *s)
+static bool grow_page_array(struct store *s)
 {
     struct ring *r = &s->results;
     uint32_t cap = r->pages_cap == 0 ? 4 : r->pages_cap * 2;
@@ -87,7 +98,8 @@ static bool grow_directory(struct store *s)
         return false;
     }
     memset(pages, 0, sizeof(void *) * cap);
-    /* A page's position is its number modulo the array's size, so each page may have to move. */
+    /* A page's index in the array is its page number modulo the array's size. The size changes, so
+     * each page may get a new index. */
     uint64_t first = r->keep >> RING_SHIFT;
     for (uint64_t i = first; i < first + r->pages_cap; i++) {
         pages[i & (cap - 1)] = r->pages[i & (r->pages_cap - 1)];
@@ -103,8 +115,9 @@ bool results_reserve(struct store *s)
 {
     struct ring *r = &s->results;
     uint64_t page = r->tail >> RING_SHIFT;
-    /* The circular array of pages must reach from the oldest result in memory to the new one. */
-    if (page - (r->keep >> RING_SHIFT) >= r->pages_cap && !grow_directory(s)) {
+    /* Grow the circular array of pages unless it can hold every page from that of the oldest result
+     * in memory (r->keep) to that of the new result. */
+    if (page - (r->keep >> RING_SHIFT) >= r->pages_cap && !grow_page_array(s)) {
         return false;
     }
     struct result_entry **at = &r->pages[page & (r->pages_cap - 1)];
@@ -129,6 +142,7 @@ void result_key(struct span user, struct span request, uint32_t key[4])
 /* Returns the stored request result with this key, or NULL. */
 struct result_entry *result_find(const struct store *s, const uint32_t key[4])
 {
+    /* The key is already a hash, so the table uses its first 64 bits, as in key_hash(). */
     uint64_t hash = (uint64_t)key[1] << 32 | key[0];
     struct table_search q = table_search(&s->result_table, hash);
     for (uint32_t n; (n = table_next(&q)) != 0;) {
@@ -141,7 +155,7 @@ struct result_entry *result_find(const struct store *s, const uint32_t key[4])
 }
 
 /* Returns the contribution of a request result to the store digest. The members `slot` and `chain`
- * are excluded, because they depend on the node's memory layout. */
+ * are excluded, because they can differ between replicas. */
 uint64_t result_hash(const struct result_entry *r)
 {
     struct result_entry plain = *r;
@@ -208,15 +222,17 @@ void results_restore(struct store *s, uint64_t count)
 void results_free_dropped(struct store *s)
 {
     struct ring *r = &s->results;
-    /* An undo may need the results from r->committed on, and a snapshot those from `pinned` on. */
-    uint64_t pinned = snapshot_results_keep(s);
-    uint64_t keep = r->committed < pinned ? r->committed : pinned;
-    for (uint64_t page = r->keep >> RING_SHIFT; page < keep >> RING_SHIFT; page++) {
+    /* An undo may need the results from position r->committed on. A snapshot in progress needs the
+     * results from position `snapshot_from` on. Every page before both positions can be freed.
+     * r->keep is the position of the oldest result that is still in memory. */
+    uint64_t snapshot_from = snapshot_results_keep(s);
+    uint64_t needed_from = r->committed < snapshot_from ? r->committed : snapshot_from;
+    for (uint64_t page = r->keep >> RING_SHIFT; page < needed_from >> RING_SHIFT; page++) {
         struct result_entry **at = &r->pages[page & (r->pages_cap - 1)];
         slab_free(&s->slab, *at, sizeof(struct result_entry) * RING_PAGE);
         *at = NULL;
     }
-    r->keep = keep > r->keep ? keep : r->keep;
+    r->keep = needed_from > r->keep ? needed_from : r->keep;
 }
 
 /* Returns the time at which a request result was stored, in milliseconds. */
@@ -241,6 +257,8 @@ static struct span result_order_id(const struct store *s, uint32_t slot, uint32_
         return SPAN_EMPTY;
     }
     const struct order_record *r = record_at(s, slot);
+    /* The slot may have been reused. The low 32 bits of the serial number show whether it still
+     * holds the same order. */
     return r->v != NULL && (uint32_t)r->serial == serial ? order_id(r->v) : SPAN_EMPTY;
 }
 
@@ -265,6 +283,8 @@ bool store_result(const struct store *s, struct span user, struct span request, 
 /* Returns the number of stored request results. */
 uint64_t store_results_total(const struct store *s) { return results_total(s); }
 
+/* Returns the time at which the oldest request result was stored, or UINT64_MAX if there is
+ * none. */
 uint64_t store_oldest_result_ms(const struct store *s)
 {
     return results_total(s) == 0 ? UINT64_MAX : result_time(result_at(s, s->results.head));

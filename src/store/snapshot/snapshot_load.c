@@ -15,6 +15,10 @@
 #include "base/text.h"
 #include "store/snapshot/snapshot.h"
 
+#define MAGIC_BYTES          (sizeof SNAPSHOT_MAGIC - 1)
+#define BLOCK_PREFIX_BYTES   5 /* A block's type (1 byte) and the length of its data (4 bytes). */
+#define BLOCK_CHECKSUM_BYTES 8
+
 /* Reports a damaged snapshot in `e`, and returns ERR_CORRUPT. `what` describes the damage. */
 int loader_corrupt(struct error *e, const char *what)
 {
@@ -69,7 +73,7 @@ static int load_name(struct store_loader *l, struct reader *r, struct error *e)
     return 0;
 }
 
-/* Decodes a cluster record, and adds it to the store. */
+/* Decodes a cluster record, and adds it to s->blobs, the tree that holds all cluster records. */
 static int load_record(struct store_loader *l, struct reader *r, struct error *e)
 {
     struct store *s = l->store;
@@ -120,12 +124,13 @@ static int load_result(struct store_loader *l, struct reader *r, struct error *e
     return 0;
 }
 
-/* Copies one encoded snapshot item to the buffer `to`. `before` and `after` mark where the item
- * starts and ends. The item is decoded again once all charts have been loaded. */
-static int stage_bytes(struct buf *to, const struct reader *before, const struct reader *after,
+/* Copies one encoded snapshot item to the buffer `to`. The item extends from the position of the
+ * reader `start` to the position of the reader `end`. It is decoded again once all charts have been
+ * loaded. */
+static int stage_bytes(struct buf *to, const struct reader *start, const struct reader *end,
                        struct error *e)
 {
-    buf_put(to, before->p, (size_t)(after->p - before->p));
+    buf_put(to, start->p, (size_t)(end->p - start->p));
     return to->failed ? no_memory(e) : 0;
 }
 
@@ -133,18 +138,18 @@ static int stage_bytes(struct buf *to, const struct reader *before, const struct
 static int load_event(struct store_loader *l, struct reader *r, struct error *e)
 {
     struct event_item item;
-    struct reader before = *r;
+    struct reader start = *r;
     if (!item_get_event(r, &item)) {
         return loader_corrupt(e, "malformed event");
     }
-    return stage_bytes(&l->events, &before, r, e);
+    return stage_bytes(&l->events, &start, r, e);
 }
 
 /* Checks the encoding of a list of blocked seats, and keeps the list until its event has been
  * loaded. */
 static int load_blocked(struct store_loader *l, struct reader *r, struct error *e)
 {
-    struct reader before = *r;
+    struct reader start = *r;
     (void)reader_varint(r); /* Skip the event number. */
     uint64_t count = reader_varint(r);
     if (count == 0 || count > SNAPSHOT_SEATS_PAGE) {
@@ -154,7 +159,7 @@ static int load_blocked(struct store_loader *l, struct reader *r, struct error *
         (void)reader_varint(r);
     }
     return r->failed ? loader_corrupt(e, "malformed blocked seats")
-                     : stage_bytes(&l->blocked, &before, r, e);
+                     : stage_bytes(&l->blocked, &start, r, e);
 }
 
 /* Takes ownership of a decoded order, and keeps it until the events have been loaded. */
@@ -250,6 +255,8 @@ static int load_blob(struct store_loader *l, struct reader *r, struct error *e)
     l->blob_open = true;
     buf_clear(&l->blob);
     buf_clear(&l->blob_head);
+    /* The rest of the block holds metadata, such as the chart's ID. Keep it until the content has
+     * arrived. */
     buf_put(&l->blob_head, r->p, reader_left(r));
     return l->blob_head.failed ? no_memory(e) : 0;
 }
@@ -288,7 +295,8 @@ static int load_meta(struct store_loader *l, struct reader *r, struct error *e)
     return 0;
 }
 
-/* Checks the object counts in the snapshot's last block against the objects that were loaded. */
+/* Checks the object counts in the snapshot's last block against the objects that were loaded. It
+ * also fails if a chart or policy is still incomplete (l->blob_open). */
 static int load_counts(struct store_loader *l, struct reader *r, struct error *e)
 {
     int kinds = item_kinds_counted(l->counts);
@@ -308,7 +316,8 @@ static int load_counts(struct store_loader *l, struct reader *r, struct error *e
 static int load_block(struct store_loader *l, uint8_t type, struct reader *r, struct error *e)
 {
     /* BLOCK_META must come first and only once, and nothing may follow BLOCK_END. */
-    if (l->ended || (type == BLOCK_META) == l->meta_seen) {
+    bool is_meta = type == BLOCK_META, expect_meta = !l->meta_seen;
+    if (l->ended || is_meta != expect_meta) {
         return loader_corrupt(e, "a block out of order");
     }
     int rc;
@@ -336,10 +345,10 @@ static int consume_block(struct store_loader *l, const uint8_t *p, size_t len, s
             return 0;
         }
         /* The header is 8 magic bytes and the format version. */
-        if (memcmp(p, SNAPSHOT_MAGIC, 8) != 0) {
+        if (memcmp(p, SNAPSHOT_MAGIC, MAGIC_BYTES) != 0) {
             return loader_corrupt(e, "not a snapshot");
         }
-        (void)reader_raw(&r, 8);
+        (void)reader_raw(&r, MAGIC_BYTES);
         if (reader_u32(&r) != SNAPSHOT_VERSION) {
             return loader_corrupt(e, "unsupported format version");
         }
@@ -355,11 +364,11 @@ static int consume_block(struct store_loader *l, const uint8_t *p, size_t len, s
     if (!r.failed && bytes > SNAPSHOT_BLOCK_MAX) {
         return loader_corrupt(e, "a block is too long");
     }
-    if (r.failed || reader_left(&r) < (size_t)bytes + 8) {
+    if (r.failed || reader_left(&r) < (size_t)bytes + BLOCK_CHECKSUM_BYTES) {
         return 0;
     }
     const uint8_t *data = reader_raw(&r, bytes);
-    l->checksum = snapshot_checksum(p, 5 + (size_t)bytes, l->checksum);
+    l->checksum = snapshot_checksum(p, BLOCK_PREFIX_BYTES + (size_t)bytes, l->checksum);
     if (reader_u64(&r) != l->checksum) {
         return loader_corrupt(e, "checksum mismatch");
     }
@@ -389,8 +398,9 @@ int store_load_feed(struct store_loader *l, const void *data, size_t len, struct
     return rc;
 }
 
-/* Finishes loading a snapshot, and sets *out to the new store. It frees the loader, even on
- * error. */
+/* Finishes loading a snapshot, and sets *out to the new store. If the input was complete,
+ * loader_link() adds the buffered objects to the store and verifies the result. The loader is
+ * freed, even on error. */
 int store_load_end(struct store_loader *l, struct store **out, struct error *e)
 {
     int rc = l->ended && l->input.len == 0
@@ -413,7 +423,7 @@ int store_snapshot_peek(const void *data, size_t len, struct store_snapshot_fact
     struct snapshot_meta m;
     reader_init(&r, data, len);
     const uint8_t *head = reader_raw(&r, SNAPSHOT_HEAD_BYTES);
-    if (head == NULL || memcmp(head, SNAPSHOT_MAGIC, 8) != 0) {
+    if (head == NULL || memcmp(head, SNAPSHOT_MAGIC, MAGIC_BYTES) != 0) {
         return error_set(e, ERR_CORRUPT, "not a snapshot");
     }
     /* A block is a type and a length (5 bytes together), the body, and a checksum of all three. The
@@ -423,9 +433,9 @@ int store_snapshot_peek(const void *data, size_t len, struct store_snapshot_fact
     size_t bytes = reader_u32(&r);
     const uint8_t *body = reader_raw(&r, bytes);
     uint64_t sum = reader_u64(&r);
+    uint64_t head_sum = snapshot_checksum(head, SNAPSHOT_HEAD_BYTES, 0);
     if (r.failed || type != BLOCK_META ||
-        sum !=
-            snapshot_checksum(block, 5 + bytes, snapshot_checksum(head, SNAPSHOT_HEAD_BYTES, 0))) {
+        sum != snapshot_checksum(block, BLOCK_PREFIX_BYTES + bytes, head_sum)) {
         return error_set(e, ERR_CORRUPT, "the snapshot's first block is damaged");
     }
     reader_init(&meta, body, bytes);

@@ -1,15 +1,18 @@
 /* Writes a snapshot incrementally while the store keeps changing.
  *
- * The snapshot contains the committed state at the time it began. store_snapshot_begin() rewinds to
- * that state and writes the few objects that uncommitted log entries have touched. From then on,
- * every unwritten object is still in its original state, because the store calls
- * snapshot_before_*() before any change, and that writes the old version. A cursor writes all other
- * objects in bounded steps.
+ * The snapshot contains the state that was committed when the snapshot began.
+ * store_snapshot_begin() temporarily reverts the uncommitted log entries, and writes the few
+ * objects that those entries have changed. From then on, the store calls snapshot_before_*() before
+ * any change, which writes the object's old version. Every unwritten object is therefore still in
+ * its original state. A cursor walks through the store and writes these objects in bounded steps.
+ *
+ * Each snapshot has a new number, its epoch. Storing that number in an object marks the object as
+ * needing no more writing.
  *
  * How each kind of object is tracked:
  *   orders            One bit per slot is set once the slot needs no more writing.
  *   events            One epoch number for the event's own fields and one for its blocked
- *                     seats. Other seats and all counts are derived from the orders.
+ *                     seats. Held and booked seats and all counts are derived from the orders.
  *   kv                An epoch number in each node. New nodes start with the current epoch.
  *   results           Immutable. The ring keeps them until the cursor has passed.
  *   ledger entries    Immutable. Those that existed at the beginning are written.
@@ -29,15 +32,19 @@
 
 /* The maximum number of write_step() calls per store_snapshot_next(). A step takes 10 to 50 us with
  * a cold cache. */
-#define STEPS_MAX    48
+#define STEPS_MAX 48
+
+/* The maximum number of objects of each kind that one step writes. */
 #define STEP_ORDERS  64
-#define STEP_SLOTS   4096
 #define STEP_KV      64
 #define STEP_RESULTS 512
 #define STEP_LEDGER  512
 #define STEP_NAMES   256
 #define STEP_EVENTS  64
-#define STEP_NUMBERS 4096
+
+/* The maximum number of order slots or event numbers that one step examines. */
+#define STEP_SLOTS         4096
+#define STEP_EVENT_NUMBERS 4096
 
 enum phase {
     PHASE_NAMES,
@@ -72,7 +79,7 @@ struct snapshot {
     struct policy_object *policies[POLICIES_KEPT];
     uint32_t policy, policies_len;
     size_t blob_at; /* How many bytes of the current chart or policy have been written. */
-    bool blob_open;
+    bool blob_open; /* True while a chart or policy is partly written. */
     uint32_t event, seat;
     uint64_t *written; /* One bit per order slot, set once the slot needs no more writing. */
     uint32_t slot, slots_end;
@@ -121,13 +128,14 @@ static void item_done(struct snapshot *n, enum item_kind kind)
 
 /* ---- The write barrier ---- */
 
-/* Returns true if the snapshot has already handled this order slot. */
+/* Returns true if this order slot needs no more writing: the snapshot has already written its
+ * order, or has found the slot empty. */
 static bool is_written(const struct snapshot *n, uint32_t slot)
 {
     return (n->written[slot / 64] >> (slot % 64) & 1) != 0;
 }
 
-/* Writes the order in `slot`, if there is one, and marks the slot as handled. */
+/* Writes the order in `slot`, if there is one, and marks the slot as needing no more writing. */
 static void write_order(struct snapshot *n, uint32_t slot)
 {
     const struct order_record *r = record_at(n->store, slot);
@@ -143,6 +151,7 @@ static void write_order(struct snapshot *n, uint32_t slot)
 void snapshot_before_order(struct store *s, uint32_t slot)
 {
     struct snapshot *n = s->snapshot;
+    /* Slots from `slots_end` on were first used after the snapshot began, so they are skipped. */
     if (n != NULL && slot < n->slots_end && !is_written(n, slot)) {
         write_order(n, slot);
     }
@@ -153,7 +162,8 @@ void snapshot_before_order(struct store *s, uint32_t slot)
 void snapshot_before_event(struct store *s, struct event_object *ev)
 {
     struct snapshot *n = s->snapshot;
-    /* Skip an event that is newer than the snapshot, or that already has the snapshot's epoch. */
+    /* Skip an event that was created after the snapshot began. Also skip an event that is already
+     * written, which is marked by setting its `fields_epoch` to the snapshot's number, n->epoch. */
     if (n != NULL && ev->pub.number < n->meta.next_event && ev->fields_epoch != n->epoch) {
         ev->fields_epoch = n->epoch;
         item_put_event(&n->items, ev);
@@ -172,17 +182,19 @@ static bool write_blocked(struct snapshot *n, struct event_object *ev, uint32_t 
     }
     *seat = end;
     if (end == seats) {
-        ev->blocked_seats_epoch = n->epoch;
+        ev->blocked_seats_epoch = n->epoch; /* Mark all the event's blocked seats as written. */
     }
     return end < seats;
 }
 
-/* Writes an event's blocked seats to the snapshot in progress, except those that it already
- * contains. Call it before the blocked seats change. */
+/* Writes an event's blocked seats to the snapshot in progress, skipping any that are already
+ * written. Call this function before a seat of the event is blocked or unblocked. */
 void snapshot_before_blocked_seats(struct store *s, struct event_object *ev)
 {
     struct snapshot *n = s->snapshot;
-    /* Skip an event that is newer than the snapshot, or whose blocked seats it already has. */
+    /* Skip an event that was created after the snapshot began. Also skip an event whose blocked
+     * seats are all written, which is marked by setting its `blocked_seats_epoch` to the snapshot's
+     * number, n->epoch. */
     if (n == NULL || ev->pub.number >= n->meta.next_event || ev->blocked_seats_epoch == n->epoch) {
         return;
     }
@@ -198,7 +210,8 @@ void snapshot_before_blocked_seats(struct store *s, struct event_object *ev)
 void snapshot_before_kv(struct store *s, struct kv_node *old, struct kv_node *fresh)
 {
     struct snapshot *n = s->snapshot;
-    /* An entry that has the snapshot's epoch is not written again. */
+    /* Setting an entry's `epoch` to the snapshot's number, n->epoch, marks the entry as one that
+     * this snapshot must skip from now on. */
     if (n != NULL && old != NULL && old->epoch != n->epoch) {
         old->epoch = n->epoch;
         item_put_kv(&n->items, old);
@@ -232,8 +245,8 @@ static bool reference_shared_objects(struct snapshot *n)
         return false;
     }
     memset(n->written, 0, sizeof(uint64_t) * words);
-    for (struct tree_node *c = tree_after(s->charts, SPAN_EMPTY, true /* or equal */); c != NULL;
-         c = tree_after(s->charts, c->key, false)) {
+    for (struct tree_node *c = tree_after(s->charts, SPAN_EMPTY, /* equal= */ true); c != NULL;
+         c = tree_after(s->charts, c->key, /* equal= */ false)) {
         n->charts[n->charts_len++] = (struct chart_cell *)(void *)c;
         ((struct chart_cell *)(void *)c)->refs++;
     }
@@ -252,6 +265,7 @@ static void write_in_flight_objects(struct store *s)
     for (unsigned i = 0; i < s->groups_len; i++) {
         const struct undo_group *g = group_nth(s, i);
         for (size_t k = 0; k < g->len; k++) {
+            /* Write the object that this undo record refers to, unless it is already written. */
             snapshot_barrier(s, &g->records[k]);
         }
     }
@@ -260,16 +274,16 @@ static void write_in_flight_objects(struct store *s)
 /* Writes all cluster records to the snapshot. */
 static void write_records(struct snapshot *n)
 {
-    for (struct tree_node *b = tree_after(n->store->blobs, SPAN_EMPTY, true /* or equal */);
-         b != NULL; b = tree_after(n->store->blobs, b->key, false)) {
+    for (struct tree_node *b = tree_after(n->store->blobs, SPAN_EMPTY, /* equal= */ true);
+         b != NULL; b = tree_after(n->store->blobs, b->key, /* equal= */ false)) {
         item_put_record(&n->items, (struct blob_object *)(void *)b);
         item_done(n, ITEM_RECORD);
     }
 }
 
-/* Starts a snapshot of the store's current state. It writes the header, the cluster records and the
- * objects that uncommitted log entries have changed. Call store_rewind() first. Returns false if
- * out of memory. */
+/* Starts a snapshot by writing the header, the META block, the cluster records and the objects that
+ * uncommitted log entries have changed. The caller must have called store_rewind(), so that the
+ * store shows its committed state. Returns false if out of memory. */
 static bool start_snapshot(struct snapshot *n)
 {
     struct store *s = n->store;
@@ -284,16 +298,16 @@ static bool start_snapshot(struct snapshot *n)
     if (!reference_shared_objects(n)) {
         return false;
     }
-    struct buf head = BUF_INIT;
-    buf_put(&n->sealed, SNAPSHOT_MAGIC, 8);
+    struct buf meta = BUF_INIT;
+    buf_put(&n->sealed, SNAPSHOT_MAGIC, sizeof SNAPSHOT_MAGIC - 1);
     buf_put_u32(&n->sealed, SNAPSHOT_VERSION);
-    meta_put(&head, &n->meta);
-    n->failed = n->sealed.failed || head.failed;
+    meta_put(&meta, &n->meta);
+    n->failed = n->sealed.failed || meta.failed;
     if (!n->failed) {
         n->checksum = snapshot_checksum(n->sealed.data, n->sealed.len, 0);
-        put_block(n, BLOCK_META, head.data, head.len);
+        put_block(n, BLOCK_META, meta.data, meta.len);
     }
-    buf_free(&head);
+    buf_free(&meta);
     s->snapshot = n;
     write_in_flight_objects(s);
     write_records(n);
@@ -313,6 +327,7 @@ int store_snapshot_begin(struct store *s, struct snapshot **out, struct error *e
         return no_memory(e);
     }
     n->store = s;
+    /* Revert the uncommitted changes while the snapshot starts, and then apply them again. */
     store_rewind(s);
     bool ok = start_snapshot(n);
     store_replay(s);
@@ -360,8 +375,8 @@ static void step_names(struct snapshot *n)
     }
 }
 
-/* Writes the next piece of a chart or policy. Returns true when the whole chart or policy has been
- * written. */
+/* Writes the next piece of a chart or policy, whose complete content is `bytes`. n->blob_at counts
+ * the bytes written so far. Returns true, and clears n->blob_open, once all of them are written. */
 static bool step_blob(struct snapshot *n, struct span bytes)
 {
     size_t left = bytes.len - n->blob_at;
@@ -396,7 +411,7 @@ static void step_charts(struct snapshot *n)
     }
     const struct chart_cell *c = n->charts[n->chart];
     struct span bytes = chart_encoded(c->chart);
-    if (!n->blob_open) {
+    if (!n->blob_open) { /* A header block precedes the chart's first piece. */
         struct buf head = BUF_INIT;
         buf_put_u8(&head, ITEM_CHART);
         buf_put_u64(&head, bytes.len);
@@ -418,7 +433,7 @@ static void step_policies(struct snapshot *n)
         return;
     }
     const struct policy_record *p = &n->policies[n->policy]->pub;
-    if (!n->blob_open) {
+    if (!n->blob_open) { /* A header block precedes the policy's first piece. */
         struct buf head = BUF_INIT;
         buf_put_u8(&head, ITEM_POLICY);
         buf_put_u64(&head, p->bundle.len);
@@ -439,14 +454,15 @@ static void step_policies(struct snapshot *n)
 static void step_events(struct snapshot *n)
 {
     struct store *s = n->store;
-    for (int examined = 0, written = 0; examined < STEP_NUMBERS && written < STEP_EVENTS;
+    for (int examined = 0, written = 0; examined < STEP_EVENT_NUMBERS && written < STEP_EVENTS;
          examined++) {
         if (n->event >= n->meta.next_event) {
             n->phase++;
             return;
         }
         struct event_object *ev = event_at(s, n->event);
-        /* An epoch that differs from the snapshot's marks a part that has not been written yet. */
+        /* An event's settings and its blocked seats are written separately. Once a part is written,
+         * its epoch field is set to the snapshot's number, n->epoch. */
         if (ev != NULL && (ev->fields_epoch != n->epoch || ev->blocked_seats_epoch != n->epoch)) {
             written++;
             snapshot_before_event(s, ev);
@@ -482,7 +498,8 @@ static void step_orders(struct snapshot *n)
 static void step_kv(struct snapshot *n)
 {
     for (int i = 0; i < STEP_KV; i++) {
-        struct tree_node *at = tree_after(n->store->kv, span_make(n->key, n->key_len), false);
+        struct tree_node *at =
+            tree_after(n->store->kv, span_make(n->key, n->key_len), /* equal= */ false);
         if (at == NULL) {
             n->phase++;
             return;
@@ -500,7 +517,9 @@ static void step_results(struct snapshot *n)
 {
     for (int i = 0; i < STEP_RESULTS; i++) {
         if (n->result == n->results_end) {
-            n->result = UINT64_MAX; /* The snapshot no longer keeps any result in memory. */
+            /* Dropped results stay in memory from position n->result on. All results are now
+             * written, so UINT64_MAX allows every dropped result to be freed. */
+            n->result = UINT64_MAX;
             n->phase++;
             results_free_dropped(n->store);
             return;
@@ -516,6 +535,7 @@ static void step_ledger(struct snapshot *n)
 {
     for (int i = 0; i < STEP_LEDGER && n->ledger_written < n->ledger_end; i++) {
         buf_put_u8(&n->items, ITEM_LEDGER);
+        /* Serial numbers start at 1, so the incremented count is the next entry's number. */
         buf_put_span(&n->items, ledger_bytes(n->store, ++n->ledger_written));
         item_done(n, ITEM_LEDGER);
     }
@@ -524,7 +544,8 @@ static void step_ledger(struct snapshot *n)
     }
 }
 
-/* Writes the final block, which has the number of objects of each kind. */
+/* Writes the final block, which has the number of objects of each kind. item_kinds_counted() leaves
+ * out the number of ledger entries if it is 0. */
 static void step_end(struct snapshot *n)
 {
     struct buf counts = BUF_INIT;

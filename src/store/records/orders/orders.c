@@ -1,5 +1,5 @@
-/* Stores orders. A slot identifies an order for its whole life, and an immutable version holds its
- * content.
+/* Stores orders. Each order keeps one slot, an index in s->records, for its whole life. The slot
+ * points to the order's current version, which is an immutable `struct order`.
  *
  * Every change creates a new version. order_swap() removes the old version from the seats, areas,
  * counts, heaps, lists and digest, and adds the new one. Undo is the same swap in the other
@@ -62,6 +62,7 @@ void store_prefetch_order(const struct store *s, struct span id, struct prefetch
 /* Returns the slot (the index in s->records) of the order with this ID, or 0 if there is none. */
 uint32_t order_find(const struct store *s, struct span id)
 {
+    /* Try the most recently changed order first, because it is often looked up again. */
     if (s->changed_last != 0 && span_eq(order_id(record_at(s, s->changed_last)->v), id)) {
         return s->changed_last;
     }
@@ -69,6 +70,7 @@ uint32_t order_find(const struct store *s, struct span id)
     struct table_search q = table_search(&s->orders, hash);
     for (uint32_t n; (n = table_next(&q)) != 0;) {
         const struct order_record *r = record_at(s, n);
+        /* `tag` holds a few bits of the ID's hash. Comparing it first avoids reading most IDs. */
         if (r->tag == tag_of_hash(hash) && span_eq(order_id(r->v), id)) {
             return n;
         }
@@ -96,8 +98,8 @@ size_t order_bytes(const struct order *o)
     return version_bytes(o->places_count, (size_t)o->id_len + o->metadata_len + o->fields_len);
 }
 
-/* Like order_make_with_fields(), but copies the optional fields from the order `head`. If `head` is
- * NULL, the new order has no optional fields. */
+/* Like order_make_with_fields(), but also copies the optional fields from `head`, the order that
+ * serves as a template. If `head` is NULL, the new order has no optional fields. */
 struct order *order_make(struct store *s, const struct order *head, struct span id,
                          struct customer *customer, const struct place *places, uint32_t count,
                          struct span metadata)
@@ -106,9 +108,9 @@ struct order *order_make(struct store *s, const struct order *head, struct span 
                                   head != NULL ? order_fields(head) : SPAN_EMPTY);
 }
 
-/* Allocates an order version with copies of the given ID, places, metadata and encoded fields. The
- * other members are copied from the order `head`, or zeroed if `head` is NULL. Returns NULL if out
- * of memory. */
+/* Allocates an order version with copies of the given ID, places, metadata and encoded fields, and
+ * takes a reference to the customer. `head` is an order that serves as a template for all other
+ * members. If it is NULL, those members are zeroed. Returns NULL if out of memory. */
 struct order *order_make_with_fields(struct store *s, const struct order *head, struct span id,
                                      struct customer *customer, const struct place *places,
                                      uint32_t count, struct span metadata, struct span fields)
@@ -144,8 +146,8 @@ struct order *order_make_with_fields(struct store *s, const struct order *head, 
     return o;
 }
 
-/* Allocates a slot for a new order, and assigns the order the next serial number. Returns 0 if out
- * of memory. */
+/* Allocates a slot for a new order, and stores the next serial number in it. s->next_serial is not
+ * advanced here. Returns the slot, or 0 if out of memory. */
 uint32_t order_slot(struct store *s)
 {
     if (!pool_reserve(&s->records, 1) || !changed_slots_reserve(s)) {
@@ -168,12 +170,13 @@ void order_free(struct store *s, struct order *o)
 /* Returns the contribution of an order to the store digest. */
 uint64_t order_hash(const struct order *o, uint64_t serial)
 {
-    /* Hash the order's raw bytes, but replace the `customer` pointer by the customer's hash. The
-     * members from `booked_ms` on are skipped if unused, which keeps the hash of an order the same
-     * as in older versions. */
+    /* Hash the order's raw bytes in two ranges that leave out the `customer` pointer. The
+     * customer's own hash is mixed in instead. The second range normally starts at `booked_ms`,
+     * where the members added in feature level 3 begin. If those members are all zero, it starts
+     * after the struct, so that the hash is the same as in older releases of Usher. */
     uint64_t h = hash64(o, offsetof(struct order, customer));
-    size_t rest = order_extended(o) ? offsetof(struct order, booked_ms) : sizeof *o;
-    h = hash_mix(h, hash64((const char *)o + rest, order_bytes(o) - rest));
+    size_t second_start = order_extended(o) ? offsetof(struct order, booked_ms) : sizeof *o;
+    h = hash_mix(h, hash64((const char *)o + second_start, order_bytes(o) - second_start));
     h = hash_mix(h, customer_of(o)->hash);
     return hash_mix(h, serial + ((uint64_t)SEED_ORDER << 56));
 }
@@ -194,7 +197,8 @@ static uint32_t count_pairs(const struct order *o)
 {
     uint32_t pairs = 0;
     for (uint32_t i = 0; i < o->places_count; i++) {
-        /* One for the customer whenever the event changes, and one for each ticket type. */
+        /* Add one counter for the customer if this place is the first, or is at a different event
+         * than the previous place. Add another counter if the place has a ticket type. */
         pairs += i == 0 || o->places[i].event != o->places[i - 1].event;
         pairs += o->places[i].type != 0;
     }
@@ -208,13 +212,15 @@ bool order_reserve(struct store *s, const struct order *to)
     if (to == NULL) {
         return true;
     }
-    /* The order may need an entry in a heap of orders by time, new per-customer counters (`pairs`)
-     * if it is live, and entries in its events' lists. */
+    /* Reserve space in three structures: the heap that sorts held or ended orders by time, the pool
+     * of ticket counters (s->pairs) if the order is held or booked, and the order lists of the
+     * order's events. */
     struct heap *h = heap_of(s, to);
     return (h == NULL || heap_reserve(s, h)) &&
            (!order_live(to) || pool_reserve(&s->pairs, count_pairs(to))) && lists_reserve(s, to);
 }
 
+/* Returns true if two order versions have identical arrays of places. */
 static bool same_places(const struct order *a, const struct order *b)
 {
     return a->places_count == b->places_count &&
@@ -227,19 +233,23 @@ static bool same_status_customer_and_places(const struct order *a, const struct 
     return a->status == b->status && a->customer == b->customer && same_places(a, b);
 }
 
-/* Updates the store's counts of live, ended and unmigrated orders. Each count that includes `o` is
- * increased by the argument `by`. Pass (uint64_t)-1 to subtract one. `o` may be NULL. */
-static void count_order(struct store *s, const struct order *o, uint64_t by)
+/* Adds `delta` to the store's count of live orders or of ended orders, according to the status of
+ * `o`. If `o` lacks the flag ORDER_TYPED, `delta` is also added to the count of untyped orders.
+ * Pass (uint64_t)-1 to subtract one. Does nothing if `o` is NULL. */
+static void count_order(struct store *s, const struct order *o, uint64_t delta)
 {
     if (o != NULL) {
-        *(order_live(o) ? &s->orders_live : &s->orders_ended) += by;
-        s->orders_untyped += order_typed(o) ? 0 : by;
+        *(order_live(o) ? &s->orders_live : &s->orders_ended) += delta;
+        s->orders_untyped += order_typed(o) ? 0 : delta;
     }
 }
 
 /* Replaces version `from` of the order in `slot` with `to`, and updates the seats, indexes and
- * digest. If `from` is NULL the order is created, and if `to` is NULL it is removed. `first` is
- * true for a new change, and false for an undo or a replay. */
+ * digest. If `from` is NULL the order is created, and if `to` is NULL it is removed.
+ *
+ * `first` is true when the change is made for the first time. It is false when a change is undone
+ * or applied again. An order that is put back in this way reuses its previous links in the order
+ * lists. */
 void order_swap(struct store *s, uint32_t slot, struct order *from, struct order *to, bool first)
 {
     struct order_record *r = record_at(s, slot);
@@ -252,7 +262,7 @@ void order_swap(struct store *s, uint32_t slot, struct order *from, struct order
             heap_remove(s, heap_of(s, from), slot);
         }
         if (update_seats && order_live(from)) {
-            places_apply(s, slot, from, false);
+            places_apply(s, slot, from, /* take= */ false);
         }
         if (to == NULL) {
             table_remove(&s->orders, id_hash(order_id(from)), slot);
@@ -268,7 +278,7 @@ void order_swap(struct store *s, uint32_t slot, struct order *from, struct order
             heap_insert(s, heap_of(s, to), slot);
         }
         if (update_seats && order_live(to)) {
-            places_apply(s, slot, to, true);
+            places_apply(s, slot, to, /* take= */ true);
         }
         if (from == NULL) {
             uint64_t hash = id_hash(order_id(to));
@@ -304,8 +314,9 @@ const struct order *store_next_expiry(const struct store *s)
     return s->held.len > 0 ? record_at(s, s->held.entries[0].slot)->v : NULL;
 }
 
-/* Counts the holds that expire before `time_ms`. It compares only the heap keys, which are times in
- * units of 1024 ms. */
+/* Counts the holds that expire before `time_ms`. The count may include holds that expire up to a
+ * second later, because the heap's keys are expiry times in units of 1024 ms (hence the shift by
+ * 10). */
 size_t store_holds_before(const struct store *s, uint64_t time_ms)
 {
     size_t count = 0;
