@@ -62,6 +62,8 @@ describe("a plugin", function()
                 webhooks = { shop = { url = %q, secret = "whsec_%s", events = { "served" } } },
                 plugins = { crm = { secrets = { token = env "CRM_TOKEN" } },
                     joins = { secrets = { token = env "CRM_TOKEN" } },
+                    nested = { secrets = { a = "key-1234", b = "key-12345", c = "key-123456", d = "key-1234567",
+                        e = "key-12345678", f = "key-123456789" } },
                     leaky = { secrets = { token = env "CRM_TOKEN" } }, narrow = { outgoing = { %q } } }]])
                 :format(crm.url, other.url, hook.url, ("A"):rep(32), other.url) }
         web = c.web
@@ -229,6 +231,18 @@ describe("a plugin", function()
             local _, body = web:get(1, "/x/joins/try/join?depth=" .. depth)
             assert.equal("[secret token]", body.value, "at depth " .. depth)
         end
+    end)
+
+    it("masks the whole of a secret that contains another secret", function()
+        plugin_cluster.install(c, "nested", trying("nested",
+            [[secrets = { "a", "b", "c", "d", "e", "f" }, needs = { http = true }]], ([[
+            echo = function(ctx)
+                local s = ctx.secrets
+                local all = s.a .. " " .. s.b .. " " .. s.c .. " " .. s.d .. " " .. s.e .. " " .. s.f
+                return http { url = "%s/repeat", headers = { Authorization = all } }.body
+            end]]):format(crm.url)))
+        local _, body = web:get(1, "/x/nested/try/echo")
+        assert.equal("bad key [secret a] [secret b] [secret c] [secret d] [secret e] [secret f]", body.value)
     end)
 
     it("cannot put its secret into a file, a backup, a log or a response", function()

@@ -117,16 +117,33 @@ static void redact_one(lua_State *L, int index, struct span bytes, const char *n
     lua_replace(L, index);
 }
 
-/* Replaces each known secret in the string on top of the stack with "[secret NAME]". */
+/* Redacts the secrets of exactly `len` bytes in the string at stack index `text`. The table of
+ * secret names must be on top of the stack. Returns the length of the longest secret that is
+ * shorter than `len`, or 0 if there is none. */
+static size_t redact_length(lua_State *L, int text, size_t len)
+{
+    int names = lua_gettop(L);
+    size_t next_len = 0;
+    for (lua_pushnil(L); lua_next(L, names) != 0; lua_pop(L, 1)) {
+        struct span bytes;
+        bytes.data = lua_tolstring(L, -2, &bytes.len);
+        if (bytes.len == len) {
+            redact_one(L, text, bytes, lua_tostring(L, -1));
+        } else if (bytes.len < len && bytes.len > next_len) {
+            next_len = bytes.len;
+        }
+    }
+    return next_len;
+}
+
+/* Replaces each known secret in the string on top of the stack with "[secret NAME]". Longer secrets
+ * are replaced first, because one secret may contain another. */
 void secret_redact(lua_State *L)
 {
     int text = lua_gettop(L);
-    int names = text + 1; /* The stack index of the table that maps secret bytes to names. */
     if (lua_getfield(L, LUA_REGISTRYINDEX, SECRET_NAMES) == LUA_TTABLE) {
-        for (lua_pushnil(L); lua_next(L, names) != 0; lua_pop(L, 1)) {
-            struct span bytes;
-            bytes.data = lua_tolstring(L, -2, &bytes.len);
-            redact_one(L, text, bytes, lua_tostring(L, -1));
+        for (size_t len = SIZE_MAX; len > 0;) {
+            len = redact_length(L, text, len);
         }
     }
     lua_settop(L, text);
