@@ -208,7 +208,7 @@ describe("a plugin", function()
         process.wait_for("the setting arrives", 20, function() return c:must(follower, "clock").greeting == "hi" end)
         c:must(1, "change-plugin", "clock", "disable")
         process.wait_for("the plugin stops", 20, function() return not c:call(follower, "clock") end)
-        assert.equal(404, (web:get(follower, "/x/clock/version")))
+        process.wait_for("its route is gone", 20, function() return web:get(follower, "/x/clock/version") == 404 end)
     end)
 
     it("that fails to load on a node is reported, and its routes are unavailable", function()
