@@ -41,16 +41,25 @@ local M = {}
 ---@field check? fun(tx: Tx, ask: Ask): true|nil, Denial? Evaluates the whole request.
 
 local UNITS = { ms = 1, s = 1000, m = 60000, h = 3600000, d = 86400000 }
+local DURATION_MAX_MS = 1 << 52 -- This is over 100,000 years, and it can be added to any date without overflow.
+
+--- Returns `count` units of `unit_ms` in milliseconds, but at most DURATION_MAX_MS.
+---@param count number A float if it is too large for an integer.
+---@param unit_ms integer
+---@return integer ms
+local function capped_ms(count, unit_ms)
+    return count > DURATION_MAX_MS // unit_ms and DURATION_MAX_MS or count * unit_ms
+end
 
 --- Converts a number of seconds, or text such as "90", "15m" or "2h", to milliseconds.
 ---@param value integer|string
 ---@return integer|nil ms Nil if the value is not a duration. Text without a unit is read as seconds.
 function M.duration(value)
-    if math.type(value) == "integer" then return value >= 0 and value * 1000 or nil end
+    if math.type(value) == "integer" then return value >= 0 and capped_ms(value, UNITS.s) or nil end
     if type(value) ~= "string" then return nil end
     local number, unit = value:match("^(%d+)(%a*)$")
     local factor = UNITS[unit == "" and "s" or unit]
-    return number and factor and math.tointeger(number) * factor
+    return number and factor and capped_ms(tonumber(number), factor)
 end
 
 local function raise(level, text, ...) error(text:format(...), level + 1) end

@@ -17,6 +17,13 @@ describe("durations", function()
             assert.is_nil(P.duration(wrong))
         end
     end)
+
+    it("are capped instead of overflowing", function()
+        for _, huge in ipairs { math.maxinteger, "18446744073709552", "999999999999d", ("9"):rep(30) .. "ms" } do
+            assert.equal(1 << 52, P.duration(huge))
+        end
+        assert.equal((1 << 52) - 1, P.duration(("%dms"):format((1 << 52) - 1)))
+    end)
 end)
 
 describe("deny", function()
