@@ -134,11 +134,15 @@ static int check_hello(struct cluster *c, struct cluster_peer *p, uint64_t *node
 int candidate_check(struct cluster *c, const char *address, uint64_t *node_id,
                     struct cluster_change_state *st)
 {
-    struct cluster_peer *p = peer_get(c, address);
-    if (p == NULL) { /* peer_get() returns NULL for this node's own address. */
+    if (strcmp(address, c->o.address) == 0) {
         change_fail(st, ERR_CONFLICT, "`nodes` lists the members",
                     "%s is this node itself; nothing was changed", address);
         return ERR_CONFLICT;
+    }
+    struct cluster_peer *p = peer_get(c, address);
+    if (p == NULL) {
+        change_fail(st, ERR_NOMEM, "try again", "out of memory; nothing was changed");
+        return ERR_NOMEM;
     }
     p->add_requested_ms = now_ms(c);
     transport_connect(c->transport, p->address);
