@@ -169,6 +169,9 @@ void tls_renew(struct tls *t)
     struct renewal *r = mem_zalloc(sizeof *r);
     if (r == NULL) {
         /* on_check() tries again if a certificate from the cluster's CA is about to expire. */
+        char day[32];
+        log_error("keeping the old certificate, valid until %s: out of memory",
+                  format_date(t->expires_s, day));
         return;
     }
     r->tls = t;
