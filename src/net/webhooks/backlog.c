@@ -454,6 +454,9 @@ static int open_files(struct backlog *b, uint64_t applied, struct error *e)
     w->oldest = w->next_id = 1;
     int code = b->env->ops->make_dir(b->env, b->dir, e);
     code = code != 0 ? code : b->env->ops->list_dir(b->env, b->dir, collect_file_id, &found, e);
+    if (code == 0 && found.ids.failed) {
+        code = error_set(e, ERR_NOMEM, "out of memory");
+    }
     code = code != 0 ? code : read_files(b, &found.ids, e);
     buf_free(&found.ids);
     if (code != 0) {
