@@ -11,7 +11,7 @@ const MIDDLE = /^(cent(er|re|ral|ro)|middle|mitte|milieu|face|side|seite|cote|la
 const LEVEL = /^(balcon[y]?|balkon|circle|gallery|galerie|galeria|rang|tier|level|floor|etage|piso|anfiteatro|mezzanine|deck)$/;
 const BLOCK_NUMBER = /^(\d+|[a-z]|[ivx]+)$/;
 
-const LEVEL_SEATS_MAX = 80; // The greatest total width, in seats, of sections that are placed side by side.
+const LEVEL_SEATS_MAX = 80; // No section is added to a level that is already at least this many seats wide.
 
 /** Parses a section's name. `side` is -1 for left, 1 for right, and otherwise 0. `stem` is the name without position
  * words and block numbers, so adjacent sections usually have the same stem. For example, "Block 2 left" has the stem
