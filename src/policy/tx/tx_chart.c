@@ -168,10 +168,14 @@ static void add_numbered(lua_State *L, struct chart_box *box, uint32_t row, stru
     struct error e;
     error_clear(&e);
     memset(&seat, 0, sizeof(seat));
-    if (count < 1 || count > CHART_SEATS_MAX || name.len > SEAT_LABEL_BYTES_MAX) {
+    if (count < 1 || count > CHART_SEATS_MAX) {
         /* The message quotes at most 64 bytes of the name. */
         vm_rejectf(L, ERR_BADARG, "chart: row %.*s: the number of seats must be between 1 and %d",
                    (int)(name.len < 64 ? name.len : 64), name.data, CHART_SEATS_MAX);
+    }
+    if (name.len > SEAT_LABEL_BYTES_MAX) {
+        vm_rejectf(L, ERR_BADARG, "chart: row %.*s: a label must be 1 to %d bytes long",
+                   SEAT_LABEL_BYTES_MAX, name.data, SEAT_LABEL_BYTES_MAX);
     }
     lua_getfield(L, -1, "first");
     lua_Integer first = lua_isinteger(L, -1) ? lua_tointeger(L, -1) : 1;
@@ -183,8 +187,9 @@ static void add_numbered(lua_State *L, struct chart_box *box, uint32_t row, stru
     lua_Integer next_aisle = 1; /* An index into the list `aisles`. */
     sandbox_charge(L, (uint64_t)count);
     for (lua_Integer i = 0; i < count; i++) {
+        /* luaL_intop() wraps around like Lua's addition, where C's would be undefined. */
         int n = snprintf(label, sizeof(label), "%.*s%lld", (int)name.len, name.data,
-                         (long long)(first + i));
+                         (long long)luaL_intop(+, first, i));
         seat.label = span_make(label, (size_t)n);
         seat.flags = 0;
         if (has_aisles) {

@@ -30,6 +30,19 @@ static void play_at_level_2(const struct play_step *steps, size_t count)
         "t 1 B3", "!INTERNAL this " kind " cannot be used after its event's chart has changed"     \
     }
 
+/* A numbered row whose labels would be too long is rejected for that reason. */
+static void test_long_label_prefix(void **state)
+{
+    (void)state;
+    PLAY(VENUE,
+         { DO("", "tx:chart_put('c', { rows = { { name = ('r'):rep(65), seats = 2 } } })"), "" },
+         { "t 1 B3", "!BADARG a label must be 1 to 64" },
+         { DO("", "tx:chart_put('c', { rows = { { name = 'A', prefix = ('p'):rep(500), seats = 2 "
+                  "} } })"),
+           "" },
+         { "t 1 B3", "!BADARG a label must be 1 to 64" });
+}
+
 /* Using a seat, row, area or place that the event's new chart lacks raises an error. */
 static void test_objects_of_replaced_chart(void **state)
 {
@@ -101,6 +114,7 @@ static void test_chart_cannot_change_while_seats_are_read(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_long_label_prefix),
         cmocka_unit_test(test_objects_of_replaced_chart),
         cmocka_unit_test(test_objects_that_both_charts_have),
         cmocka_unit_test(test_objects_of_undone_chart),
