@@ -30,7 +30,9 @@
 /* Encodes the header of a backup file, including its checksum. */
 void backup_head_encode(uint8_t out[BACKUP_HEADER_BYTES], const struct backup_head *h)
 {
-    struct buf b = BUF_INIT;
+    /* The fields always fit in `out`, so the buffer never allocates and cannot fail. */
+    struct buf b = { .data = out, .cap = BACKUP_HEADER_BYTES };
+    memset(out, 0, BACKUP_HEADER_BYTES);
     buf_put(&b, BACKUP_MAGIC, 8);
     buf_put_u32(&b, BACKUP_VERSION);
     buf_put_u32(&b, h->feature_level);
@@ -43,12 +45,7 @@ void backup_head_encode(uint8_t out[BACKUP_HEADER_BYTES], const struct backup_he
     buf_put_u64(&b, h->taken_ms);
     buf_put_u32(&b, h->version);
     buf_put_u32(&b, 0); /* Unused. */
-    memset(out, 0, BACKUP_HEADER_BYTES);
-    if (!b.failed) {
-        memcpy(out, b.data, b.len);
-        memcpy(out + b.len, h->address, strnlen(h->address, sizeof h->address - 1));
-    }
-    buf_free(&b);
+    buf_put(&b, h->address, strnlen(h->address, sizeof h->address - 1));
     uint64_t sum = hash64(out, CHECKSUM_AT);
     /* Store the checksum in little-endian order. */
     for (size_t i = 0; i < 8; i++) {
