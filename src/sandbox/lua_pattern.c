@@ -340,15 +340,15 @@ static const char *match(struct pattern *m, const char *s, const char *p)
         if (p == m->pat_end) {
             break;
         }
-        /* An item is special if it is not a character class: a parenthesis, '$', %b, %f or a back
-         * reference. */
-        bool special = strchr("()$", *p) != NULL ||
+        /* An item is special if it is not a character class: a parenthesis, a final '$', %b, %f or
+         * a back reference. */
+        bool special = *p == '(' || *p == ')' || (*p == '$' && p + 1 == m->pat_end) ||
                        (*p == ESCAPE && p + 1 < m->pat_end &&
                         (p[1] == 'b' || p[1] == 'f' || isdigit((unsigned char)p[1])));
         const char *end = special ? NULL : class_end(m, p);
         /* For a special item, or a class with a repetition suffix, match_item() matches the item
          * and the rest of the pattern. */
-        if (special || (end < m->pat_end && strchr("?+*-", *end) != NULL)) {
+        if (special || (end < m->pat_end && *end != 0 && strchr("?+*-", *end) != NULL)) {
             result = match_item(m, s, p);
             break;
         }

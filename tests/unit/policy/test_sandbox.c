@@ -190,6 +190,11 @@ static void test_work_in_c_is_charged(void **state)
                     "INTERNAL", OVER);
     assert_rejected(&vm, "return ('x'):find(('('):rep(40))", "INTERNAL", "captures");
     assert_rejected(&vm, "return ('x'):rep(300):find(('x?'):rep(250))", "INTERNAL", "too complex");
+    /* Literal characters do not count toward the depth limit. */
+    assert_succeeds(&vm, "local s = ('a\\0'):rep(300) return { len = #s:match(s) }",
+                    "{\"len\":600,\"index\":0}");
+    assert_succeeds(&vm, "local s = ('$a'):rep(300) return { len = #s:match(s .. '$') }",
+                    "{\"len\":600,\"index\":0}");
     assert_rejected(&vm, "return table.move({}, 1, math.maxinteger, 2)", "INTERNAL", "too many");
     /* Each character of a long character set is charged. */
     assert_rejected(&vm, "return ('b'):rep(1000000):find('[' .. ('a'):rep(1000000) .. ']')",
