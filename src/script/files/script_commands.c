@@ -84,10 +84,11 @@ static int publish_vm(struct scripts *s, const struct vm *vm, struct error *e)
                              vm->name, def->name, other->name);
         }
         def->refs++;
-        if (registry_add(s->registry, def, e) != 0) {
+        int code = registry_add(s->registry, def, e);
+        if (code != 0) {
             def->refs--;
             error_prefix(e, "%s", vm->name);
-            return e->code;
+            return code;
         }
     }
     return 0;
