@@ -102,8 +102,8 @@ void service_answer(struct service *s, struct request *r, int code, const struct
                     struct span json);
 
 /* A watch reports the committed seat changes of an event as JSON, in log order (see
- * docs/reference/resp.md). A callback with index 0 and no JSON means that a snapshot replaced the
- * state and changes were missed, so the watcher must read `seats` again. */
+ * docs/reference/resp.md). A callback with index 0 and no JSON means that changes were missed,
+ * because a snapshot replaced the state or memory ran out. The watcher must read `seats` again. */
 struct watch;
 typedef void (*watch_cb)(void *arg, struct span event, uint64_t index, struct span json);
 struct watch *service_watch(struct service *s, struct span event /* empty for all events */,

@@ -397,6 +397,17 @@ static void notify_matching(struct watch *list, struct span event, uint64_t inde
     }
 }
 
+/* Handles changes of log entry `index` that were lost because memory ran out. Discards the history,
+ * so that it has no gap, and calls the watchers of events with index 0, which tells them that they
+ * have missed changes. */
+static void report_lost_changes(struct watching *all, uint64_t index)
+{
+    history_discard_through(all->history, index);
+    for (size_t i = 0; i <= LIST_ALL; i++) {
+        notify_list(all, i, 0, SPAN_EMPTY);
+    }
+}
+
 /* Adds a change to the history and then notifies the watchers, which may read the history. */
 static void publish_change(struct service *s, struct event_change *c)
 {
@@ -407,9 +418,8 @@ static void publish_change(struct service *s, struct event_change *c)
         change_record_json(&w->text, c->event, c->index, c->record, c->removed);
         c->json = buf_span(&w->text);
     }
-    /* If memory ran out, the history would have a gap, so discard it up to this entry. */
     if (w->text.failed || w->record.failed) {
-        history_discard_through(w->history, c->index);
+        report_lost_changes(w, c->index);
         return;
     }
     history_put(w->history, c);
@@ -489,8 +499,7 @@ void watch_notify_commit(struct service *s, uint64_t index)
     store_changes(cluster_store(s->cluster), on_change, &list);
     size_t count = list.all->failed ? 0 : list.all->len / sizeof(struct seat_change);
     if (list.all->failed) {
-        /* Memory ran out, so the changes are lost. Discard the history rather than leave a gap. */
-        history_discard_through(watching->history, index);
+        report_lost_changes(watching, index);
     }
     /* The buffer's data comes from malloc(), so it is aligned correctly for this cast. */
     struct seat_change *changes = (struct seat_change *)(void *)list.all->data;

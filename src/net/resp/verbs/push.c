@@ -79,8 +79,7 @@ static void on_change(void *arg, struct span event, uint64_t index, struct span 
     if (c->closing) {
         return;
     }
-    /* Index 0 means that a snapshot has replaced the state. The subscriber has missed changes and
-     * must reconnect. */
+    /* Index 0 means that the subscriber has missed changes and must reconnect. */
     if (index == 0) {
         resp_conn_kill(c);
         return;
