@@ -219,8 +219,14 @@ static int64_t add_name(struct buf *list, uint32_t *count, uint32_t max, struct 
     if (*count >= max) {
         return reject_item(e, what, name, "too many");
     }
+    size_t old_len = list->len;
     buf_put_span(list, name);
-    return list->failed ? fail_no_memory(e) : (int64_t)(*count)++;
+    if (list->failed) {
+        list->len = old_len; /* The length prefix may have been written without the name. */
+        list->failed = false;
+        return fail_no_memory(e);
+    }
+    return (*count)++;
 }
 
 /* Adds a section and returns its number. On failure, it sets `e` and returns -1. */
@@ -271,6 +277,7 @@ int64_t chart_add_row(struct chart_builder *b, struct span name, uint32_t sectio
     }
     struct builder_row row = { section, 0 };
     if (!buf_reserve(&b->rows, sizeof row)) {
+        b->rows.failed = false; /* Clear the error flag, so that the builder stays usable. */
         return fail_no_memory(e);
     }
     int64_t n = add_name(&b->row_names, &b->rows_count, ROWS_MAX, name,
@@ -463,7 +470,7 @@ int chart_builder_encode(struct chart_builder *b, struct buf *out, struct error 
     }
     put_all(out, &b->labels.pool);
     put_all(out, &b->aliases.pool);
-    if (out->failed || b->row_names.failed) {
+    if (out->failed) {
         return error_set(e, ERR_NOMEM, "chart: out of memory");
     }
     struct chart *made;
