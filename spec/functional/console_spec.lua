@@ -22,6 +22,10 @@ describe("the console and `usher run`", function()
         return path
     end
 
+    it("completes a line that has an option without a name", function()
+        assert.equal("--ttl", c:must(1, "complete", "hold 1 ann --=x --tt").items[1].text)
+    end)
+
     it("rejects a line with a zero byte, which would truncate an argument", function()
         local status, _, err = usher({ "console" }, 'set zero "a\0b"\n')
         assert.equal(1, status)

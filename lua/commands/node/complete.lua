@@ -281,7 +281,7 @@ local function read_line(command, words)
             line.options[line.waiting.name] = word
             line.waiting = nil
         elseif starts(word, "--") and #word > 2 then
-            local name = word:match("^%-%-([^=]+)")
+            local name = word:match("^%-%-([^=]*)")
             line.options[name] = word:match("=(.*)") or true
             for _, argument in ipairs(command.args) do
                 if argument.option and argument.name == name and argument.type ~= "bool" and
