@@ -37,13 +37,15 @@ local function erase(list)
 end
 
 --- Returns the set of lower-case spellings of an email address. An international domain may be stored in Unicode or in
---- Punycode, so the orders are searched for both.
+--- Punycode, so the orders are searched for both. If that search fails, the second result is its error.
 local function spellings_of(address)
     local spellings = { [address:lower()] = true }
     -- The domain is international if it has a non-ASCII byte or the Punycode prefix "xn--".
     local has_international_domain = address:find "@.*[\128-\255]" or address:lower():find "@.*xn%-%-"
     if has_international_domain then
-        for _, row in ipairs(usher.call("usher:search", { text = json.list { address }, limit = 1000 }) or {}) do
+        local rows, message, code = usher.call("usher:search", { text = json.list { address }, limit = 1000 })
+        if not rows then return spellings, { message = message, code = code } end
+        for _, row in ipairs(rows) do
             if row.email and node.require("engine.addresses").is_same(address, row.email) then
                 spellings[row.email:lower()] = true
             end
@@ -57,11 +59,16 @@ local function forget_email(_, req)
     if not (req.email or ""):find "^[^%s@]+@[^%s@]+%.[^%s@]+$" then
         return nil, "--email must be an email address such as ann@example.org", "BADARG"
     end
-    local list = {}
-    for spelling in pairs(spellings_of(req.email)) do
+    local list, spellings, failure = {}, spellings_of(req.email)
+    for spelling in pairs(spellings) do
         list[#list + 1] = { kind = "email", hash = node.require("engine.erasures").hash(spelling) }
     end
     local totals = erase(list)
+    -- Report a failed search only now, so that an address that is too long to search for can still be erased.
+    if failure then
+        return nil, "the address was erased only as given, because the search for its other form failed: "
+            .. failure.message, failure.code, "repeat the command with the domain's other form (Unicode or Punycode)"
+    end
     -- Omit the count of removed API keys, because erasing an email address never removes any.
     totals.keys = nil
     return totals
