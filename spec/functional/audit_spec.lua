@@ -87,6 +87,8 @@ describe("a season's records", function()
             assert.same({ "lear-1", 4, true }, { page[1].event, #page, page[4].more })
             assert.matches("--after 3$", page[4].next)
             assert.same({ "lear-99" }, sales("event", "--by", "event", "--limit", "3", "--after", "3"))
+            page = max("sales", "--from", "2025-01-01", "--by", "event\tmonth", "--limit", "3")
+            assert.matches('--by "event\tmonth"', page[4].next, 1, true) -- The console has no escape for a tab.
             assert.error_matches(function() sales("event", "--limit", "0") end, "BADARG")
         end)
 

@@ -196,8 +196,9 @@ end
 local function next_command(name, req, position)
     local words = { name, req.titles and "--titles" or nil }
     for _, option in ipairs { "from", "to", "zone", "by", "production", "event", "user", "method", "limit" } do
-        -- json.encode puts quotes around strings, which may contain spaces.
-        if req[option] then words[#words + 1] = ("--%s %s"):format(option, json.encode(req[option])) end
+        local value = req[option]
+        if type(value) == "string" then value = ('"%s"'):format(value:gsub('["\\]', "\\%0")) end
+        if value then words[#words + 1] = ("--%s %s"):format(option, value) end
     end
     return table.concat(words, " ") .. " --after " .. position
 end
