@@ -194,6 +194,7 @@ end
 ---@param row { next: string }
 function M.list_rest(row)
     local after = row.next:match "^.* %-%-after (.*)$"
+    if after and after:find '^"' then return row.next, (word_at(after, 1)) end
     local unquoted = after and (after:match "^'(.*)'$" or after)
     return row.next, unquoted
 end

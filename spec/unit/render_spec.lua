@@ -481,6 +481,11 @@ describe("line editing help", function()
         assert.equal("none", assist.before_words { "drain", "--timeout", "5s", "off" })
     end)
 
+    it("removes either kind of quotes from the cursor of a truncated list", function()
+        assert.equal("it's", select(2, assist.list_rest { next = "keys '' --after 'it's'" }))
+        assert.equal('A "B"', select(2, assist.list_rest { next = [[codes --after "A \"B\""]] }))
+    end)
+
     it("keeps no secrets in the history file", function()
         for _, line in ipairs { "hold 1 ann A1 --code X", "usher.hold { codes = { 'X' } }" } do
             assert.equal("session", assist.keep(line), line)
