@@ -9,7 +9,7 @@ local function text_or_secret(value) return is_secret(value) and value or tostri
 local function headers_of(request, is_json)
     local list, has_content_type = {}, false
     for name in pairs(request.headers or {}) do
-        if type(name) ~= "string" then error('http: headers need names: headers = { ["X-Shop"] = "7" }', 4) end
+        if type(name) ~= "string" then error('http: headers need names: headers = { ["X-Shop"] = "7" }', 3) end
         has_content_type = has_content_type or name:lower() == "content-type"
         list[#list + 1] = name
     end

@@ -44,6 +44,11 @@ describe("scripts", function()
             assert.truthy(out:find("NOTFOUND", 1, true), out)
         end)
 
+        it("raise an error with the line for HTTP headers without names", function()
+            local _, _, err = usher({ "run", "-" }, "\nhttp { url = 'unused', headers = { 'X-Shop: 7' } }")
+            assert.matches("stdin:2: http: headers need names", err, 1, true)
+        end)
+
         it("run from the console as they do from a shell", function()
             local path = script("print('hello', arg[1], #arg) return 42")
             local status, out, err = usher { "console", "-c", "run " .. path .. " 'two words' x" }
