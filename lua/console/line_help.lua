@@ -541,7 +541,11 @@ function M.keep(line)
     if line:find("%-%-code") or line:find("codes?%s*=") or line:find("^[%w:]*scan%s") or line:find("^[%w:]+%-code%s")
     then return "session" end
     local definition = command_of((line:gsub("^usher:", "")))
-    if definition then return "file", masked(typed, definition) end
+    if definition then
+        -- Masking counts words from the command's name, so a leading `> FILE` must not be passed to it.
+        local prefix_length = typed:find "^>" and #typed - #line or 0
+        return "file", typed:sub(1, prefix_length) .. masked(typed:sub(prefix_length + 1), definition)
+    end
     if line_masking.looks_personal(line) then return "session" end
     return "file", typed
 end

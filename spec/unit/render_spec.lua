@@ -427,7 +427,8 @@ describe("line editing help", function()
     local paint = { name = "paint", aliases = {}, usage = "paint COLOUR [COATS]", args = {
         { name = "colour", type = "one_of", required = true, choices = { "red", "blue" } },
         { name = "coats", type = "int", required = false, default = "2" } } }
-    setup(function() assist.define { hold, forget, paint } end)
+    local store = { name = "store", args = { { name = "key" }, { name = "value", secret = true } } }
+    setup(function() assist.define { hold, forget, paint, store } end)
 
     it("hints at what may follow", function()
         assert.equal("EVENT CUSTOMER SEAT... [--ttl DURATION] [--code CODE]...", assist.hint "hold ")
@@ -498,6 +499,7 @@ describe("line editing help", function()
         for line, stored in pairs {
             ["hold 1 ann  A1"] = "hold 1 ann  A1",
             ["hold 1 ann@example.org A1 --name 'Ann Lee' --ttl 5m"] = "hold 1 *** A1 --name *** --ttl 5m",
+            ["> out.txt store key 1234"] = "> out.txt store key ***",
             ["forget --email=ann@example.org"] = "forget --email=***",
         } do
             assert.same({ "file", stored }, { assist.keep(line) })
