@@ -91,6 +91,17 @@ describe("a backup", function()
         assert.are.equal(before, read(first))
     end)
 
+    it("does not touch a .part file that another backup is writing, but replaces an abandoned one", function()
+        local file = dir .. "/twice.usher"
+        cluster.write(file .. ".part", "in progress")
+        local status, _, err = process.run { "flock", file .. ".part", cluster.usher, "backup", file,
+            "--at", c:addresses() }
+        assert.are.equal(1, status)
+        assert.matches("^CONFLICT another backup", err)
+        assert.are.equal("in progress", read(file .. ".part"))
+        assert.are.equal(0, (c:run("backup", file)))
+    end)
+
     it("reports a destination directory that does not exist", function()
         local status, _, err = c:run("backup", dir .. "/no/such/dir/file")
         assert.are.equal(1, status)

@@ -9,7 +9,8 @@
  *
  * Invariants:
  *   1 FILE is never overwritten. It appears complete and verified, or not at all.
- *   2 At most one reply from the node (256 KiB) is in memory. */
+ *   2 At most one reply from the node (256 KiB) is in memory.
+ *   3 Only the process that holds the lock on FILE.part changes or removes it. */
 #include "console/programs/data/data_programs.h"
 
 #include <errno.h>
@@ -17,6 +18,8 @@
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/json.h"
@@ -328,7 +331,19 @@ static int parse_args(struct backup_copy *t, size_t argc, const struct span *arg
     return *file != NULL ? 0 : fail_usage(e);
 }
 
-/* Creates the temporary .part file. Fails if the final file already exists. */
+/* Locks the open .part file. Returns false if another backup holds the lock, or has published or
+ * removed the file since it was opened. A file system without locks is not an error. */
+static bool lock_part(const struct backup_copy *t)
+{
+    struct stat opened, named;
+    if (flock(t->fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+        return false;
+    }
+    return fstat(t->fd, &opened) == 0 && stat(t->part, &named) == 0 &&
+           opened.st_ino == named.st_ino;
+}
+
+/* Opens and locks the temporary .part file. Fails if the final file already exists. */
 static int open_part(struct backup_copy *t, struct error *e)
 {
     if (access(t->file, F_OK) == 0) {
@@ -336,8 +351,16 @@ static int open_part(struct backup_copy *t, struct error *e)
         error_hint(e, "choose another name, or remove the file first");
         return ERR_CONFLICT;
     }
-    t->fd = open(t->part, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    return t->fd < 0 ? file_error("create", t->part, e) : 0;
+    t->fd = open(t->part, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (t->fd < 0) {
+        return file_error("create", t->part, e);
+    }
+    if (!lock_part(t)) {
+        error_set(e, ERR_CONFLICT, "another backup is writing %s", t->file);
+        error_hint(e, "wait for it to finish, or choose another name");
+        return ERR_CONFLICT;
+    }
+    return 0;
 }
 
 /* Writes the JSON result of a finished backup to `json`, and an explanation for the operator to
@@ -388,8 +411,7 @@ int backup_download(struct client *c, size_t argc, const struct span *argv,
         rc = fetch_backup(&t, e);
         if (rc == 0) {
             rc = finish_file(&t, e);
-        }
-        if (rc != 0) {
+        } else {
             (void)unlink(t.part);
         }
     }
