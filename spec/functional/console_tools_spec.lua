@@ -14,9 +14,11 @@ describe("the console's Lua tools", function()
         c:must(1, "add-chart", "hall", '[{"row":"A","seats":12},{"row":"B","seats":12}]')
         c:must(1, "add-event", "gala", "hall")
         dir = uv.cwd() .. "/" .. cluster.directory()
-        cluster.write(dir .. "/editor.sh", 'cp "$1" opened; if [ -f next ]; then cat next > "$1"; rm next; fi\n')
+        cluster.write(dir .. "/editor.sh",
+            'echo "$1" > path; cp "$1" opened; if [ -f next ]; then cat next > "$1"; rm next; fi\n')
         t = terminal.start({ "sh", "-c", 'cd "$1" && exec "$2" console', "sh", dir, usher }, { dir = dir, width = 160,
-            height = 60, env = { XDG_STATE_HOME = dir, USHER_ADDR = c:addresses(), VISUAL = "sh editor.sh" } })
+            height = 60,
+            env = { XDG_STATE_HOME = dir, USHER_ADDR = c:addresses(), VISUAL = "sh editor.sh", TMPDIR = "" } })
         t:wait "@default>"
     end)
     teardown(function()
@@ -129,6 +131,7 @@ describe("the console's Lua tools", function()
         t:line "edit"
         t:wait "edited = n * 7"
         assert.equal("edited = 1\n", read "opened")
+        assert.matches("^/tmp/usher%-", read "path") -- An empty TMPDIR counts as unset.
         assert.equal("42", run "edited")
         assert.matches("not saved", run "edit")
         cluster.write(dir .. "/next", "set first 11\nset second 22\n")

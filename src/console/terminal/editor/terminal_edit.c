@@ -22,7 +22,8 @@ static int create_draft(struct span text, char path[PATH_MAX], struct error *e)
 {
     static const struct timespec epoch[2] = { { 0, 0 }, { 0, 0 } };
     const char *folder = getenv("TMPDIR");
-    (void)snprintf(path, PATH_MAX, "%s/usher-XXXXXX" SUFFIX, folder != NULL ? folder : "/tmp");
+    (void)snprintf(path, PATH_MAX, "%s/usher-XXXXXX" SUFFIX,
+                   folder != NULL && folder[0] != 0 ? folder : "/tmp");
     int fd = mkstemps(path, sizeof SUFFIX - 1);
     if (fd < 0) {
         return error_set(e, ERR_IO, "cannot create %s: %s", path, strerror(errno));
