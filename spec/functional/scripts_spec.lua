@@ -59,6 +59,13 @@ describe("scripts", function()
             assert.truthy(err:find("no-such-file.lua", 1, true), err)
         end)
 
+        it("receive empty arguments from the console", function()
+            local path = script "print(#arg, table.concat(arg, '|'))"
+            local _, out = usher { "console", "-c", "run " .. path .. " '' x ''" }
+            assert.equal("3\t|x|\n", out)
+            assert.equal(1, (usher { "console", "-c", 'run "" ""' }))
+        end)
+
         it("print their return values, and exit with 1 if they return an error", function()
             local status, out = run("return 6 * 7")
             assert.equal(0, status)

@@ -100,13 +100,12 @@ static void run_file(struct console *c, struct buf *words)
 {
     struct error e;
     struct buf traceback = BUF_INIT;
-    char **argv = mem_must_alloc((words->len + 1) * sizeof *argv), *rest = NULL;
+    char **argv = mem_must_alloc((words->len + 1) * sizeof *argv);
     int argc = 0;
     error_clear(&e);
     buf_put_u8(words, 0);
-    for (char *word = strtok_r((char *)words->data, "\n", &rest); word != NULL;
-         word = strtok_r(NULL, "\n", &rest)) {
-        argv[argc++] = word;
+    for (char *rest = (char *)words->data; rest != NULL;) {
+        argv[argc++] = strsep(&rest, "\n");
     }
     interrupt_clear();
     render_begin(c->render);
