@@ -192,6 +192,12 @@ describe("the console and `usher run`", function()
         assert.equal(0, (usher { "status" }))
     end)
 
+    it("passes every word of a long `policy` line on", function()
+        local line = "policy check lua/policy/cinema" .. (" -w json"):rep(40)
+        assert.equal(0, (usher { "console", "-c", line }))
+        assert.equal(1, (usher { "console", "-c", line .. " --no-such-option" }))
+    end)
+
     it("reports UNKNOWN and how to retry when the outcome of a command is not known", function()
         local lone = cluster.new { n = 1 }
         local taken = 0

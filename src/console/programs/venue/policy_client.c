@@ -744,7 +744,8 @@ static bool is_policy_line(size_t n, char **words)
 bool policy_line(const struct console_options *o, struct span line, int *status)
 {
     char text[4096], addresses[4096];
-    enum { MAX_LINE_WORDS = 60, MAX_OPTIONS = 6 };
+    /* Each word needs at least two bytes of `text`, so there is room for every word. */
+    enum { MAX_LINE_WORDS = sizeof text / 2, MAX_OPTIONS = 6 };
     /* The child's arguments: the program name, the words of the line, a name and a value for each
      * connection option, and NULL. */
     char *words[1 + MAX_LINE_WORDS + 2 * MAX_OPTIONS + 1] = { NULL };
