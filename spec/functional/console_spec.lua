@@ -232,6 +232,31 @@ describe("the console and `usher run`", function()
         assert.equal(0, again[1], again[3])
     end)
 
+    it("reports UNKNOWN if an attempt may have run and the retries are rejected", function()
+        local first_replies = { lost = "", unknown = "-UNKNOWN the leader changed\r\n", never = "-BUSY try later\r\n",
+            line = "" }
+        local seen, runs = {}, {}
+        local peer = silent.listen(function(bytes, link)
+            local id = bytes:match "%-%-request=(%a+)"
+            if not id then return link:write "+OK\r\n" end -- The console opens a session.
+            local reply = seen[id] and "-NOQUORUM there is no leader\r\n" or first_replies[id]
+            seen[id] = true
+            if reply == "" then link:shutdown() else link:write(reply) end
+        end)
+        finally(peer.close)
+        for id in pairs(first_replies) do
+            local argv = id == "line" and { cluster.usher, "console", "-c", "book 1 ann A1 --request=line" }
+                or { cluster.usher, "book", "1", "ann", "A1", "--request=" .. id }
+            runs[id] = process.start(argv, { out = c.dir .. "/" .. id, env = { USHER_ADDR = peer.address } })
+        end
+        for _, run in pairs(runs) do assert.equal(1, run:wait(50)) end
+        for _, id in ipairs { "lost", "unknown" } do
+            assert.matches("\nUNKNOWN [^\n]*no leader; retry with %-%-request=" .. id, "\n" .. runs[id]:output())
+        end
+        assert.matches("\nUNKNOWN [^\n]*no leader; check whether", "\n" .. runs.line:output())
+        assert.matches("\nNOQUORUM ", "\n" .. runs.never:output())
+    end)
+
     it("prints the same response as JSON, Lua, CSV and a table", function()
         local _, json = usher { "events", "-w", "json" }
         assert.truthy(json:find('^%[{"event":"1"'), json)

@@ -540,7 +540,7 @@ int client_call(struct client *c, size_t argc, const struct span *argv, struct b
         if (code == 0) {
             code = call_once(c, total, texts, lens, deadline, json, e);
             /* ERR_IO means that the connection failed while the request was in flight. */
-            may_have_run = may_have_run || code == ERR_IO;
+            may_have_run = may_have_run || code == ERR_IO || code == ERR_UNKNOWN;
         }
         bool retryable = client_is_connection_error(code) || client_should_retry(code, started);
         if (code == 0 || !retryable || client_now_ms() + CLIENT_RETRY_MS >= deadline) {
@@ -551,9 +551,8 @@ int client_call(struct client *c, size_t argc, const struct span *argv, struct b
         }
         client_pause_ms(CLIENT_RETRY_MS);
     }
-    /* An attempt got no response, and the last attempt failed to reach a node too. The client
-     * cannot tell whether the command was applied. */
-    if (may_have_run && client_is_connection_error(code)) {
+    /* An earlier attempt may have been applied, and the last attempt did not find out. */
+    if (may_have_run && client_is_inconclusive(code)) {
         code = client_outcome_unknown(e);
         client_hint_retry(e, total, texts, lens);
     }

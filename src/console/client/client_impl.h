@@ -57,6 +57,13 @@ static inline bool client_is_connection_error(int code)
 {
     return code == ERR_IO || code == ERR_UNREACHABLE;
 }
+/* Returns true if the error reveals nothing about the outcome of an earlier attempt, because the
+ * request was not evaluated. */
+static inline bool client_is_inconclusive(int code)
+{
+    return client_is_connection_error(code) || code == ERR_NOQUORUM || code == ERR_NOTREADY ||
+           code == ERR_BUSY;
+}
 /* Changes the error in `e` to ERR_UNKNOWN and returns that code. Use it for a request that was sent
  * but got no response. The caller adds a hint. */
 int client_outcome_unknown(struct error *e);

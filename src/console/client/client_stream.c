@@ -341,6 +341,13 @@ static bool stream_lost_its_node(struct client *c, const struct client_hooks *ho
 
 static int resume_console_line(struct client *c, const struct client_hooks *hooks, struct error *e);
 
+/* Changes `e` to report that a console line may or may not have run. */
+static void report_line_unknown(struct error *e)
+{
+    (void)client_outcome_unknown(e);
+    error_hint(e, "check whether it took effect before you run it again");
+}
+
 /* Runs one console line on the node and returns its status, or -1 if no result arrived. After a
  * lost connection, the line is resent to the next node with the flag "again", which tells that node
  * that the line may already have run. A streaming command such as `watch` is not resent, but
@@ -366,6 +373,9 @@ int client_line(struct client *c, struct span line, const struct client_hooks *h
                 return resume_console_line(c, hooks, e);
             }
             if (status != -1) {
+                if (sent && client_is_inconclusive(e->code)) {
+                    report_line_unknown(e);
+                }
                 return status;
             }
             sent = true;
@@ -380,8 +390,7 @@ int client_line(struct client *c, struct span line, const struct client_hooks *h
             return -1;
         }
         if (client_now_ms() + CLIENT_RETRY_MS >= deadline) {
-            (void)client_outcome_unknown(e);
-            error_hint(e, "check whether it took effect before you run it again");
+            report_line_unknown(e);
             return -1;
         }
         client_pause_ms(CLIENT_RETRY_MS);
@@ -612,7 +621,7 @@ int client_stream(struct client *c, size_t argc, const struct span *argv,
             if (code == 0) {
                 code = read_response(c, hooks, &is_node_command, json, e);
             }
-            may_have_run = may_have_run || code == ERR_IO;
+            may_have_run = may_have_run || code == ERR_IO || code == ERR_UNKNOWN;
         }
         if (stream_lost_its_node(c, hooks, code)) {
             code = resume_live_command(c, hooks, json, e);
@@ -631,9 +640,9 @@ int client_stream(struct client *c, size_t argc, const struct span *argv,
         }
         client_pause_ms(CLIENT_RETRY_MS);
     }
-    /* The command was sent, but no node responded, so report that its outcome is unknown. That does
-     * not apply to a streaming command, which has set c->resume. */
-    if (may_have_run && client_is_connection_error(code) && c->resume.len == 0) {
+    /* An earlier attempt may have been applied, and the last attempt did not find out. That does
+     * not matter for a streaming command, which has set c->resume. */
+    if (may_have_run && client_is_inconclusive(code) && c->resume.len == 0) {
         code = client_outcome_unknown(e);
         if (is_node_command) {
             error_hint(e, "check whether it took effect before you run it again");
