@@ -120,7 +120,7 @@ static void print_report(const struct bench *b, const char *address)
     const double seconds = (double)(l->end_ns - l->begin_ns) / 1e9;
     /* The latencies in microseconds: p50, p99, p99.9 and the maximum. */
     const double us[] = { histogram_us(h, 0.50), histogram_us(h, 0.99), histogram_us(h, 0.999),
-                          histogram_us(h, 1.0 - 1e-9) };
+                          histogram_us(h, 1.0) };
     double rate = seconds > 0 ? (double)h->count / seconds : 0;
     if (b->json) {
         /* `json_tail` holds the value of "histogram_us", followed by the optional "stages"

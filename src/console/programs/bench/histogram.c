@@ -44,6 +44,9 @@ double histogram_us(const struct histogram *h, double quantile)
 {
     /* `rank` is the position of the wanted sample among the sorted samples, counted from 0. */
     uint64_t rank = (uint64_t)((double)h->count * quantile), seen = 0;
+    if (rank == h->count && rank > 0) {
+        rank--; /* The quantile 1 is the last sample. */
+    }
     for (size_t i = 0; i < sizeof h->buckets / sizeof h->buckets[0]; i++) {
         seen += h->buckets[i];
         if (seen > rank) {
