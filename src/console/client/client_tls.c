@@ -44,6 +44,7 @@ static int context_new(SSL_CTX **out, struct error *e)
     *out = SSL_CTX_new(TLS_client_method());
     if (*out == NULL || SSL_CTX_set_min_proto_version(*out, TLS1_2_VERSION) != 1) {
         SSL_CTX_free(*out);
+        *out = NULL;
         return error_set(e, ERR_INTERNAL, "cannot initialize OpenSSL");
     }
     SSL_CTX_set_verify(*out, SSL_VERIFY_PEER, NULL);
