@@ -39,6 +39,9 @@ describe("a Redis client", function()
 
     it("never receives a change inside an EXEC array, even with RESP3 push messages", function()
         local client = c:connect(1)
+        -- A lagging node would push the previous test's changes just before the array.
+        local index = client:json("seats", "1", "--linearizable").index
+        assert(client:call("seats", "1", "--min-index", math.tointeger(index)))
         client:write("HELLO 3\r\nSUBSCRIBE event:1\r\nMULTI\r\nhold 1 three A4\r\nhold 1 three A5\r\nEXEC\r\n")
         process.wait_for("responses and changes arrive", 10, function()
             client:fill(process.now() + 0.1)
@@ -225,12 +228,14 @@ describe("clients that retry automatically", function()
     end)
 
     it("are reported in the log if they send no request IDs", function()
-        local leader
-        for i = 1, 3 do
-            local boss = login(i, "boss")
-            if boss:json("status").role == "leader" then leader = i end
-            boss:close()
-        end
+        local leader = process.wait_for("there is a leader", 20, function()
+            for i = 1, 3 do
+                local boss = login(i, "boss")
+                local role = boss:json("status").role
+                boss:close()
+                if role == "leader" then return i end
+            end
+        end)
         for i = 1, 3 do if i ~= leader then c:pause(i) end end -- Without a majority, no write completes.
         local client = login(leader, "plain")
         client:send("BEST", "1", "lost", "2")

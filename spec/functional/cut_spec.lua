@@ -115,12 +115,14 @@ describe("a one-way network partition", function()
         book(b)
         local reply, why = client:receive(40)
         c:cut(leader)
-        c:ready()
         if not reply then
             assert.truthy(why:find(";", 1, true), why) -- The error must include a hint.
-            reply = members.must(c, b, "add-node", c.nodes[four].address)
+            process.wait_for("the node is added", 60, function() -- The first attempt may still take effect.
+                reply, why = members.ask(c, b, "add-node", c.nodes[four].address)
+                return reply or why:find("already a member"), why
+            end)
         end
-        assert.truthy(reply)
+        c:ready() -- This includes the new node, which serves reads only as a member.
         for i = 1, 4 do members.wait_voters(c, i, { 1, 2, 3, 4 }) end
         local removed = members.must(c, a, "remove-node", c.nodes[four].address)
         assert.equal(3, removed.voters)

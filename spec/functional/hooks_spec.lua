@@ -208,10 +208,14 @@ describe("node scripts", function()
     end)
 
     it("run timers without overlap, and only on the leader if requested", function()
-        local leader = c:leader()
-        eventually("the leader's timer ran", function() return #lines(c, leader, "led") > 3 end)
-        local other = leader % 3 + 1
-        assert.equal(0, #lines(c, other, "led"))
+        -- Only new lines count, because the follower may have been the leader earlier.
+        eventually("only the leader's timer runs", function()
+            local leader = c:leader()
+            local other = leader % 3 + 1
+            local on_leader, on_other = #lines(c, leader, "led"), #lines(c, other, "led")
+            return process.poll(5, function() return #lines(c, leader, "led") > on_leader + 3 end)
+                and #lines(c, other, "led") == on_other
+        end)
         local slow = eventually("the slow timer skips runs", function()
             return find(c:must(1, "scripts", "hooks"), function(h) return h.hook == "every" and h.skipped > 3 end)
         end)
@@ -220,13 +224,13 @@ describe("node scripts", function()
 
     it("receive the start, leader and snapshot hooks", function()
         assert.equal(c.nodes[2].address, lines(c, 2, "start")[1].address)
-        local leader = c:leader()
         for i = 1, 3 do
-            local told = eventually("the hook runs on the leader", function()
+            local leader
+            local told = eventually("the hook names the current leader", function()
+                leader = c:leader()
                 local list = lines(c, i, "leader")
-                return list[#list]
+                return list[1] and list[#list].leader == c.nodes[leader].address and list[#list]
             end)
-            assert.equal(c.nodes[leader].address, told.leader)
             assert.equal(i == leader, told.self)
             assert.truthy(told.term >= 1)
         end

@@ -57,12 +57,12 @@ describe("a hostile HTTP client", function()
     teardown(function() c:close() end)
 
     --- Sends the bytes. Returns the status of the first response, and whether the node closed the connection.
-    local function attack(bytes)
+    local function attack(bytes, expect_close)
         local tcp = assert(socket.connect("127.0.0.1", port))
         tcp:settimeout(5)
         tcp:send(bytes) -- May fail partway if the node rejects the request early.
         local line = tcp:receive("*l") or ""
-        tcp:settimeout(0.3)
+        tcp:settimeout(expect_close and 5 or 0.3)
         local _, why = tcp:receive("*a")
         tcp:close()
         return tonumber(line:match("^HTTP/1.1 (%d+) ")), why ~= "timeout"
@@ -71,7 +71,7 @@ describe("a hostile HTTP client", function()
     for _, case in ipairs(ATTACKS) do
         it("is rejected:" .. case[1], function()
             local began = process.now()
-            local status, ended = attack(case[2])
+            local status, ended = attack(case[2], case[4] == "ends")
             assert.equal(case[3], status)
             assert.equal(case[4] == "ends", ended)
             assert.truthy(process.now() - began < 5)

@@ -106,8 +106,14 @@ describe("http in scripts", function()
     it("enforces the response size limit and the timeout", function()
         local _, _, err = run [[return http{ url = shop .. "/large" }]]
         assert.truthy(err:find("TOOBIG", 1, true), err)
-        _, _, err = run [[return http{ url = shop .. "/silent", timeout = "200ms" }]]
+        process.wait_for("the request is sent before it times out", 20, function()
+            _, _, err = run [[return http{ url = shop .. "/silent", timeout = "200ms" }]]
+            return not err:find("NOTREADY", 1, true), err
+        end)
         assert.truthy(err:find("UNKNOWN", 1, true), err)
+        process.wait_for("the request arrives before the next test counts", 20, function()
+            return shop.requests[#shop.requests].path == "/silent"
+        end)
     end)
 
     it("keeps serving while scripts wait, and limits their concurrent requests", function()
@@ -123,6 +129,9 @@ describe("http in scripts", function()
         assert.truthy(err:find("BUSY scripts already have 32 open requests", 1, true), err)
         assert.equal("held", c:must(1, "hold", "1", "ann", "A1").status)
         for _, one in ipairs(waiting) do one:kill() end
+        process.wait_for("the node has canceled the requests", 20, function()
+            return run [[return assert(http{ url = shop }).status]] == 0
+        end)
     end)
 
     it("can be called from a commit hook", function()

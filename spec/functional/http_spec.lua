@@ -37,10 +37,15 @@ describe("HTTP", function()
             assert.equal("/errors/TAKEN", refused.type)
             assert.equal(own, refused.seat)
             assert.truthy(#refused.free_nearby > 0)
+            local began = process.now()
             if i == 2 then c:kill(c:leader()) end
             for node = 1, 3 do -- Confirm through every running node.
                 if c:running(node) then
-                    status, again = web:post(node, "/v1/confirm", { order = order.order }, "-H", key .. "c")
+                    process.wait_for("there is a leader", 20, function()
+                        status, again = web:post(node, "/v1/confirm", { order = order.order }, "-H", key .. "c")
+                        -- A request must wait for an election, but only for 1.5 s.
+                        return again.code ~= "NOQUORUM" or process.now() - began < 1.5
+                    end)
                     assert.equal(200, status, json.encode(again))
                     assert.equal("booked", again.status)
                     local _, map = web:get(node, "/v1/events/1/seats")

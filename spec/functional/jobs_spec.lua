@@ -90,9 +90,11 @@ describe("jobs on a cluster", function()
         server.answer = function() return 503 end
         local id = c:must(1, "enqueue", "post", '"x"').id
         wait_for_warning(c:follower(), "the receiver responded with 503")
-        local _, metrics = curl.new(web):get(c:leader(), "/metrics")
-        assert.truthy(metrics:find('usher_jobs{queue="policy/post",state="failing"} 1', 1, true), metrics)
-        assert.matches('usher_job_attempts_total{outcome="failed"} [1-9]', metrics)
+        process.wait_for("the metrics show the failure", 30, function() -- Each leader counts its own attempts.
+            local _, metrics = curl.new(web):get(c:leader(), "/metrics")
+            return metrics:find('usher_jobs{queue="policy/post",state="failing"} 1', 1, true)
+                and metrics:find 'usher_job_attempts_total{outcome="failed"} [1-9]', metrics
+        end)
         server.answer = accept
         wait_until_empty()
         for attempt, body in ipairs(received("post", 2)) do assert.same({ id, attempt }, { body.id, body.attempt }) end
