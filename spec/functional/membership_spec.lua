@@ -159,9 +159,14 @@ describe("membership commands on an idle cluster", function()
 
     it("report leader, nodes, status, health and doctor from any node", function()
         for i = 1, 3 do
-            assert.equal(c.nodes[c:leader()].address, c:must(i, "leader").leader)
+            process.wait_for("the node knows the leader", 20, function()
+                return (c:json(i, "leader") or {}).leader == c.nodes[c:leader()].address
+            end)
             assert.equal(3, #c:must(i, "nodes"))
-            local health = c:must(i, "health")
+            local health = process.wait_for("the cluster is healthy", 20, function()
+                local report, why = c:json(i, "health") -- A member's last report may still show it as drained.
+                return report and report.status == "ok" and report, report and report.why or why
+            end)
             assert.same({ "ok", 3, 3, 2, 1 },
                 { health.status, health.voters, health.reachable, health.quorum, health.failures_left })
             assert.is_true(health.commit_ms > 0)
@@ -172,10 +177,13 @@ describe("membership commands on an idle cluster", function()
             end)
         end
         local checks = {}
-        for _, row in ipairs(c:must(1, "doctor")) do checks[row.check] = row.status end
-        for _, name in ipairs { "quorum", "leader", "lag", "clock", "digest", "binary", "policy", "profile" } do
-            assert.equal("ok", checks[name], name)
-        end
+        process.wait_for("doctor reports no problem", 20, function()
+            for _, row in ipairs(c:must(1, "doctor")) do checks[row.check] = row.status end
+            for _, name in ipairs { "quorum", "leader", "lag", "clock", "digest", "binary", "policy", "profile" } do
+                if checks[name] ~= "ok" then return nil, name end
+            end
+            return true
+        end)
         assert.truthy(checks.fsync and checks.disk and checks.files)
     end)
 end)

@@ -36,10 +36,11 @@ describe("a node", function()
         c:start(2)
         members.must(c, 1, "add-node", c.nodes[2].address)
         local function count(text) return select(2, c.nodes[1].process:output():gsub(text, "")) end
-        local told = process.wait_for("the member hook runs", 10, function()
-            return count "heard of" > 0 and count "is a voter" == 1 and count "heard of"
+        process.wait_for("the member hook runs", 10, function()
+            return count "heard of" > 0 and count "is a voter" == 1
         end)
         assert.equal(0, c:stop(1))
+        local told = count "heard of"
         c:start(1)
         c:ready()
         assert.equal(1, count "is a voter", c:logs())
@@ -59,7 +60,10 @@ describe("a node", function()
         c:ready()
         process.wait_for("the timer has failed", 10, function() return doctor().scripts.status == "warn" end)
         assert.truthy(doctor().scripts.text:find("no luck", 1, true))
-        assert.equal(0, (c:run "doctor")) -- Warnings alone give status 0.
+        process.wait_for("warnings alone give status 0", 30, function()
+            c:call(1, "health") -- A slow disk write counts as an error until later writes lower the average.
+            return c:run "doctor" == 0
+        end)
         local drained = c:follower()
         members.must(c, drained, "drain", "on")
         process.wait_for("doctor reports the drain", 10, function() return doctor().drain end)

@@ -18,7 +18,7 @@ end
 describe("hostile peers", function()
     local c, next_seat = nil, 0
     setup(function()
-        c = cluster.new()
+        c = cluster.new { profile = "election_timeout_ms = 3000" } -- A stall must not change the term.
         c:must(1, "add-chart", "hall", chart())
         c:must(1, "add-event", "1", "hall")
     end)
@@ -208,16 +208,15 @@ describe("peer connections", function()
             six and "[::1]" or "localhost", a, b, d)
         local nodes = { node(text, 0), node(text, 1), node(text, 2) }
         wait_for_log(nodes[1], "leader")
-        local status, out, err
-        process.wait_for("every node responds", 120, function()
+        process.wait_for("every node responds, and the last one reaches all", 120, function()
+            local status, out, err
             for _, at in ipairs { (six and "[::1]:" or "localhost:") .. a, "127.0.0.1:" .. b, "localhost:" .. d } do
                 status, out, err = process.run({ cluster.usher, "nodes", "-w", "json", "--at", at }, { seconds = 60 })
                 if status ~= 0 then return nil, out .. err end
             end
-            return true
+            local n = 0
+            for _, member in ipairs(json.decode(out)) do n = n + (member.reachable and 1 or 0) end
+            return n == 3, out
         end)
-        local n = 0
-        for _, member in ipairs(json.decode(out)) do n = n + (member.reachable and 1 or 0) end
-        assert.equal(3, n)
     end)
 end)

@@ -82,20 +82,27 @@ describe("a plugin", function()
             "--set", "url=" .. crm.url .. "/bookings")
         for i = 1, 2 do
             local order = c:must(1, "book", "1", "ann", "A" .. i).order
-            local sent = process.wait_for("the CRM has it", 20, function() return crm.requests[i], c:logs() end)
-            assert.equal(order, json.decode(sent.body).order)
+            process.wait_for("the CRM has it", 20, function()
+                for _, sent in ipairs(crm.requests) do -- A job may run more than once.
+                    if json.decode(sent.body).order == order then return true end
+                end
+                return nil, c:logs()
+            end)
             local path, message = "/x/crm/cancel/" .. order, c.dir .. "/message"
             cluster.write(message, order .. ".reason=ill")
             local _, digest = process.run { "openssl", "dgst", "-sha256", "-hmac", TOKEN, "-r", message }
-            assert.equal(403, (web:get(i, path, "-d", "reason=ill", "-H", "X-Signature: 00")))
+            process.wait_for("the route runs, and rejects a wrong signature", 20, function()
+                return web:get(i, path, "-d", "reason=ill", "-H", "X-Signature: 00") == 403
+            end)
             local status, body = web:get(i, path, "-d", "reason=ill", "-H", "X-Signature: " .. digest:match "^%x+")
             assert.same({ 200, "cancelled" }, { status, body.status })
         end
+        c:catch_up()
         assert.matches("plugin:crm", json.encode(c:must(1, "log")), 1, true)
     end)
 
     it("is reported on every node if one node lacks its secret", function()
-        assert.equal(500, (web:get(3, "/x/crm/cancel/none", "-d", "")))
+        process.wait_for("the route fails", 20, function() return web:get(3, "/x/crm/cancel/none", "-d", "") == 500 end)
         assert.matches("token", plugin_cluster.doctor_row(c, 3, "crm: the profile lacks").text)
         plugin_cluster.doctor_row(c, 1, c.nodes[3].address .. ".* lacks a secret")
     end)

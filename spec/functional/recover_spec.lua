@@ -60,6 +60,7 @@ describe("recover", function()
     end)
 
     it("fails while one other member runs, because the two form a majority", function()
+        c:lead(2) -- If node 1 led, its shutdown could leave node 2 with a newer log.
         c:must(1, "book", "1", "late", "A100") -- Node 3 is stopped and misses this booking.
         assert.are.equal(0, c:stop(1))
         local status, out, err = c:run("recover", directory(c, 1), "--yes")

@@ -20,7 +20,10 @@ describe("policy rehearse", function()
     end)
     teardown(function() c:close() end)
 
-    local function rehearse(i, ...) return c:must(i, "policy", "rehearse", ...) end
+    local function rehearse(i, ...)
+        c:catch_up() -- A node replays only the entries that it knows to be committed.
+        return c:must(i, "policy", "rehearse", ...)
+    end
 
     -- Sends a request that the leader rejects, and returns the leader's number. The request has no ID, so it is
     -- recorded only in that node's file.

@@ -123,7 +123,7 @@ describe("scripts", function()
                 status, _, err = usher { "console", "-c", "hold 1 zed A33 --request=third-word" }
                 assert.equal(0, status, err)
             end
-            assert.equal(3, #c:must(1, "orders", "--customer", "zed"))
+            assert.equal(3, #c:must(1, "orders", "--customer", "zed", "--linearizable"))
         end)
 
         it("show a failure with its file, line and traceback", function()
@@ -216,9 +216,13 @@ describe("scripts", function()
         end
         bookings("warm")
         local alone = bookings("alone")
-        local path = script("while true do end")
-        local loop = process.start({ cluster.usher, "run", path }, { env = { USHER_ADDR = c.nodes[1].address } })
-        task("script.lua")
+        local path, loop = script("while true do end"), nil
+        process.wait_for("the loop is running", 30, function()
+            if not loop or loop:ended() then -- The loop may use up its instruction budget before it is seen.
+                loop = process.start({ cluster.usher, "run", path }, { env = { USHER_ADDR = c.nodes[1].address } })
+            end
+            return json.encode(c:must(1, "ps")):find("script.lua", 1, true)
+        end)
         local beside = bookings("beside")
         loop:kill()
         loop:wait(10)
@@ -256,6 +260,7 @@ describe("scripts", function()
                 for i = 1, 1040 do assert(usher.set { ("each %04d"):format(i), i }) end
                 for i = 20, 24 do assert(usher.book { "1", "walker", "A" .. i }) end]])
             assert.equal(0, status, out .. err)
+            c:catch_up()
         end)
 
         local function prints(want, text)
@@ -477,6 +482,7 @@ false there is no time zone `Europe/Nowhere`
             c:must(1, "book", "map", "ann", "A1")
             c:must(1, "hold", "map", "bob", "A2")
             c:must(1, "block", "map", "B2")
+            c:catch_up()
             local status, out = shipped("seat-map.lua", "map")
             assert.equal(0, status)
             assert.truthy(out:find("A  X h .   . . w\n", 1, true), out)
@@ -549,6 +555,7 @@ false there is no time zone `Europe/Nowhere`
                 end
             end)
             assert.equal("Metropolis", show.movie)
+            c:catch_up()
             local state = c:must(2, "get-state", "99")
             assert.same({ A1 = "booked" }, state[1].reservedSeats)
             assert.truthy(c:must(1, "get-logs", "5"):find("book 99 ann A1", 1, true))

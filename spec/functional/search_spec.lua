@@ -89,6 +89,7 @@ describe("search", function()
     end)
 
     it("returns the contact details, also over HTTP and on a follower", function()
+        c:catch_up()
         local status, rows = web:post(c:follower(), "/v1/search", { text = { "munoz" } })
         assert.equal(200, status)
         assert.same({ order.c1, "booked", "Inés Muñoz", "+49 (0)30 / 123-4567", "A1" },

@@ -101,7 +101,9 @@ describe("staff roles", function()
         assert.equal("OK", outcome("manager", "book", "1", "bob", "A2", "--set-price", "1"))
         local order = clients.cashier:json("book", "1", "ann", "A1").order
         assert.equal("NOPERM", outcome("door", "search", "ann"))
-        assert.equal(order, clients.door:json("search", "ann", "--event", "1")[1].order)
+        assert.equal(order, process.wait_for("the follower has the order", 20, function()
+            return (clients.door:json("search", "ann", "--event", "1") or {})[1]
+        end).order)
         assert.equal("OK", outcome("door", "admit", order))
         assert.equal("NOPERM", outcome("door", "cancel", order))
     end)

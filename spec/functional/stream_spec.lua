@@ -23,13 +23,17 @@ describe("a stream of changes", function()
         c:ready()
     end)
 
-    local function event(id) return c:must(1, "add-event", id, ROWS) end
+    local function event(id)
+        local added = c:must(1, "add-event", id, ROWS)
+        c:catch_up()
+        return added
+    end
 
-    --- Collects a subscription's messages until none arrives for `seconds`.
+    --- Waits for a subscription's first message, and then collects messages until none arrives for `seconds`.
     local function messages(client, seconds)
         local list = {}
         while true do
-            local message, why = client:receive(seconds)
+            local message, why = client:receive(#list == 0 and 20 or seconds)
             if not message then
                 assert.equal("timeout", why)
                 return list
@@ -163,6 +167,7 @@ describe("a stream of changes", function()
     it("starts with the full state for a new client, with an ID to resume from", function()
         event("new")
         c:must(1, "book", "new", "ann", "A1")
+        c:catch_up()
         local s = assert(stream.open(port, "/v1/events/new/stream"))
         local state, id = s:receive(10)
         assert.same({ A1 = "booked" }, state.taken)
@@ -255,7 +260,7 @@ describe("a stream of changes with a lagging node", function()
 
     it("delivers the changes that the lagging node's seat map lacks", function()
         c:must(1, "add-event", "two", ROWS)
-        c:ready()
+        c:catch_up()
         local leader = c:leader()
         local behind, ahead = leader % 3 + 1, (leader + 1) % 3 + 1
         c:cut(leader, { behind })

@@ -78,6 +78,7 @@ describe("following the cluster", function()
             if not c:running(i) then c:start(i) end
         end
         c:ready()
+        c:catch_up()
     end)
 
     local function start(words, options)
@@ -167,7 +168,7 @@ describe("following the cluster", function()
         process.wait_for("both watchers start", 10, function()
             local n = 0
             for i = 1, 3 do for _, task in ipairs(c:must(i, "ps")) do n = n + (task.name == "watch" and 1 or 0) end end
-            return n == 2
+            return n == 2 and jsons.text():find("\n") -- The seat map must not include the booking.
         end)
         c:must(1, "book", "2", "secret-customer", "A1", "A2", "--code", "SESAME")
         process.wait_for("both print the booking", 10, function()

@@ -32,10 +32,10 @@ describe("webhooks", function()
         local bob = c:must(1, "hold", "1", "bob", "A1").order
         c:must(1, "release", bob)
         c:must(1, "cancel", ann, "A3")
-        c:must(1, "hold", "1", "dan", "A1", "--ttl", "1")
         c:must(1, "hold", "1", "eve", "A2", "A3")
-        c:must(1, "wait", "1", "fay", "1")
         c:must(1, "set-event", "1", "--attributes", '{"title":"Dune"}')
+        c:must(1, "hold", "1", "dan", "A1", "--ttl", "1")
+        c:must(1, "wait", "1", "fay", "1") -- She gets the seat even if the hold has already expired.
         local list = process.wait_for("all messages have arrived", 20, function()
             local list = taken(shop)
             return list[#list] and list[#list].type == "order.served" and list
@@ -47,13 +47,13 @@ describe("webhooks", function()
         end
         assert.same({ "event.changed open", "order.held ann", "order.booked ann", "order.changed ann",
             "order.held gil", "order.changed hal", "order.released hal", "order.moved ann", "order.held bob",
-            "order.released bob", "order.cancelled ann", "order.held dan", "order.held eve", "event.changed open",
+            "order.released bob", "order.cancelled ann", "order.held eve", "event.changed open", "order.held dan",
             "order.expired dan", "order.served fay" }, summary)
         assert.same({ name = "Ann" }, list[3].data.metadata)
         assert.same({ name = "Anne" }, list[4].data.metadata)
         assert.same({ { event = "1", seat = "A3" } }, list[11].data.freed)
         assert.same({ { event = "1", seat = "A4" } }, list[11].data.seats)
-        assert.equal("Dune", list[14].data.attributes.title)
+        assert.equal("Dune", list[13].data.attributes.title)
         for _, request in ipairs(shop.requests) do
             assert.equal("POST", request.method)
             assert.equal("/usher", request.path)
@@ -166,9 +166,11 @@ describe("webhooks", function()
         c:must(1, "add-event", "1", '[{"row":"A","seats":60}]')
         local orders = sell(c, 1, 50)
         wait_for_orders(c, quick, orders)
-        local rows = c:must(1, "webhooks")
+        local rows = process.wait_for("the node has read the last response", 20, function()
+            local rows = c:must(1, "webhooks")
+            return rows[1].waiting == 0 and rows
+        end)
         assert.same({ "quick", "slow" }, { rows[1].webhook, rows[2].webhook })
-        assert.equal(0, rows[1].waiting)
         assert.equal(51, rows[2].waiting)
     end)
 

@@ -158,6 +158,7 @@ it("a rolling upgrade under load keeps fees, check-ins and refunds, also if the 
     c:start(2)
     for _ = 1, 5 do sell() end
     c:ready(60)
+    c:catch_up()
 
     for n, sale in ipairs(sales) do
         local order, count = c:must(n % 3 + 1, "order", sale.id, "--linearizable"), sale.cancelled and 2 or 3

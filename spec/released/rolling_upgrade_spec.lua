@@ -73,7 +73,7 @@ for _, release in ipairs(releases) do
                     return c.nodes[3].process:output():find("with a newer usher, as the others have it", 1, true)
                 end)
                 assert.is_nil((c:call(3, "book", "1", "ann", "A99")))
-                c.nodes[3].process:kill()
+                c:kill(3)
                 c.nodes[3].program = nil
                 c:start(3)
             end

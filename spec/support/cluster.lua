@@ -171,6 +171,20 @@ function Cluster:leader(seconds)
     end)
 end
 
+--- Waits until every running node has applied all acknowledged writes, so that local reads include them. ready() does
+--- not ensure this, because the leader responds to a linearizable read.
+function Cluster:catch_up()
+    local commit = self:must(self:leader(30), "status").commit
+    for i, node in ipairs(self.nodes) do
+        if self:running(i) and not node.paused then
+            process.wait_for("node " .. i .. " catches up", 30, function()
+                local status, why = self:json(i, "status")
+                return status and math.min(status.commit, status.applied) >= commit, why
+            end)
+        end
+    end
+end
+
 --- Makes node i the leader, and waits until every running node follows it. The role is checked after the reads,
 --- because a leader that has lost its majority still reports itself as the leader for a moment.
 function Cluster:lead(i)
