@@ -63,7 +63,7 @@ local function list_codes(tx, req)
     end
     local list, last = {}, nil
     for i, name in ipairs(names_after(tx, req.after or "")) do
-        if i > LIST_MAX then
+        if last and i > LIST_MAX then
             return helpers.list(list, true, ('codes --after "%s"'):format(last:gsub('["\\]', "\\%0")))
         end
         -- Skip duplicates. A name occurs twice if the policy declares the code and `set-code` has also stored it.

@@ -55,11 +55,11 @@ end
 ---@param value integer|string
 ---@return integer|nil ms Nil if the value is not a duration. Text without a unit is read as seconds.
 function M.duration(value)
-    if math.type(value) == "integer" then return value >= 0 and capped_ms(value, UNITS.s) or nil end
+    if math.type(value) == "integer" then return value >= 0 and capped_ms(value --[[@as integer]], UNITS.s) or nil end
     if type(value) ~= "string" then return nil end
-    local number, unit = value:match("^(%d+)(%a*)$")
-    local factor = UNITS[unit == "" and "s" or unit]
-    return number and factor and capped_ms(tonumber(number), factor)
+    local digits, unit = value:match("^(%d+)(%a*)$")
+    local count, factor = tonumber(digits or ""), UNITS[unit == "" and "s" or unit]
+    return count and factor and capped_ms(count, factor)
 end
 
 local function raise(level, text, ...) error(text:format(...), level + 1) end
