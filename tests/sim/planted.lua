@@ -33,8 +33,8 @@ return {
     {
         name = "split-creates-money", breaks = "payments minus refunds equal what the orders have",
         file = "src/store/ledger/ledger_rules.c",
-        from = "    a->paid -= entry->amount - settled;",
-        to = "    a->paid -= entry->kind == LEDGER_TRANSFER_OUT ? 0 : entry->amount - settled;",
+        from = "    a->paid -= entry->amount - taken_from_owed;",
+        to = "    a->paid -= entry->kind == LEDGER_TRANSFER_OUT ? 0 : entry->amount - taken_from_owed;",
     },
     {
         name = "retry-not-recognized", breaks = "a retried payment gets the result of its first attempt",
@@ -65,7 +65,7 @@ return {
     {
         name = "voucher-reused", breaks = "no code is overused",
         file = "lua/engine/code_uses.lua",
-        from = "    problem = count_problem(tx, use, code, more, tickets)",
+        from = "    problem = count_problem(tx, use, code, added_uses, tickets)",
         to = "    problem = nil",
     },
     {
