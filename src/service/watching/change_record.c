@@ -26,7 +26,7 @@ static void put_place(struct buf *out, struct reader *r)
 {
     /* The first byte holds the old status (bits 0-1), the new status (bits 2-3) and the flag AREA,
      * which marks a standing area. */
-    int head = reader_u8(r);
+    uint8_t head = reader_u8(r);
     int old_status = head & 3, new_status = (head >> 2) & 3;
     struct span name = reader_bytes(r);
     struct span status = span_of(seat_status_name(new_status));
