@@ -52,7 +52,9 @@ end
 --- Returns how many people have been admitted to each seat or area, by scans and by `admit` together. The result maps
 --- admissions.key(place) to { count = n, at = ms, door = name }, with the time and the door of the latest check-in.
 local function admitted_by_place(tx, order)
-    local out, entries = {}, scans().entries(tx, order, admissions().read(tx, order))
+    local out = {}
+    -- scans() and admissions() each return a module, which is loaded on first use.
+    local entries = scans().entries(tx, order, admissions().read(tx, order))
     -- `entries[i]` is the check-in of the order's ticket i, if any, and `tickets[i]` is that ticket's seat or area.
     local tickets = next(entries) and scans().places(order) or {}
     for i, place in ipairs(tickets) do
@@ -70,8 +72,8 @@ end
 --- Returns the order's tickets for one event and their check-in status.
 local function admission_status(tx, order, event)
     local admitted = admitted_by_place(tx, order)
-    -- If a response has a plain string in its field `order`, the engine responds to a retry of the request with that
-    -- whole order instead. To prevent this, the ID is returned as raw JSON, which looks the same to the client.
+    -- Return the order ID as raw JSON, which looks like a plain string to the client. If `order` were a plain string, a
+    -- retried request would get the whole order as its response, and not this status.
     local out = { order = tx:raw(json.encode(order.id)), event = event.id, customer = order.customer,
         places = 0, admitted = 0, seats = json.list {} }
     if order.status == "booked" and order.balance > 0 then out.balance, out.currency = order.balance, order.currency end
@@ -93,13 +95,13 @@ end
 --- of admitted_by_place.
 local function deny_used_ticket(order, event, admitted, place, earlier)
     local unused = {}
-    for _, other in ipairs(order.seats) do
-        local used = admitted[admissions().key(other)]
-        local count = other.count - (used and used.count or 0)
-        if other.event == event and count > 0 then
-            local type_suffix = other.type and "=" .. other.type or ""
+    for _, item in ipairs(order.seats) do
+        local used = admitted[admissions().key(item)]
+        local count = item.count - (used and used.count or 0) -- The number of unused tickets.
+        if item.event == event and count > 0 then
+            local type_suffix = item.type and "=" .. item.type or ""
             -- List a seat by its label, and standing tickets as AREA*COUNT or AREA*COUNT=TYPE.
-            unused[#unused + 1] = other.seat and other.label or ("%s*%d%s"):format(other.label, count, type_suffix)
+            unused[#unused + 1] = item.seat and item.label or ("%s*%d%s"):format(item.label, count, type_suffix)
         end
     end
     -- `deny` replaces the word SEAT in the message with the label of `seat`.
@@ -112,7 +114,7 @@ end
 
 --- Checks in the order's tickets for the seats and areas in `places`. Rejects the request if a ticket is already used.
 local function check_in(tx, req, event, places)
-    -- `admitted` counts everyone who has entered. `check_ins` counts only the check-ins by `admit`, without scans.
+    -- `admitted` counts the entries recorded by the commands `scan` and `admit`. `check_ins` covers only `admit`.
     local admitted, check_ins = admitted_by_place(tx, req.order), admissions().read(tx, req.order)
     for _, place in ipairs(places) do
         local key = admissions().key(place)
@@ -130,14 +132,15 @@ local function check_in(tx, req, event, places)
     admissions().write(tx, req.order, check_ins)
 end
 
---- Reverts the order's check-ins for the seats and standing areas in `places`. An area can have several check-ins.
---- Those made with `admit` are reverted first, and then ticket scans, starting with the latest.
+--- Reverts the order's check-ins for the seats and standing areas in `places`. A standing area can have several
+--- check-ins. The function first reverts check-ins made with `admit`. It then reverts scanned tickets, newest first.
 local function undo_check_in(tx, order, places)
     local check_ins = admissions().read(tx, order) -- The check-ins made with `admit`, by seat or area.
-    local scans_to_undo = {} -- For each seat or area, how many scans must be reverted as well.
+    local scans_to_undo = {} -- The number of ticket scans to revert, by seat or area.
     local scanned_positions = {} -- The positions of the scanned tickets in the order.
     local scan_changes = {}
     local entries, tickets = scans().entries(tx, order, check_ins), scans().places(order)
+    -- Revert the check-ins made with `admit`. Any remaining check-ins must come from scans.
     for _, place in ipairs(places) do
         local key = admissions().key(place)
         local admitted = check_ins[key] or { count = 0 }
@@ -180,7 +183,7 @@ end
 --- their check-in was undone. src/net/webhooks/change_messages.c turns the notification into the webhook message
 --- `ticket.admitted`.
 --- Nothing is emitted while the cluster has older nodes (feature level below 3). Those nodes would not create the
---- webhook message, so the nodes would disagree about the numbers of later messages.
+--- webhook message, so the nodes would number the later webhook messages differently.
 local function report(tx, req, order, event, places)
     local status = admission_status(tx, order, event)
     if tx.feature_level < LEVEL_WITH_TICKETS then return status end
@@ -211,9 +214,8 @@ end
 local function scan_ticket(tx, req, order, position, place)
     local entry = scans().entries(tx, order, admissions().read(tx, order))[position]
     local admitted, key = admitted_by_place(tx, order), admissions().key(place)
-    -- `entry` exists if this ticket was scanned, or if a check-in by `admit` is attributed to it. `admit` does not
-    -- record which tickets were used. An unscanned ticket is therefore rejected only if the number of people admitted
-    -- has reached the number of tickets that the order has for this seat or standing area.
+    -- Reject a ticket that was already scanned. People can also enter without a scan, and `entry` is then only a guess.
+    -- In that case, reject the ticket only if all of the order's tickets for this seat or standing area are used.
     if entry and (entry.scanned or admitted[key].count >= admissions().places_of(order.seats, key)) then
         deny_used_ticket(order, place.event, admitted, place, entry)
     end
@@ -231,7 +233,6 @@ local function undo_scan(tx, order, position, place)
 end
 
 --- Describes the single ticket at `position` in the order: its seat or standing area, its event and its ticket type.
---- `count` is the number of tickets, so it is always 1.
 local function ticket_place(order, position)
     local place = scans().places(order)[position]
     return { seat = place.seat, area = place.area, event = place.event, type = place.type, count = 1 }
@@ -269,8 +270,11 @@ end
 --- Returns the response to a retried `scan`, without checking anyone in again.
 local function repeat_scan(tx, req)
     local order, position = scans().find(tx, req.code)
-    if not position then return admission_status(tx, order, event_of(whole_order(req, order))) end
-    local place = ticket_place(order, position)
+    if not position then -- The scanned code identifies a whole order, not a single ticket.
+        local event = event_of(whole_order(req, order))
+        return admission_status(tx, order, event)
+    end
+    local place = ticket_place(order, position) -- The ticket's seat or standing area.
     return with_ticket(admission_status(tx, order, place.event), place)
 end
 
@@ -341,8 +345,8 @@ end
 local COMP_SIGNS = { payment = 1, transfer_in = 1, refund = -1, transfer_out = -1 }
 
 --- Returns how much money was paid for an order's tickets to one event. Complimentary tickets (the payment method
---- "comp") do not count. `is_only_event` is true if the order has no tickets for other events. Otherwise the result is
---- this event's share of the payments, in proportion to the ticket prices and rounded to the nearest integer.
+--- "comp") do not count. `is_only_event` is false if the order also has tickets for other events. The payments are
+--- then divided between the events in proportion to the ticket prices, and rounded to the nearest integer.
 local function paid_for(tx, order, event, is_only_event)
     if order.price == 0 then return 0 end
     local paid = order.price - order.balance
@@ -363,11 +367,11 @@ local function event_totals(tx, req)
     local totals = { event = event.id, bookings = 0, tickets = 0, admitted = 0, paid = 0 }
     local orders, more = tx:orders { event = event, status = "booked", after = req.after }
     for i, order in ipairs(orders) do
-        if i > 1 and tx:used() >= USED_MAX then break end
+        if i > 1 and tx:used() >= USED_MAX then break end -- Always count the first booking, to make progress.
         local status = admission_status(tx, order, event)
         totals.bookings, totals.tickets = i, totals.tickets + status.places
         totals.admitted = totals.admitted + status.admitted
-        local is_only_event = #status.seats == #order.seats
+        local is_only_event = #status.seats == #order.seats -- True if the order has no tickets for other events.
         totals.paid = totals.paid + paid_for(tx, order, event, is_only_event)
     end
     if more or totals.bookings < #orders then totals.after = orders[totals.bookings].id end

@@ -21,8 +21,8 @@ local function with_title(tx, entry)
     local copy, details = {}, entry.details or {}
     for name, value in pairs(entry) do copy[name] = value end
     local title
-    -- The command `add-dates` writes one entry of the kind "date" for all events that it adds. That entry has
-    -- `details.count`, and its subject is the production.
+    -- Check whether the entry's subject is a production. That includes the entry that the command `add-dates` writes,
+    -- which is recognized by its field `details.count`.
     if entry.kind == "production" or details.count then
         -- If the production has been removed, use any title that the entry itself recorded.
         title = (productions.get(tx, entry.subject) or details).title

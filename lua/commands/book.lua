@@ -72,10 +72,11 @@ local function alternative_to(tx, req, hold_ms)
         if place.event ~= event then is_one_event = false end
     end
     local settings = tx:settings(event)
+    -- Whether all requested seats belong to the event that the command names.
     local all_at_req_event = is_one_event and event == req.event
     -- A policy that has no rules and no price function accepts any free seats, so the candidates need no check.
     local accepts_any = is_one_event and #settings.rules == 0 and settings.price == nil
-    -- `alternatives.near` is nil if a copy of this file runs on an older Usher version.
+    -- Try nearby groups of seats first. Older Usher versions lack `alternatives.near`.
     if is_one_event and alternatives.near then
         for _, seats in ipairs(alternatives.near(tx, req.seats, { most = accepts_any and 1 or NEARBY_BLOCKS })) do
             if accepts_any or is_allowed(tx, req, hold_ms, seats) then
@@ -92,25 +93,26 @@ end
 -- Adds a suggestion of other seats or another standing area to `denial`, the error that reports a taken seat or a full
 -- area. `hold_ms` is the hold's duration, or nil for a booking.
 local function add_alternatives(tx, req, hold_ms, denial)
-    local words = denial.alternative or alternative_to(tx, req, hold_ms)
+    -- `suggested` lists the seats or areas to suggest, written as command arguments.
+    local suggested = denial.alternative or alternative_to(tx, req, hold_ms)
     local response_field, hint_prefix = "free_nearby", "free nearby: "
-    if not words then -- There are no seats to suggest. If an area is full, suggest another standing area.
+    if not suggested then -- There are no seats to suggest. If an area is full, suggest another standing area.
         local request = { verb = "take", customer = req.customer, seats = req.seats, gains = req.seats, hold = hold_ms,
             metadata = req.metadata, home = req.event }
-        words = alternatives.area(tx, request, denial.seat)
+        suggested = alternatives.area(tx, request, denial.seat)
         response_field, hint_prefix = "possible", "possible: "
     end
-    denial.alternative = words
-    if not words then return end
-    denial.hint = hint_prefix .. table.concat(words, " ")
-    -- `offered` tells src/policy/response/rejection.c which seats the hint suggests.
-    denial.offered = { [response_field] = words, hint = denial.hint }
+    denial.alternative = suggested
+    if not suggested then return end
+    denial.hint = hint_prefix .. table.concat(suggested, " ")
+    -- src/policy/response/rejection.c copies the suggested seats from `offered` to the error response.
+    denial.offered = { [response_field] = suggested, hint = denial.hint }
 end
 
 --- Rejects payment details for an order that is already booked, unless they repeat a payment that is recorded.
 local function check_repeated_payment(tx, order, req)
     if not req.method then return end -- A request without a payment method reports no payment.
-    -- If nothing is left to pay, accept the request if the order costs nothing or the request has no payment reference.
+    -- Accept the request for a fully paid order, provided that the order was free or the request has no reference.
     -- In all other cases, the order's ledger must already have a payment with this method and reference.
     if order.balance == 0 and (order.price == 0 or not req.reference) then return end
     for _, entry in ipairs(req.reference and tx:ledger(order) or {}) do
@@ -194,16 +196,16 @@ local function shortest_ttl(tx, events)
 end
 
 -- Raises the error for a `best` request that found no seats. `reason` and `rejection` are results of tx:best. `reason`
--- is a general message. `rejection` is nil unless the policy's rules rejected the free seats. If a single rule rejected
--- all candidates, `rejection.denial` is that rule's error, and its more specific message is used instead of `reason`.
+-- is the default error message. `rejection` is nil unless the policy's rules rejected the free seats.
 local function deny_best(req, reason, rejection)
+    -- If a single rule rejected all candidates, `denial` is that rule's error. Its fields override the defaults.
     local denial = rejection and rejection.denial or {}
     local default_code = rejection and "DENIED" or "TAKEN"
     local default_hint = req.split and "try fewer seats or another category"
         or "try fewer seats, another category, or --split"
     local hint = denial.hint
-    -- `otherwise` is the rule's fallback hint. Ignore it if the error is about a particular seat, because the customer
-    -- did not choose the seats.
+    -- `otherwise` is the rule's fallback hint. If the error names a seat, that hint advises changing the selection.
+    -- Skip the hint in that case, because `best` selects the seats automatically.
     if not hint and not denial.seat then hint = denial.otherwise end
     deny { code = denial.code or default_code, message = denial.message or reason,
         rule = rejection and rejection.rule, policy = denial.policy, seat = denial.seat, hint = hint or default_hint }
@@ -227,8 +229,8 @@ local function best(tx, req)
         customer = req.customer, count = count, types = types, category = req.category, split = req.split,
         hold = ttl, score = settings.score, orphans = settings.orphans }
     local seats, reason, rejection = tx:best(search)
-    -- A guest (an anonymous shop visitor) may not hold seats that were held from the same IP network for too long.
-    -- If the search found such a seat, the callback from engine/guest_share.lua lists the seats to avoid in a new one.
+    -- Anonymous shop visitors from one IP network can hold a seat only for a limited total time. If a chosen seat has
+    -- reached that limit, req.seats_to_avoid (engine/guest_share.lua) returns a list. Search again without those seats.
     search.avoid = seats and req.seats_to_avoid and req.seats_to_avoid(seats)
     if search.avoid then seats, reason, rejection = tx:best(search) end
     local choices -- The alternatives to try in turn. Each is a list of seats or standing tickets.
@@ -241,8 +243,8 @@ local function best(tx, req)
     if req.answers then answers().check(tx, choices[1], req.answers) end
     local order, denial = helpers.take_first(tx, choices,
         with_payment(req, { customer = req.customer, hold = ttl, metadata = req.metadata }))
-    -- If the rules rejected the numbered seats and the standing areas failed too, report the error about the seats,
-    -- because the command prefers seats.
+    -- `rejection` is the rules' error for the numbered seats. If no standing area could be booked either, report that
+    -- error, because the command prefers numbered seats.
     if not order and rejection then deny_best(req, reason, rejection) end
     return order or error(denial, 0)
 end
@@ -266,7 +268,7 @@ local function extend(tx, req)
         return tx:extend(order, req["until"], { rules = false })
     end
     local ends_at = tx.now + (req.ttl or helpers.hold_ttl(tx, order.seats))
-    -- Never shorten a hold that already lasts longer.
+    -- If the hold already lasts longer, return the order unchanged, with the extra field `already`.
     if ends_at < order.expires_at then return helpers.with(tx, order, { already = true }) end
     return tx:extend(order, ends_at)
 end
@@ -287,8 +289,8 @@ local function check_late(tx, order)
             or ("the hold has expired, and event %s does not allow late confirmation"):format(event.id) }
 end
 
---- Books a held order. If the hold has expired and late confirmation is allowed, it books the same seats again. An
---- order that is already booked is returned unchanged, unless the request has metadata or a new payment, which is an
+--- Books a held order. If the hold has expired but the event allows late confirmation, books the same seats again.
+--- An order that is already booked is returned unchanged. Passing metadata or a new payment for such an order is an
 --- error.
 local function confirm_order(tx, order, req)
     local metadata = helpers.metadata_of(order, req)
@@ -297,7 +299,7 @@ local function confirm_order(tx, order, req)
     if req.answers and order.status == "held" and not has_expired(tx, order) then
         answers().update(tx, order, req.answers)
     elseif req.answers then
-        answers().check(tx, order.seats, req.answers)
+        answers().check(tx, order.seats, req.answers) -- Only validate the answers here.
     end
     if order.status == "booked" and not metadata then
         check_repeated_payment(tx, order, req)
@@ -306,7 +308,7 @@ local function confirm_order(tx, order, req)
         deny { code = "CONFLICT", message = "the order is already booked",
             hint = "use set-order to change its metadata" }
     elseif not has_expired(tx, order) then
-        helpers.need_live(order)
+        helpers.need_live(order) -- Rejects an order that was released or cancelled.
         return tx:confirm(order, with_payment(req, { metadata = metadata }))
     end
     check_late(tx, order)
@@ -349,9 +351,9 @@ local function confirm(tx, req)
         deny { code = "BADARG", message = "--answers works for one order only", hint = "use set-answers on each" }
     end
     local were_all_booked = true
-    for _, order in ipairs(basket(req).orders) do
+    for _, order in ipairs(basket(req).orders) do -- basket() returns the request's orders and their total price.
         were_all_booked = were_all_booked and order.status == "booked"
-        -- An order that is already booked is skipped, unless the request has metadata or a payment for it.
+        -- Skip a booked order, unless the request has metadata (`metadata`, `merge`) or a payment (`method`).
         if order.status ~= "booked" or req.metadata or req.merge or req.method then confirm_order(tx, order, req) end
     end
     local answer = basket(req) -- Add up the prices again, now that the orders are confirmed.

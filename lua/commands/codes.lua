@@ -11,8 +11,8 @@ local LIST_MAX = 200
 --- Masks a voucher or other code for the audit trail. Codes are secrets, so at most the last quarter of the characters
 --- is shown.
 local function masked(code)
-    -- The last quarter of the bytes may start inside a UTF-8 character. To avoid showing part of a character, keep just
-    -- the trailing run of ASCII letters, digits, "_" and "-".
+    -- Take the last quarter of the code's bytes. That cut can split a UTF-8 character, so keep only the ASCII letters,
+    -- digits, "_" and "-" at the end.
     return "…" .. (#code >= 4 and code:sub(-(#code // 4)):match "[%w_-]*$" or "")
 end
 

@@ -33,17 +33,17 @@ local function erasures_of(tx, text)
         if not is_erasure(erasure) then
             deny { code = "BADARG", message = "an erasure needs the `kind`, `hash` and `time` that `erasures` lists" }
         elseif (erasure.kind ~= "email" or erasure.time) and tx.user.access ~= "admin" then
-            -- A user who is not an admin may request just one thing: a new erasure of an email address, which has no
-            -- `time` yet. Any other entry repeats an earlier erasure, from saved output of the command `erasures`.
+            -- A new erasure has the kind "email" and no `time`. Any other entry repeats an earlier erasure, which only
+            -- an admin is allowed to do.
             deny { code = "NOPERM", message = "applying earlier erasures needs access `admin`" }
         end
     end
     return erasures
 end
 
---- Implements `erase-step`, which searches one part of the stored data and erases the personal data and API keys that
---- `req.erasures` lists. The result's `after` says where the next step continues, and is nil after the last step. With
---- --purge, the last step also makes the nodes remove the erased data from their files.
+--- Implements `erase-step`. `req.erasures` lists the personal data and API keys to erase. Each call erases them from
+--- one part of the store. The response's field `after` is the cursor for the next call, or nil when all is done. With
+--- --purge, the last call also makes the nodes remove the erased data from their files.
 local function step(tx, req)
     if tx.feature_level < 3 then -- Level 3 means that every node runs version 0.3.0 or later.
         deny { code = "CONFLICT", message = "this is not possible while a node runs an older version",
@@ -90,7 +90,8 @@ return {
         },
         run = step,
         -- Builds the response to a retried request. The position at which the original request stopped is not stored,
-        -- so the response has no `after`. Instead, `already` tells the caller to repeat the step as a new request.
+        -- so the response has no cursor (`after`). The flag `already` tells the caller to send the step again as a new
+        -- request.
         again = function() return { orders = 0, waiting = 0, values = 0, jobs = 0, keys = 0, already = true } end,
     },
 }

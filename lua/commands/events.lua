@@ -74,13 +74,13 @@ local function normalize_start(attributes)
     local start, time_zone = attributes.start, zones()
     -- Parse the string on its own first, ignoring `attributes.zone`.
     local parsed = time_zone.resolve(start)
-    local _, zone_name = time_zone.split(start)
+    local _, suffix = time_zone.split(start) -- `suffix` is the zone name at the end of the string, valid or not.
     -- If the text ends in something like "Europe/Berlim", report the unknown zone instead of a general error.
-    if not parsed and zone_name and zone_name:find "/" then check_zone("start", zone_name) end
+    if not parsed and suffix and suffix:find "/" then check_zone("start", suffix) end
     if not parsed then deny_start(start) end
     ---@cast parsed -nil
     attributes.zone = attributes.zone or parsed.zone
-    -- Use the time zone that the string names. If the string has neither a zone name nor a UTC offset (`is_local`), use
+    -- Use the time zone that `start` names. If `start` has neither a zone name nor a UTC offset (`is_local`), use
     -- `attributes.zone`. Without a time zone, there is nothing more to check.
     local zone = parsed.zone or parsed.is_local and attributes.zone
     if not zone then return end
@@ -105,7 +105,8 @@ local function check_time(attributes, stored)
     if zone ~= nil and is_new "zone" then check_zone("zone", zone) end
     if type(start) == "string" then
         -- An unchanged `start` is checked against the new time zone too, but only if it can be parsed.
-        if is_new "start" or zones().resolve(start) then normalize_start(attributes) end
+        local must_check = is_new "start" or zones().resolve(start)
+        if must_check then normalize_start(attributes) end
     elseif start ~= nil and is_new "start" then
         if type(start) == "number" then check_numeric_start(start) else deny_start(start) end
     end
@@ -118,8 +119,9 @@ local function attributes_of(text, event)
     text = helpers.object_text(text, "attributes")
     if not text then return nil end
     local attributes = json.decode(text)
-    local has_changed = check_time(attributes, event and event.attributes or {})
-    return has_changed and json.encode(attributes) or text
+    -- check_time() also normalizes the start time and time zone in `attributes`, and returns true if it changed them.
+    local was_normalized = check_time(attributes, event and event.attributes or {})
+    return was_normalized and json.encode(attributes) or text
 end
 
 --- Applies the JSON object `merge` to a copy of the event's attributes, and returns the result as JSON. Each field of
@@ -275,7 +277,8 @@ local function set_event(tx, req)
         deny { code = "CONFLICT", message = "a date of a production cannot have another ruleset" }
     end
     local previous_start = req.event.starts_at
-    -- change_chart returns nil if it did not switch the event's chart. In that case, pass the chart to tx:event_set.
+    -- change_chart switches the chart and carries the orders over. It does nothing and returns nil if there is no new
+    -- chart, or if some nodes are too old to carry orders over. tx:event_set then handles any requested chart.
     local seat_changes = change_chart(tx, req)
     local chart_to_set = not seat_changes and req.chart or nil
     if req.attributes or req.merge or req.rules or chart_to_set then
@@ -300,8 +303,8 @@ local function open_event(tx, req)
         deny { code = "CONFLICT", message = ("event '%s' belongs to a draft"):format(event.id),
             hint = ("set-production %s --status published"):format(attributes.production) }
     end
-    -- These two attributes stop the online sale even of an open event, so they must be removed. Older Usher versions,
-    -- where `helpers.productions` is nil, give the attributes no meaning.
+    -- Remove the attributes `online_sale` and `production_draft` if they block online sales. Older Usher versions
+    -- ignore both attributes. On those versions, `helpers.productions` is nil.
     local withheld = helpers.productions and (attributes.online_sale == "closed" or attributes.production_draft)
     if event.status ~= "open" or withheld then
         local text = withheld and merged(event, '{"online_sale":null,"production_draft":null}') or nil
@@ -330,10 +333,12 @@ end
 local function cancel_orders(tx, event)
     local order_count, removal = 0, nil
     while true do
-        local orders = tx:orders { event = event, status = "live" } -- One page of the held and booked orders.
-        -- If all nodes support it, keep a record of the removal, so that `restore-event` can undo it.
+        -- Get the first page of the held and booked orders that still have seats at this event.
+        local orders = tx:orders { event = event, status = "live" }
+        -- Record the removal, so that `restore-event` can undo it. This needs a recent Usher version on this node
+        -- (`helpers.productions` exists) and on all other nodes (feature level 3).
         if #orders > 0 and not removal and helpers.productions and tx.feature_level >= 3 then
-            -- Older Usher versions lack this module, so it is not loaded at the top of the file.
+            -- Load the module only here. This file can also run on older Usher versions, which lack the module.
             removal = require("engine.removed_events").begin(tx, event)
         end
         for _, order in ipairs(orders) do
@@ -356,8 +361,8 @@ local function cancel_orders(tx, event)
     return order_count
 end
 
---- Removes an event. If its waiting list or queue is too long to delete in one transaction, the event is only closed,
---- and the response says how to continue.
+--- Removes an event. If the event has more waiting customers than one transaction can delete, the event is only
+--- closed. The response then tells the client to repeat the command.
 local function remove_event(tx, req)
     local id, cancelled = req.event.id, 0
     if req.cancel_orders then
@@ -382,7 +387,7 @@ local function remove_event(tx, req)
         helpers.productions.link(tx, production, id, nil) -- nil removes the event from the production.
         helpers.productions.save(tx, production)
     end
-    audit.record(tx, "date", "removed", id)
+    audit.record(tx, "date", "removed", id) -- The audit log calls an event a "date".
     return { event = id, removed = true, cancelled = cancelled }
 end
 
@@ -399,8 +404,8 @@ local function event(tx, req)
     local out, room = describe_event(tx, req.event), tx:settings(req.event).waiting_room
     if room then
         local succeeded, opens_at = pcall(room.opens, req.event)
-        -- `room.opens` is the policy's function that returns when the sale opens, or nil if the event has no waiting
-        -- room. If the function raises an error, the waiting room rejects every buyer, so report that there is one.
+        -- `opens_at` is the sale's opening time, or nil if the event has no waiting room. If `room.opens` raised an
+        -- error, the waiting room is active and rejects every buyer.
         out.waiting_room = (not succeeded or opens_at ~= nil) or nil
     end
     return out
@@ -411,7 +416,7 @@ local ATTRIBUTES = { "attributes", "json",
     help = "a JSON object that describes the event, such as its title and start" }
 
 --- Returns a JSON list of the labels of the seats that `req.customer` holds or has booked at the event. Returns nil if
---- the request names no customer. Rejects a request that names one unless the user is an operator or an admin.
+--- the request names no customer. Only operators and admins are allowed to name a customer.
 local function own_seats(tx, req)
     if not req.customer then return nil end
     if tx.user.access ~= "operator" and tx.user.access ~= "admin" then

@@ -7,13 +7,13 @@ local function house_seats() return require "engine.house_seats" end
 
 local LEVEL_WITH_HOUSE_SEATS = 3
 
---- Returns the events that a request applies to: all performances of the event's production, or only the event itself
---- if it has no production or `--one-date` is given. If it returns all performances, the production is the second
---- result.
+--- Returns the events that a request applies to. These are normally all performances of the event's production, and
+--- the second result is that production. With `--one-date`, or without a production, the list has only `req.event`.
 local function target_events(tx, req)
     local productions = require "engine.productions"
     local production = not req.one_date and productions.of_event(tx, req.event)
-    return production and productions.events(tx, production.id) or { req.event }, production
+    local events = production and productions.events(tx, production.id) or { req.event }
+    return events, production
 end
 
 --- Returns the labels of the request's seats. Rejects the request if it names a standing area, or a seat of another
@@ -30,7 +30,7 @@ local function labels_of(req)
 end
 
 --- Implements `keep-house-seats`, which blocks seats until a set time before each performance. It skips performances
---- for which that time has passed.
+--- for which that time has passed. The response counts the affected performances (`dates`) and seats (`count`).
 local function keep(tx, req)
     if tx.feature_level < LEVEL_WITH_HOUSE_SEATS then
         deny { code = "CONFLICT", message = "house seats cannot be used while a node runs an older version" }
@@ -56,9 +56,10 @@ local function keep(tx, req)
 end
 
 --- Implements `release-house-seats`, which puts house seats on sale earlier than scheduled. House seats are seats that
---- `keep-house-seats` has blocked until shortly before the start. If the request names no seats, all house seats are
---- released.
+--- `keep-house-seats` has blocked until shortly before the performance. If the request names no seats, all house seats
+--- are released.
 local function release(tx, req)
+    -- `skipped` stays empty. The response has the same fields as that of `keep-house-seats`.
     local labels, chosen, response = labels_of(req), {}, { dates = 0, count = 0, skipped = json.list() }
     for _, label in ipairs(labels) do chosen[label] = true end
     local events, production = target_events(tx, req)

@@ -66,7 +66,7 @@ local function list_jobs(tx, scope, state, after)
     if not after_queue then deny { code = "BADARG", message = "--after must be a cursor from a previous list" } end
     local list = {}
     for _, queue in ipairs(queues_in(tx, scope)) do
-        if queue.queue >= after_queue then
+        if queue.queue >= after_queue then -- The field `queue` is the queue's name.
             local from = queue.queue == after_queue and after_id or ""
             -- Collect up to one job more than a page holds, to find out whether another page follows.
             local page = tx:job_list(queue.queue, state, from, helpers.LIST_MAX + 1 - #list)
@@ -75,8 +75,9 @@ local function list_jobs(tx, scope, state, after)
     end
     if #list <= helpers.LIST_MAX then return helpers.list(list, false) end
     list[#list] = nil -- The extra job only shows that there is another page.
-    return helpers.list(list, true, ("jobs list %s--state %s --after %s/%s"):format(
-        scope ~= "" and scope .. " " or "", state, list[#list].queue, list[#list].id))
+    local last, scope_argument = list[#list], scope ~= "" and scope .. " " or ""
+    local next_command = ("jobs list %s--state %s --after %s/%s"):format(scope_argument, state, last.queue, last.id)
+    return helpers.list(list, true, next_command)
 end
 
 --- Drops or retries up to CHANGED_MAX jobs whose state is listed in `states`. `scope` is a queue's full name
@@ -94,8 +95,8 @@ local function change_scope(tx, action, scope, states)
     return changed, more
 end
 
---- Drops or retries the job that the request names, or the jobs of the queues that it selects. `states` lists the job
---- states to change if the request has no --state.
+--- Drops or retries jobs. The request selects either one job or whole queues. For whole queues, only jobs in one of the
+--- given `states` are affected. The option --state overrides `states`.
 local function change(tx, req, states)
     local action, target = req.action, req.target or ""
     if is_id(target) then
@@ -158,7 +159,7 @@ end
 
 actions.resume = actions.pause
 
---- Responds to a retry of a `jobs` request that was already applied. It changes nothing.
+--- Returns the response when a client resends a `jobs` request that was already applied. Changes nothing.
 local function jobs_again(tx, req)
     if req.action == "drop" or req.action == "retry" then
         return { action = req.action, changed = 0, already = true }
@@ -185,8 +186,8 @@ local function check_outcome(outcome)
 end
 
 --- Replaces a job with one that has the same data and runs after `delay` milliseconds. That can fail, for example if
---- too many jobs exist. The old job then stays, and gets a failed attempt unless it is already dead. No error is
---- raised, so that the same request can still record the results of other jobs.
+--- too many jobs exist. The old job then stays, and the failure is recorded on it unless it is dead (no longer
+--- retried). No error is raised, so that the same request can still record the results of other jobs.
 local function repeat_job(tx, job, delay)
     local ok, problem = tx:attempt(function()
         tx:job_change(job.queue, "drop", job.id)

@@ -88,9 +88,9 @@ function actions.create(tx, req)
     return for_response(record)
 end
 
---- Returns the response of `key revoke` for the API key `name`. The response lists the other API keys that were created
---- with the revoked one, because its holder has seen their secrets. Those other keys stay valid, so that staff are not
---- locked out during a performance.
+--- Returns the response of `key revoke` for the API key `name`. The user of that key might have created other API keys,
+--- and would know their secrets. The response therefore lists those keys. They stay valid, so that staff are not locked
+--- out during a performance.
 local function revoke_response(tx, name)
     local created = json.list {}
     each(tx, function(_, record)
@@ -107,8 +107,8 @@ function actions.revoke(tx, req)
     if not stored_key then deny { code = "NOTFOUND", message = ("there is no key '%s'"):format(req.name) } end
     check_manageable(tx, tx:get(stored_key))
     tx:set(stored_key, nil)
-    -- Restoring an older backup would bring the API key back. Record the revocation, so that the operator can then
-    -- repeat it. The part of `stored_key` after PREFIX is the hash of the secret.
+    -- Record the revocation, because restoring an older backup would bring the API key back. After a restore, the
+    -- operator can use the record to revoke the key again. `stored_key` is PREFIX followed by the secret's hash.
     erasures.record(tx, { kind = "key", hash = erasures.hash(stored_key:sub(#PREFIX + 1)) })
     audit.record(tx, "key", "revoked", req.name)
     return revoke_response(tx, req.name)

@@ -35,9 +35,8 @@ local function get(tx, req)
     return { key = req.key, value = value }
 end
 
---- Describes the keys in which Usher stores its waiting lists and the delivery progress of webhooks. They share the
---- key-value store with the users' keys. Each entry starts with a pattern that matches such internal keys. If a user
---- could plausibly choose a matching key, the entry also has a function that tests whether the stored value is Usher's.
+--- Identifies the keys that Usher itself stores for waiting lists and webhooks. Each entry is { key pattern, test }.
+--- The optional test function checks that the stored value is Usher's, in case a user has chosen the same key.
 local INTERNAL = {
     { "^wait:.+:" .. ("%d"):rep(12) .. "$" }, { "^wait::." }, { "^waitc:.+:." },
     { "^wait$", function(value, tx) return value == tx:get "\1wait" end },
@@ -68,8 +67,8 @@ local function keys(tx, req)
     if prefix:find "^\1" then return helpers.list(list, false) end
     local show_internal = prefix:find "^waitc?:" or prefix:find "^webhooks/"
     repeat
-        local page = tx:keys(prefix, after, helpers.LIST_MAX)
-        for i, key in ipairs(page) do
+        local batch = tx:keys(prefix, after, helpers.LIST_MAX)
+        for i, key in ipairs(batch) do
             -- End the page if it is full or the execution budget runs low. The budget is checked every 100 keys.
             if #list == helpers.LIST_MAX or (i % 100 == 0 and tx:used() >= USED_MAX) then
                 return helpers.list(list, true, ("keys '%s' --after '%s'"):format(prefix, after))
@@ -77,7 +76,7 @@ local function keys(tx, req)
             if show_internal or not is_internal(tx, key) then list[#list + 1] = key end
             after = key
         end
-    until #page < helpers.LIST_MAX
+    until #batch < helpers.LIST_MAX
     return helpers.list(list, false)
 end
 

@@ -6,9 +6,9 @@ local overrides = require "engine.overrides"
 --- this file. That copy must also load on older Usher versions, which lack the module.
 local function admissions() return require "engine.admissions" end
 
---- Computes the result of a move from `seats`, a list of pairs in which each old seat is followed by its replacement. A
---- standing area can take the place of a seat. A replacement inherits the old ticket's type and data, unless it has its
---- own. Returns three lists: what the order has after the move, what the order gives up, and the replacements.
+--- Computes the result of a move. `seats` lists each old seat followed by its replacement. Standing areas are accepted
+--- as well as seats. By default, a replacement inherits the old ticket's type and data. Returns three lists: what the
+--- order has after the move, what the order gives up, and the replacements.
 local function read_pairs(order, seats)
     if #seats % 2 ~= 0 then
         deny { code = "BADARG", message = "seats must be given in pairs: FROM TO [FROM TO]...",
@@ -26,8 +26,8 @@ local function read_pairs(order, seats)
     local places_after, given_up = helpers.without(order, from)
     local index, replacements = 0, {}
     for _, place in ipairs(to) do
-        -- This replacement takes over the next `place.count` tickets of `given_up`. Standing tickets can span several
-        -- entries of `given_up`, because each ticket type has its own entry.
+        -- `place` replaces the next `place.count` tickets in `given_up`. This can take several entries of `given_up`,
+        -- because standing tickets have one entry per ticket type.
         local tickets_left = place.count
         while tickets_left > 0 do
             index = index + 1
@@ -48,10 +48,12 @@ local function move(tx, req)
     helpers.need_live(order)
     local places_before, check_ins = order.seats, admissions().read(tx, order)
     local places_after, from, to = read_pairs(order, req.seats)
-    -- Read the buyer's answers to the event's questions. Older Usher versions lack `helpers.ticket_answers`.
+    -- Read the buyer's answers to the event's questions. A copy of this file might run on an older Usher version, which
+    -- lacks `helpers.ticket_answers`.
     local answers = helpers.ticket_answers and helpers.ticket_answers.read(order)
     local account_before = req.method and { balance = order.balance, refund_owed = order.refund_owed }
     order = tx:reseat(order, places_after)
+    -- Transfer the answers and the check-ins from the old seats (`from`) to the new seats (`to`).
     if answers then helpers.ticket_answers.follow(tx, order, answers, from, to) end
     admissions().follow(tx, order, check_ins, places_before, from, to)
     -- --price is the total that was quoted to the customer, and must match the new total. With --method, the price
@@ -81,9 +83,10 @@ local function nearest(tx, order, seats, new_seats)
         index_of[place.label] = i
     end
     for _, block in ipairs(require("engine.alternatives").near(tx, new_seats, { most = 6 })) do
-        -- Build the order's full list of seats, with each new seat replaced by the block's seat at the same index.
+        -- `block` lists alternative seats. Copy `seats`, and replace each `new_seats[n]` with `block[n]`.
         local candidate = {}
         for i, place in ipairs(seats) do
+            -- A seat that the order already has is not in `index_of`, so it gets no substitute.
             local substitute = place.event == new_seats[1].event and block[index_of[place.label]]
             candidate[i] = substitute and { seat = substitute, type = place.type } or place
         end
@@ -93,8 +96,8 @@ local function nearest(tx, order, seats, new_seats)
     end
 end
 
---- Returns `denial`, the error from an attempt to give the order `seats`. If the error says that a seat is taken, and
---- suggests no other seats yet, this function first adds a suggestion of free seats to the error.
+--- Adds a suggestion of free seats to `denial`, and returns `denial`. `denial` is the error from a failed move of the
+--- order to `seats`. Only a TAKEN error that has no suggestion yet is changed.
 local function add_alternatives(tx, order, seats, denial)
     local added = new_places(order, seats)
     if type(denial) ~= "table" or denial.code ~= "TAKEN" or denial.alternative or #added == 0 then return denial end
@@ -152,8 +155,7 @@ local function swap(tx, req)
     end
     helpers.need_live(req.order)
     helpers.need_live(req.other)
-    -- Check that each order has the seat that it gives up. helpers.without rejects the request otherwise, and changes
-    -- nothing.
+    -- These two calls only validate. They reject the request if an order does not have the seat to be swapped.
     helpers.without(req.order, { req.seat })
     helpers.without(req.other, { req.other_seat })
     local seats, check_ins = req.order.seats, admissions().read(tx, req.order)

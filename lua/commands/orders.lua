@@ -70,19 +70,20 @@ local function version_at(tx, time)
     return 0
 end
 
---- Implements `explain`. It reports the policy version that approved the order's seats, the version that was active at
---- the order's last change, and the rules that apply now. The two versions can differ, because a change such as a
---- confirmation does not choose new seats and so needs no new approval.
+--- Implements `explain`. It reports the rules that apply to an order now, and three policy versions:
+--- - `policy`: the version that approved the order's seats.
+--- - `changed_policy`: the version that was active at the order's last change, such as a confirmation.
+--- - `current_policy`: the version that is active now.
 local function explain(tx, req)
     local order = req.order
     local version = order.policy
     local record = version and version > 0 and tx:policy_record(version) or nil
-    local events, seen = json.list {}, {}
+    local rules_per_event, seen = json.list {}, {}
     for _, place in ipairs(order.seats) do
         local exists, id = pcall(function() return place.event.id end) -- This fails if the event was removed.
         if exists and not seen[id] then
             seen[id] = true
-            events[#events + 1] = rules_of(tx, place.event)
+            rules_per_event[#rules_per_event + 1] = rules_of(tx, place.event)
         end
     end
     return {
@@ -92,7 +93,7 @@ local function explain(tx, req)
             sha256 = record and record.sha256 },
         first_held_at = order.first_held_at, changed_at = order.changed_at,
         changed_index = order.index, changed_policy = version_at(tx, order.changed_at),
-        current_policy = tx.policy.version, current_rules = events,
+        current_policy = tx.policy.version, current_rules = rules_per_event,
     }
 end
 
@@ -101,7 +102,7 @@ local DIGITS = "0123456789abcdefghjkmnpqrstvwxyz"
 --- Implements `forget`, which replaces a customer's ID with a random one and removes the customer from waiting lists
 --- and queues.
 local function forget(tx, req)
-    -- A running node redirects `forget --email` to the command `forget-email`, so this function never handles --email.
+    -- Reject --email here. A running node redirects `forget --email` to the command `forget-email` before this point.
     if not req.customer or req.email then
         deny { code = "BADARG", hint = "forget CUSTOMER, or forget --email ADDRESS",
             message = req.email and "--email needs a running node" or "forget needs customer or --email" }
@@ -120,7 +121,7 @@ local function forget(tx, req)
     if #tx:orders { customer = req.customer, limit = 1 } > 0 then
         tx:forget(req.customer, replacement)
     elseif was_waiting or was_queued or had_policy_data then
-        erasures.record_customer(tx, req.customer)
+        erasures.record_customer(tx, req.customer) -- Record the erasure. In the branch above, tx:forget does that.
     else
         deny { code = "NOTFOUND", message = "this customer has no orders and is not on any waiting list or queue",
             hint = req.customer:find("@", 1, true) and "to search for an email address, use --email" or nil }

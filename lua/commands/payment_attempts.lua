@@ -140,7 +140,8 @@ end
 
 -- ---- Ending ----
 
---- Implements `settle`, which records the money that a provider received for an attempt. Repeating it changes nothing.
+--- Implements `settle`, which records the money that a payment provider received for a payment attempt. Repeating the
+--- command changes nothing.
 local function settle(tx, req)
     check_caller(tx)
     local attempt = find_attempt(tx, req.payment)
@@ -151,7 +152,7 @@ local function settle(tx, req)
     if earlier then
         local is_repeat = earlier.reference == received.reference and earlier.amount == received.amount
             and earlier.currency == received.currency
-        if is_repeat then return response_of(attempt, true) end
+        if is_repeat then return response_of(attempt, true) end -- `true` sets `already` in the response.
         reject("CONFLICT", "record a second payment with pay --overpay", "the attempt was settled with another payment")
     elseif received.amount <= 0 or not received.currency:find "^%u%u%u$" then
         reject("BADARG", nil, "the amount must be positive, and the currency a code such as EUR")
@@ -218,6 +219,7 @@ end
 local function latest_payment(tx, req)
     local latest = {}
     for _, attempt in ipairs(attempts.list(tx, { order = req.order.id })) do
+        -- The attempts are listed oldest first. Once an open attempt is found, only another open one can replace it.
         if latest.status ~= "open" or attempt.status == "open" then latest = attempt end
     end
     return { order = req.order.id, payment = latest.payment, provider = latest.provider, status = latest.status }

@@ -12,7 +12,8 @@ local function prefix_of(tx, plugin)
     return "\1plugin-data/" .. plugin .. "/"
 end
 
---- Returns `key`, or rejects it if it is shorter than `shortest` bytes or too long.
+--- Returns `key`, or rejects the request if the key is too short or too long. `shortest` is the minimum length in
+--- bytes. It is normally 1, but is 0 for a search prefix or a cursor.
 local function checked_key(key, shortest)
     if #key < shortest or #key > KEY_BYTES_MAX then
         deny { code = "BADARG", message = ("a key must have 1 to %d bytes"):format(KEY_BYTES_MAX) }
@@ -22,7 +23,8 @@ end
 
 --- Returns the value of one of a plugin's own keys.
 local function get(tx, req)
-    return { key = req.key, value = tx:get(prefix_of(tx, req.plugin) .. checked_key(req.key, 1)) }
+    local key_bytes_min = 1
+    return { key = req.key, value = tx:get(prefix_of(tx, req.plugin) .. checked_key(req.key, key_bytes_min)) }
 end
 
 --- Stores a value under one of a plugin's own keys, or deletes the key if the request has no value. Only an installed

@@ -1,5 +1,5 @@
---- The transactions that implement `plugin VERB` (lua/commands/node/plugin.lua). Only the transaction that installs a
---- plugin runs the plugin's code, so a plugin that no longer loads can still be disabled, rolled back or removed.
+--- The transactions that implement `plugin VERB` (lua/commands/node/plugin.lua). Only the install transaction runs a
+--- plugin's code. A plugin that no longer loads can therefore still be disabled, rolled back or removed.
 local audit = require "engine.audit"
 local plugin = require "engine.plugin"
 local settings = require "engine.plugin_settings"
@@ -14,7 +14,7 @@ local FILES_MAX = 256
 local BUNDLE_BYTES_MAX = 1024 * 1024
 local REVISIONS_STORED = 8
 local PART_BYTES = 64000 -- A multiple of 4, so that each part of the base64 text can be decoded alone.
-local USED_MAX = 50 -- Deleting a plugin's data stops at this percentage of the transaction's budget.
+local USED_MAX = 50 -- Stop deleting a plugin's data once the transaction has used this percentage of its budget.
 
 local function reject(code, message, hint) deny { code = code, message = message, hint = hint } end
 
@@ -167,15 +167,15 @@ local function apply_settings(req, manifest, values)
     return kept, or_reject(settings.resolve(manifest.settings, kept))
 end
 
---- Makes `revision` the plugin's active revision, with the setting values `values`. Stores and returns the plugin's new
---- record. `old` is the previous record, or nil. The old setting values are copied into the record of the outgoing
---- revision, so that a rollback to that revision can restore them.
+--- Makes `revision` the plugin's active revision, with the settings in `values`. Stores and returns the plugin's new
+--- record. `old` is the plugin's previous record, or nil.
 local function activate(tx, req, old, revision, values)
     local manifest = revision.manifest
     check_command_names(tx, manifest)
     local record = { name = manifest.name, enabled = not old or old.enabled, revision = revision.revision,
         sha256 = revision.sha256, author = revision.author, time = revision.time, manifest = manifest }
     record.values, record.settings = apply_settings(req, manifest, values)
+    -- Save the old settings with the previous revision, so that a rollback can restore them.
     local replaced = old and tx:get(revision_key(old.name, old.revision))
     if replaced then
         replaced.values = old.values
@@ -262,9 +262,9 @@ local function add_revision(tx, req, old, manifest, base64, sha256)
     return record
 end
 
---- Implements `install-plugin`, which installs or upgrades a plugin from a bundle of files. That requires --yes. With
---- --check, it only validates the bundle. If exactly this bundle is already active, it only applies the setting
---- changes.
+--- Implements `install-plugin`, which installs or upgrades a plugin from a bundle of files. The user must confirm with
+--- --yes. With --check, the command only validates the bundle. If the same bundle is already installed, the command
+--- only changes the plugin's settings.
 local function install(tx, req)
     local files = files_of(tx, req.source)
     local manifest = tx:plugin_inspect(files)
@@ -287,9 +287,9 @@ local function install(tx, req)
         -- Check for --yes last, so that the user sees any other error before being asked to confirm. The rejection
         -- undoes the installation above.
         if not req.yes and not tx.dry_run then
-            local request = "asks for no new permission, but installing it needs confirmation"
-            if adds[1] then request = (old and "now also asks to: " or "asks to: ") .. table.concat(adds, "; ") end
-            reject("DENIED", ("the plugin %s %s"):format(manifest.name, request),
+            local reason = "asks for no new permission, but installing it needs confirmation"
+            if adds[1] then reason = (old and "now also asks to: " or "asks to: ") .. table.concat(adds, "; ") end
+            reject("DENIED", ("the plugin %s %s"):format(manifest.name, reason),
                 "`plugin check` shows the full list; add --yes to install it")
         end
     end
@@ -332,8 +332,8 @@ function changes.rollback(tx, req, record)
             or ("the plugin %s has no earlier revision"):format(name),
             ("`plugin show %s` lists its revisions, and `plugin disable %s` turns it off"):format(name, name))
     end
-    -- Start with the setting values that `revision`, the target of the rollback, had when it was last active. Then
-    -- carry over the current value of each setting that both revisions declare, if the target accepts that value.
+    -- `revision` is the old plugin revision to restore. Start with its saved settings. If the active revision has a
+    -- setting of the same name, keep that setting's current value, provided that the old revision accepts the value.
     local values, in_active_revision = revision.values or {}, {}
     for _, field in ipairs(record.manifest.settings) do in_active_revision[field.name] = true end
     for _, field in ipairs(revision.manifest.settings) do
@@ -362,7 +362,8 @@ local function has_data(tx, name) return tx:keys(DATA .. name .. "/", nil, 1)[1]
 --- Uninstalls a plugin. With --purge, it also deletes the plugin's data, which may take several calls.
 local function remove(tx, req)
     local name = req.name
-    -- A plugin with much data needs several calls with --purge. After the first call, only its data is left.
+    -- Deleting much data takes several calls with --purge. The first call uninstalls the plugin. Later calls only
+    -- delete the remaining data.
     local only_data_left = req.purge and plugin.is_name(name) and not tx:get(RECORD .. name) and has_data(tx, name)
     if not only_data_left then
         check_expected(req, name, record_of(tx, name))

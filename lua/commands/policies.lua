@@ -34,9 +34,10 @@ end
 local function expect(tx, req)
     local version, record = newest(tx)
     if req.expect and req.expect ~= version then
+        local has_author = record and record.author ~= ""
         deny { code = "CONFLICT",
             message = ("expected version %d, but the newest is version %d by %s"):format(req.expect, version,
-                record and record.author ~= "" and record.author or "an unnamed user"),
+                has_author and record.author or "an unnamed user"),
             hint = "check the difference with `policy diff`, then deploy again" }
     end
     return version
@@ -82,8 +83,8 @@ end
 
 local function deploy(tx, req) return deploy_files(tx, req, files_of(req.source)) end
 
---- Returns the policy version that was restored by the rollback that created `version`. Returns nil if `version` was
---- not created by a rollback, or is no longer stored.
+--- A rollback copies an old policy version to a new version. If `version` is such a copy, returns the number of the
+--- old version. Returns nil if `version` is not such a copy or is no longer stored.
 local function source_of(tx, version)
     local record = version > 0 and tx:policy_record(version)
     if not record then return nil end
@@ -108,11 +109,10 @@ local function previous(tx, version)
     return version > 0 and version - 1 or nil
 end
 
--- Returns the policy version that a rollback request would restore, or nil if there is none. `version` is the newest
--- version at the time of the request.
-local function rollback_target(tx, req, version)
+-- Returns the policy version that a rollback request would restore, or nil if there is none.
+local function rollback_target(tx, req, newest_version)
     if req.version then return req.version end
-    if version > 0 and tx:policy_record(version) then return previous(tx, version) end
+    if newest_version > 0 and tx:policy_record(newest_version) then return previous(tx, newest_version) end
     return nil
 end
 
@@ -145,10 +145,11 @@ end
 -- Other policies may have been deployed since the first request. The response describes the newest version that has
 -- these files, or the one after --expect. It names no version if none of them is still stored.
 
---- Returns the newest stored policy version that has exactly these files, or nil. A request with --expect N can only
---- have created version N + 1 or left version N active, so only these two are searched in that case.
+--- Returns the newest stored policy version that has exactly these files, or nil. With --expect N, only versions N and
+--- N + 1 are searched, because the original request either kept version N or created version N + 1.
 local function version_with(tx, req, files)
     local last = newest(tx)
+    -- Only the newest VERSIONS_STORED versions are still stored.
     local highest, lowest = last, math.max(1, last - VERSIONS_STORED + 1)
     if req.expect then highest, lowest = math.min(req.expect + 1, last), math.max(req.expect, lowest) end
     for version = highest, lowest, -1 do
@@ -157,9 +158,9 @@ local function version_with(tx, req, files)
     end
 end
 
---- Returns the response to a retried deployment of `files`. The response describes the policy version that has these
---- files, and includes the fields of `extra`. If `files` is nil or no stored version matches, the response is only `{
---- already = true }`.
+--- Returns the response to a retried deployment of `files`. The response has the details of the matching policy
+--- version, plus the fields of `extra`. If `files` is nil or no stored version matches, the response is only
+--- `{ already = true }`.
 local function repeated_response(tx, req, files, extra)
     local version = files and version_with(tx, req, files)
     if not version then return { already = true } end
@@ -170,8 +171,8 @@ local function deploy_again(tx, req) return repeated_response(tx, req, files_of(
 
 --- Returns the response to a retried rollback, without deploying anything.
 local function rollback_again(tx, req)
-    -- Work out which version the original request restored. If the request names none, the target depends on the
-    -- version that was active at that time, which is known only if the request has --expect.
+    -- `target` is the version that the original request restored. Without `req.version`, it is derived from --expect,
+    -- which states the version that was active before the rollback. Without either, the target is unknown.
     local target = req.version or req.expect and rollback_target(tx, req, req.expect)
     return repeated_response(tx, req, target and stored_files_of(tx, target), { restored = target })
 end
@@ -186,15 +187,14 @@ local function version_details(tx, version, extra)
     return version_response(tx, version, extra)
 end
 
--- Patterns that match the keys of a command definition that Usher releases before 0.3.0 reject. default_files deletes
--- these keys from the source code that it returns for users to copy. Deleting the key `guest` is safe, because guests
--- of the shop can still call the copied command.
+-- These patterns match the newer keys of a command definition. Versions before 0.3.0 reject those keys, so
+-- default_files deletes them from the source code that users copy. Shop guests can still call a copied command without
+-- its `guest` key.
 local REFERENCE_KEYS = { '\n +since = "[^\n]*', "\n +description = %b[],", "\n +errors = %b{},", "\n +guest = %b{},",
     '%s+staff_role = "%a+",' }
 
--- Usher releases before 0.3.0 lack these modules and work without them. default_files replaces each `require` of such a
--- module with OPTIONAL_REQUIRE. If the module is missing, that code falls back to a stub whose functions return their
--- arguments unchanged.
+-- Modules that do not exist before Usher 0.3.0. default_files replaces each `require` of such a module with the code in
+-- OPTIONAL_REQUIRE. If the module is missing, OPTIONAL_REQUIRE yields a stub whose functions return their arguments.
 local OPTIONAL_MODULES = { audit = true, erasures = true, overrides = true, plugin_runner = true, staff = true }
 local OPTIONAL_REQUIRE = 'pcall(require, "engine.%s") and require "engine.%s"\n'
     .. "    or setmetatable({}, { __index = function() return function(...) return ... end end }) -- For older nodes."
@@ -211,12 +211,14 @@ local function default_files(tx)
         if text:find 'since = "' and not text:find 'since = "0%.[12]%.' then sources[name] = nil end
     end
     for name, text in pairs(sources) do
-        -- Give optional modules a fallback, and load renamed modules by their old names, which every release knows.
+        -- Rewrite each `require` so that it works in every version of Usher. An optional module gets a fallback, and a
+        -- renamed module is loaded by its old name.
         text = text:gsub('require "engine%.([%w_]+)"', function(module)
             if OPTIONAL_MODULES[module] then return OPTIONAL_REQUIRE:format(module, module) end
             local old = former_name_of["engine/" .. module]
             return old and ('require "%s"'):format(old:gsub("/", "."))
         end)
+        -- Delete the keys of command definitions that older versions reject, such as `since` and `description`.
         for _, pattern in ipairs(REFERENCE_KEYS) do text = text:gsub(pattern, "") end
         files[name] = text
         -- If the file was renamed, include it under its old name too, without the directory.

@@ -175,8 +175,8 @@ local function set_list(tx, req)
         or json.encode(format().describe(old, old_codes)) ~= json.encode(format().describe(list, specs))
     if is_new_or_changed then
         -- Record the differences for an existing list, and the whole summary for a new one.
-        audit.record(tx, "prices", old and "changed" or "created", req.id,
-            old and changes_between(summary_of(old, old_codes), summary_of(list, specs)) or summary_of(list, specs))
+        local changes = old and changes_between(summary_of(old, old_codes), summary_of(list, specs))
+        audit.record(tx, "prices", old and "changed" or "created", req.id, changes or summary_of(list, specs))
     end
     return show_list(tx, req)
 end

@@ -74,6 +74,7 @@ local function read_sale_dates(req, production)
     end
     if req.presale == "" then production.presale_code = nil end
     if req.presale_code then
+        -- The pattern "%c" forbids control characters.
         local code = code_data.normalize(checked_text("presale-code", req.presale_code, CODE_BYTES_MAX, "%c"))
         production.presale_code = code ~= "" and code or nil
     end
@@ -82,7 +83,7 @@ local function read_sale_dates(req, production)
     if has_presale_time ~= has_presale_code then
         reject("BADARG", "a presale needs both --presale and --presale-code")
     elseif production.presale_at and production.presale_at >= (production.on_sale_at or math.mininteger) then
-        -- Without `on_sale_at`, the general sale starts immediately, so no presale can come before it.
+        -- Without `on_sale_at`, the general sale is already open. math.mininteger then rejects every presale.
         reject("BADARG", "a presale must start before the general sale", "give a later --on-sale")
     end
 end
@@ -124,9 +125,11 @@ local function add_production(tx, req)
     end
     local source = req.from and programme.need(tx, req.from)
     local production = new_draft(req.id, source)
-    local list = price_lists.get(tx, (req.price_list or production.price_list):sub(1, PRICE_LIST_ID_BYTES_MAX))
+    -- Use the price list's currency by default. An overlong ID is truncated here, and read_options rejects it below.
+    local list_id = (req.price_list or production.price_list):sub(1, PRICE_LIST_ID_BYTES_MAX)
+    local list = price_lists.get(tx, list_id)
     production.currency = list and list.currency or production.currency
-    if source then
+    if source then -- Copy the source's text and picture, unless the request has its own.
         req.text = req.text or productions.text(tx, source.id)
         req.picture = req.picture or source.picture and pictures.data_url(tx, source.picture)
     end
@@ -165,7 +168,7 @@ local function check_change(tx, before, production, events)
     end
 end
 
---- Changes the seating chart of an event. Rejects the request if the new chart lacks a seat that is blocked.
+--- Changes the seating chart of an event. Rejects the request if a blocked seat does not exist in the new chart.
 local function change_chart(tx, event, chart)
     local changes = event.chart ~= chart and tx:event_rechart(event, chart)
     if changes and changes.lost[1] then
@@ -202,8 +205,8 @@ end
 local AUDITED = { "title", "status", "chart", "currency", "zone", "price_list", "duration", "on_sale_at", "presale_at",
     "online_until" }
 
---- Adds an entry to the audit trail that lists the production's changed settings. For the description, the picture and
---- the presale code, the entry says only that they changed.
+--- Records the production's changed settings in the audit trail. The values of the description, the picture and the
+--- presale code are left out.
 local function record_changes(tx, before, production, has_new_text)
     local details = { text = has_new_text or nil, picture = production.picture ~= before.picture or nil,
         presale_code = production.presale_code ~= before.presale_code or nil }
@@ -220,7 +223,7 @@ local function set_production(tx, req)
     local before, production = programme.need(tx, req.id), programme.need(tx, req.id)
     local events, text = productions.events(tx, req.id), productions.text(tx, req.id)
     production.status = req.status or production.status
-    read_options(tx, req, production)
+    read_options(tx, req, production) -- Updates `production`, and stores any new description text and picture.
     check_change(tx, before, production, events)
     for _, event in ipairs(events) do update_date(tx, event, before, production) end
     if production.picture then pictures.set_public(tx, production.picture, production.status ~= "draft") end
@@ -235,6 +238,7 @@ local function remove_production(tx, req)
     local production, events = programme.need(tx, req.id), productions.events(tx, req.id)
     need_no_orders(tx, events, "call it off with cancel-production")
     for _, event in ipairs(events) do
+        -- clear() returns false if the list is too long to delete in one transaction.
         if not (waiting_list.clear(tx, event) and queue.clear(tx, event)) then
             reject("CONFLICT", ("event '%s' has a long waiting list"):format(event.id), "remove-event " .. event.id)
         end
@@ -242,7 +246,7 @@ local function remove_production(tx, req)
         tx:event_remove(event)
     end
     if production.picture then pictures.delete(tx, production.picture) end
-    house_seats.set_for_production(tx, production.id, {}) -- An empty list removes all the house seats.
+    house_seats.set_for_production(tx, production.id, {}) -- Clear the list of seats withheld from sale.
     productions.delete(tx, production)
     audit.record(tx, "production", "removed", production.id, { title = production.title })
     return { production = production.id, removed = true }
@@ -278,7 +282,7 @@ end
 --- time is rejected, no performance is added.
 local function add_dates(tx, req)
     local production, existing = programme.need(tx, req.id), productions.events(tx, req.id)
-    local taken, events = {}, {}
+    local taken, events = {}, {} -- `taken` is the set of start times that already have a performance.
     for _, event in ipairs(existing) do
         if event.attributes.cancelled ~= true then taken[event.starts_at or 0] = true end
     end

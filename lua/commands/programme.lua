@@ -68,6 +68,7 @@ local function each_date(events, filter)
         repeat
             at = at + 1
             local event = events[at]
+            -- An event without an end time counts as ended. After the last event, `event` is nil and the loop stops.
             local has_ended = event and filter.ends_after and (productions.ends_at(event) or 0) <= filter.ends_after
         until not has_ended
         return events[at]
@@ -80,8 +81,8 @@ end
 local function months_of(tx, iterate, ends_after, can_seek)
     local months, seen, next_event = json.list {}, {}, iterate { ends_after = ends_after }
     local event = next_event()
-    -- tx:used() is the percentage of the command's execution budget that is spent. The caller may already have spent
-    -- USED_MAX percent on listing events, so this loop may spend another 20 percent.
+    -- tx:used() is the percentage of the command's execution budget that is spent. The caller uses up to USED_MAX
+    -- percent to list events. This loop gets another 20 percent.
     while event and event.starts_at and #months < MONTHS_MAX and tx:used() < USED_MAX + 20 do
         local year, month = calendar.date(local_day(event))
         local name = ("%04d-%02d"):format(year, month)
@@ -141,7 +142,7 @@ local function list_dates(tx, req)
     for event in iterate { from = from, after = req.after, ends_after = ends_after } do
         local is_selected = true
         if first_day then
-            local day = local_day(event) or math.maxinteger
+            local day = local_day(event) or math.maxinteger -- An event without a start time ends the search.
             -- Events are sorted by their start in UTC, but `day` is in the event's own time zone. The local days of two
             -- simultaneous events can differ by up to two, so the search must go on two days past `last_day`.
             if day > last_day + 2 then break end
@@ -157,12 +158,13 @@ local function list_dates(tx, req)
         if wanted then dates[#dates + 1] = describe(event) end
         last_examined = event
     end
-    response.months = months_of(tx, iterate, ends_after, not production_dates)
+    local can_seek = not production_dates -- Only each_event() can skip ahead to a start time.
+    response.months = months_of(tx, iterate, ends_after, can_seek)
     return response
 end
 
---- Implements `productions`, which returns one page of productions. For box office staff, it includes productions
---- without performances, and `latest` is the ID of the production that was added last. If the page is full or the
+--- Implements `productions`, which returns one page of productions. Only box office staff see productions without
+--- performances. Only they get the field `latest`, the ID of the newest production. If the page is full or the
 --- execution budget runs low, the response's field `after` tells the client where to continue.
 local function list_productions(tx, req)
     check_limit(req)

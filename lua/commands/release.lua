@@ -1,8 +1,8 @@
 --- The commands that free seats: release, cancel and cancel-seat.
 local helpers = require "engine.order_helpers"
 
---- Returns the seats and standing tickets of the order that the list `seats` names. Returns nil if `seats` is empty or
---- names all of them, because the request then applies to the whole order.
+--- Looks up the list `seats` in the order, and returns the matching seats and standing tickets. Returns nil if the
+--- request applies to the whole order, which means that `seats` is empty or lists everything in the order.
 local function selected_places(order, seats)
     if #seats == 0 then return nil end
     local rest, found = helpers.without(order, seats)
@@ -60,8 +60,9 @@ local function cancel_seat(tx, req)
     elseif customer and order.customer ~= customer then
         deny { code = "NOPERM", message = "SEAT belongs to another customer", seat = seat }
     end
+    -- A hold with several seats keeps its other seats.
     if order.status == "held" and #order.seats > 1 then return release_some(tx, order, { seat }) end
-    -- If the order has other seats, remove just this one. Otherwise end the whole order.
+    -- A booking with several seats also loses only this seat. An order with a single seat ends.
     return tx:finish(order, order.status == "held" and "released" or "cancelled",
         #order.seats > 1 and { seat } or nil)
 end

@@ -6,7 +6,7 @@ local overrides = require "engine.overrides"
 local queue = require "usher.queue"
 local waiting_list = require "engine.waiting_list"
 
---- Implements `reserve`, which holds seats until a fixed deadline, regardless of the policy's limit on holds.
+--- Implements `reserve`, which holds seats until a fixed deadline. The policy's time limit for holds does not apply.
 local function reserve(tx, req)
     if not req["until"] then
         deny { code = "BADARG", message = "a reservation needs a deadline",
@@ -65,9 +65,10 @@ local function cancel_orders(tx, req)
     if not (waiting_list.clear(tx, event) and queue.clear(tx, event)) then return response end
     local orders, more = tx:orders { event = event, status = "live", after = req.after, limit = STEP_ORDERS }
     for _, order in ipairs(orders) do
-        -- Stop well before the transaction reaches its instruction limit or time limit. Each call processes at least
-        -- one order, because `response.after` equals `req.after` until then.
-        if response.after ~= req.after and tx:used() >= STEP_PERCENT then return response end
+        -- Stop well before the transaction reaches its instruction limit or time limit. Always process at least
+        -- one order first.
+        local made_progress = response.after ~= req.after
+        if made_progress and tx:used() >= STEP_PERCENT then return response end
         local cancelled, problem = tx:attempt(cancel_order, tx, order, event)
         if cancelled then
             response.cancelled = response.cancelled + 1

@@ -21,19 +21,19 @@ local function add_event(tx, removal)
     local event = tx:event_put { id = removal.event, chart = removal.chart, open = false,
         attributes = unless_empty(removed_events.attributes(tx, removal)), ruleset = unless_empty(removal.ruleset),
         currency = unless_empty(removal.currency) }
-    local id = event.attributes.production
-    local production = type(id) == "string" and helpers.productions.get(tx, id)
+    local production_id = event.attributes.production
+    local production = type(production_id) == "string" and helpers.productions.get(tx, production_id)
     if production then
         -- List the event among the production's performances again. `true` adds the link, and nil would remove it.
         helpers.productions.link(tx, production, event.id, true)
         helpers.productions.save(tx, production)
     end
-    audit.record(tx, "date", "created", event.id)
+    audit.record(tx, "date", "created", event.id) -- The audit trail calls an event a "date".
     return event
 end
 
---- Blocks the seats that were blocked when the event was removed. An entry with `release_ms` is a seat that was to be
---- unblocked automatically that long before the event starts. That schedule is restored too.
+--- Blocks the seats that were blocked when the event was removed. If an entry of `blocked` has `release_ms`, the seat
+--- will be unblocked automatically `release_ms` milliseconds before the event starts.
 local function block_again(tx, event, blocked)
     for _, entry in ipairs(blocked) do
         local seat = event:seat(entry.seat)
@@ -49,7 +49,7 @@ end
 --- non-refundable fees that was withheld from that refund.
 local function take_back_refund(tx, event, order, at)
     local refunds = tx:order_field(order, "refunds") or {}
-    for i = #refunds, 1, -1 do -- An order for several events may have later refunds.
+    for i = #refunds, 1, -1 do -- Search from the newest refund to the oldest.
         local refund = refunds[i]
         -- A refund without `seats` covers the whole order.
         if refund.at == at and (not refund.seats or refund.seats[1].event == event.id) then
@@ -78,16 +78,17 @@ local function add_places(tx, event, order, part)
     if order.price ~= restored_total then tx:amend(order, { price = restored_total }) end
 end
 
---- Restores one order's tickets for the event, with its payments. `part` was saved when the event was removed, at the
---- time `part.at`. It has `places` if the order lost only some of its tickets, and `codes` if the order had used
---- promotion codes.
+--- Restores the tickets and payments that an order lost when the event was removed. `part` is a record of the removal:
+--- - `part.at` is the time of the removal.
+--- - `part.places` is set if the order lost only some of its tickets.
+--- - `part.codes` is set if the order had used promotion codes.
 local function restore_order(tx, event, order, part)
     local withheld_fees = take_back_refund(tx, event, order, part.at)
     if part.places then add_places(tx, event, order, part) end
     tx:reinstate(order, event, withheld_fees)
     if part.codes then code_uses.restore(tx, order, part.codes) end
-    -- Complimentary tickets are paid with the method "comp". The removal refunded such payments at once, which leaves
-    -- the restored order with an unpaid balance. Record a new "comp" payment for each of those refunds.
+    -- Complimentary tickets are paid with the method "comp". Those payments were refunded when the event was removed,
+    -- so the restored order has an unpaid balance. Record a new "comp" payment for each of those refunds.
     for _, entry in ipairs(order.balance > 0 and tx:ledger(order) or {}) do
         if entry.kind == "refund" and entry.method == "comp" and entry.recorded_at == part.at then
             tx:pay(order, { method = "comp", amount = math.min(entry.amount, order.balance) })
@@ -95,9 +96,9 @@ local function restore_order(tx, event, order, part)
     end
 end
 
---- Restores one batch of the orders that the event's removal cancelled. `part` has either a list of IDs in `orders`, or
---- a single ID in `order`. Restored orders are counted in `result.orders`, and are listed in `result.unpaid` if money
---- is due. Orders that cannot be restored are listed in `result.failed`.
+--- Restores orders that were cancelled when the event was removed. Their IDs are in the list `part.orders`, or
+--- `part.order` is a single ID. Restored orders are counted in `result.orders`, and are listed in `result.unpaid` if
+--- money is due. Orders that cannot be restored are listed in `result.failed`.
 local function restore_orders(tx, event, part, result)
     for _, id in ipairs(part.orders or { part.order }) do
         local order = tx:order(id)
@@ -128,8 +129,8 @@ local function restore_event(tx, req)
     event = event or add_event(tx, removal)
     local result = { event = event.id, restored = false, orders = 0, failed = json.list(), unpaid = json.list() }
     repeat
-        -- The event's blocked seats and cancelled orders were saved in batches. Take the next batch, which has either
-        -- seats or orders.
+        -- Take the next batch of data that was saved when the event was removed. A batch has either blocked seats or
+        -- cancelled orders.
         local part = removed_events.take_part(tx, event.id)
         -- When everything is restored, reopen the event if it was open before its removal.
         if not part then
@@ -140,8 +141,8 @@ local function restore_event(tx, req)
         end
         if part.blocked then block_again(tx, event, part.blocked) else restore_orders(tx, event, part, result) end
     until tx:used() >= USED_MAX
-    -- This transaction has used its share of the budget. `restoring` lets the next call continue although the event
-    -- exists.
+    -- Mark the restore as unfinished. Without this flag, the next call of `restore-event` would fail because the event
+    -- already exists.
     removal.restoring = true
     removed_events.put(tx, removal)
     result.next = "restore-event " .. event.id

@@ -22,10 +22,11 @@ end
 local function list_tickets(tx, req)
     check_owner(tx, req)
     local order, tickets = req.order, req.order.tickets
-    local entries = #tickets > 0 and scans().entries(tx, order, require("engine.admissions").read(tx, order)) or {}
-    for i, ticket in ipairs(tickets) do ticket.admitted = entries[i] ~= nil end
-    -- If a response has a plain string in its field `order`, the engine responds to a retry of the request with that
-    -- whole order instead. To prevent this, the ID is returned as raw JSON, which looks the same to the client.
+    -- check_ins[i] is the time and door of the i-th ticket's check-in, or nil if that ticket is unused.
+    local check_ins = #tickets > 0 and scans().entries(tx, order, require("engine.admissions").read(tx, order)) or {}
+    for i, ticket in ipairs(tickets) do ticket.admitted = check_ins[i] ~= nil end
+    -- Return the order's ID as raw JSON, which looks like a normal string to the client. With a Lua string in the field
+    -- `order`, a retried request would get the order's details instead of this list of tickets.
     return { order = tx:raw(json.encode(order.id)), status = order.status, tickets = tickets }
 end
 

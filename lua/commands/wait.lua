@@ -76,9 +76,9 @@ local function contact_of(tx, req)
     return require("engine.counter").contact_of(req)
 end
 
---- Implements `wait`, which adds the customer to an event's waiting list if the rules allow it, and returns their
---- position. If seats are free that no customer ahead in line can use, it holds them and returns the hold instead. If
---- the waiting list has already given the customer a hold that is still valid, it returns that hold.
+--- Implements `wait`, which adds the customer to an event's waiting list if the rules allow it. Normally returns the
+--- customer's position in the list. Returns a hold instead if the list can offer the customer seats immediately, or if
+--- the customer still has a hold from an earlier offer.
 local function wait(tx, req)
     prepare_request(req)
     if req.event.status ~= "open" then

@@ -48,12 +48,12 @@ end
 local function probe(timeout_ms)
     local id = node.change_id()
     while true do
-        -- The first call starts the probe, and later calls with the same ID poll it. A probe needs neither of the two
-        -- member addresses, so they are "". The last argument is `force`.
+        -- The first call asks the leader to commit an empty log entry. Later calls with the same ID poll for the
+        -- result. The two "" arguments are node addresses, which are not needed here. The last argument is `force`.
         local state = node.change(id, "probe", "", "", timeout_ms, false)
         if state.done then
             if state.code then return nil, state.text, state.code, state.hint end
-            return state.match -- A probe reuses the field `match` for its duration in microseconds.
+            return state.match -- Here, the field `match` holds the number of microseconds that the commit took.
         end
         sleep(0.02)
     end

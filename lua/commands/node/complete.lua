@@ -143,8 +143,9 @@ end
 --- or nil if the order cannot be read.
 local function seats_of_order(items, id)
     local order = usher.order { id }
-    for _, seat in ipairs(order and order.seats or {}) do
-        if seat.seat then items:add(seat.seat, order and order.status) end
+    for _, item in ipairs(order and order.seats or {}) do
+        -- `item.seat` is the seat's label. It is nil for standing tickets.
+        if item.seat then items:add(item.seat, order and order.status) end
     end
     return order and order.seats and order.seats[1] and order.seats[1].event
 end
@@ -167,8 +168,8 @@ local function seats_of_event(items, event, wanted_statuses, lead_in)
     end
 end
 
---- If the word being typed starts with `SEAT=` or `COUNT=`, adds the ticket types in the event's price list to the
---- completion candidates and returns true. Otherwise returns false.
+--- Completes the ticket type in a word such as "A1=" or "2=". Adds the types in the event's price list to the
+--- completion candidates, and returns true. Returns false if the word being typed does not have that form.
 local function ticket_types(items, line)
     local lead_in = items.prefix:match "^[^=]+=" -- The typed text up to and including the "=".
     -- A word of the form "EVENT:SEAT=" names its own event.
@@ -185,7 +186,8 @@ end
 function by_type.seat(items, line)
     if ticket_types(items, line) then return end
     local event, lead_in = event_of(line), "" -- `lead_in` is the typed text that comes before the seat label.
-    local range, order = items.prefix:match("^(.+%.%.)"), nil -- The start of a range, such as "A1..".
+    local order -- The order ID on the line, if there is one.
+    local range = items.prefix:match("^(.+%.%.)") -- The start of a range, such as "A1..".
     local other_event = items.prefix:match("^([^:]+):") -- The EVENT of "EVENT:SEAT".
     if range then
         lead_in = range
@@ -196,7 +198,7 @@ function by_type.seat(items, line)
         if argument.type == "order" then order = line.given[i] end
     end
     if order then
-        event = seats_of_order(items, order) or event
+        event = seats_of_order(items, order) or event -- Adds the order's seats, and returns the order's event.
         -- `move` also needs the seats to move to, so suggest the event's free seats as well.
         if line.command.name ~= "move" then return end
         seats_of_event(items, event, { free = true }, lead_in)
@@ -218,7 +220,8 @@ end
 --- Adds the keys of the policy's key-value store that start with the typed prefix to the completion candidates.
 local function keys(items)
     for _, key in ipairs(usher.call("keys", items.prefix) or {}) do
-        if type(key) == "string" then items:add(key) end -- Skip the marker row that ends a truncated list.
+        -- A truncated list ends with a marker, which is not a string and must be skipped.
+        if type(key) == "string" then items:add(key) end
     end
 end
 
@@ -324,7 +327,8 @@ local function complete_command(items)
     end
 end
 
---- Returns the candidates for the last word of a command line, the position of that word, and a hint.
+--- Completes the last word of a command line. Returns a table with the candidates (`items`), the position of the word
+--- (`from`), and an optional `hint`.
 local function complete(text)
     local words = split(text)
     local last = words[#words]
@@ -342,7 +346,7 @@ local function complete(text)
         return answer
     end
     local line = read_line(command, words)
-    local argument = line.waiting
+    local argument = line.waiting -- The option whose value is being typed, if any.
     if not argument and starts(last.text, "-") then
         complete_options(line, items)
         return answer

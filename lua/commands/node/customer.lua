@@ -33,7 +33,7 @@ end
 --- the same phone number and name. A name alone is not enough, because different people can have the same name.
 local function matching_orders(person)
     local found = {}
-    -- Search for the email address. Without one, search for the phone number, provided that the person has a name.
+    -- Prefer the email address. A match by phone number also needs a matching name, so the name must be known.
     local text = person.email or (person.name and person.phone)
     if not text then return found end
     local rows, message, code = usher.call("usher:search", { text = json.list { text }, limit = CANDIDATES_MAX })
@@ -66,10 +66,11 @@ local function customer(_, req)
     end
     for _, id in ipairs(response.customers) do
         local rows_left = ORDERS_MAX - #response.orders
-        -- A truncated list of orders ends with the marker row { more = true }. If the response has no room left, skip
-        -- the query and act as if it had returned only the marker.
+        -- A truncated list of orders ends with the marker row { more = true }. If ORDERS_MAX has been reached, skip
+        -- the query and use a list that has only the marker.
         local orders = rows_left > 0 and call("orders", { customer = id, limit = rows_left }) or { { more = true } }
-        if orders[1] and orders[#orders].more then response.more = table.remove(orders).more end
+        local is_truncated = orders[1] and orders[#orders].more
+        if is_truncated then response.more = table.remove(orders).more end -- Move the marker's flag to the response.
         -- The list is sorted oldest first. Add each customer ID's orders newest first.
         for i = #orders, 1, -1 do table.insert(response.orders, row_of(orders[i])) end
     end

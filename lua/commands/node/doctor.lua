@@ -32,7 +32,7 @@ local function fresh(members)
     return list
 end
 
---- Returns the report row that says how many more voters may fail.
+--- Returns the report row that shows how many more voter failures the cluster can tolerate.
 local function check_quorum(members)
     local voters, reachable, unreachable = 0, 0, {}
     for _, member in ipairs(members) do
@@ -122,7 +122,8 @@ local function check_writes(members)
     return row("fsync", "ok", text)
 end
 
---- Returns the report row about differences between the members' clocks, or a log that is ahead of this node's clock.
+--- Returns the report row about the system clocks. Checks that the members' clocks agree, and that the timestamp of the
+--- newest log entry is not in the future.
 local function check_clocks(members, status)
     local ahead = status.time_ms - now()
     if ahead > CLOCK_TOLERANCE_MS then
@@ -220,7 +221,7 @@ local function policy_error(reporting)
     local refused, location, version = members_reporting(reporting, "policy_refused")
     if #refused > 0 then
         local where = location ~= "" and (" (%s)"):format(location) or ""
-        -- A member sets "policy_unruled" if it has no earlier policy to fall back on.
+        -- "policy_unruled" means that the member has no working policy at all, not even an older version.
         local has_no_policy = #members_reporting(refused, "policy_unruled") > 0
         local effect = has_no_policy and "it sells nothing while it is the leader"
             or "the previous policy stays active there"
@@ -260,8 +261,8 @@ local function check_policy(members)
                 "a lagging node catches up automatically; `policy list` shows the active version")
         end
     end
-    -- No member has reported an error, so every member that reports the state of its policy has loaded the policy. Such
-    -- members set "policy_told". Members on older Usher versions do not, and are not counted.
+    -- Count the members that have loaded the policy. No member has an error, so these are the members that report
+    -- their policy's state at all (the flag "policy_told"). Older Usher versions do not report that state.
     local active, loaded = node.policy(), #members_reporting(reporting, "policy_told")
     return row("policy", "ok", ("%s, version %d, loaded on %s%d"):format(
         active.name ~= "" and active.name or "an unnamed policy", active.version,

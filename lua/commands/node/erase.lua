@@ -18,8 +18,8 @@ local function step(arguments)
     end
 end
 
---- Erases people, orders and API keys from all stored data. `list` identifies them by their hashes. Returns how many
---- items of each kind were removed.
+--- Erases people, orders and API keys from all stored data. Each item of `list` has a hash that identifies one thing
+--- to erase. Returns how many items of each kind were removed.
 local function erase(list)
     local totals = {}
     -- Split the list into parts of ERASURES_PER_SCAN items, and scan all stored data once for each part. An empty list
@@ -112,8 +112,7 @@ end
 --- Implements `purge`, which makes every node remove erased data from its files, and waits for the reachable nodes to
 --- finish.
 local function purge(ctx, req)
-    -- Request the purge with an empty list of erasures ("[]"). The response's field `purge` is the index of the log
-    -- entry that tells the nodes to purge their files.
+    -- Run `erase-step` with nothing to erase ("[]"), to request the purge. `index` is the log index of that request.
     local index = step { "[]", purge = true }.purge
     local deadline = now() + (req.timeout or PURGE_TIMEOUT_MS)
     ctx:progress("waiting for the nodes to purge their files")

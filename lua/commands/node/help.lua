@@ -10,14 +10,15 @@ local function argument_lines(definition)
         -- The last column is "CHOICES: HELP". Either part may be missing.
         local about = { argument.choices and table.concat(argument.choices, ", ") }
         about[#about + 1] = argument.help
-        local layout = "  %-" .. (width + #"--") .. "s  %-9s %s"
+        local name_width = width + #"--" -- Leave space for an option's prefix.
+        local layout = "  %-" .. name_width .. "s  %-9s %s"
         lines[#lines + 1] = layout:format(name, argument.type, table.concat(about, ": "))
     end
     return table.concat(lines, "\n")
 end
 
--- Returns a sentence about the options that all reads accept or that all writes accept, whichever applies to the
--- command. Returns nil for a command that runs on the node instead of as a transaction.
+-- Returns a sentence that lists the standard options of a read command or a write command. Returns nil for a command
+-- that runs on the node instead of as a transaction.
 local function common_options(definition)
     if definition.kind == "node" then return nil end
     if definition.read then

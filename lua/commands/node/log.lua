@@ -81,7 +81,7 @@ end
 local function follow(ctx, from)
     local feed <close> = node.feed("commits")
     while true do
-        -- Tell the client how to continue if it loses this node, which can also happen while old entries are printed.
+        -- Send the command with which the client can resume on another node if this connection is lost.
         ctx:resume("log", from .. "..", "--follow")
         local _, newest = node.log_range()
         if from <= newest then
@@ -89,8 +89,8 @@ local function follow(ctx, from)
             for _, row in ipairs(rows) do ctx:row(row) end
             from = last + 1
         else
-            -- Wait for the next commit. After 2 seconds without one, check that this node is still up to date.
-            local ok, message, code = feed:next(2000)
+            local ok, message, code = feed:next(2000) -- Wait up to 2 seconds for the next commit.
+            -- A failure without an error code is a timeout. After a timeout, check that this node is still up to date.
             if not ok and not code then ok, message, code = node.current() end
             if not ok and code then return nil, message, code end
         end
@@ -105,6 +105,7 @@ local function log(ctx, req)
     local first, last = range_of(req.range, oldest, newest, limit)
     if not first then return nil, ("`%s` is not a range of log indices"):format(req.range), "BADARG",
         "write an index, 7..12, 7.. or ..12" end
+    -- The next three checks do not apply to --follow, which waits for future entries.
     if first > last and not req.follow then
         return nil, ("the range %d..%d is empty"):format(first, last), "BADARG" end
     if last < oldest and not req.follow then

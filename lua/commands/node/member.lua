@@ -66,8 +66,9 @@ local function describe(state, address)
 end
 
 --- Starts a membership change and polls until it is done. `kind` is "add", "remove", "replace" or "transfer". For
---- "replace", `new_address` is the node that replaces `address`, and otherwise it is "". Each new stage is printed, and
---- the current stage is repeated every few seconds. Returns the final state, or nil, message, code and hint.
+--- "replace", `new_address` is the node that replaces `address`. For the other kinds, `new_address` is "".
+--- The function prints each new stage, and repeats the current stage every few seconds. Returns the final state, or
+--- nil, message, code and hint.
 local function run_change(ctx, kind, address, new_address, timeout_ms, force)
     local id, began = node.change_id(), now()
     local last_line, quiet_polls = nil, 0
@@ -152,8 +153,8 @@ local function print_forecast(ctx, added, removed, removed_reachable)
         describe_quorum(after.voters), after_failure.serves and "still accepts writes" or "stops accepting writes"))
 end
 
---- Returns how much the member at `address` adds to the number of reachable voters, which is 1 or 0. The second result
---- is the member. Returns nil if no member has this address.
+--- Returns 1 if the member at `address` is a reachable voter, and 0 otherwise. The second result is the member. Returns
+--- nil if no member has this address.
 local function count_if_reachable_voter(address)
     for _, member in ipairs(node.members()) do
         if member.address == address then return member.voter and member.reachable and 1 or 0, member end

@@ -29,7 +29,8 @@ function verbs.install(req)
         author = req.author, request = req.request })
 end
 
---- Runs the transaction `change-plugin` for the request's plugin and verb, with the options in `extra`.
+--- Runs the transaction `change-plugin`. `req` gives the plugin's name and the subcommand, such as "set". `extra` has
+--- additional options.
 local function change(req, extra)
     local arguments = { req.words[1], req.verb, expect = req.expect, request = req.request }
     for key, value in pairs(extra or {}) do arguments[key] = value end

@@ -156,8 +156,8 @@ local function stored(version)
     return record.files, version, record
 end
 
---- Returns the files, number and record of a policy version (by default the newest), or nil, message, code and hint.
---- For version 0, the default policy, the files include only policy.lua and not the built-in commands.
+--- Returns a policy's files, its version number and its stored metadata. On failure, returns nil, message, code, hint.
+--- `version` defaults to the newest. Version 0 is the default policy, for which the only file returned is policy.lua.
 local function policy_of(version)
     local files, number_or_message, record_or_code, hint = stored(version)
     if files and number_or_message == 0 then files = { ["policy.lua"] = files["policy.lua"] } end
@@ -197,8 +197,10 @@ function verbs.show(req)
     local version = version_of(req.words[1])
     if req.words[1] and not version then return fail("policy show takes a version number") end
     local files, number, record, hint = stored(version)
-    -- On failure, stored() returns the error's message and code in place of `number` and `record`.
-    if not files then return nil, number, record, hint end
+    if not files then
+        local error_message, error_code = number, record -- On failure, stored() returns nil, message, code, hint.
+        return nil, error_message, error_code, hint
+    end
     local parts = { number == 0 and DEFAULT_HEADER or ("-- version %d by %s, SHA-256 %s"):format(number,
         record.author ~= "" and record.author or "an unnamed user", record.sha256) }
     -- Version 0, the default policy, also has the files of all built-in commands. Show just its policy.lua, unless
@@ -231,22 +233,23 @@ function verbs.diff(req)
     if not req.words[1] then return fail("policy diff takes a bundle or one or two versions") end
     local first, second = req.words[1], req.words[2]
     -- If `first` is a bundle, version_of returns nil, and policy_of then returns the newest version.
-    local old_files, from, code, hint = policy_of(version_of(first))
-    if not old_files then return nil, from, code, hint end -- On failure, `from` is the error message.
-    local new_files, to
+    local old_files, old_version, code, hint = policy_of(version_of(first))
+    if not old_files then return nil, old_version, code, hint end -- On failure, the second result is the message.
+    local new_files, new_version
     if second then
         if not (version_of(first) and version_of(second)) then return fail("policy diff takes version numbers") end
-        new_files, to, code, hint = policy_of(version_of(second))
+        new_files, new_version, code, hint = policy_of(version_of(second))
     elseif version_of(first) then
-        new_files, to, code, hint = policy_of()
+        new_files, new_version, code, hint = policy_of()
     else
-        new_files, to, code = files_of(first)
-        if new_files then to = "yours" end
+        new_files, new_version, code = files_of(first)
+        if new_files then new_version = "yours" end -- A bundle has no version number.
     end
-    if not new_files then return nil, to, code, hint end -- On failure, `to` is the error message.
-    from, to = "version " .. from, type(to) == "number" and "version " .. to or to
-    local text = difference(old_files, new_files, from, to)
-    return text ~= "" and text or ("no difference between %s and %s"):format(from, to)
+    if not new_files then return nil, new_version, code, hint end -- On failure, the second result is the message.
+    local old_label = "version " .. old_version
+    local new_label = type(new_version) == "number" and "version " .. new_version or new_version
+    local text = difference(old_files, new_files, old_label, new_label)
+    return text ~= "" and text or ("no difference between %s and %s"):format(old_label, new_label)
 end
 
 --- Passes on the result of a deployment or rollback, without its `dry_run` and `rules` fields.
@@ -316,11 +319,13 @@ local function replay(req, ctx)
         return fail(("--since: '%s' is neither a time such as 2026-05-01T10:00 "
             .. "nor a duration such as 15m"):format(req.since))
     end
+    local source = req.words[1] -- The version of a stored policy, the text of a new policy, or nil.
+    -- If loading fails, `files` is nil, and the other three values describe the error.
     local files, version_or_message, code, hint
-    if not req.words[1] or version_of(req.words[1]) then
-        files, version_or_message, code, hint = policy_of(version_of(req.words[1]))
+    if not source or version_of(source) then
+        files, version_or_message, code, hint = policy_of(version_of(source))
     else
-        files, version_or_message, code = files_of(req.words[1])
+        files, version_or_message, code = files_of(source)
     end
     if not files then return nil, version_or_message, code, hint end
     local bundle = {} -- A flat list: name, text, name, text and so on.
@@ -355,6 +360,7 @@ function verbs.profile(req, ctx)
     if not ok then return nil, message, count_code end
     local report, files_or_message, code, hint = replay(req, ctx)
     if not report then return nil, files_or_message, code, hint end
+    local files = files_or_message -- The replay succeeded, so its second result is the policy's source files.
     local total, lines = 0, json.list()
     for _, cost in ipairs(report.lines) do total = total + cost.instructions end
     table.sort(report.lines, function(a, b) return a.instructions > b.instructions end)
@@ -363,8 +369,9 @@ function verbs.profile(req, ctx)
         local permille = cost.instructions * 1000 // total
         lines[i] = { line = cost.file and ("%s:%d"):format(cost.file, cost.line) or "(engine)",
             percent = permille / 10, instructions = cost.instructions,
-            source = source_line(files_or_message, cost.file, cost.line) }
+            source = source_line(files, cost.file, cost.line) }
     end
+    -- Return the response, and the columns in which to display it.
     return { requests = report.requests, policy_failed = report.policy_failed, instructions = total, profile = lines },
         { columns = { "requests", "instructions" } }
 end

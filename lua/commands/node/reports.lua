@@ -24,8 +24,8 @@ end
 --- Returns the number of the local day that contains a moment. Day 0 is 1970-01-01.
 local function day_at(ms, zone) return time(date(ms, zone).date .. " 00:00") // DAY_MS end
 
---- Returns the first moment of a local day. That is not always midnight, because daylight saving skips midnight in some
---- zones.
+--- Returns the time in milliseconds at which a day starts in the time zone `zone`. `day` counts days since 1970. A day
+--- does not always start at midnight, because daylight saving skips midnight in some zones.
 local function start_of_day(day, zone)
     -- Try midnight, and then every quarter of an hour. `time` raises an error for a local time that does not exist.
     for skipped_ms = 0, DAY_MS, 15 * 60000 do
@@ -40,7 +40,8 @@ end
 ---@return integer first_ms The start, which is included.
 ---@return integer end_ms The end, which is excluded.
 local function parse_bound(option, text, zone)
-    local days_from_today, day = ({ today = 0, yesterday = -1 })[text], nil
+    local days_from_today = ({ today = 0, yesterday = -1 })[text]
+    local day -- The number of days since 1970, or nil if `text` does not name a whole day.
     if days_from_today then
         day = days_from_today + day_at(now(), zone)
     elseif text:find "^%d%d%d%d%-%d%d%-%d%d$" then
@@ -49,7 +50,8 @@ local function parse_bound(option, text, zone)
     end
     if day then return start_of_day(day, zone), start_of_day(day + 1, zone) end
     local has_zone = text:find "[%a%]]$" or text:find ":.*[+-]" -- It ends in a zone name or Z, or has an offset.
-    local valid, ms = pcall(time, text, not has_zone and zone or nil)
+    local default_zone = not has_zone and zone or nil
+    local valid, ms = pcall(time, text, default_zone)
     if not valid then
         reject(("--%s: '%s' is not a day or a time in %s"):format(option, text, zone),
             "write 2026-05-01, '2026-05-01 18:00', today or yesterday")
@@ -65,7 +67,8 @@ local function intervals_of(req, zone, by)
     local _, to = parse_bound("to", req.to or "today", zone)
     if to <= from then reject("the period must end after it starts", "give both --from and --to") end
     local first_day, last_day = day_at(from, zone), day_at(to - 1, zone)
-    if not by.day and not by.month then last_day = first_day end -- Skip the loop below, to get a single interval.
+    -- For a single interval, treat the period as one day. The loop below then adds no further intervals.
+    if not by.day and not by.month then last_day = first_day end
     if last_day - first_day >= DAYS_MAX then
         reject(("a report by day or month can cover at most %d days"):format(DAYS_MAX),
             "leave out `day` and `month` in --by")
@@ -144,14 +147,14 @@ local function merge_sort(list, first, last)
 end
 
 --- Converts the result of node.totals to report rows, sorted by the fields named in `groups`. `days` has the first day
---- of each of the report's time intervals. Rows whose sums are all zero are omitted, as when a ticket was sold and
---- cancelled in the same period.
+--- of each of the report's time intervals. A row is omitted if all of its sums are zero.
 local function sorted_rows(kind, totals, groups, zone, days)
     local by_key, keys, rows = {}, {}, json.list()
     for _, total in ipairs(totals) do
         local row, key = kind.sums(total), {}
         total.day, total.month = days[total.interval], days[total.interval]:sub(1, 7)
-        -- The third amount is computed from the first two, so it needs no test.
+        -- Skip a row whose numbers are all 0. `kind.amounts[3]` is not tested, because it is derived from the other
+        -- two.
         if row[kind.count] ~= 0 or row[kind.amounts[1]] ~= 0 or row[kind.amounts[2]] ~= 0 then
             for i, name in ipairs(groups) do row[name], key[i] = total[name], total[name] or "" end
             row.zone = zone
@@ -174,7 +177,7 @@ local function add_titles(rows)
         local command = row.event and "event" or row.production and "production"
         if command then
             local key = command .. " " .. row[command]
-            -- `local` reads this node's state without asking the leader. A failed lookup is cached as {}.
+            -- The option --local reads this node's state without contacting the leader. A failure is cached as {}.
             cache[key] = cache[key] or usher.call("usher:" .. command, { row[command], ["local"] = true }) or {}
             local found = cache[key]
             local attributes = found.attributes or {}
@@ -203,8 +206,8 @@ local function next_command(name, req, position)
     return table.concat(words, " ") .. " --after " .. position
 end
 
---- Returns a report's column names. They are the fields that the report is grouped by, optionally the title and start
---- time, the count and the amounts for this kind of report, and the time zone.
+--- Returns a report's column names. `groups` lists the fields that the report is grouped by. `kind` supplies the names
+--- of the count column and the amount columns.
 local function columns_of(kind, groups, with_titles)
     local columns = table.move(groups, 1, #groups, 1, {})
     if with_titles then table.move({ "title", "starts_at" }, 1, 2, #columns + 1, columns) end
@@ -233,14 +236,14 @@ local function report(kind)
         local zone = zone_of(req)
         local groups, by = parse_groups(kind, req.by) -- The fields to group by, as a list and as a set.
         local bounds, days = intervals_of(req, zone, by)
-        local limit, after = req.limit or 1, req.after or 0 -- These defaults are only for the range check.
+        local limit, after = req.limit or 1, req.after or 0 -- An omitted option gets a value that passes the check.
         if limit < 1 or after < 0 or math.max(limit, after) > ROWS_MAX then
             reject(("--limit must be from 1 to %d, and --after from 0 to %d"):format(ROWS_MAX, ROWS_MAX))
         elseif req.csv and (req.limit or req.after) then
             reject "--csv returns the whole report, so it cannot be combined with --limit or --after"
         end
-        -- Look up an empty list of orders. The call returns only after this node has applied the caller's earlier
-        -- writes, so the report includes those writes.
+        -- Wait until this node has applied the caller's earlier writes, so that the report includes them. The call
+        -- below looks up no orders, and is made only for that wait.
         local ready, message, code, hint = usher.call("usher:lookup-orders", {})
         if not ready then return nil, message, code, hint end
         if node.status().feature_level < 3 then
@@ -263,7 +266,8 @@ end
 
 -- ---- Definitions ---------------------------------------------------------------------
 
---- Returns the options that both reports have, followed by `extra`.
+--- Returns the options that the commands `takings` and `sales` share, followed by the option `extra`. `kind` describes
+--- the report: `kind.groups` lists the possible groupings, and `kind.by` is the default grouping.
 local function options_of(kind, extra)
     return {
         { "from", "string", meta = "DAY", help = "the first day, such as 2026-05-01, `yesterday` or `today` (the "

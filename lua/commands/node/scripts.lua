@@ -16,6 +16,7 @@ local function reload(ctx)
     while true do
         done, message, code = node.reload("step")
         if done then break end
+        -- Here a message means that a script failed to load. Without a message, more steps are needed.
         if message then return nil, message .. "; the scripts keep running unchanged", code end
         sleep(0) -- Let other requests run between the steps.
     end

@@ -28,7 +28,7 @@ local function found_orders(orders)
     return rows
 end
 
---- Returns the command that lists the matches after the order `last`.
+--- Returns the command that fetches the next page of search results. `last` is the last order ID on the current page.
 local function next_command(req, text, last)
     local words = { ("search '%s'"):format((text:gsub("'", ""))) } -- A search ignores apostrophes.
     if req.event then words[#words + 1] = "--event " .. req.event end

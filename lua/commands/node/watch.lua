@@ -13,11 +13,11 @@ local function next_change(feed)
     return nil, message, stale_code
 end
 
---- Sends the client one event's changes that come after the log index `from`. Returns nothing once the event has been
---- removed. If the feed fails, it returns nil, a message and an error code.
+--- Streams an event's changes to the client, starting after the log index `from`. Returns nothing once the event has
+--- been removed. If the feed fails, it returns nil, a message and an error code.
 local function follow(ctx, feed, from, event)
     while true do
-        ctx:resume("watch", event) -- The command with which the client continues if it loses this node.
+        ctx:resume("watch", event) -- Tell the client to run this command if it has to reconnect.
         local text, index_or_message, code = next_change(feed)
         if text then
             if index_or_message > from then ctx:frame("change", text) end
@@ -28,10 +28,9 @@ local function follow(ctx, feed, from, event)
     end
 end
 
---- Sends the client the changes of all events that come after the log index `from`. It runs until the feed fails, and
---- then returns nil, a message and an error code.
---- It also keeps telling the client the log index after which to resume if the connection is lost. One log entry can
---- produce several changes, so an index is announced only after all changes of its entry have been sent.
+--- Sends the client every change after the log index `from`, for all events. Runs until the feed fails, and then
+--- returns nil, a message and an error code.
+--- After the last change of each log entry, it sends the entry's index. A client that reconnects resumes from there.
 local function follow_all(ctx, feed, from)
     local last_index = from -- The log index of the latest change that was sent.
     while true do
@@ -47,9 +46,10 @@ local function follow_all(ctx, feed, from)
         end
         if is_empty then text, index_or_message, code = next_change(feed) end
         if text then
+            local index = index_or_message
             -- The client already has the changes up to the index `from`.
-            if index_or_message > from then ctx:frame("change", text) end
-            last_index = math.max(last_index, index_or_message)
+            if index > from then ctx:frame("change", text) end
+            last_index = math.max(last_index, index)
         elseif code then
             return nil, index_or_message, code
         end
@@ -57,8 +57,8 @@ local function follow_all(ctx, feed, from)
 end
 
 --- Sends the client the changes of all events, starting after the log index `after`, or from now on if `after` is nil.
---- If the feed that starts at `after` fails, it warns the client and continues with new changes only. The error
---- NOTREADY is returned instead, so that the client switches to another node.
+--- If reading from `after` fails with NOTREADY, the function returns that error, so that the client switches to another
+--- node. After any other error, the function warns the client and continues with new changes only.
 local function watch_all(ctx, after)
     if after then
         local feed <close> = node.feed("changes", "", after) -- "" selects all events.
@@ -80,6 +80,7 @@ local function watch_one(ctx, event)
         local seats, message, code = usher.seats { event, full = true }
         if not seats then return nil, message, code end
         ctx:frame("live", json.encode(seats))
+        -- `follow` runs until the feed fails or the event is removed. It returns no error in the second case.
         local _, feed_error, feed_code = follow(ctx, feed, seats.index, event)
         if feed_code == "NOTREADY" then return nil, feed_error, feed_code end
         if not feed_error then return nil, ("event %s has been removed"):format(event), "NOTFOUND" end

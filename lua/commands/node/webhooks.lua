@@ -41,7 +41,7 @@ local function test(webhook)
         ["Content-Type"] = "application/json", ["webhook-id"] = id, ["webhook-timestamp"] = tostring(seconds),
         ["webhook-signature"] = node.sign_webhook(name, id, seconds, body),
     } }
-    -- If the status arrived but the body could not be read, the status is enough.
+    -- If the HTTP status arrived but the body could not be read, continue with an empty body.
     response = response or status and { status = status, body = "" }
     if not response then return nil, message, code, hint end
     if response.status // 100 ~= 2 then
