@@ -16,8 +16,8 @@ function M.decimal(row, name)
     return money.decimal(row[name], type(row.currency) == "string" and row.currency or nil)
 end
 
---- Returns a copy of a response of `takings` or `sales` with decimal amounts, or nil for any other response. A policy
---- may define its own command with one of those names, so the response's fields are checked too.
+--- Copies a response of the command `takings` or `sales`, and converts its amounts to decimal form. Returns nil for any
+--- other response. A policy can replace those commands, so the response's fields are checked too.
 ---@param command string? The first word of the command line.
 ---@param rows any The response.
 ---@return table[]?

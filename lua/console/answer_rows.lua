@@ -76,7 +76,9 @@ local function cell(context, key, value)
     end
     if type(value) ~= "table" then return (tostring(value):gsub("[%c\127]", "?")) end
     if is_list(value) then
-        local parts, show_event = {}, seat_of(value[1]) and several_events(value)
+        local parts = {}
+        -- If the list has seats of several events, show each seat's event too.
+        local show_event = seat_of(value[1]) and several_events(value)
         for i = 1, extent(value) do
             local item = value[i]
             if item == nil then
@@ -110,34 +112,34 @@ local function rest_of(rows)
     return next_command and table.move(rows, 1, #rows - 1, 1, {}) or rows, next_command
 end
 
---- Chooses the columns of a table. If the list `wanted` is not empty, it is the result. Otherwise the columns in
---- `always` come first. The fields of the rows follow: those listed in FIRST in that order, and then the rest
---- alphabetically.
+--- Returns the column names of a table. Returns `wanted` if that list is not empty. Otherwise the order is: the names
+--- in `always`, the rows' fields that are listed in FIRST, and then the rows' other fields alphabetically.
 ---@param rows table[]
 ---@param wanted? string[]
 ---@param always? string[]
 ---@return string[]
 local function columns_of(rows, wanted, always)
     if wanted and #wanted > 0 then return wanted end
-    local out, listed, present, others = {}, {}, {}, {}
+    local out, listed = {}, {} -- The chosen columns, as a list and as a set.
+    local fields, present = {}, {} -- All field names of the rows, as a list and as a set.
     local function add(name)
         if not listed[name] then out[#out + 1], listed[name] = name, true end
     end
     for _, row in ipairs(rows) do
         for key in pairs(row) do
-            if not present[key] then others[#others + 1], present[key] = tostring(key), true end
+            if not present[key] then fields[#fields + 1], present[key] = tostring(key), true end
         end
     end
-    table.sort(others)
+    table.sort(fields)
     for _, name in ipairs(always or {}) do add(name) end
     for _, name in ipairs(FIRST) do
         if present[name] then add(name) end
     end
-    for _, name in ipairs(others) do add(name) end
+    for _, name in ipairs(fields) do add(name) end
     return out
 end
 
---- Returns the fields of a response other than `orders` and `index`, such as `dry_run`.
+--- Returns a copy of a response without the fields `orders` and `index`.
 local function beside_orders(value)
     local rest = {}
     for key, item in pairs(value) do
@@ -151,8 +153,8 @@ end
 local function with_event(rows)
     local out = {}
     for i, row in ipairs(rows) do
-        -- `seats` is the order's list of seats. It is nil or false if the row is not an order or already has an event.
-        local seats = type(row) == "table" and row.order and row.event == nil and row.seats
+        local is_order_without_event = type(row) == "table" and row.order and row.event == nil
+        local seats = is_order_without_event and row.seats
         local first_seat = type(seats) == "table" and seats[1]
         out[i] = row
         if type(first_seat) == "table" and first_seat.event and not several_events(seats) then

@@ -57,14 +57,15 @@ local function csv_value(context, key, value)
     return cell(context, key, value)
 end
 
---- Formats the field `name` of a row. If the row has no field such as `price_decimal`, that column shows the field
---- `price` as a decimal amount, for example 12.50 for 1250 cents.
+--- Formats the field `name` of a row. If that field is missing and `name` ends in "_decimal", the value is computed.
+--- For example, "price_decimal" gives 12.50 if the row's `price` is 1250 cents.
 local function csv_field(context, row, name)
     local amount_field = row[name] == nil and tostring(name):match "^(.+)_decimal$"
     return amount_field and amounts.decimal(row, amount_field) or csv_value(context, name, row[name])
 end
 
---- Converts a response of `seats` to one row for each seat, and one for each status of an area.
+--- Converts a response of the `seats` command to rows. Each seat gets one row. A standing area gets up to three rows,
+--- which count its free, held and booked tickets.
 local function seat_rows(value)
     local rows, columns = {}, { "event", "index", "seat", "status", "count" }
     local function add(row)
@@ -80,8 +81,8 @@ local function seat_rows(value)
         end
     end
     -- Without --full, the response has no `rows`, and lists only the occupied seats in `taken`.
-    for _, name in ipairs(value.rows and {} or sorted_keys(value.taken or {})) do
-        add { seat = name, status = value.taken[name] }
+    if not value.rows then
+        for _, name in ipairs(sorted_keys(value.taken or {})) do add { seat = name, status = value.taken[name] } end
     end
     for _, area in ipairs(value.areas or {}) do
         local held, booked = area.held or 0, area.booked or 0
@@ -111,9 +112,12 @@ end
 local function price_rows(value)
     local rows = {}
     for _, list in ipairs { value.prices, value.charges } do
-        for _, one in ipairs(list) do
+        for _, price_or_charge in ipairs(list) do
             local row = { event = value.event, currency = value.currency }
-            for key, item in pairs(one) do row[key == "text" and "charge" or key] = item end
+            for key, field_value in pairs(price_or_charge) do
+                local column = key == "text" and "charge" or key
+                row[column] = field_value
+            end
             rows[#rows + 1] = row
         end
     end
@@ -133,6 +137,7 @@ local function as_csv(context, value, columns, header)
     elseif type(value) == "table" and value.orders and is_list(value.orders) then
         value = order_rows(value)
     end
+    -- A truncated list ends with a marker row that holds the command for the next page. Split that row off.
     local rows, next_command = answer_rows.rest_of(is_list(value) and value or { value })
     -- Some commands have a predefined list of CSV columns. A non-empty `columns` overrides that list.
     local fixed_columns = csv_columns.of(context.command, rows[1])
@@ -144,8 +149,9 @@ local function as_csv(context, value, columns, header)
         for i, item in ipairs(rows) do lines[i] = csv_cell(cell(context, "", item)) end
         return table.concat(lines, "\n"), note
     end
-    rows = answer_rows.with_event(rows)
+    rows = answer_rows.with_event(rows) -- Adds an `event` field to each order that is for a single event.
     local uses_fixed_columns = fixed_columns ~= nil and #(columns or {}) == 0
+    -- Choose the final columns, and replace the column `counts` with one column for each seat status.
     rows, columns = answer_rows.expand_counts(rows, columns_of(rows, columns, fixed_columns), uses_fixed_columns)
     local function format_line(text_of_column)
         local parts = {}

@@ -136,7 +136,7 @@ end
 --- argument.
 local function count_arguments(definition, words, count)
     local positionals, used, open_option, options_ended, first = 0, {}, nil, false, nil
-    for i = 2, count do
+    for i = 2, count do -- words[1] is the command's name.
         local word = words[i]
         if open_option then
             open_option = nil -- This word is the option's value.
@@ -145,12 +145,13 @@ local function count_arguments(definition, words, count)
         elseif not options_ended and word:find("^%-%-.") then
             local name = word:match("^%-%-([^=]*)"):gsub("_", "-")
             used[name] = true
-            if not word:find("=", 1, true) then
+            if not word:find("=", 1, true) then -- Unless the option is a boolean, the next word is its value.
                 for _, argument in ipairs(definition.args) do
                     if argument.option and argument.name:gsub("_", "-") == name and argument.type ~= "bool" then
                         open_option = argument
                     end
                 end
+                -- `definition.args` omits --request and --min-index. `meta` names their value in help texts.
                 if COMMON_OPTIONS[name] then open_option = { name = name, option = true, meta = "ID" } end
             end
         else
@@ -181,7 +182,7 @@ local PROGRAMS = { bench = true, check = true, config = true, demo = true, plan 
 --- Returns a hint for a console line that has failed, or nil if there is none. There are hints for the command `run`
 --- without a file name, for `auth`, and for commands such as `bench` that must be started from the shell.
 function M.misplaced(line)
-    if command_of(line) or line:find "^%s*%a+%s*[(,{]" then return nil end -- a command, or Lua
+    if command_of(line) or line:find "^%s*%a+%s*[(,{]" then return nil end -- A known server command, or Lua code.
     -- Extract the first word, unless "=" follows it. A line such as "run = 1" is a Lua assignment.
     local word = (line:match "^%s*(%a+)%s+[^=%s]" or line:match "^%s*(%a+)%s*$" or ""):lower()
     if word == "run" then return "specify a file: run SCRIPT ARG..." end
@@ -207,12 +208,14 @@ function M.file(line, from)
     local definition = command_of(line)
     if not definition or help_of(line) then return nil end
     local words, positional_args = M.words(line), positionals_of(definition)
-    return typed_lines.file(line, assert(math.tointeger(tonumber(from))), word_at, function(i)
-        -- Return the definition of word `i`, which is either the value of the preceding option or the next positional
-        -- argument. Any surplus word counts as the last positional argument.
+    -- Returns the definition of the argument that word `i` supplies. The word is either the value of the preceding
+    -- option or the next positional argument. Any surplus word counts as the last positional argument.
+    local function argument_at(i)
         local count_before, _, open_option = count_arguments(definition, words, i - 1)
         return open_option or positional_args[math.min(count_before + 1, #positional_args)]
-    end)
+    end
+    local start = assert(math.tointeger(tonumber(from)))
+    return typed_lines.file(line, start, word_at, argument_at) -- This call does the search and builds both results.
 end
 
 --- A LineWord describes one argument of a command line, as `arguments_of` returns it.
@@ -228,7 +231,9 @@ end
 local function arguments_of(line)
     local definition = command_of(line)
     if not definition then return {} end
-    local positional_args, texts, words, at = positionals_of(definition), {}, {}, line:find "%S"
+    local positional_args = positionals_of(definition)
+    local texts, words = {}, {} -- `texts` has the text of each word so far, including the command's name.
+    local at = line:find "%S" -- The start of the current word.
     while at do
         local text, after, closed = word_at(line, at)
         if not closed then return {} end
@@ -252,9 +257,9 @@ end
 --- if there are none. `typed` is the string "typed" if the line comes from a terminal.
 function M.values_query(line, typed) return line_values.query(arguments_of(line), typed == "typed") end
 
---- Replaces a command line's expression arguments, such as `$_.order`, with their values. `results` is what the
---- statement from M.values_query printed. `typed` is the string "typed" if the line comes from a terminal. Returns the
---- new line, or nil and an error message.
+--- Replaces a command line's expression arguments, such as `$_.order`, with their values. M.values_query returns a Lua
+--- statement, and `results` is the output of that statement. `typed` is the string "typed" if the line comes from a
+--- terminal. Returns the new line, or nil and an error message.
 function M.with_values(results, line, typed)
     return line_values.replace(line, arguments_of(line), typed == "typed", results, M.native.encode)
 end
@@ -263,23 +268,25 @@ end
 -- redirects the output.
 local NEVER_ARROW = { seat = true, order = true, int = true, duration = true, time = true }
 
---- Parses an output redirection. `> FILE` can come at the start of any line, or at the end of a command. Returns the
---- file name and the line without the redirection, or nil if there is no redirection. A final `> FILE` does not count
---- as a redirection if the command would accept both words as ordinary arguments.
+--- Parses the output redirection `> FILE`. Returns the file name and the rest of the line, or nil if there is no
+--- redirection. Any line can start with a redirection. A line that runs a command can instead end with one, unless the
+--- command accepts `>` and FILE as ordinary arguments.
 ---@return string? file, string? line
 function M.redirection(line)
     local at = line:match "^%s*>%s*()[^%s>]" -- The position of the file name after a leading ">".
     if at then
         local file, after, closed = word_at(line, at)
+        -- The file name must have no unclosed quote or bracket, and more text must follow the name.
         if closed and line:find("%S", after) then return file, line:match("^%s*(.*)$", after) end
         return nil
     end
     local words = arguments_of(line)
     local arrow, file = words[#words - 1], words[#words]
+    -- The line must end with ">" and one more word. A word that starts with "--" is an option, not a file name.
     if #words < 2 or arrow.source ~= ">" or file.source:find "^%-%-" then return nil end
-    local argument = arrow.argument
+    local argument = arrow.argument -- The command's parameter that would receive ">" as its value, if any.
     if argument and argument.option then return nil end -- The ">" is the value of an option.
-    -- This is not a redirection if the command accepts both the ">" and the next word as arguments.
+    -- Do not redirect the output if ">" and the word after it can both be ordinary arguments of the command.
     if argument and file.argument and not NEVER_ARROW[argument.type] then return nil end
     return file.text, line:sub(1, arrow.from - 1)
 end
@@ -308,17 +315,17 @@ end
 ---@param line string
 ---@return string
 function M.hint(line)
-    -- For the console's own command `set output`, show the formats until one is typed.
+    -- For the console command `set output`, the hint lists the output formats. It disappears once the user types one.
     if line:find("^%s*set%s+output%f[%s\0]") then return line:find("^%s*set%s+output%s*$") and OUTPUT or "" end
     local definition = command_of(line)
-    if not definition or help_of(line) then return "" end
-    local words, open = M.words(line)
+    if not definition or help_of(line) then return "" end -- A request for help, such as `hold ?`, gets no hint.
+    local words, open = M.words(line) -- `open` is true if the last word might be unfinished.
     -- Show no hint if the line is just an alias without a space after it. The user may be in the middle of typing a
     -- longer command name that starts with the same letters.
     if #words == 1 and open and not line:find("%s$") and words[1] ~= definition.name then return "" end
     local given_count, used, open_option = count_arguments(definition, words, #words)
     local labels, options = usage_parts(definition)
-    if open_option then -- Show the option's value, such as DURATION from "[--ttl DURATION]".
+    if open_option then -- The last option still needs a value. Show its placeholder: DURATION for "[--ttl DURATION]".
         return (options[open_option.name] or ""):match("%s([^%]]+)") or open_option.meta or open_option.name:upper()
     end
     local parts, positionals = {}, positionals_of(definition)
@@ -341,9 +348,9 @@ function M.hint(line)
     return table.concat(parts, " ")
 end
 
---- Returns the prompt for the first missing argument of a command line, and that argument's default. Returns nil if the
---- line is complete or is Lua. `started` is set if the console has already prompted for an earlier argument. Unless it
---- is set, a missing argument that has a default value also gives nil.
+--- Returns the prompt for the first missing argument of a command line, and that argument's default. Returns nil if no
+--- prompt is needed. An argument with a default gets a prompt only if `started` is true, which means that the console
+--- has already prompted for an earlier argument.
 ---@return string? question, string? default
 function M.ask(line, started)
     local definition = command_of(line)
@@ -411,10 +418,11 @@ local DANGEROUS = {
 -- are not available when a command is run from the shell.
 local DANGEROUS_OPTIONS = { args = { { name = "timeout", option = true, type = "duration" } } }
 
---- Returns the first positional argument of a dangerous command, and the set of its options.
+--- Parses a command that might need confirmation, such as `drain`. Returns the first positional argument, and the set
+--- of option names that appear in `words`.
 local function dangerous_arguments(words)
-    local _, used, _, first = count_arguments(DANGEROUS_OPTIONS, words, #words)
-    return first, used
+    local _, used_options, _, first_positional = count_arguments(DANGEROUS_OPTIONS, words, #words)
+    return first_positional, used_options
 end
 
 --- Returns the confirmation prompt for a command, or nil if it needs none. `danger` is its entry in DANGEROUS, or nil.
@@ -443,6 +451,7 @@ function M.confirm(line)
     local danger = DANGEROUS[definition.name]
     for i = 2, #words do
         if words[i] == "--yes" and not defines_yes then
+            -- Remove the first --yes. The frontier pattern %f requires white space or the end of the line after it.
             local without_yes = line:gsub("%s+%-%-yes%f[%s\0]", "", 1)
             return nil, without_yes
         end
@@ -451,12 +460,11 @@ function M.confirm(line)
     return confirmation_prompt(danger, words), line
 end
 
---- Returns the confirmation prompt for a dangerous command that is given as shell arguments, or nil. If the arguments
---- include --yes, no prompt is needed. The second result is then the index of --yes as a string, so that the caller can
---- remove that argument.
+--- Returns a confirmation prompt if the shell arguments `words` form a dangerous command, and otherwise nil. If `words`
+--- includes --yes, returns nil and the index of --yes as a string, so that the caller can remove that argument.
 function M.confirm_words(words)
     local danger = DANGEROUS[words[1]:lower()]
-    -- `install-plugin` defines its own option --yes, so the caller must not remove it.
+    -- `install-plugin` needs no prompt here. The command has its own option --yes, which the caller must not remove.
     if words[1]:lower():find "install%-plugin$" then return nil end
     for i = 2, #words do
         if words[i] == "--yes" then return nil, tostring(i) end
@@ -474,14 +482,15 @@ local function has_argument(words, word)
     return false
 end
 
---- Decides how to ask for confirmation of a command that is given as a list of words. Returns "show" if the console
---- should first show a dry run with the effect on the quorum, "none" if the command is harmless and needs no
---- confirmation, and nil for the usual prompt.
+--- Decides how the console asks the user to confirm a command. `words` is the command line as a list. Returns:
+--- - "show" if the console should first do a dry run, to show how the command would affect the quorum.
+--- - "none" if the command is harmless and needs no confirmation.
+--- - nil for the usual prompt.
 function M.before_words(words)
     local name = words[1] and words[1]:lower()
-    if has_argument(words, "--yes") then return nil end -- The usual confirmation handles --yes by skipping its prompt.
+    if has_argument(words, "--yes") then return nil end -- The caller skips the confirmation prompt for --yes.
     if has_argument(words, "--dry-run") then return "none" end
-    if name == "drain" and dangerous_arguments(words) == "off" then return "none" end
+    if name == "drain" and dangerous_arguments(words) == "off" then return "none" end -- `drain off` is harmless.
     return (name == "remove-node" or name == "replace-node") and "show" or nil
 end
 
@@ -489,7 +498,7 @@ end
 --- "none" if no confirmation is needed, and nil for the usual prompt.
 function M.before(line)
     local definition = command_of(line)
-    if not definition or help_of(line) then return nil end
+    if not definition or help_of(line) then return nil end -- The command is unknown, or the line only asks for help.
     return M.before_words { definition.name, table.unpack(M.words(line), 2) }
 end
 
@@ -498,13 +507,14 @@ local CHANGES = { ["add-node"] = true, ["remove-node"] = true, ["replace-node"] 
 --- Returns the message to print if Ctrl-C interrupts a command that changes the cluster's membership. The message tells
 --- the user what happens to the unfinished change. Returns nil for a dry run and for any other command.
 function M.interrupted_words(words)
-    if not CHANGES[words[1] and words[1]:lower()] or has_argument(words, "--dry-run") then return nil end
+    local changes_membership = words[1] and CHANGES[words[1]:lower()]
+    if not changes_membership or has_argument(words, "--dry-run") then return nil end
     return "interrupted: the leader finishes or undoes the current step within seconds and skips the "
         .. "rest; `nodes` shows the members"
 end
 
---- Returns the message to print if Ctrl-C interrupts this console line during a membership change, or nil for any other
---- line.
+--- Returns the message to print when Ctrl-C interrupts the command in `line`. Returns nil unless the command changes
+--- the cluster's membership.
 function M.interrupted(line)
     local definition = command_of(line)
     return definition and M.interrupted_words { definition.name, table.unpack(M.words(line), 2) }
@@ -533,6 +543,7 @@ function M.keep(line)
     if line:find("^%s") or line:lower():find("passw", 1, true) or line:lower():find("secret", 1, true) then
         return nil
     end
+    -- The checks below examine the line without its output redirection. The history gets the whole line, `typed`.
     local typed = line
     local _, without_redirection = M.redirection(line)
     line = without_redirection or line
@@ -568,7 +579,7 @@ function M.own(line)
     -- Match `run FILE`, but not Lua such as `run = 1`. If the node defines a command named `run`, `timing` or `edit`,
     -- that command takes precedence over the console's.
     if trimmed:find("^run%s+[^%s=(%[:,%-]") and not by_name.run then
-        return "run", table.concat(M.words(trimmed), "\n", 2)
+        return "run", table.concat(M.words(trimmed), "\n", 2) -- The words after `run`, one per line.
     end
     -- Translate help for a Lua function into help for its command: `help usher.set_event` becomes `help set-event`. The
     -- functions usher.call and usher.each have no corresponding command.
@@ -587,7 +598,7 @@ end
 -- ---- The prompt ------------------------------------------------------------------------------
 
 --- Returns the prompt, such as `node0(leader)@default> `. `silent` is set if the node is not responding. `profile` is
---- the name of the client's configuration profile. If it is "", the name that the node reports is shown.
+--- the name of the client's configuration profile. If `profile` is "", the prompt shows the node's profile instead.
 ---@param status { node: string, role: string, profile: string }?
 function M.prompt(status, profile, silent)
     if not status then return "not connected> " end
@@ -677,8 +688,8 @@ local function common_prefix(items)
     return prefix
 end
 
---- Formats completion candidates for a terminal. Up to 30 candidates that have help texts get one line each. Other
---- lists are shown in columns, and are truncated after LIST_MAX candidates.
+--- Formats completion candidates for a terminal. If there are at most 30 candidates and any has a help text, each gets
+--- its own line. Otherwise the first LIST_MAX candidates are shown in columns.
 local function format_candidates(items, width)
     local has_help, longest = false, 0
     for i = 1, math.min(#items, LIST_MAX) do

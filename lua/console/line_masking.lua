@@ -20,8 +20,8 @@ function M.looks_personal(statement)
     return has_address(statement)
 end
 
---- Returns a true value if a word must be masked: either it contains an email address, or it is a JSON object with the
---- keys "seat" and "data".
+--- Returns a true value if a word contains personal data and must be masked. This is either an email address, or a
+--- JSON object with the keys "seat" and "data" ("data" describes the ticket's holder).
 local function has_secret_content(word)
     return has_address(word) or (word:find '^{.*"data"%s*:' and word:find '"seat"')
 end
@@ -40,14 +40,14 @@ function M.masks(definition, words)
             positionals[#positionals + 1] = argument
         end
     end
-    local open_option -- The option that the previous word named, if this word is its value.
+    local option_awaiting_value -- Set by a word of the form --NAME if the next word is the option's value.
     local options_ended
     for i = 2, #words do
         local word, visible_prefix = words[i], ""
-        local argument = open_option -- The argument or option that this word fills. It is nil until that is known.
+        local argument = option_awaiting_value -- The definition of the argument whose value is in this word, or nil.
         local name, equals = word:match "^%-%-([^=]*)(=?)" -- Matches --NAME and --NAME=VALUE.
-        open_option = nil
-        if not argument and name and not options_ended then
+        option_awaiting_value = nil
+        if not argument and name and not options_ended then -- The word is an option.
             local option = options[name:gsub("_", "-")]
             -- Treat an unknown option as secret if its name suggests contact details, such as --email.
             if not option and M.looks_personal("--" .. name) then option = { secret = true } end
@@ -55,9 +55,9 @@ function M.masks(definition, words)
             if equals == "=" then
                 argument, visible_prefix = option, "--" .. name .. "="
             elseif option and option.type ~= "bool" then
-                open_option = option
+                option_awaiting_value = option
             end
-        elseif not argument then
+        elseif not argument then -- The word is a positional argument.
             argument = positionals[1]
             if argument and not argument.many then table.remove(positionals, 1) end
         end

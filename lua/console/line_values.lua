@@ -20,9 +20,9 @@ local function expression_of(text)
 end
 
 --- Returns the words of a command line that are Lua expressions to evaluate, such as `$_.order`. `typed` is true if
---- the user entered the line at the prompt, and false if it comes from -c or a pipe. In the second case, a leading $
---- may be literal text. A word is then an expression only if it fills an argument that cannot start with $, such as an
---- integer.
+--- the user entered the line at the prompt. In a line from -c or a pipe, a leading $ can be literal text. Such a line
+--- has expressions only in arguments that cannot be text, such as integers. Also sets the fields `expression` and
+--- `variable` of each word.
 local function expressions(words, typed)
     local found = {}
     for _, word in ipairs(words) do
@@ -34,17 +34,17 @@ local function expressions(words, typed)
     return found
 end
 
---- Returns a Lua statement that evaluates the expression arguments among `words`, such as `$_.order`, or nil if there
---- are none. The statement prints a JSON list with one entry for each: `{ value = ... }`, or false if the expression's
---- variable does not exist.
+--- Returns Lua code that evaluates the expressions in `words`, such as `$_.order`. Returns nil if there are none.
+--- The code prints a JSON list with one entry per expression. An entry is `{ value = ... }`, or false if the
+--- expression's variable does not exist.
 ---@param words LineWord[]
 ---@param typed boolean whether a person typed the line
 ---@return string?
 function M.query(words, typed)
     local entries = {}
     for i, word in ipairs(expressions(words, typed)) do
-        -- If there is no variable `name`, then `$name` is plain text, and its entry in the printed list is false. `$_`
-        -- and the numbered forms such as `$_1` are always treated as expressions.
+        -- The generated code evaluates `$name` only if the variable `name` exists. Otherwise it yields false, and the
+        -- word stays plain text. `$_` and numbered forms such as `$_1` are always evaluated.
         local is_optional = word.variable and not word.variable:find "^_%d?$"
         entries[i] = (is_optional and ("rawget(_ENV, %q) ~= nil and "):format(word.variable) or "")
             .. ("{ value = %s }"):format(word.expression)
@@ -59,7 +59,7 @@ local function quoted(text) return '"' .. text:gsub('["\\]', "\\%0") .. '"' end
 local function argument_text(value, argument)
     if type(value) ~= "table" then return tostring(value) end
     if argument.type == "seat" and value.area then return ("%s*%d"):format(value.area, value.count or 1) end
-    local id = value[argument.type] -- In a response, the ID's field is named after its type, such as `order`.
+    local id = value[argument.type] -- For example, an argument of the type "order" uses `value.order`.
     return type(id) == "string" and id or nil
 end
 

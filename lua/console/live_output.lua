@@ -1,5 +1,5 @@
 --- Formats streaming output: a seat map that is redrawn in place on a terminal, or a list that grows row by row. The
---- module keeps the display state of the current statement. Call M.reset() before the next statement.
+--- module remembers what it has displayed. Call M.reset() before the console runs its next command or Lua statement.
 local seat_map = require "console.seat_map"
 local width = require "console.text_width"
 
@@ -64,10 +64,10 @@ local function apply_changes(value)
         end
         labels[#labels + 1] = change.seat or ("%s*%d"):format(change.area, change.count)
     end
-    -- A message without changes means that the event was removed.
+    -- Show the status of the last change. A message without changes means that the event was removed.
     local last = value.changes[#value.changes] or { status = "the event has been removed" }
     state.note = ("%s  index %d: %s %s"):format(os.date("%H:%M:%S"), value.index,
-        table.concat(labels, " "), last and last.status or "")
+        table.concat(labels, " "), last.status or "")
     return changed
 end
 
@@ -141,9 +141,9 @@ function M.frame(render, kind, text, value, columns, context)
     if context.format == "lua" then return render.as_lua(value, "") .. "\n" end
     if kind == "row" then
         if context.format == "csv" then
-            local header = not state.header
+            local needs_header = not state.header -- Print the CSV header only before the first row.
             state.header = true
-            return render.as_csv(context, { value }, columns, header) .. "\n"
+            return render.as_csv(context, { value }, columns, needs_header) .. "\n"
         end
         return row_line(render, context, value, columns)
     end
@@ -154,6 +154,7 @@ function M.frame(render, kind, text, value, columns, context)
         state.note = "watching; press Ctrl-C to stop"
         return redraw(context)
     end
+    -- `kind` is "change".
     if context.format == "csv" then return csv_changes(render, value) end
     if state.map and state.map.event == value.event then return redraw(context, apply_changes(value)) end
     return change_line(context, value)

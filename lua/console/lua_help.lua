@@ -20,13 +20,15 @@ end
 ---@param source string Lua source code with annotations
 ---@return string?
 function M.find(name, source)
-    local wanted, comments, class = name:lower():gsub(":", "."), {}, nil
+    local wanted = name:lower():gsub(":", ".")
+    local comments, class = {}, nil -- The current block of comment lines, and the class that the block declares.
     for line in (source .. "\n"):gmatch "(.-)\n" do
         local comment = line:match "^%-%-%-(.*)$"
         if comment then
             comments[#comments + 1] = comment
             class = comment:match "^@class%s+([%w_.]+)" or class
         else
+            -- The comment block has ended. Return it if it describes the wanted function or class.
             local defined, parameters = line:match "^function ([%w_.:]+)(%b())"
             if defined and defined:lower():gsub(":", ".") == wanted then
                 return format_block(name .. parameters, comments)

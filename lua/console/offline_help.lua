@@ -30,6 +30,7 @@ local function load_command(source, name)
         json = { list = function() return {} end },
         usher = nothing,
     }, { __index = _G })
+    -- source.files[name] is the command's Lua code. Compile the code, and run it with the stub as its argument.
     return assert(load(source.files[name], "=" .. name, "t", globals))(node)
 end
 
@@ -63,7 +64,7 @@ end
 ---@param answer table|nil
 function M.complete(source, line, answer)
     local first, rest = line:match("^%s*(%S+)%s+(.*)$")
-    local last = line:match("%S*$")
+    local last = line:match("%S*$") -- The word that is being typed. Every completion must start with it.
     local lines, seen = {}, {}
     local function add(word, help)
         if word:sub(1, #last) == last and not seen[word] then
@@ -86,10 +87,11 @@ function M.complete(source, line, answer)
         end
         return table.concat(lines, "\n")
     end
+    -- Use the node's completions. If no node responded, run the `complete` command locally.
     answer = answer or load_command(source, "complete").run(nil, { line = line })
     for _, item in ipairs(answer.items) do add(item.text, item.help) end
     if not first then
-        -- Offer the NAME of each usage line that starts with "usher NAME".
+        -- The first word is being typed. Offer the NAME of each usage line that starts with "usher NAME".
         for word in source.usage:gmatch("%f[^\n\0]usher (%l+)") do
             add(word, "see usher " .. word .. " --help")
         end

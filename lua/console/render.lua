@@ -33,7 +33,8 @@ local function field(context, lines, name, widest, text)
         indent = 2
     end
     for i, part in ipairs(width.wrap(text, math.max(1, context.width - indent))) do
-        local is_beside_name = i == 1 and indent > 2 -- The indent is 2 if the name is on a line of its own.
+        -- The value's first line goes beside the name, unless the name already has its own line (`indent` is then 2).
+        local is_beside_name = i == 1 and indent > 2
         lines[#lines + 1] = (is_beside_name and pad(name, indent) or (" "):rep(indent)) .. part
     end
 end
@@ -89,7 +90,7 @@ local function row_lines(lines, cells, widths, wrapped)
         local parts = {}
         for j = 1, #widths do
             local text = cells[j]
-            -- A wrapped cell contributes its line number `i`. Any other cell is blank after the row's first line.
+            -- For a wrapped cell, show the cell's i-th line. Show any other cell only on the row's first line.
             if cell_lines[j] then text = cell_lines[j][i] or "" elseif i > 1 then text = "" end
             parts[j] = pad(text, widths[j])
         end
@@ -123,10 +124,11 @@ local function grid(context, rows, columns)
             widths[j] = math.max(widths[j], width_of(cells[i][j]))
         end
     end
+    -- `wrapped` maps each column that must be wrapped to its reduced width. It is nil if the table cannot fit.
     local wrapped = wrapped_columns(context, widths)
     if not wrapped then return blocks(context, rows, columns) end
     for j, available in pairs(wrapped) do widths[j] = available end
-    row_lines(lines, columns, widths, {})
+    row_lines(lines, columns, widths, {}) -- Append the header, which is never wrapped.
     for _, list in ipairs(cells) do row_lines(lines, list, widths, wrapped) end
     return table.concat(lines, "\n")
 end
@@ -214,6 +216,7 @@ end
 local function format_object(context, value, wanted)
     local widest, lines = 0, {}
     local columns, seen = {}, {}
+    -- List the object's fields. Omit `paid` and `balance` if the order's status and price imply them.
     local all_fields = without_plain_payments({ value }, columns_of({ value }))
     for _, list in ipairs { wanted, all_fields } do
         for _, name in ipairs(list) do
@@ -221,6 +224,7 @@ local function format_object(context, value, wanted)
             seen[name] = true
         end
     end
+    -- Find the widest label, to align the values. A suggested command gets a last line with the label "next".
     for _, name in ipairs(columns) do widest = math.max(widest, width_of(name)) end
     local suggestion = not context.piped and suggest_next_command(value)
     if suggestion then widest = math.max(widest, #"next") end
@@ -320,11 +324,12 @@ end
 local function list_table(context, rows, columns)
     local next_command, legend
     rows, next_command = answer_rows.rest_of(rows)
-    rows = with_event(rows)
+    rows = with_event(rows) -- Add an `event` field to each order.
     -- Use the columns that the caller requested. If there are none, a list of jobs has its own default columns.
     columns = columns and #columns > 0 and columns or job_columns(context, rows)
-    local shown = without_plain_payments(rows, columns_of(rows, columns), columns)
-    rows, columns = expand_counts(rows, shown)
+    -- Hide the payment columns if they add no information. Then split `counts` into one column per seat status.
+    local visible_columns = without_plain_payments(rows, columns_of(rows, columns), columns)
+    rows, columns = expand_counts(rows, visible_columns)
     if not context.piped then -- Make the table narrower for a terminal.
         rows, columns, legend = with_areas(rows, without_prices(rows, columns))
     end
@@ -414,7 +419,9 @@ function M.render(text, value, columns, context)
     if type(value) == "string" and value:find "^\u{FEFF}" then
         return (value:gsub("\n$", ""):gsub("[^%C\r\n\t]", "?"))
     end
+    -- Show a list with gaps, such as [1, null, 3], as rows of index and value.
     if answer_rows.has_holes(value) then value, columns = indexed_rows(value), { "index", "value" } end
+    -- If the response is a built-in report, prepare its amounts of money for display.
     value = amounts.report(context.command, value) or value
     if context.format == "csv" then return csv.text(context, value, columns) end
     -- A seating chart is printed as JSON, so that the user can save it to a file.

@@ -111,7 +111,8 @@ local function numbers_of(map, rows)
             local number = seat.seat:match("(%d+)$")
             if not number then return nil end
             -- Across all rows, each column must have only one number, and each number only one column.
-            if (numbers[column] or number) ~= number or (column_of[number] or column) ~= column then return nil end
+            if numbers[column] and numbers[column] ~= number then return nil end
+            if column_of[number] and column_of[number] ~= column then return nil end
             numbers[column], column_of[number] = number, column
             column = column + map.step + (seat.aisle_after and map.step or 0)
         end
@@ -131,7 +132,7 @@ local function ruler(map, rows)
     local margin = #line
     for i, column in ipairs(columns) do
         local text = numbers[column]
-        -- `#line - margin` is the column after the previous number. Require at least one space after that number.
+        -- A seat number fits if it is the first on the line, or if a space separates it from the previous seat number.
         local has_room = #line == margin or #line - margin < column
         if (i == 1 or tonumber(text) % 5 == 0) and has_room then
             line = line .. (" "):rep(margin + column - #line) .. text
@@ -146,6 +147,7 @@ function M.has_seats(value)
     for _, n in pairs(value.counts) do
         if n > 0 then return true end
     end
+    -- The event has no seats. The result is still true if it has no standing areas either.
     return #(value.areas or {}) == 0
 end
 
@@ -213,7 +215,9 @@ end
 ---@param changed table<string, boolean>? the seats to highlight
 ---@return string[] lines
 function M.draw(context, value, changed)
-    local numbers, names = categories_of(value.rows)
+    local numbers, names = categories_of(value.rows) -- `numbers` maps each category name to its number.
+    -- `own` is the set of a customer's seats, and `customer` is true if the map is drawn for a customer. `seen`
+    -- collects the characters that are drawn, for the legend.
     local map = { numbers = numbers, categories = names, own = set_of(value.own), customer = value.own ~= nil,
         changed = changed or {}, seen = {}, name_width = 1 }
     -- In a terminal, row names get at most 12 columns, and at most a third of the width.

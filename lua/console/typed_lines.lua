@@ -6,7 +6,8 @@ local M = {}
 --- later lines could not see that variable. The chunk is the longest run of lines from the start that is valid Lua. If
 --- its last line is an expression, the chunk returns that value. Returns nil if the first line should run alone.
 ---@param text string
----@return string? statement, string? bytes the length of the text used, without the final newline
+---@return string? statement The Lua chunk.
+---@return string? bytes The number of bytes used from `text`, as a decimal string. The final newline is not counted.
 function M.pasted(text)
     if not text:find("^%s*local%s") then return nil end
     local newlines = {} -- The position of each newline.
@@ -25,7 +26,7 @@ end
 ---@param line string
 function M.forgotten(line)
     local name, value = line:match "^%s*local%s+([%a_][%w_]*)%s*=(.+)$"
-    -- "return VALUE" does not compile if another statement follows the declaration on the same line.
+    -- Warn only if no other statement follows on the line. To check this, test whether "return VALUE" compiles.
     if name and load("return " .. value, "=line", "t") then
         return ("`%s` is local to that line; omit `local` to keep it"):format(name)
     end
@@ -38,11 +39,11 @@ local IDS = { customer = true, event = true, order = true, seat = true, node = t
 --- Finds the next word that names a file, such as `@hall.csv`.
 ---@param line string
 ---@param from integer the byte position at which the search starts
----@param word_at fun(line: string, at: integer): string, integer, boolean returns the word at a position, the position
---- after it, and whether its quotes are closed
+---@param word_at fun(line: string, at: integer): string, integer, boolean
+--- A function that returns the word at position `at`, the position after the word, and whether its quotes are closed.
 ---@param argument_at fun(i: integer): table? returns the definition of the argument for word i
----@return string? argument including its @
----@return string? position "START END KIND", where KIND is "id" if the word may be a literal ID, and else "text"
+---@return string? word including its @
+---@return string? position "START END KIND". KIND is "id" if the command expects an ID there, and otherwise "text".
 function M.file(line, from, word_at, argument_at)
     local i = 0 -- The number of the current word. Word 1 is the command's name.
     local at = 1 ---@type integer?
@@ -53,8 +54,8 @@ function M.file(line, from, word_at, argument_at)
         i = i + 1
         if not closed then return nil end
         if i > 1 and at >= from and line:sub(at, at) == "@" and #word > 1 then
-            local argument = argument_at(i)
-            return word, ("%d %d %s"):format(at, after, argument and IDS[argument.type] and "id" or "text")
+            local definition = argument_at(i)
+            return word, ("%d %d %s"):format(at, after, definition and IDS[definition.type] and "id" or "text")
         end
         at = after
     end

@@ -64,8 +64,8 @@ local function install_plugins()
     local installed, list = {}, usher.call("usher:plugins", {})
     if not list then return end
     for _, plugin in ipairs(list) do installed[plugin.name] = true end
-    -- Each entry is a plugin and one setting. `pay_at_door` is for the demo's other venue, a cinema. The cinema has no
-    -- currency, so if a policy gives it prices, its buyers cannot pay online.
+    -- Each entry is a plugin and one setting. The demo's cinema needs `pay_at_door`, because online payment requires a
+    -- currency and the cinema has none.
     for _, plugin in ipairs { { "test-pay", "pay_at_door=true" }, { "mail", "venue=The Playhouse" } } do
         local name, setting = plugin[1], plugin[2]
         if not installed[name] then
@@ -88,23 +88,24 @@ end
 --- Returns the event ID of tonight's performance, and adds that performance if necessary. A new performance starts at
 --- 19:30, or later if less than an hour would remain to buy tickets. After 22:30, tomorrow's performance is used.
 local function tonight(production)
-    -- Find the first of 19:30, 20:30 and so on up to 23:30 that is at least an hour away. If none is, `hour` becomes
-    -- 24.
+    -- Try the start times 19:30, 20:30 and so on up to 23:30. Stop at the first that is at least an hour away.
     local hour = 19
     while hour <= 23 and time(("%s %d:30"):format(day(0), hour), zone) < now() + HOUR_MS do hour = hour + 1 end
+    local can_start_today = hour <= 23
     -- Try today and then tomorrow. Prefer an existing performance that has not started, and otherwise add one.
     for days_ahead = 0, 1 do
         for _, one in ipairs(must(usher.programme { production = production, day = day(days_ahead) }).dates) do
             if one.starts_at > now() then return one.event end
         end
-        if days_ahead == 1 or hour <= 23 then
-            local start = ("%s %d:30"):format(day(days_ahead), days_ahead == 0 and hour or 19)
+        local is_tomorrow = days_ahead == 1
+        if is_tomorrow or can_start_today then
+            local start = ("%s %d:30"):format(day(days_ahead), is_tomorrow and 19 or hour)
             return must(usher.add_dates { production, start }).dates[1].event
         end
     end
 end
 
--- Half of the seats on each side of a row's aisle are sold. This table adjusts that number for each seat category.
+-- The demo sells half of the seats on each side of a row's aisle, plus this many seats, by seat category.
 local EXTRA_SOLD = { premium = 2, stalls = 0, balcony = -2 }
 
 --- Returns seat ranges, such as "C3..C7", that together fill half of the chart. Their sizes and positions come from a
@@ -119,12 +120,14 @@ local function parties()
     for _, row in ipairs(rows()) do
         local half = row.seats // 2
         for side = 0, 1 do -- Side 0 has the low seat numbers, and side 1 the high ones.
-            -- Sell one block of `size` adjacent seats on each side of the aisle.
+            -- Sell one block of `size` adjacent seats on each side of the aisle. The block fills about half of its
+            -- side. Adding `side` rounds that half down on side 0 and up on side 1.
             local size = (half + side) // 2 + EXTRA_SOLD[row.category]
             local kept_free = row.accessible and 2 or 0 -- The wheelchair space and its companion seat.
             local gap = roll(half - size - kept_free + 1) -- The number of free seats between the aisle and the block.
             -- A block of more than four seats is sold as two orders, and the first order gets two or three seats.
             local first_order_size = size > 4 and 2 + roll(2) or 0
+            -- `first` starts as the block's lowest seat number. The aisle is after seat number `half`.
             local first = side == 0 and half - gap - size + 1 or half + 1 + gap
             for _, count in ipairs { first_order_size, size - first_order_size } do
                 local last = first + count - 1
@@ -139,7 +142,7 @@ end
 --- Sells half of an event's seats, unless an earlier run of this script has done so. Seats that are occupied or that
 --- the rules reject are skipped.
 local function sell_half(event)
-    -- Guests have random IDs, so detect an earlier run by the order of the first customer with a fixed ID.
+    -- If this customer already has an order, the script has run before. The customers before this one have random IDs.
     local first_named_customer = "demo-" .. (MAILED_ORDERS + 1)
     if must(usher.orders { event = event, customer = first_named_customer })[1] then return end
     for i, seats in ipairs(parties()) do

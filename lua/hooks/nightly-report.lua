@@ -1,5 +1,5 @@
---- Writes a sales report to files/report-DATE.csv on the leader every night at HOUR. The command `report` produces it
---- on demand. To enable it, add it to the profile:
+--- Writes a sales report to files/report-DATE.csv on the leader every night at HOUR. The command `report` produces the
+--- report on demand. To enable this script, list it in the profile:
 ---     scripts = { "lua/hooks/nightly-report.lua" }
 --- To also send the report over HTTP, allow the host under `outgoing` in the profile and store the URL:
 ---     set report/url https://reports.example/usher

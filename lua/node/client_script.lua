@@ -27,11 +27,13 @@ local function script_require(context)
             return loaded[name]
         end
         local path = tostring(name):gsub("%.", "/")
-        local file = context.modules[path .. ".lua"] and path .. ".lua" or path .. "/init.lua"
+        local file = path .. ".lua"
+        if not context.modules[file] then file = path .. "/init.lua" end
         -- Try the built-in libraries if the client sent no such file. The built-in cjson always takes precedence.
         if not context.modules[file] or name == "cjson" or name == "cjson.safe" then
             local found, library = pcall(require_library, name)
             if found then return library end
+            -- The client sends only the files that the script requires with a literal name.
             error(("%s; to load the file %s.lua next to the script, write its name as a literal string")
                 :format(library, path), 2)
         end

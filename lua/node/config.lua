@@ -62,8 +62,8 @@ local function check_profile(profiles, name, seen)
     if #given > 0 then return check_short_profile(name, given) end
     local profile = types.check_keys(name, given, profile_keys)
     local base = profile.extends
-    -- If `extends` refers to an unset environment variable, the base profile is unknown. That profile might supply the
-    -- required keys, so skip the check for them.
+    -- If `extends` refers to an unset environment variable, the base profile is unknown. Do not report missing keys
+    -- in that case, because the base profile might supply them.
     if types.is_unset(base) then return profile end
     if base then
         if seen[base] then fail(name .. ".extends", "`%s` extends itself", base) end
@@ -104,9 +104,11 @@ local function shift_ports(name, profile, shift)
     if profile.web then profile.web.listen = shifted(profile.web.listen) end
 end
 
---- Changes a profile for `usher demo`. It sets two plugin secrets that act as switches: one enables the test payment
---- provider, and the other makes the mail plugin store mails instead of sending them. It also sets defaults for the
---- shop's name, and for the share of an event's seats that the guests at one IP address may take without paying.
+--- Changes a profile for `usher demo`:
+--- - Enables the test payment provider. A plugin secret acts as the switch.
+--- - Removes the mail settings. Another secret makes the mail plugin store mails instead of sending them.
+--- - Sets a default name for the shop.
+--- - Sets a default limit on unpaid seats per IP address (`web.guests`).
 local function adapt_for_demo(profile)
     profile.mail, profile.plugins = nil, profile.plugins or {}
     profile.plugins["test-pay"] = { secrets = { { name = "allow", value = "free tickets" } } }
@@ -204,6 +206,7 @@ end
 local function merge(declared, running, fresh, can_reload, prefix, out)
     for _, key in ipairs(declared) do
         local name, key_type = key[1], key[2]
+        -- Compare the values as Lua source text, so that tables are compared by their contents.
         if source_of(running[name]) ~= source_of(fresh[name]) then
             if can_reload(key) then
                 running[name] = fresh[name]
@@ -211,8 +214,8 @@ local function merge(declared, running, fresh, can_reload, prefix, out)
             elseif key_type.kind == "record" and running[name] and fresh[name] then
                 merge(key_type.keys, running[name], fresh[name], can_reload, prefix .. name .. ".", out)
             elseif name ~= "scripts" and name ~= "extends" then
-                -- `scripts` needs no restart because it has its own reload command. `extends` only supplies the values
-                -- of other keys, and those keys are compared separately.
+                -- The change needs a restart. Two keys are exempt: `scripts` has its own reload command, and `extends`
+                -- only supplies the values of other keys.
                 table.insert(out.need_restart, prefix .. name)
             end
         end
@@ -225,6 +228,8 @@ end
 local function reloaded_profile(fresh, options, out)
     -- `options.running` is the running profile, written as a Lua expression.
     local running = assert(load("return " .. options.running, "=profile", "t", {}))()
+    -- `key` is the definition of a configuration key. `key[1]` is its name. `key.reloaded` is true if the key can
+    -- change without a restart.
     local function can_reload(key)
         if options.part == "scripts" then return key[1] == "scripts" end
         return key.reloaded
@@ -264,8 +269,8 @@ function M.resolve(profiles, options)
     local differences = { reloaded = {}, need_restart = {} }
     if options.port_shift ~= 0 then shift_ports(options.profile, profile, options.port_shift) end
     if options.running then profile = reloaded_profile(profile, options, differences) end -- This is a `reload`.
-    -- `shared` holds the settings that must be equal on all nodes. It is computed before adapt_for_demo changes the
-    -- profile, so that a manually started node can join the demo's cluster.
+    -- `shared` holds the settings that must be equal on all nodes. Compute it before adapt_for_demo changes the
+    -- profile. A manually started node then has the same `shared` value as the demo's nodes, and can join them.
     local shared, source = shared_text(profile, quote), source_of(profile)
     local guests_source = profile.web and profile.web.guests and source_of(profile.web.guests) or ""
     if options.demo then adapt_for_demo(profile) end

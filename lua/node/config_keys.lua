@@ -114,7 +114,7 @@ local shop = types.with_short_form("boolean or table", types.record {
     return value
 end)
 
--- The limits that apply to all guests of the shop at one IP address together. One IPv4 address may serve a whole
+-- The shop's limits per IP address. All guests at an address share these limits. One IPv4 address can serve a whole
 -- company or part of a mobile network, so the defaults are high enough for about ten buyers per address.
 local guest_limits = types.record {
     { "holds", types.integer(1, 1000), default = 40,
@@ -332,7 +332,7 @@ return {
     { "lua", types.string, shared = true,
         help = "A folder laid out like the project's `lua/`. Its files replace the built-in rules, `usher.*` modules "
             .. "and transaction commands. Setting this key disables the C fast paths of `book`, `hold` and `join`, "
-            .. "and the shortcuts for rules, prices and charges. A booking then takes about 2 µs longer." },
+            .. "and those of rules, prices and charges. A booking then takes about 2 µs longer." },
     { "scripts", types.list(types.string), shared = true, help = "Lua files with hooks, timers and node commands.",
         reload = "`scripts reload` or SIGHUP reloads the list and the files." },
     { "election_timeout_ms", types.integer(50, 60000), shared = true, default = 500, show_default = true,

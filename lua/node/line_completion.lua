@@ -22,9 +22,10 @@ local function is_command(text)
         found = found or definition.name == word:lower()
         for _, alias in ipairs(definition.aliases or {}) do found = found or alias == word:lower() end
     end
-    -- A command's name must be followed by a space. The text is still Lua code if the next character is "=", "(", ".",
-    -- ":" or ",". A "[" is taken as a Lua index, unless it is followed by `[`, `{` or `"`, as in a JSON list.
-    return found and rest:find("^%s") and not rest:find("^%s*[=(%.:,]") and not rest:find('^%s*%[[^%[{"]')
+    local space = "^%s" -- A command's name must be followed by a space.
+    local lua_operator = "^%s*[=(%.:,]" -- Lua code such as `name = 1` or `name (x)`.
+    local lua_index = '^%s*%[[^%[{"]' -- Lua code such as `name [1]`. In contrast, `[[`, `[{` and `["` start JSON.
+    return found and rest:find(space) and not rest:find(lua_operator) and not rest:find(lua_index)
 end
 
 local items, seen = json.list(), {}
@@ -48,6 +49,7 @@ end
 --- Adds the field names of `value` that start with `prefix` to the completion candidates. If `value` is the `usher`
 --- table, it adds the command names. If `value` is a string, it adds the names of the string methods.
 local function add_fields(value, prefix)
+    -- In the calls of add(), `true` means that no space is inserted after the completed name.
     if value == usher then
         for _, definition in ipairs(definitions) do
             add(definition.name:gsub("-", "_"), definition.summary, true, prefix)
@@ -63,7 +65,8 @@ local function add_fields(value, prefix)
     end
 end
 
---- Adds the Lua globals and keywords that start with `prefix` to the completion candidates.
+--- Adds the Lua globals and keywords that start with `prefix` to the completion candidates. The third argument of add()
+--- is true for a global, because no space should be inserted after a global's name.
 local function add_names(prefix)
     for _, globals in ipairs { env, shared } do -- The session's own globals, and then those that all scripts have.
         for key, value in pairs(globals) do
@@ -113,7 +116,7 @@ end
 local function sort_items() table.sort(items, function(a, b) return a.text < b.text end) end
 
 --- Adds the tab completions for the last word of the Lua code `text`, which is the last line of the console input.
---- Returns the offset of that word in `line`, which holds the whole input.
+--- Returns the offset of that word in the whole input, which is in the outer variable `line`.
 local function complete_lua(text)
     local path = text:match("[%w_%.:%[%]]*$")
     local argument_prefix = add_argument_names(text)

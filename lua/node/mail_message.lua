@@ -149,7 +149,7 @@ local function format_body(message)
         local is_image_in_html = file.id and message.html
         table.insert(is_image_in_html and related or mixed, attachment_part(file))
     end
-    -- Either the text or the HTML may be missing. Its part is then nil, so it is not added to the list.
+    -- The message can lack the text or the HTML. multipart() returns nil for an empty list, and nil adds no part.
     alternatives[1] = message.text and text_part("plain", message.text)
     alternatives[#alternatives + 1] = multipart("related", related)
     table.insert(mixed, 1, multipart("alternative", alternatives))

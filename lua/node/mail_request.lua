@@ -17,8 +17,8 @@ local function is_attachment(file)
     return has_safe_type and (file.id == nil or tostring(file.id):find "^[%w@._-]+$")
 end
 
---- Raises an error at the line that called `mail` if the request is invalid: a field is unknown, missing or of the
---- wrong type, or an attachment is malformed.
+--- Validates the argument of `mail`. Raises an error for an unknown or missing field, a field of the wrong type, or a
+--- malformed attachment. The error points to the line that called `mail`.
 local function check_request(request)
     if type(request) ~= "table" then error("mail expects a table with `to`, `subject` and `text`", 3) end
     for key, value in pairs(request) do

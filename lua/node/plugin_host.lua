@@ -145,7 +145,7 @@ local function add_storage(ctx, name, services)
         -- A numeric delay is in milliseconds.
         if math.type(arguments.delay) then arguments.delay = arguments.delay .. "ms" end
         local added = run(self, "enqueue", arguments)
-        return added.id, not added.already
+        return added.id, not added.already -- The second result is false if the job already existed.
     end
     function ctx:get(key) return run(self, "plugin-get", { name, key }).value end
     function ctx:set(key, value) run(self, "plugin-set", { name, key, encoded(value) }) end

@@ -1,5 +1,5 @@
---- Calls a plugin's HTTP route. It adds the parsed query, headers and body to the request table, and validates and
---- encodes the response.
+--- Runs a plugin's HTTP route. This module parses the request's query, headers and body, and calls the route's handler.
+--- The module then validates and encodes the response.
 local url = require "usher.url"
 
 local M = {}
@@ -14,7 +14,7 @@ local M = {}
 -- ---- Requests ------------------------------------------------------------------------
 
 --- Parses a multipart/form-data body (RFC 7578). A file becomes a table with `filename`, `type` and `body`.
---- Returns the first value of each name, and all values of each name.
+--- Returns two tables, keyed by field name. One has each field's first value, and the other has lists of all values.
 local function parse_multipart(body, boundary)
     local first_values, all_values, delimiter = {}, {}, "\r\n--" .. boundary
     body = "\r\n" .. body
@@ -144,8 +144,10 @@ local RESPONSE_FIELDS = { status = 0, headers = 0, redirect = 0, body = 1, html 
 local function encode_body(response)
     local bodies = 0 -- Count the fields that supply a body (`body`, `html` and `stream`), and reject unknown fields.
     for key in pairs(response) do
-        bodies = bodies + (RESPONSE_FIELDS[key]
-            or invalid("unknown field `%s`; use status, headers, body, html, redirect or stream", tostring(key)))
+        if not RESPONSE_FIELDS[key] then
+            invalid("unknown field `%s`; use status, headers, body, html, redirect or stream", tostring(key))
+        end
+        bodies = bodies + RESPONSE_FIELDS[key] -- 1 for a field that supplies a body, and otherwise 0.
     end
     if bodies > 1 then invalid "use only one of body, html and stream" end
     local body = response.body

@@ -54,6 +54,7 @@ local function check_secrets(members, total)
     if #with_two == 0 then
         return row("secret", "ok", ("%d of %d nodes report one secret"):format(reporting, total))
     end
+    -- Look for two members, `first` and `other`, whose secrets differ.
     local first, other = differing(members, "secret_id")
     if not first then first, other = differing(members, "second_secret_id") end
     local text
@@ -99,7 +100,7 @@ end
 function M.add(node, members, total, rows)
     rows[#rows + 1] = check_profiles(members)
     if node.config().secret then rows[#rows + 1] = check_secrets(members, total) end
-    rows[#rows + 1] = check_guests(node.config())
+    rows[#rows + 1] = check_guests(node.config()) -- The result is nil if the web shop is disabled.
 end
 
 return M

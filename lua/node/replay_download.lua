@@ -52,7 +52,8 @@ end
 --- Sends the snapshot that was taken at the log index `index`. Index 0 is the empty state, for which nothing is sent.
 function parts.snapshot(node, ctx, index)
     local read <close> = node.replay.snapshot(index)
-    while index > 0 do -- `index` never changes. The loop is skipped for index 0, and otherwise ends at the `break`.
+    if index <= 0 then return {} end
+    while true do
         local bytes, message, code = read()
         if not bytes then return nil, message, code, "a new snapshot may have replaced it; try again" end
         if bytes == "" then break end -- The end of the snapshot.

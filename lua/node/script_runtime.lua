@@ -7,7 +7,7 @@
 ---   host.define(name)                -> the command's definition, or nil
 ---   host.sleep(ms), host.exit(status), host.now(), host.log(level, text)
 ---   host.on(name, f, options), host.every(ms, f, options), host.check(name, f)
----   host.next()                      -> a handler's next event as JSON, the number of events dropped before it
+---   host.next()                      -> event, dropped (a handler's next event as JSON, and a count of lost events)
 ---   host.guard(f, ...)               -> true, ... | false, the error value or {message, traceback}
 ---   host.failed(message)             counts and logs an error in a handler
 ---   host.append(file, text)          -> true | nil, message, code
@@ -90,7 +90,8 @@ local function table_arguments(name, arguments)
         given[key] = nil
         if argument.option then -- Write "--name VALUE" for each value. A boolean option is written as "--name" alone.
             if value ~= nil and value ~= false then
-                for _, item in ipairs(argument.many and type(value) == "table" and value or { value }) do
+                local is_repeated = argument.many and type(value) == "table"
+                for _, item in ipairs(is_repeated and value or { value }) do
                     options[#options + 1] = "--" .. argument.name
                     if argument.type ~= "bool" then options[#options + 1] = to_argument(item) end
                 end
@@ -129,8 +130,7 @@ local function table_arguments(name, arguments)
 end
 
 --- Converts the arguments of a call such as `usher.hold(...)` to a list of strings that starts with the command's name.
---- table_arguments raises errors at a fixed stack level, which is meant to be the user's script. It must therefore be
---- called as a tail call, which adds no stack level.
+--- Keep the call of table_arguments a tail call. Otherwise its error messages would not point to the user's script.
 local function call_arguments(name, first, ...)
     if type(first) == "table" and select("#", ...) == 0 then return table_arguments(name, first) end -- usher.hold{...}
     if first == nil then return { name } end
@@ -219,7 +219,7 @@ local function call_all_pages(words)
         local after, next_words = last.next:match "^.* %-%-after (.*)$", {}
         if after then -- Repeat the original command with this cursor, which may be in quotes.
             next_words = with_cursor(words, after:match "^'(.*)'$" or after)
-        else -- `last.next` has no --after option, as in "log 101..200". Run that command line unchanged.
+        else -- The command for the next page has no --after option, as in "log 101..200". Run it unchanged.
             for word in last.next:gmatch "%S+" do next_words[#next_words + 1] = word end
         end
         local page, message, code, hint = host.call(table.unpack(next_words))
@@ -232,7 +232,7 @@ local function call_all_pages(words)
 end
 
 --- Implements usher.each, which iterates over a list and fetches each page when it is needed. Raises an error if a page
---- fails. The argument `limit` stops the iteration after that many rows.
+--- fails. If `arguments.limit` is set, the iteration stops after that many rows.
 ---@param name string A command that returns a list.
 ---@param arguments? table The command's arguments.
 ---@return fun(): any rows
@@ -244,8 +244,8 @@ local function each(name, arguments)
     for key, value in pairs(arguments or {}) do given[key] = value end
     local rows_left = math.tointeger(tonumber(given.limit)) or math.huge
     local accepts_limit = has_option(name, "limit")
-    -- If the caller gave a `limit`, this lowers it to the number of rows that the next page needs to have. If the
-    -- command has no --limit option, the limit is not sent, and only the iterator enforces it.
+    -- Sets the `limit` for the next page, if the caller limited the total number of rows. If the command has no
+    -- --limit option, no limit is sent, and the iterator stops by counting the rows.
     local function set_page_limit()
         if given.limit then given.limit = accepts_limit and math.min(rows_left, PAGE_MAX) or nil end
     end
@@ -267,8 +267,8 @@ local function each(name, arguments)
     end
 end
 
---- Handles `usher.NAME(...)` for an unknown command. A misspelled name is a bug in the script, so this raises an error.
---- In contrast, usher.call returns NOTFOUND, because the command name that is passed to it may come from input data.
+--- Handles `usher.NAME(...)` if no definition of the command was found. Sends the command anyway and returns its
+--- results. Unlike usher.call, raises an error on NOTFOUND, because a misspelled name is a bug in the script.
 local function call_unknown(name, ...)
     local results = table.pack(call(name, ...))
     local response, message, code, hint = results[1], results[2], results[3], results[4]
@@ -505,7 +505,7 @@ end
 M.require_builtin = require
 
 --- Loads a built-in module for a plugin. All `usher.*` modules are allowed, even those that are meant for booking
---- rules. A plugin needs them here because the same source files are loaded in this VM and in the policy VM.
+--- rules. The reason is that a plugin's files are loaded both in the script VM and in the policy VM.
 local function require_for_plugin(name)
     if name:find "^usher%." or name == "engine.cjson" or name == "engine.cjson.safe" then return require(name) end
     error(("module '%s' is not available to plugins"):format(name), 0)
@@ -608,12 +608,13 @@ function M.node_command(run, ctx, req)
     -- a heartbeat, so a streaming command such as `watch` must call ctx:resume at least every 5 s.
     function ctx.resume(_, ...) host.emit("resume", table.concat({ ... }, "\n"), "") end
     ctx.streams = host.listens()
-    local value, message, code, hint = run(ctx, req)
-    -- If `run` succeeded, `message` holds its optional second result, which is the table { columns = { ... } }.
-    local columns = value ~= nil and type(message) == "table" and message.columns
+    -- On success, `run` returns a value and optionally { columns = { ... } }. On failure, it returns nil, a message, an
+    -- error code and a hint.
+    local value, options_or_message, code, hint = run(ctx, req)
+    local columns = value ~= nil and type(options_or_message) == "table" and options_or_message.columns
     if columns and ctx.streams then ctx:columns(columns) end
-    if value == nil and type(message) == "string" and type(code) == "string" then
-        raise_rejection(message, code, hint)
+    if value == nil and type(options_or_message) == "string" and type(code) == "string" then
+        raise_rejection(options_or_message, code, hint)
     end
     if value == nil and #printed > 0 then value = table.concat(printed, "\n") end
     if value == nil then value = json.list() end

@@ -22,7 +22,8 @@ local EXPECTED = { int = "a whole number", file = "the text of a file; write @FI
 --- Returns how a script's argument or option appears in its usage line, such as "@FILE" or "--limit N".
 local function label(argument, is_option)
     local name, value_type = argument[1], argument[2]
-    local placeholder = argument.meta or name:upper() -- `meta` lets the script choose the placeholder, such as "N".
+    -- The placeholder stands for the value, like the N in "--limit N". A script can set it with the field `meta`.
+    local placeholder = argument.meta or name:upper()
     if not is_option then return value_type == "file" and "@" .. placeholder or placeholder end
     return "--" .. name .. (value_type == "bool" and "" or " " .. placeholder)
 end
@@ -46,8 +47,10 @@ end
 --- Parses a script's command-line arguments (`words`) as the script has declared them. Returns their values by name,
 --- with defaults filled in. Invalid input raises BADARG with `usage` as the hint.
 local function parse_arguments(words, declaration, usage)
-    -- Each declared argument or option is { name, type, ... }.
-    local values, options, positional_args, position, i = {}, {}, declaration.args or {}, 0, 1
+    -- In each declared argument or option, element 1 is the name and element 2 is the type.
+    local values, options, positional_args = {}, {}, declaration.args or {}
+    local position = 0 -- The number of positional arguments read so far.
+    local i = 1 -- The index of the current word.
     for _, option in ipairs(declaration.options or {}) do options["--" .. option[1]] = option end
     while words[i] do
         local word = words[i]
@@ -122,7 +125,7 @@ local function find_header(text, required)
     local decode_error
     for _, separator in ipairs { false, ",", ";", "\t" } do -- False lets the decoder detect the separator.
         local rows, message = require("usher.csv").decode(text, { separator = separator or nil })
-        -- Keep only the error from the attempt in which the decoder detects the separator itself.
+        -- Keep only the error message of the first attempt, in which `separator` is false.
         decode_error = decode_error or not separator and message
         rows = rows or {}
         for i = 1, math.min(#rows, HEADER_SEARCH_ROWS) do
@@ -141,12 +144,14 @@ local function read_rows(text, required)
     local records, width = {}, #rows[header]
     for i = header + 1, #rows do
         local cells, record = rows[i], {}
+        -- trim() returns nil for a blank cell, so `record` gets only the cells that have text.
         for name, position in pairs(columns) do record[name] = trim(cells[position] or "") end
         if #cells > width and table.concat(cells, "", width + 1):find "%S" then
             reject("put quotes around text that contains the separator", "data row %d has too many cells", #records + 1)
         end
         local is_empty = next(record) == nil -- Empty rows are skipped.
-        for _, name in ipairs(not is_empty and required or {}) do
+        local columns_to_check = not is_empty and required or {}
+        for _, name in ipairs(columns_to_check) do
             if not record[name] then reject(nil, "data row %d: the cell `%s` is empty", #records + 1, name) end
         end
         if not is_empty then records[#records + 1] = record end
@@ -205,18 +210,22 @@ end
 --- Returns a command's name and arguments as a list of strings. If `id` is given, it inserts `--request ID` after the
 --- name, unless the command already has a --request option.
 local function command_words(command, id)
-    local words, offset = { command[1] }, 0
+    local words = { command[1] }
+    local inserted_count = 0 -- The number of words inserted after the command's name.
     if id then
-        for i = 2, #command do -- Discard `id` if the command already has a --request option.
+        for i = 2, #command do -- If the command already has a --request option, do not add a second one.
             local word = command[i]
             if word == "--" then break end
             if type(word) == "string" and (word == "--request" or word:sub(1, 10) == "--request=") then id = nil end
         end
     end
-    if id then words[2], words[3], offset = "--request", id, 2 end
+    if id then
+        words[2], words[3] = "--request", id
+        inserted_count = 2
+    end
     for i = 2, #command do
         local word = command[i]
-        words[i + offset] = type(word) == "table" and json.encode(word) or tostring(word)
+        words[i + inserted_count] = type(word) == "table" and json.encode(word) or tostring(word)
     end
     return words
 end
@@ -231,10 +240,11 @@ end
 local function send_writes(context, writes)
     local outcomes, deadline = {}, context.host.now() + RETRY_MS
     -- A retry sends only some of the commands. This table maps a command's index in the retry to its original index.
-    local positions = {}
+    local positions = {} -- Empty during the first attempt, when each command still has its original index.
     while #writes > 0 do
         local responses, message, code = context.send_batch(writes)
-        for _, outcome in ipairs(responses or error({ code = code, message = message }, 0)) do
+        if not responses then error({ code = code, message = message }, 0) end
+        for _, outcome in ipairs(responses) do
             local at = positions[outcome.position] or outcome.position
             -- UNKNOWN means that the command may have been applied. Keep that outcome if the retry fails with a
             -- temporary error, because the new error could suggest that the command had no effect.
@@ -257,30 +267,36 @@ end
 --- Implements script.batch: runs the commands in order, sending consecutive writes together, and returns the failures.
 --- If `on_result` is given, it is called with each command's position and results.
 local function run_batch(context, commands, on_result)
-    local prefix, failures, first = "", {}, 1
+    local prefix, failures = "", {}
+    local position = 1 -- The index of the first command that has no result yet.
     -- A random prefix for the request IDs of this batch.
     for _ = 1, 4 do prefix = prefix .. ("%08x"):format(math.random(1 << 30)) end
-    while first <= #commands do
+    while position <= #commands do
         -- Consecutive writes are sent together. Other commands, and all commands of a dry run, are sent one by one.
         local writes, kinds = {}, {}
         if not context.dry_run then
-            for i = first, math.min(first + BATCH_COMMANDS - 1, #commands) do
+            for i = position, math.min(position + BATCH_COMMANDS - 1, #commands) do
                 local name = commands[i][1]
                 kinds[name] = kinds[name] or context.command_kind(name)
                 if kinds[name] ~= "write" then break end
                 writes[#writes + 1] = command_words(commands[i], prefix .. i)
             end
         end
-        local outcomes = #writes > 0 and send_writes(context, writes)
-            or { to_outcome(context.host.call(table.unpack(command_words(commands[first])))) } -- A single command.
+        local outcomes
+        if #writes > 0 then
+            outcomes = send_writes(context, writes)
+        else
+            local arguments = command_words(commands[position])
+            outcomes = { to_outcome(context.host.call(table.unpack(arguments))) }
+        end
         for _, outcome in ipairs(outcomes) do
             local hint = outcome.hint ~= "" and outcome.hint or nil
             if outcome.code then
-                outcome.position, outcome.hint = first, hint
+                outcome.position, outcome.hint = position, hint
                 failures[#failures + 1] = outcome
             end
-            if on_result then on_result(first, outcome.response, outcome.message, outcome.code, hint) end
-            first = first + 1
+            if on_result then on_result(position, outcome.response, outcome.message, outcome.code, hint) end
+            position = position + 1
         end
     end
     return failures

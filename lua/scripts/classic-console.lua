@@ -82,7 +82,7 @@ local function get_state(_, req)
     return state, { columns = { "showtime", "free", "reservedSeats" } }
 end
 
---- Returns the newest log entries as text, one per line.
+--- Returns the newest log entries as text, one per line. A row with `more` gives the command for the next page.
 local function get_logs(_, req)
     local rows, message, code, hint = usher.log { limit = req.count }
     if not rows then return nil, message, code, hint end
@@ -108,7 +108,7 @@ local function get_node_status()
     for _, node in ipairs(usher.call("nodes") or {}) do
         if node.address ~= status.address then
             out.partner_nodes_count = out.partner_nodes_count + 1
-            out["partner_node_status_server_" .. node.address] = node.reachable and 2 or 0
+            out["partner_node_status_server_" .. node.address] = node.reachable and 2 or 0 -- The old console's codes.
         end
     end
     return out

@@ -20,16 +20,16 @@ local request = script.arguments {
 local function command_of(row)
     local chart, attributes = row.chart or request.chart, { zone = request.zone }
     if not chart then return nil, "no chart is given; add a column `chart`, or use --chart" end
-    local command = { "add-event", "--attributes", attributes }
+    local command = { "add-event", "--attributes", attributes } -- `attributes` is filled in below.
     for _, option in ipairs { "currency", "rules" } do
         local value = row[option] or request[option]
         if value then table.move({ "--" .. option, value }, 1, 2, #command + 1, command) end
     end
-    for name, value in pairs(row) do attributes[name] = value end
+    for name, value in pairs(row) do attributes[name] = value end -- Each column becomes an attribute.
     local start, problem = script.iso_date(row.start, request.date_order)
     if not start then return nil, problem end
     attributes.start = start
-    attributes.event, attributes.chart, attributes.currency, attributes.rules = nil, nil, nil, nil
+    attributes.event, attributes.chart, attributes.currency, attributes.rules = nil, nil, nil, nil -- Not attributes.
     return table.move({ "--", row.event, chart }, 1, 3, #command + 1, command)
 end
 

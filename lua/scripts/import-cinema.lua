@@ -3,9 +3,9 @@
 --- Each theater becomes the chart `theater-ID`, and each showtime the event `ID`. Paid seats become bookings of the
 --- customer `import`. Running the script again adds only what is new.
 ---
---- A showtime's time becomes the attribute `start`, which time-based rules use. A local time is in the given zone, or
---- else in UTC. If a date with an offset is given instead, all showtimes are shifted by whole days so that the first
---- one is on that date. The demo uses this to start today.
+--- Each event gets its start time in the attribute `start`. The optional second argument is the time zone of the file's
+--- local times (UTC by default). That argument can also be a date with a UTC offset. The script then shifts all
+--- showtimes by whole days, so that the first showtime is on that date.
 if not arg[1] then
     print("usage: usher run import-cinema.lua @cinema.json [ZONE | DATE+OFFSET]")
     exit(2)
@@ -14,7 +14,7 @@ end
 local cinema, why = json.decode(arg[1])
 if type(cinema) ~= "table" then return nil, "the cinema file is not valid JSON: " .. tostring(why), "BADARG" end
 
--- An argument such as "2026-05-01+03:00" gives the date to move the earliest showtime to, followed by a UTC offset.
+-- Parse a date with a UTC offset, such as "2026-05-01+03:00". The showtimes are shifted to start on that date.
 local first, offset = (arg[2] or ""):match "^(%d%d%d%d%-%d%d%-%d%d)([+-]%d%d:%d%d)$"
 local zone = not first and arg[2] or nil
 local added, kept, booked, lapsed = 0, 0, 0, 0
@@ -22,8 +22,8 @@ local added, kept, booked, lapsed = 0, 0, 0, 0
 --- Converts an ID to text. Some programs write the ID 1 as 1.0.
 local function id_of(value) return tostring(value ~= nil and math.tointeger(value) or value) end
 
---- Takes the results of an add command, and counts the chart or event `what` as added or as already existing.
---- Returns true if it was added. Raises an error if the command failed for any other reason.
+--- Checks and counts the result of adding a chart or event. Returns true if it was added, and false if it already
+--- exists. Any other failure raises an error whose message starts with `what`.
 local function is_new(what, made, message, code, hint)
     if made then
         added = added + 1
@@ -38,8 +38,8 @@ end
 --- Stops the import with a BADARG error.
 local function reject(message, hint) error({ message = message, code = "BADARG", hint = hint }, 0) end
 
---- Returns the event attribute `start` for a showtime, or rejects an invalid time. A local time is converted from the
---- given zone, and a time that has its own offset or zone is returned unchanged.
+--- Returns the event attribute `start` for a showtime, or rejects an invalid time. A local time is converted to UTC if
+--- the command line gave a `zone`. If the command line gave a date (`first`), the time must be a string.
 local function start_of(showtime)
     local text = showtime.time
     if not first and (text == nil or math.type(text) == "integer") then return text end
@@ -55,7 +55,7 @@ local function start_of(showtime)
     return ("%sT%sZ"):format(utc.date, utc.time)
 end
 
---- Validates the zone or date argument and all showtimes, so that a bad time stops the import before anything is added.
+--- Validates all showtimes and the second argument (a time zone or a date). It runs before anything is imported.
 local function check_input()
     local known, problem = pcall(date, 0, zone)
     if not known then reject(problem) end
@@ -68,7 +68,7 @@ local function check_input()
     end
 end
 
---- Shifts all showtimes by whole days, so that the earliest is on the requested date.
+--- Shifts all showtimes by whole days, so that the earliest is on the date `first`. Adds the UTC offset `offset`.
 local function move_showtimes(showtimes)
     local earliest = math.huge
     for _, showtime in ipairs(showtimes) do earliest = math.min(earliest, time(showtime.time:sub(1, 10))) end
@@ -103,10 +103,10 @@ local function import()
     for _, movie in ipairs(cinema.movies or {}) do movies[id_of(movie.id)] = movie end
     for _, theater in ipairs(cinema.theaters or {}) do
         local id = "theater-" .. id_of(theater.id)
-        -- is_new() is called here only to count the chart in the summary, or to raise an error if adding it failed.
+        -- Add the chart. is_new() counts it for the final summary, or raises an error if it could not be added.
         is_new(id, usher.add_chart { id = id, plan = theater.seats })
     end
-    -- `first` is the date from the command line, if any, to which the earliest showtime is shifted.
+    -- If the command line gave a date (`first`), shift all showtimes so that the earliest one falls on that date.
     if first then move_showtimes(cinema.showtimes or {}) end
     for _, showtime in ipairs(cinema.showtimes or {}) do
         add_showtime(showtime, movies[id_of(showtime.movieId)] or {})

@@ -35,7 +35,7 @@ local function blocks_in(name)
         if seat.status == "free" or in_order[seat.seat] then free[#free + 1] = seat.seat else free = {} end
         if #free >= #party then
             local block = table.move(free, #free - #party + 1, #free, 1, {})
-            block.off, block.last = math.abs(2 * i - #party - #row), i
+            block.off, block.last = math.abs(2 * i - #party - #row), i -- `off` is twice the distance from the middle.
             blocks[#blocks + 1] = block
         end
         if seat.aisle_after then free = {} end

@@ -28,7 +28,7 @@ local MARKS = { [""] = false, ["-"] = false, no = false, n = false, ["false"] = 
 --- Removes surrounding spaces, including non-breaking ones.
 local function trim(text)
     text = text:gsub("\u{a0}", " ")
-    return text:match "^.*%S" and text:match("^.*%S", (text:find "%S")) or ""
+    return text:match "^.*%S" and text:match("^.*%S", (text:find "%S")) or "" -- From the first non-space to the last.
 end
 
 --- Reads the quoted cell that starts at `at`. Returns its text and the next position, or nil if it is not closed.
@@ -42,15 +42,15 @@ local function read_quoted(text, at)
     end
 end
 
---- Splits CSV text into at most `most` rows. Each row is a list of cells, and `row.text` is the row's first line.
---- `row.damaged` is true if the row seems to have a stray quote.
+--- Splits CSV text into at most `most` rows. Each row is a list of cells. `row.text` is the row's raw text up to
+--- the first line break. `row.damaged` is true if the row seems to have a stray quote.
 local function read_rows(text, separator, most)
     local rows, at = {}, 1
     while at <= #text and #rows < most do
         local row = { text = text:match("^[^\n]*", at) }
         repeat
-            local start = text:match('^ *()"', at)
-            local quoted, after
+            local start = text:match('^ *()"', at) -- The position of the cell's opening quote, if any.
+            local quoted, after -- The text between the quotes, and the position after the closing quote.
             if start then quoted, after = read_quoted(text, start) end
             -- If a multi-line cell has text after its closing quote, a stray quote has probably merged several rows.
             if after and quoted and quoted:find "\n" then
@@ -95,7 +95,7 @@ end
 --- Returns the first word of a line, without any opening quote, or nil if there is none.
 local function first_word(line) return trim(line):match '^"?([^%s,;"]+)' end
 
---- Parses the list of arrivals into one entry per non-empty row. `title` marks the rows above a CSV header.
+--- Parses the list of arrivals into one entry per row. Rows above a CSV header get `title`, but can still name orders.
 ---@return { order: string?, arrived: boolean?, title: boolean?, text: string }[]
 local function read_list(text)
     local entries = {}
@@ -111,7 +111,7 @@ local function read_list(text)
     for i, row in ipairs(read_rows(text, separator, math.huge)) do
         if i < header_row then
             entries[#entries + 1] = { order = first_word(row.text), arrived = true, title = true, text = row.text }
-        elseif table.concat(row) ~= "" and not header_columns(row) then
+        elseif table.concat(row) ~= "" and not header_columns(row) then -- Skip empty rows and header rows.
             entries[#entries + 1] = { order = not row.damaged and row[columns.order] or nil, text = row.text,
                 arrived = not columns.admitted or has_arrived(row[columns.admitted]) }
         end
@@ -129,8 +129,8 @@ for admission in usher.each("admissions", { event = event, linearizable = true }
     arrived[admission.order] = true
 end
 
---- Returns the ID of the order that `word` names, or nil if there is none. Cancelled orders and those of other events
---- are found too, so that their lines are not reported as mistakes.
+--- Returns the ID of the order that `word` names, or nil if there is none. It also finds cancelled orders and orders
+--- for other events, so that the script does not report them as mistakes in the input file.
 local function find_order(word)
     if not word or word == "" then return nil end
     if is_booked[word] then return word end
@@ -170,8 +170,8 @@ end
 
 -- ---- Cancelling
 
---- Returns the order's seats at this event as arguments for `cancel`, and the number of tickets that they stand for. If
---- the order has no seats at other events, the list is empty, which cancels the whole order.
+--- Returns the `cancel` arguments for the order's seats at this event, and the number of tickets at this event. If all
+--- of the order's seats are at this event, the list is empty. An empty list makes `cancel` cancel the whole order.
 local function places_here(order)
     local places, people = json.list(), 0
     for _, place in ipairs(order.seats) do
@@ -186,7 +186,7 @@ local function places_here(order)
 end
 
 --- Cancels the seats, unless the guest was checked in while the script was running.
----@return table|false|nil order False if the guest has arrived, nil on an error.
+---@return table|false|nil order The changed order, or false if the guest has arrived, or nil on an error.
 ---@return string? message
 ---@return string? code
 local function cancel(order, places)

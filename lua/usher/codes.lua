@@ -14,9 +14,9 @@ local M = {}
 ---@field kind "voucher"|"pass"|"gift-card"|"access" A voucher is a discount, and a pass makes all tickets of an order
 --- free. A gift card pays for orders until it is empty. An access code changes no price, but its uses are counted.
 ---@field amount? integer The discount of a voucher, or the value of a gift card, in minor units.
----@field percent? number The discount of a voucher, as a percentage of the tickets.
+---@field percent? number The discount of a voucher, as a percentage of the tickets' price.
 ---@field per? "order"|"ticket" Whether uses are counted, and `amount` is applied, per order or per ticket. The default
---- is `"order"`. A pass always counts per ticket.
+--- is `"order"`. A code of the kind `"pass"` always counts per ticket.
 ---@field uses? integer How often the code can be used. The default is 1. A gift card has no such limit.
 ---@field unlimited? boolean True if the code can be used any number of times.
 ---@field per_customer? integer How often one customer can use the code.

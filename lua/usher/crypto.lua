@@ -97,7 +97,7 @@ end
 ---@return string text The encoded text.
 function M.base64(bytes) return native.base64(bytes) end
 
---- Decodes base64 with padding. Decoding a secret gives a secret.
+--- Decodes base64 with padding. If `text` is a `Secret` object, the result is a `Secret` object too.
 ---@param text string|Secret The encoded text.
 ---@return string|nil bytes The bytes, or nil if the text is malformed. They are a secret if the text is one.
 function M.from_base64(text) return (native.unbase64(text)) end

@@ -96,7 +96,7 @@ end
 local function read_row(text, at, separator)
     -- If the row ends before any quote or apostrophe appears, it can simply be split.
     local line, stop, next_row = text:match("^([^\r\n\"']*)()\r?\n?()", at)
-    -- The match ends at `stop`. That is the end of the row if a line break was skipped there, or if the text is over.
+    -- `stop` is the position after `line`. `line` is the whole row if a line break or the end of the text follows it.
     if next_row > stop or stop > #text then return split_plain(line, separator), next_row end
     local cells = {}
     while true do
@@ -148,6 +148,7 @@ function M.decode(text, options)
     at = at or 1
     while at <= #text do
         local is_empty_line = text:find("^[\r\n]", at)
+        -- read_row returns the cells and the next row's position, or nil and the number of a malformed column.
         local cells, next_row_or_bad_column = read_row(text, at, separator)
         row_number, at = row_number + 1, next_row_or_bad_column
         if not cells then
@@ -155,7 +156,7 @@ function M.decode(text, options)
                 next_row_or_bad_column)
         elseif not options.header then
             rows[#rows + 1] = not is_empty_line and cells or nil
-        elseif table.concat(cells):find "%S" and names then -- A row after the header that is not blank.
+        elseif table.concat(cells):find "%S" and names then -- A non-blank data row. The header has already been read.
             local row = {}
             for i = 1, math.max(#names, #cells) do
                 if (names[i] or "") ~= "" then

@@ -55,7 +55,7 @@ function states.text(parser, text, at)
     local start, name, after = text:match("()<(/?[%w!:-]*)()", at)
     if name and name:find "^!%-%-" then
         parser.state = "comment"
-        -- Continue at the opening dashes. In the empty comment "<!-->", they are also part of the closing "-->".
+        -- Skip only "<!", not the two dashes. In the empty comment "<!-->", those dashes belong to the closing "-->".
         return start + #"<!"
     elseif name and (name ~= "" or after > #text) then
         -- A "<" at the very end of `text` also starts a tag, because a placeholder could follow, as in "<{{name}}>".
@@ -120,6 +120,7 @@ local function value_context(parser)
     -- `delimiter` is empty, and the inserted value can still determine the URL's scheme.
     local scheme, delimiter = parser.prefix:match "^([^:/?#]*)(.?)"
     local safe = SAFE_SCHEMES[scheme:lower()] or parser.prefix:find "^data:image/"
+    -- A ":" means that the template itself has chosen the scheme. That scheme must be a safe one.
     if delimiter == ":" and not safe then return nil end
     return delimiter == "" and "url" or "attribute"
 end
@@ -136,9 +137,11 @@ local function compile(source)
     while true do
         -- Add the literal HTML up to the next "{{" to the innermost open section.
         local start = source:find("{{", at, true)
-        local literal, nodes = source:sub(at, (start or 0) - 1), sections[#sections]
+        local literal = source:sub(at, start and start - 1 or -1)
+        local section = sections[#sections] -- A section is a list of nodes that also has fields, such as `name`.
         local _, newlines = literal:gsub("\n", "")
-        nodes[#nodes + 1], line = literal, line + newlines
+        section[#section + 1] = literal
+        line = line + newlines
         -- Run the HTML tokenizer over the literal, so that `parser` describes the position of the "{{".
         local offset = 1
         while offset do offset = states[parser.state](parser, literal, offset) end
@@ -148,25 +151,27 @@ local function compile(source)
         -- Split the tag into a leading symbol (`kind`), a name and a trailing "?". `kind` is "" for a value, "#" or "^"
         -- for the start of a section, and "/" for the end of one. It is nil for a comment or a malformed tag.
         local kind, name, optional = tag:match "^%s*([#^/]?) ?([%w_.]+)(%??)%s*$"
-        -- A section must start and end in the same tokenizer state and, if inside an attribute, in the same attribute.
+        -- The tags {{#name}} and {{/name}} must be in the same HTML context: the same parser state and attribute.
         local html_state = parser.state .. (parser.state == "attribute" and parser.attribute or "")
-        at, line = stop + 2, line + select(2, tag:gsub("\n", ""))
+        local _, newlines_in_tag = tag:gsub("\n", "")
+        at, line = stop + 2, line + newlines_in_tag
         if kind == "" then
             local context = value_context(parser)
                 or fail("{{%s}} cannot be escaped here; put it between tags or in an ordinary quoted attribute", name)
-            nodes[#nodes + 1] = { name = name, line = line, context = context, optional = optional == "?" }
+            section[#section + 1] = { name = name, line = line, context = context, optional = optional == "?" }
         elseif kind == "/" then
-            if nodes.name ~= name then fail("{{/%s}} does not close an open section", name) end
-            if nodes.place ~= html_state then
+            if section.name ~= name then fail("{{/%s}} does not close an open section", name) end
+            if section.place ~= html_state then -- `place` is the `html_state` at the start of the section.
                 fail("the section %s must end in the part of a tag where it starts", name)
             end
             sections[#sections] = nil
-            -- The section may render nothing, so reset the attribute text seen so far to what it was at the start.
-            parser.prefix = nodes.prefix or parser.prefix
+            -- `parser.prefix` is the text of the current HTML attribute so far. Remove the section's text from it,
+            -- because the section might be omitted when the template is rendered.
+            parser.prefix = section.prefix or parser.prefix
         elseif kind then
             sections[#sections + 1] = { name = name, line = line, inverted = kind == "^", place = html_state,
                 prefix = parser.prefix }
-            nodes[#nodes + 1] = sections[#sections]
+            section[#section + 1] = sections[#sections] -- The new section is a node of its parent.
         elseif not tag:find "^!" then -- {{! text }} is a comment, and adds no node.
             fail("{{%s}} is not a valid tag; to insert HTML, pass html.raw(text) to {{name}}", tag)
         end
@@ -193,8 +198,8 @@ local function look_up(scopes, name)
     return value
 end
 
---- Returns the escaped HTML for the value of a `{{name}}` node. A value from html.raw is not escaped between tags, but
---- is escaped in an attribute. Raises an error if a required value is missing, or if the value is not printable.
+--- Returns the escaped HTML for the value of a `{{name}}` node. A value from html.raw is escaped only inside an
+--- attribute. Raises an error if a required value is missing, or if the value is not printable.
 local function render_value(node, value)
     if value == nil and node.optional then return "" end
     if getmetatable(value) == Raw then return node.context == "text" and value.markup or M.escape(value.markup) end

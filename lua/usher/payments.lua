@@ -50,8 +50,8 @@ local M = {}
 ---@field webhook_url string Where the provider reports changes.
 ---@field starts_at? integer When the earliest event of the orders starts.
 
---- A checkout that a provider has created. To reject the payment instead, make `start` return nil and a message for the
---- buyer.
+--- The checkout that a payment provider's `start` function returns. To reject the payment, `start` returns nil and a
+--- message for the buyer.
 ---@class StartedCheckout
 ---@field reference string The provider's ID of the checkout.
 ---@field url? string The page on which the buyer pays.
@@ -100,9 +100,9 @@ local function concatenated(...)
     return all
 end
 
---- Makes `priority` default to true for each route, so that an overloaded node serves the route to everyone. Otherwise
---- the node would serve only staff, and buyers whom it recognizes by their cookie. The provider's webhook requests have
---- no such cookie, and neither does a buyer who returns from the checkout in another browser.
+--- Makes `priority` default to true for each route. An overloaded node serves priority routes to everyone, but other
+--- routes only to staff and to buyers with a known cookie. The payment provider's webhook requests have no such cookie.
+--- Neither does a buyer who returns from the checkout in another browser.
 local function with_priority(routes)
     for _, route in ipairs(routes) do
         if type(route) == "table" and route.priority == nil then route.priority = true end

@@ -42,7 +42,7 @@ local function queue_command(name, summary, run)
 end
 
 -- Returns the start of the current minute and how many more customers may be admitted in it. Minutes are counted from
--- the first admission. The queue's opening time would not do, because it changes if the event is rescheduled.
+-- the first admission and not from the queue's opening time, because rescheduling the event changes the opening time.
 local function current_minute(tx, event, spec)
     local minute = tx:get(quota_key(event))
     if not (minute and minute.since) then return { since = tx.now, left = spec.rate } end
@@ -94,8 +94,8 @@ local function status_response(tx, event, customer, spec)
     return out
 end
 
---- Adds a customer to an event's queue, and returns their status. Nothing changes for a customer who is already waiting
---- or may still buy. Customers who join before the queue opens get a random position.
+--- Adds a customer to an event's queue, and returns the customer's status. Nothing changes if the customer is already
+--- waiting or is currently allowed to buy. Customers who join before the queue opens get a random position.
 local function join(tx, req, spec)
     advance(tx, req.event, spec)
     local entry = tx:get(customer_key(req.event, req.customer))
@@ -119,8 +119,8 @@ local function join(tx, req, spec)
     return status_response(tx, req.event, req.customer, spec)
 end
 
---- Deletes an event's queue, and also the event's waiting room (a separate feature). One transaction may delete only
---- part of a long queue. The function then returns false, and must be called again in a new transaction.
+--- Deletes an event's queue, and also the event's waiting room (a separate feature). If the queue is too long to delete
+--- in one transaction, the function returns false. Call it again in a new transaction.
 ---@return boolean done Whether the whole queue has been deleted.
 function M.clear(tx, event)
     rooms.remove(tx, event.id)
@@ -156,8 +156,8 @@ function M.new(spec)
             name = "queue", exempt = given.exempt, on = { "take", "reseat", "wait" },
             check = function(tx, ask)
                 local entry = tx:get(customer_key(ask.event, ask.customer))
-                -- An admitted customer may buy until the time `entry.until_ms`. For a customer on the waiting list, the
-                -- time that counts is when they joined that list (`ask.waiting`).
+                -- An admitted customer may buy until the time `entry.until_ms`. A customer on the waiting list needs
+                -- only to have joined that list before then. `ask.waiting` is the time of joining.
                 if entry and entry.until_ms and entry.until_ms > (ask.waiting or tx.now) then return true end
                 if not entry then
                     return nil, { message = "buyers queue for this event",

@@ -18,8 +18,8 @@ function M.back() return { by = "back" } end
 
 --- Prefers the block of adjacent seats that is closest to a focal point. The block with the smallest sum of squared
 --- distances from its seats to the point wins.
----@param point { x?: number, y: number } The point in the chart's coordinates. If the chart has none, `x` is the
---- position in the row and `y` is the row number, both starting at 1. Without `x`, the middle of each row is used.
+---@param point { x?: number, y: number } The focal point. If the chart has no coordinates, `x` is the position in the
+--- row and `y` is the row number, both starting at 1. Without `x`, the middle of each row is used.
 ---@return Score score The ranking.
 function M.focal(point)
     if type(point) ~= "table" or type(point.y) ~= "number"
@@ -34,16 +34,16 @@ end
 ---@return Score score The ranking.
 function M.tight() return { by = "tight" } end
 
---- Ranks seats for a journey that covers only part of a route. It prefers seats that are already taken on the legs just
---- before and just after the journey. Other seats then stay free for long journeys. Each leg of the route is an event,
---- and all legs use the same chart.
+--- Ranks seats for a journey that covers only part of a route. Each leg of the route is an event, and all legs use the
+--- same chart. A seat ranks higher if other passengers occupy it just before and just after the journey. This keeps
+--- other seats free for long journeys.
 ---@param before Event|nil The leg before the journey, or nil at the start of the route.
 ---@param after Event|nil The leg after the journey, or nil at the end of the route.
 ---@return Score score The ranking.
 function M.stretch(before, after)
     -- Returns 1 if the seat is taken on the leg `event`, and 0 otherwise.
     local function taken(event, seat)
-        if not event then return 1 end -- Beyond either end of the route, every seat counts as taken.
+        if not event then return 1 end -- The journey has no adjacent leg on this side. Count the seat as taken.
         local seat_on_leg = event:seat(seat.label)
         return seat_on_leg and seat_on_leg.status ~= "free" and 1 or 0
     end

@@ -1,8 +1,8 @@
 --- Serves one session of the Debug Adapter Protocol on standard input and output, for `usher policy debug --dap`.
 ---
 --- The adapter sends the `initialized` event only after `launch`, because it cannot check breakpoints until it knows
---- which request to debug. The editor opens a local source file only if that file is identical to the policy's.
---- Otherwise the editor gets the source text from the adapter.
+--- which request to debug. The editor opens a local source file only if it matches the file in the policy being
+--- debugged. Otherwise the editor gets the source text from the adapter.
 local core = require "usher.house"
 local native = require "console.debugger.native"
 local text = require "console.debugger.text"
@@ -89,7 +89,8 @@ end
 --- Returns the path of a local file with the same text as `file`, or false. For a plugin's file, it also tries the path
 --- without the leading plugin name.
 local function find_local_copy(adapter, file)
-    local folder = native.absolute_path(adapter.launch.folder or adapter.session.target.folder or ".") or "."
+    local given_folder = adapter.launch.folder or adapter.session.target.folder or "."
+    local folder = native.absolute_path(given_folder) or "."
     for _, name in ipairs { file, file:match "^[^/]+/(.+)$" } do
         local path = folder .. "/" .. name
         if read_file(path) == (adapter.session:source(file) or "") then return path end
@@ -213,8 +214,8 @@ for command, motion in pairs { stepIn = "step", next = "next", stepOut = "finish
     end
 end
 
---- Starts stepping through the debugged request. It stops at the first line if `stopOnEntry` is true, or if that option
---- is omitted and there are no breakpoints.
+--- Starts debugging the request. If the option `stopOnEntry` is true, the debugger pauses at the first line. The option
+--- defaults to true if there are no breakpoints.
 function handlers.configurationDone(adapter)
     local session, on_entry = adapter.session, adapter.launch.stopOnEntry
     if on_entry == nil then on_entry = not session.breakpoints[1] end
@@ -260,7 +261,7 @@ function handlers.scopes(adapter, arguments)
     return { scopes = { scope("Locals", "locals"), scope "Upvalues" } }
 end
 
---- Lists the variables of a scope, or the members of a table, that an earlier `variablesReference` stands for.
+--- Lists the variables of a scope or the members of a table. `arguments.variablesReference` identifies which one.
 function handlers.variables(adapter, arguments)
     local query = adapter.references[arguments.variablesReference]
         or text.fail("NOTFOUND", "this variable belongs to an earlier step")
@@ -281,9 +282,9 @@ function handlers.evaluate(adapter, arguments)
     -- Frame 1 is the innermost. `text` asks for the complete value as a string.
     local query = { frame = arguments.frameId or 1, expression = arguments.expression, text = true }
     local value = adapter.session:query(query)
-    -- Turn the query into one that lists the value's members, in case the editor expands the value. A
-    -- `variablesReference` of 0 tells the editor that the value has no members.
+    -- Reuse the query in case the editor expands the value. With an empty `path`, it lists the value's direct members.
     query.text, query.path = nil, {}
+    -- A `variablesReference` of 0 tells the editor that the value has no members.
     return { result = value.expandable and value.summary or value.text, type = value.type,
         variablesReference = value.expandable and reference_to(adapter, query) or 0 }
 end
@@ -298,14 +299,13 @@ local function handle(adapter, request)
     local handler = handlers[request.command]
     if not handler then text.fail("BADARG", ("the request '%s' is not supported here"):format(request.command)) end
     if not adapter.session and not WITHOUT_SESSION[request.command] then
+        -- In this message, "request" means the Usher request to debug.
         text.fail("CONFLICT", "no request has been launched")
     end
     return handler(adapter, request.arguments or {})
 end
 
---- Handles the editor's messages until the editor disconnects. For `launch`, it calls `adapter.open`, which passes the
---- new session to a callback. A session for a test is valid only until that callback returns, because the test is still
---- running. The callback therefore calls `serve` recursively to handle the remaining messages.
+--- Handles the editor's messages until the editor disconnects. The message `launch` opens a debug session.
 local function serve(adapter)
     for request in read_request do
         if request.command == "launch" and not adapter.session then
@@ -315,9 +315,11 @@ local function serve(adapter)
                 queue_output(adapter, "console", table.concat(session:introduction(), "\n") .. "\n")
                 queue_event(adapter, "initialized")
                 respond(adapter, request, true)
+                -- Handle the remaining messages here, because the session may be invalid once this callback returns.
                 serve(adapter)
             end)
-            respond(adapter, request, false, problem) -- Reached only on failure: otherwise `open` exits the process.
+            -- After a successful session, `adapter.open` exits the process. Reaching this line means that it failed.
+            respond(adapter, request, false, problem)
         else
             respond(adapter, request, pcall(handle, adapter, request))
             if request.command == "disconnect" then return end

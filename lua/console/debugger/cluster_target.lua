@@ -22,10 +22,12 @@ end
 --- Adds the source files and a description of the active policy and plugins to a debug target, and returns the target.
 ---@return DebugTarget
 local function with_policy(target)
-    -- `target.owner` is the replay in which the request runs. `problem` is the error if a newer policy failed to load.
+    -- `target.owner` is the object that replays recorded requests. `problem` is set if a newer policy failed to load.
     local version, bundle, plugins, problem = target.owner:policy()
     local names = {}
-    for _, plugin in ipairs(plugins) do names[#names + 1] = plugin.enabled and plugin.name or nil end
+    for _, plugin in ipairs(plugins) do
+        if plugin.enabled then names[#names + 1] = plugin.name end
+    end
     table.insert(target.description, ("Policy: version %d%s"):format(version,
         names[1] and ", with the plugins " .. table.concat(names, ", ") or ""))
     if problem then table.insert(target.description, "A newer version does not load here: " .. problem) end
@@ -38,6 +40,7 @@ local function mismatch_reasons(request, is_known_user, node_version)
     local reasons = {}
     if not is_known_user then reasons[1] = "The user no longer exists, and is replayed with `client` access." end
     if request.user == "guest" then reasons[#reasons + 1] = "The customer ID of a guest is not recorded." end
+    -- INTERNAL can mean that the original request exceeded its CPU time limit.
     if request.code == "INTERNAL" then reasons[#reasons + 1] = "A replay has no limit on CPU time." end
     reasons[#reasons + 1] = "The policy keeps data in Lua variables between requests, or the user's roles have changed."
     reasons[#reasons + 1] = ("The leader ran other built-in code than this program: the profile sets `lua`, or the "
@@ -57,7 +60,9 @@ local function recorded_target(downloaded, wanted)
         text.fail("CONFLICT", ("request %s cannot be reproduced, because the state that it saw was never committed")
             :format(wanted.id), "the leader changed at that moment")
     end
-    local user, is_known_user = window.users(replay)(wanted.user)
+    local find_user = window.users(replay)
+    local user, is_known_user = find_user(wanted.user)
+    -- `doubts` lists the reasons why the replay might differ from the recorded decision.
     local target = { owner = replay, doubts = mismatch_reasons(wanted, is_known_user, downloaded.version) }
     target.description = {
         ("Request %s: %s"):format(wanted.id, text.command(wanted.words)),
@@ -86,8 +91,9 @@ function M.request(id)
         text.fail("NOTFOUND", ("entry %d is older than this node's replay window, which starts at entry %d")
             :format(index, downloaded.start + 1), "try another node with --at, or raise replay_window and replay_bytes")
     end
-    -- If `id` has no dot, it is only the index of a log entry. `candidates` collects all requests with that index.
-    -- `logged` leaves out the rejected requests, whose IDs contain "r".
+    -- Look for a request with exactly this ID. If `id` is a bare index such as "812", also fill two lists:
+    -- - `candidates` gets all requests with that index.
+    -- - `logged` gets the candidates that were not rejected. The ID of a rejected request contains "r".
     local candidates, logged = {}, {}
     for request in downloaded:requests() do
         if request.id == id then return recorded_target(downloaded, request) end
@@ -137,7 +143,7 @@ end
 ---@param name? string The user who sends it. The default is the user who is logged in.
 ---@return DebugTarget
 function M.command(words, name)
-    -- Asking for an index past the end of the log downloads only the entries after the newest snapshot.
+    -- Download only the log entries after the newest snapshot. An index past the end of the log selects that snapshot.
     local downloaded = window.download(math.maxinteger)
     local replay = downloaded:replay_from(downloaded.start + 1)
     repeat until not replay:next() -- Apply all downloaded log entries, to reach the current state.

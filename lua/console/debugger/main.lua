@@ -55,7 +55,7 @@ local function parse(verb, arguments)
     local options, at = {}, 1
     while arguments[at] do
         local name, value = arguments[at]:match "^%-%-([^=]+)=?(.*)$"
-        local kind = OPTIONS[verb][name]
+        local kind = OPTIONS[verb][name] -- The type of the option's value, or nil if the option is unknown.
         -- options[1] is the name of the command to debug, and options[2] is its first argument. Once the name has been
         -- read, an unknown option belongs to that command. Once the first argument has been read, every option does.
         local is_for_command = verb == "debug" and (options[2] or (options[1] and not kind))
@@ -93,8 +93,8 @@ local function open(options, debug_session)
         local ok, problem = pcall(function() debug_session(session.new(target, options.builtins)) end)
         exit(ok and 0 or report(problem))
     end
-    -- If there is exactly one argument and no --command, `word` is that argument. It is the path of a test file or
-    -- folder, a request ID or an order ID. Otherwise `word` is false, and the arguments are a command to debug.
+    -- Without --command, a single argument (`word`) is a request ID, an order ID, or the path of a test file or folder.
+    -- In all other cases, the arguments are a command to debug.
     local word = not options[2] and not options.command and options[1]
     local is_spec = word and is_spec_path(word)
     if not is_spec and (options.filter or options.number) then

@@ -17,32 +17,34 @@
 ---@field next fun(self: Replay): RecordedRequest?
 --- `values` returns the JSON text of each stored value whose key starts with `prefix`.
 ---@field values fun(self: Replay, prefix: string): string[]
---- `run` runs the current request and undoes its state changes. It returns whether the outcome equals the recorded one,
---- followed by the results of `store:run` (src/policy/trial/house.h).
+--- `run` runs the request that `next` last returned, and then undoes the state changes. The first result is true if
+--- the outcome equals the recorded one. The other results are those of `store:run` (src/policy/trial/house.h).
 ---@field run fun(self: Replay, user: table): boolean, ...
---- `run_new` runs a new command on the state after the last request.
+--- The method `run_new` runs a command that was not recorded. The command sees the state left by the last request.
 ---@field run_new fun(self: Replay, words: string[], user: table, now_ms: integer): ...
---- `policy` returns the active policy's version, its bundle of files, the plugins, and any error from loading a policy.
+--- The method `policy` returns the policy's version, the policy's files, the plugins, and the load error if any.
 ---@field policy fun(self: Replay): integer, string, table[], string?
 
 --- The debugger's functions that are implemented in C.
 ---@class DebuggerNative
---- `replay` opens a cursor over recorded requests. Running them requires `snapshot`, which is "" for the empty state.
+--- `replay` opens a cursor over recorded requests. The cursor can run the requests only if `snapshot` is given.
+--- `snapshot` is the state to start from, or "" for an empty store.
 ---@field replay fun(log: string, rejections: string, snapshot?: string, zone?: string): Replay
---- `trace` records the Lua lines that the next request runs in `owner`, which is a replay or a spec's Lua VM. The
---- result's method `finish` returns the `Trace` as JSON.
+--- `trace` records which Lua lines the next request executes. `owner` is the `Replay` or the test's Lua VM that will
+--- run the request. Call `finish` on the returned object to get the `Trace` as JSON.
 ---@field trace fun(owner: any, builtins?: boolean, stop?: integer, query?: string): { finish: fun(self): string }
 ---@field files fun(bundle?: string): table<string, string>
 --- `call` runs a command on the cluster, and returns the JSON response and any downloaded bytes. On failure, it returns
 --- nil, an error code, a message and a hint.
 ---@field call fun(words: string[]): string?, string, string?, string?
---- `in_child` calls `f` in a forked process. It returns the text that `f` passes to `reply`, or else nothing.
+--- `in_child` calls `f` in a forked process. If `f` calls `reply(text)`, `in_child` returns that text.
 ---@field in_child fun(f: fun()): string?
 ---@field reply fun(text: string)
 ---@field read_line fun(prompt: string): string?
 --- `take_output` returns a file that writes to standard output. All other output then goes to standard error.
 ---@field take_output fun(): file*
----@field print_table fun(rows_json: string, columns_json: string): string?, string? Returns an error about -w.
+--- `print_table` prints rows in the user's output format. If that format is invalid, it returns a message and a hint.
+---@field print_table fun(rows_json: string, columns_json: string): string?, string?
 ---@field absolute_path fun(path: string): string? Returns nil if the file does not exist.
 ---@field on_terminal boolean
 

@@ -56,16 +56,16 @@ end
 --- that rejected the request, and the number of Lua lines that ran (`steps`).
 local function replay_rows(downloaded, first_index, rows)
     local replay = downloaded:replay_from(first_index)
-    local user_named, row_of, rows_left = window.users(replay), {}, #rows
+    local find_user, row_of, rows_left = window.users(replay), {}, #rows
     for _, row in ipairs(rows) do row_of[row.request] = row end
     while rows_left > 0 do
         local request = assert(replay:next())
         local row = row_of[request.id]
         if row then rows_left, row.reproduced = rows_left - 1, false end
-        -- A request can be replayed only if the state that it saw could be rebuilt.
+        -- `request.rebuilt` is true if the replay has recreated the state in which the request originally ran.
         if row and request.rebuilt then
             local trace = native.trace(replay)
-            local reproduced, accepted, _, _, _, error_fields = replay:run((user_named(request.user)))
+            local reproduced, accepted, _, _, _, error_fields = replay:run((find_user(request.user)))
             -- The trace is JSON text. Read its number of executed lines without decoding all of it.
             row.reproduced, row.steps = reproduced, math.tointeger(trace:finish():match '"executed":(%d+)')
             row.rule = not accepted and json.decode("{" .. error_fields .. "}").rule or nil

@@ -53,7 +53,8 @@ function M.outcome(ok, response_or_code, message, hint, fields)
     return { code = response_or_code, message = message, hint = hint, rule = json.decode("{" .. fields .. "}").rule }
 end
 
---- Returns the files of a policy bundle and of the enabled plugins, by their names in a trace.
+--- Returns a map from file name to source text, for a policy bundle and the enabled plugins. A plugin's file has the
+--- name PLUGIN/FILE.
 ---@param bundle? string
 ---@param plugins table[]
 ---@return table<string, string>
@@ -78,8 +79,8 @@ end
 local Session = {}
 Session.__index = Session
 
---- Runs the debugged request in a child process, and returns the trace of executed lines and the outcome. If the step
---- number `stop` is given, `query` is evaluated at that step, and the trace has its result in `answer`.
+--- Runs the debugged request in a child process. Returns the trace of executed lines, and the request's outcome. If the
+--- step number `stop` is given, `query` is evaluated at that step. The query's result is in `trace.answer`.
 local function run_traced(session, stop, query)
     local reply = native.in_child(function()
         local trace = native.trace(session.target.owner, session.builtins, stop, query and json.encode(query))
@@ -90,8 +91,8 @@ local function run_traced(session, stop, query)
     return table.unpack(json.decode(reply))
 end
 
---- Runs the target's request, and returns a session that is at its first step. If `builtins` is true, the steps include
---- Usher's own Lua code.
+--- Runs the request that `target` describes, and records each step. Returns a debugging session that is positioned at
+--- the first step. If `builtins` is true, the steps include Usher's own Lua code.
 ---@param target DebugTarget
 ---@param builtins? boolean Also step through the engine and the built-in commands.
 ---@return DebugSession
@@ -136,6 +137,7 @@ function Session:introduction()
         if trace.used_random then add "  - The policy uses random numbers, which are not recorded." end
         for _, reason in ipairs(self.target.doubts) do add("  - %s", reason) end
     end
+    -- self:decision() is the number of the step at which the policy rejected the request, or nil.
     if self:decision() then add("The last line before the rejection is %s:%d.", self:location(self:decision())) end
     if #trace.steps == 0 then
         add "The request ran no line of a policy or a plugin. Use --builtins to step through Usher's own Lua code."
@@ -249,10 +251,11 @@ local function always() return true end
 local function never() return false end
 local function is_not_deeper(step, from) return step[3] <= from[3] end -- Element 3 of a step is its stack depth.
 
---- Returns whether the function that was running at the step `from` has returned by the later `step`.
+--- Returns whether a function has returned between two steps of the trace. The function was running at the earlier
+--- step, `from`. Each step is a list that begins with: file, line, stack depth, whether a function starts.
 local function has_returned(step, from)
     local depth, from_depth, starts_function = step[3], from[3], step[4]
-    -- A new function at the same depth also means a return, for example when the engine calls the next rule.
+    -- The function has returned if the stack is now shallower, or if another function starts at the same depth.
     return depth < from_depth or depth == from_depth and starts_function
 end
 
@@ -262,9 +265,11 @@ local MOTIONS = {
     back = { -1, is_not_deeper }, reverse = { -1, never },
 }
 
---- Performs the stepping command `motion`, and returns why it stopped. It stops early at a breakpoint, and then also
---- returns the breakpoint and any error from its condition. It also stops at the step `rejection_step`, with the reason
---- "decision". The reasons "entry" and "end" mean that it ran into the start or the end of the trace.
+--- Performs the debugger command `motion`, and returns the reason for stopping:
+--- - "step": The command finished normally.
+--- - "breakpoint": A breakpoint was hit. The breakpoint and any error from its condition are returned too.
+--- - "decision": The debugger reached `rejection_step`.
+--- - "entry" or "end": The debugger reached the start or the end of the trace.
 ---@param motion "step"|"next"|"finish"|"continue"|"back"|"reverse"
 ---@param rejection_step? integer The step at which the policy rejected the request.
 ---@return "step"|"breakpoint"|"decision"|"entry"|"end", Breakpoint?, string?

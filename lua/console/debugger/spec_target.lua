@@ -30,9 +30,9 @@ local function run_specs(options, subscribe)
     -- Register a busted output handler that prints nothing. busted calls its `subscribe` method before the tests.
     package.preload["usher.debugger.output"] = function()
         require "busted.languages.en" -- busted relies on the output handler to load its error messages.
-        return function()
-            return { subscribe = function() subscribe(require "busted") end }
-        end
+        local function on_start() subscribe(require "busted") end
+        local function new_handler() return { subscribe = on_start } end
+        return new_handler
     end
     local filter = options.filter and "--filter=" .. options.filter
     rawset(_G, "arg", { "--output=usher.debugger.output", filter })
@@ -64,7 +64,7 @@ local function find_failure(options)
             busted.subscribe({ "error" }, on_failure)
             busted.subscribe({ "test", "end" }, function()
                 requests = json.list()
-                return nil, true -- Lets busted call its other subscribers too.
+                return nil, true -- `true` tells the test framework to call the remaining subscribers too.
             end)
         end)
         native.reply "null"
@@ -85,7 +85,7 @@ local function default_position(requests)
     return #requests
 end
 
---- Returns the lines that introduce a failure and the chosen request.
+--- Returns lines of text that describe a failed test and list its requests. An arrow marks request number `chosen`.
 local function describe(failure, chosen)
     local lines = { "Failing test: " .. failure.test, failure.message, "Its requests (choose one with --number N):" }
     -- List up to LISTED_MAX requests around the chosen one.
@@ -97,13 +97,15 @@ local function describe(failure, chosen)
     return lines
 end
 
---- Calls `debug_target` with a request of the first failing test, or raises an error if there is no such request.
---- `debug_target` is called in the middle of that test. It must exit the process, or else the remaining specs run.
+--- Finds the first failing test, and passes one of that test's requests to `debug_target`. `options.number` selects the
+--- request. Raises an error if there is no such request. `debug_target` is called while the test is running, and must
+--- exit the process. Otherwise the remaining specs would run.
 ---@param options { path: string, is_folder: boolean, filter?: string, number?: integer }
 ---@param debug_target fun(target: DebugTarget)
 function M.run(options, debug_target)
     local failure = find_failure(options)
     if not failure then text.fail("NOTFOUND", "no test fails, so there is nothing to debug") end
+    -- `chosen` is the request's position in the failing test. `wanted.number` is its position in the whole test run.
     local chosen = options.number or default_position(failure.requests)
     local wanted = failure.requests[chosen]
     if not failure.requests[1] then
@@ -130,6 +132,7 @@ function M.run(options, debug_target)
         return table.unpack(results, 1, results.n)
     end
     run_specs(options, function(busted)
+        -- The test run reaches its end only if the wanted request was never sent.
         busted.subscribe({ "exit" }, function()
             text.fail("CONFLICT", "the failure cannot be reproduced, because the specs differ from run to run")
         end)

@@ -1,6 +1,6 @@
---- Downloads what the debugger needs to replay requests: a snapshot, the log entries after it, and the rejected
---- requests. The replay window is the range of recent log entries that a node keeps for this purpose. The node's side
---- is in lua/node/replay_download.lua.
+--- Downloads a node's replay window, which is the recent history that the debugger can replay. The download contains
+--- a snapshot, the log entries after the snapshot, and the rejected requests. The code that runs on the node is in
+--- lua/node/replay_download.lua.
 local core = require "usher.house"
 local native = require "console.debugger.native"
 local text = require "console.debugger.text"
@@ -37,7 +37,7 @@ Window.__index = Window
 ---@param last? integer
 ---@return ReplayWindow
 function M.download(first, last)
-    -- Download the rejected requests before the log. The downloaded log then has every entry that preceded them.
+    -- Download the rejected requests first and the log second, so that the log is at least as recent as the rejections.
     local response, rejections = M.call("policy", "download", "rejections")
     local window = M.call("policy", "download", "window", (first or 1) - 1)
     last = math.min(last or window.commit, window.commit)
@@ -47,7 +47,7 @@ function M.download(first, last)
     return setmetatable(window, Window)
 end
 
---- Iterates over the downloaded requests. It only lists them, so it needs no snapshot.
+--- Iterates over the downloaded requests. The requests are not run, so no snapshot is needed.
 ---@return fun(): RecordedRequest?
 function Window:requests()
     local list = native.replay(self.log, self.rejections)
@@ -88,7 +88,7 @@ local function find_api_key(replay, user_name)
 end
 
 --- Returns a function that finds the user record for a name, because the log stores only user names. A user from the
---- cluster's configuration gets today's permissions. An API key is read from the replayed state. Guests, plugins,
+--- cluster's configuration gets its current rights. An API key is read from the replayed state. Guests, plugins,
 --- anonymous clients and internal users get fixed records. For an unknown name, the function returns a user with
 --- `client` access, and its second result is false.
 ---@param replay Replay
@@ -108,6 +108,7 @@ function M.users(replay)
         elseif name == "" or name == "default" then -- An anonymous client is an admin if no users are configured.
             return { name = name, access = has_users and "public" or "admin" }, true
         end
+        -- An internal user is an admin. Any other name is unknown.
         return { name = name, access = INTERNAL_USERS[name] and "admin" or "client" }, INTERNAL_USERS[name] == true
     end
 end

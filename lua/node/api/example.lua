@@ -12,7 +12,8 @@ local function split(line)
             quote, word = c, word or {}
         elseif not quote and c == " " then
             -- A space ends the current word. After repeated spaces `word` is nil, so nothing is appended.
-            words[#words + 1], word = word and table.concat(word), nil
+            words[#words + 1] = word and table.concat(word)
+            word = nil
         else
             word = word or {}
             word[#word + 1] = c
@@ -45,11 +46,11 @@ local function values_of(definition, words)
         local word = words[next_word]
         local name, text = word:match "^(%-%-[^=]+)=?(.*)$" -- An option: "--name" or "--name=text".
         local argument = name and options[name]
-        if not name then
+        if not name then -- The word is a positional argument.
             argument, text = definition.args[position], word
             if not argument or argument.option then return nil end
             if not argument.many then position = position + 1 end
-        elseif argument and argument.type == "bool" and word == name then
+        elseif argument and argument.type == "bool" and word == name then -- The word is a flag without a value.
             text = "true"
         elseif word == name then -- Without "=", the option's value is the next word.
             next_word = next_word + 1
@@ -73,7 +74,8 @@ function M.body(definition)
     for _, argument in ipairs(definition.args) do
         local text = table.concat(values[argument], ",")
         if #values[argument] > 0 then
-            members[#members + 1] = (argument.many and '"%s":[%s]' or '"%s":%s'):format(argument.name, text)
+            local template = argument.many and '"%s":[%s]' or '"%s":%s' -- A repeatable argument becomes a JSON array.
+            members[#members + 1] = template:format(argument.name, text)
         elseif argument.required then
             return nil
         end

@@ -27,6 +27,7 @@ local COMMON_OPTIONS = [[
 --- Converts a type expression (see schema.lua) to LuaCATS. A word that is listed in RESPONSE_WORDS is replaced, such as
 --- "money" by "integer". A capitalized name gets a prefix, so "Order" becomes "usher.Order".
 local function lua_type(expression)
+    -- The pattern matches an optional opening quote and a word. The word includes any leading spaces.
     return (expression:gsub("('?)([%w_ .-]+)", function(quote, word)
         if quote ~= "" then return nil end -- A quoted literal stays unchanged.
         local space, name = word:match "^( *)(.*)$"
@@ -91,7 +92,8 @@ local function add_command(lines, command)
     end
     for _, name in ipairs { command.name, table.unpack(command.aliases or {}) } do
         -- Declare a function only if the name is a Lua identifier once its hyphens are replaced by underscores.
-        lines[#lines + 1] = name:find "^%a[%w_-]*$" and ([[
+        if name:find "^%a[%w_-]*$" then
+            lines[#lines + 1] = ([[
 
 --- %s
 ---
@@ -104,7 +106,8 @@ local function add_command(lines, command)
 ---@overload fun(first: string|number, ...: any): (%s|nil), string?, string?, string?
 usher[%q] = function(arguments) end
 ]]):format(one_line(command.description or command.summary), command.usage, class, response, response,
-            (name:gsub("-", "_"))) or nil
+                (name:gsub("-", "_")))
+        end
     end
 end
 

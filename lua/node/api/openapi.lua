@@ -68,7 +68,7 @@ local function argument_schema(command, argument)
         item = schema.of(type_override or ARGUMENT_TYPES[argument.type] or "string")
     end
     item.enum = argument.choices and argument.choices[1] and argument.choices -- An empty list sets no `enum`.
-    -- An argument with `many` takes a list of values. A type override already describes the list, so it is not wrapped.
+    -- An argument with the flag `many` needs an array schema. If `type_override` is set, `item` already is that schema.
     local needs_array = argument.many and not type_override
     local result = needs_array and { type = "array", items = item } or item
     result.description = argument.help and sentence(argument.help)
@@ -89,7 +89,7 @@ local function request_body(command, arguments)
     local properties, required = {}, json.list()
     for _, argument in ipairs(arguments) do
         properties[argument.name] = argument_schema(command, argument)
-        required[#required + 1] = argument.required and argument.name or nil
+        if argument.required then required[#required + 1] = argument.name end
     end
     local body = { type = "object", properties = properties, required = required }
     return { required = true, content = content("application/json", body) }

@@ -12,7 +12,7 @@
 ---@field stream? string If the response is a stream of server-sent events, the type of its messages.
 ---@field command? string The command that the route runs. Its definition describes `arguments` and the errors.
 ---@field arguments? string The names of the accepted query parameters or body fields, separated by spaces.
---- For a /shop/ route, the default is the arguments that the command's definition allows for guests, in `guest`.
+--- For a /shop/ route, the default comes from the `guest` field of the command's definition.
 ---@field body? string The type of a request body that does not consist of a command's arguments.
 ---@field cached? boolean The response has an ETag.
 ---@field paged? boolean A long list continues at the URL in the Link header.

@@ -100,12 +100,13 @@ function M.object(fields)
         local name, mark = field[1]:match "^(.-)([?*]?)$"
         local expression, meaning = field[2], field[3]
         local property = M.of(expression)
+        -- The description of a time or an amount of money ends with a sentence about the unit.
         property.description = meaning .. (UNITS[expression:match "^%a*"] or "")
         if mark == "*" then
             schema.patternProperties = { ["^" .. name] = property }
         else
             schema.properties[name] = property
-            required[#required + 1] = mark == "" and name or nil
+            if mark == "" then required[#required + 1] = name end
         end
     end
     schema.required = required[1] and required -- An empty list is left out.

@@ -5,7 +5,7 @@ local rules = require "usher.rules"
 local wheelchair_ticket = rule {
     name = "wheelchair-ticket",
     check = function(_, ask)
-        for _, place in ipairs(ask.seats) do -- Check old seats too: a move may change their ticket types.
+        for _, place in ipairs(ask.seats) do -- Includes seats kept in a move, whose ticket types can change.
             if place.type == "wheelchair" and not place.accessible then
                 return nil, { seat = place.label, message = "SEAT is not an accessible seat",
                     hint = "wheelchair tickets are only for accessible seats" }

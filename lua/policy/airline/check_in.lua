@@ -1,7 +1,7 @@
 --- The command `check-in ORDER` assigns seats to a booking's passengers, adjacent ones if possible. Check-in is open
 --- from 24 hours until 45 minutes before departure. For an order with several flights, it checks in those that are
 --- open. If a cabin is full, the passengers are denied boarding, and the order is left unchanged for the staff.
--- How long before departure check-in opens and closes. It closes with the sale: see the window rule in policy.lua.
+-- Both times are measured before departure. Ticket sales also end at CLOSES_MS (see the `window` rule in policy.lua).
 local OPENS_MS, CLOSES_MS = 24 * 60 * 60 * 1000, 45 * 60 * 1000
 
 --- Returns cabin.count free seats in a cabin, adjacent ones if possible. Denies boarding if there are too few.
@@ -44,7 +44,7 @@ end
 
 --- Chooses seats for the order's unseated passengers, by cabin. Rejects the request if none of them can check in now.
 local function seats_by_cabin(tx, order)
-    local free, any = {}, false
+    local free, any = {}, false -- `free` gets the chosen seats. `any` tells whether any passenger needs a seat.
     for key, cabin in pairs(cabins_of(order)) do
         any = true
         if is_open(tx, cabin.event) then free[key] = choose_seats(cabin) end
@@ -57,14 +57,14 @@ end
 
 --- Implements `check-in`, which assigns seats to the passengers of a booking who so far have only a place in a cabin.
 local function check_in(tx, req)
-    local order, all = req.order, {}
+    local order, all = req.order, {} -- `all` becomes the order's new list of places.
     if order.status ~= "booked" then
         deny { code = "CONFLICT", message = ("the order is %s, not booked"):format(order.status) }
     end
     local free = seats_by_cabin(tx, order)
     for _, place in ipairs(order.seats) do
         if not (place.area and free[key_of(place)]) then
-            all[#all + 1] = place
+            all[#all + 1] = place -- Keep a seat that is already assigned, or an area that is not a cabin.
         else
             for _ = 1, place.count do
                 all[#all + 1] = { seat = table.remove(free[key_of(place)], 1), type = place.type }

@@ -5,7 +5,7 @@ return policy {
     name = "airline",
     hold_ttl = "20m", hold_max = "1h", late_confirm = true,
     rules = {
-        -- With `seats = true`, passengers who have checked in still count toward their cabin's limit.
+        -- With `seats = true`, a cabin's limit also counts the passengers who already have an assigned seat.
         rules.overbook({ ECONOMY = 110, BUSINESS = 102 }, { seats = true }),
         rules.max_per_customer(9, { exempt = { "groups" } }),
         rules.window { from = "-330d", to = "-45m" },

@@ -23,7 +23,7 @@ return policy {
     hold_ttl = "10m", hold_max = "20m",
     rules = {
         rules.max_per_customer(8),
-        -- An order may leave an isolated free seat at an aisle, or if no other choice of seats would avoid one.
+        -- Forbid leaving a single free seat, unless that seat is at an aisle or the buyer has no alternative.
         rules.no_orphans { aisles = true, feasible = "event" },
         with_adult,
     },

@@ -1,7 +1,7 @@
 -- A festival with standing areas and day tickets. Camping requires an admission ticket (category "field").
 local rules = require "usher.rules"
 
--- Returns the number of camping places minus the number of admission tickets (category "field") in `places`.
+-- Returns the number of camping tickets ("camp") minus the number of admission tickets ("field") in the list `places`.
 local function tents_without_ticket(places, event)
     local n = 0
     for _, place in ipairs(places) do
@@ -11,8 +11,8 @@ local function tents_without_ticket(places, event)
     return n
 end
 
--- Returns how many places of a category the customer has already held or booked. If the request `ask` is a booking,
--- held places do not count, because they may still be released.
+-- Returns how many tickets of a category the customer has held or booked. `ask.after` is the status that the request
+-- will give its tickets. If that status is "booked", held tickets do not count, because they might be released.
 local function count(tx, ask, category)
     local held, booked = tx:count(ask.event, ask.customer, category)
     return ask.after == "booked" and booked or held + booked

@@ -2,7 +2,7 @@
 --- CUSTOMER GUESTS` books that table. Each event is one evening at the restaurant.
 local function free_table(event, guests)
     for _, seats in ipairs(event:tables { free = true, min = guests }) do
-        if seats[1].table ~= "bar" then return seats end -- Bar stools are booked individually.
+        if seats[1].table ~= "bar" then return seats end -- Skip the bar, whose stools are booked individually.
     end
 end
 

@@ -1,7 +1,7 @@
 -- School visits to a museum. A class needs a teacher, and one teacher is admitted free for every 15 students.
 local rules = require "usher.rules"
 
---- Returns how many places in the request have the ticket type `kind`.
+--- Returns how many tickets in the request have the ticket type `kind`.
 local function count(ask, kind)
     local n = 0
     for _, place in ipairs(ask.seats) do
@@ -13,7 +13,7 @@ end
 return policy {
     name = "school", hold_ttl = "2d", hold_max = "14d", -- Schools need days to confirm.
     rules = { rule {
-        name = "with-teacher", on = { "take", "reseat", "confirm" }, -- A hold may lose its teacher before confirm.
+        name = "with-teacher", on = { "take", "reseat", "confirm" }, -- The teacher's seat can be released early.
         message = "a class needs at least one teacher", hint = "add one: A1=teacher",
         check = function(_, ask) return count(ask, "student") == 0 or count(ask, "teacher") > 0 end,
     } },

@@ -1,8 +1,8 @@
 -- Season tickets. The command `renewals 2026 2027 --until 2027-06-01` holds last season's seats for their previous
--- owners. Seats that are not confirmed by the deadline automatically go to the waiting list.
+-- owners. At the deadline, any unconfirmed seats go to the waiting list.
 --
 -- Passes are for customers who want no fixed seat. `season-pass ANN-2027 --matches 10` creates one, and `book 7 ann A1
--- --code ANN-2027` then uses it to book a seat at no charge. If that booking is cancelled, the pass regains one match.
+-- --code ANN-2027` then uses it to book a seat at no charge. Cancelling that booking restores one use of the pass.
 local codes = require "usher.codes"
 local rules = require "usher.rules"
 
@@ -23,7 +23,7 @@ local function renew(tx, req)
     if req["until"] <= tx.now then deny { code = "BADARG", message = "--until must be in the future" } end
     for order in tx:each_order { event = req.old, status = "booked", after = req.after } do
         local seats = seats_of(order, req.old, req.new)
-        if #seats > 0 then -- The hold skips the rules, so it can outlast hold_max. `confirm` still runs them.
+        if #seats > 0 then -- Skip the rules, so that the hold can last longer than hold_max. `confirm` runs the rules.
             local new = tx:take { customer = order.customer, seats = seats, hold = req["until"] - tx.now,
                 rules = false }
             -- Notify the node scripts, so that one of them can email the customer about the renewal.
@@ -39,7 +39,7 @@ return policy {
     name = "season",
     rules = { rules.max_per_customer(8) },
     price = rules.price_zones { default = { 45000, junior = 20000 } },
-    codes = {}, -- This empty table enables the passes that `season-pass` creates.
+    codes = {}, -- Enables discount codes, with none predefined. The command `season-pass` adds codes later.
     commands = { command {
         name = "season-pass", group = "orders", access = "operator",
         summary = "Create a pass for one seat at each of several matches",

@@ -7,7 +7,7 @@ return policy {
     hold_ttl = "8m", hold_max = "15m", wait_ttl = "15m",
     waiting_room = {
         opens = "-60d", rate = 600, active = 2000, window = "15m", exempt = { "box-office" },
-        group = function(tx) return tx:codes().MEMBER and 1 or 2 end, -- Only members can buy at the opening.
+        group = function(tx) return tx:codes().MEMBER and 1 or 2 end, -- Members (group 1) are first in the queue.
     },
     rules = {
         -- Members can buy for the first two days, then fans too, and after four days everyone.

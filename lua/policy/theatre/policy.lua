@@ -1,5 +1,5 @@
--- A theater. Parties may not leave a single free seat between them, and an expired hold can still be confirmed while
--- its seats are free.
+-- A theater. An order must not leave a single free seat between occupied seats. An expired hold can still be confirmed
+-- while its seats are free.
 local rules = require "usher.rules"
 
 return policy {
@@ -7,7 +7,7 @@ return policy {
     hold_ttl = "15m", hold_max = "30m", late_confirm = true,
     rules = {
         rules.max_per_customer(6, { exempt = { "box-office" } }),
-        -- An order may leave an isolated free seat at an aisle, or if no other seats in its section would avoid one.
+        -- Forbid leaving a single free seat, except at an aisle or if the buyer has no alternative in the section.
         rules.no_orphans { aisles = true, feasible = "block" },
         rules.window { to = "-0s" }, -- The sale ends when the play starts.
     },

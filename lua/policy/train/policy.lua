@@ -2,8 +2,8 @@
 -- seats on every leg.
 local rules = require "usher.rules"
 
--- Passengers must have the same seats on all legs, even after a move. The rule also applies to `confirm`, because the
--- customer may have released a held seat on one leg.
+-- Passengers must have the same seats on all legs of a journey, even after changing seats. The rule also applies to
+-- `confirm`, because the customer may have released a held seat on one leg.
 local same_seat = rule {
     name = "same-seat", on = { "take", "reseat", "confirm" },
     check = function(_, ask)

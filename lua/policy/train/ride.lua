@@ -3,7 +3,7 @@
 --- the journey, so that other seats stay free for long journeys.
 local scores = require "usher.scores"
 
---- Holds the same seats on every leg of a journey.
+--- Holds the same seats on every leg of a journey. Prefers seats that are taken on the legs just before and after it.
 local function ride(tx, req)
     if req.from < 1 or req.to <= req.from then
         deny { code = "BADARG", message = "a journey must end at a later stop than it starts" }

@@ -1,6 +1,6 @@
--- Vouchers and gift cards. Usher keeps each code's use count correct as orders are changed or cancelled. Staff add
--- further codes with `set-code`, or with this policy's shortcut: `voucher SPRING 1000` creates a voucher for one order,
--- and `hold 1 ann A1 --code SPRING` redeems it.
+-- Vouchers and gift cards. Usher updates each code's use count when an order is changed or cancelled.
+-- Staff add codes with `set-code` or with this policy's command `voucher`. For example, `voucher SPRING 1000` creates a
+-- voucher for one order. To redeem the voucher, run `hold 1 ann A1 --code SPRING`.
 local codes = require "usher.codes"
 
 return policy {

@@ -58,9 +58,10 @@ end
 local function guests_attempt(ctx, req)
     local attempt, rejection = attempt_in_path(ctx, req)
     if not attempt then return nil, rejection end
+    -- An attempt can pay for several orders (`parts`). Check who owns the first order.
     local order, message, code = ctx.usher.order { attempt.parts[1].order }
     if order and order.customer == req.guest then return attempt end
-    return nil, lookup_failed(message, code)
+    return nil, lookup_failed(message, code) -- For another customer's order, `code` is nil, which gives NOTFOUND.
 end
 
 -- ---- Starting a payment ----
@@ -109,7 +110,7 @@ local function checkout_details(ctx, req, attempt, orders)
             ---@type any
             local starts_at = not seen[seat.event] and assert(ctx.usher.event { seat.event }).starts_at
             seen[seat.event] = true -- Each event is looked up once.
-            -- `starts_at` is not a number if the event was already seen or has no start time.
+            -- Keep the earliest start time. Skip an event that was already looked up or has no start time.
             if math.type(starts_at) then details.starts_at = math.min(details.starts_at or starts_at, starts_at) end
         end
     end
@@ -125,6 +126,7 @@ local function create_checkout(provider, ctx, attempt, details)
     local reached, checkout_or_error, refusal = pcall(provider.start, ctx, attempt, details)
     if not (reached and checkout_or_error) then
         assert(ctx.usher.expire_payment { attempt.payment, failed = true, discard = not reached })
+        -- If `reached` is false, `checkout_or_error` is the error that `start` raised.
         return reached and problem("DENIED", refusal) or provider_unavailable(provider, ctx, checkout_or_error)
     end
     local started = checkout_or_error
@@ -135,8 +137,8 @@ local function create_checkout(provider, ctx, attempt, details)
     return { body = guest_view(attempt) }
 end
 
---- Handles a guest's request to pay: reuses a matching open attempt, or starts a new one with the provider. No new
---- attempt is started if the first order already has GUEST_ATTEMPTS_MAX attempts.
+--- Handles a guest's request to pay for one or more orders. Reuses a matching open payment attempt, or starts a new one
+--- with the provider. No new attempt is started if the first of the orders already has GUEST_ATTEMPTS_MAX attempts.
 local function pay(provider, ctx, req)
     local orders, rejection = payable_orders(ctx, req)
     if not orders then return rejection end
@@ -171,7 +173,7 @@ local function cancel(provider, ctx, req)
     if not attempt then return rejection end
     if attempt.status ~= "open" then return { body = guest_view(attempt) } end
     if provider.cancel and attempt.reference then pcall(provider.cancel, ctx, attempt) end
-    -- Record a payment that has just arrived. `expire_payment` then leaves the paid attempt unchanged.
+    -- Check with the provider whether the guest has already paid. If so, `expire_payment` below changes nothing.
     pcall(sync.attempt, provider, ctx, attempt)
     return { body = guest_view(assert(ctx.usher.expire_payment { attempt.payment, failed = true })) }
 end
@@ -185,7 +187,7 @@ local function buyer_returns(provider, ctx, req)
     end
     if not attempt then return { status = 404, body = "There is no such payment." } end
     local synced, why = pcall(sync.attempt, provider, ctx, attempt)
-    -- Log the outage, but ignore the error response. The buyer is redirected in either case.
+    -- If the provider is unavailable, record the outage, and still redirect the buyer to the shop.
     if not synced then provider_unavailable(provider, ctx, why) end
     return { redirect = ("%s/?%s"):format(req.site, url.query { payment = attempt.payment, provider = ctx.name }) }
 end

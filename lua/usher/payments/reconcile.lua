@@ -18,8 +18,8 @@ local function ledger_totals(ctx, from)
                 totals[id] = totals[id] or { received = 0, returned = 0, currency = entry.currency, at = entry.at }
                 totals[id].received = totals[id].received + entry.amount
             elseif totals[id] then
-                -- The reference has more words after the payment ID. Such an entry reverses a chargeback or a refund,
-                -- so it reduces the amount that was paid back.
+                -- This entry reverses a chargeback or a refund, so it reduces the amount that was paid back. Only such
+                -- entries have extra text after the payment ID in their reference.
                 totals[id].returned = totals[id].returned - entry.amount
             end
         elseif entry.method == ctx.name and entry.kind == "refund" then
@@ -43,7 +43,7 @@ end
 --- back, and `recorded` has the ledger's totals or is nil. Returns nil if the records agree. Otherwise returns three
 --- values: the kind of difference, the provider's amount and the ledger's amount.
 local function compare(payment, returned, recorded)
-    -- A payment that was never recorded and has been refunded in full is not a difference.
+    -- Ignore a payment that is missing from the ledger if the provider has refunded it in full.
     if not recorded and returned >= payment.amount then return nil end
     if not recorded then return "not in the ledger", payment.amount, 0 end
     if recorded.currency ~= payment.currency then return "different currency", payment.amount, recorded.received end
@@ -62,7 +62,7 @@ end
 --- Returns a list of the differences, and the number of the provider's payments that were compared.
 local function differences(provider, ctx, from, to)
     local rows, totals, compared = json.list(), ledger_totals(ctx, from), 0
-    -- Adds the difference `row` to the result, unless its payment attempt did not start between `from` and `to`.
+    -- Adds `row` to the list of differences. Skips the row if its payment attempt started outside the time range.
     -- `attempt` is nil if Usher has no attempt for the payment.
     local function add(attempt, row)
         if attempt and (attempt.started_at < from or attempt.started_at >= to) then return end
@@ -70,17 +70,18 @@ local function differences(provider, ctx, from, to)
         rows[#rows + 1] = row
     end
     provider.each_payment(ctx, from, function(payment)
-        local kind, theirs, ours = compare(payment, returned_at_provider(provider, ctx, payment),
-            totals[payment.reference])
-        totals[payment.reference], compared = nil, compared + 1
-        if not kind then return end
+        local paid_back = returned_at_provider(provider, ctx, payment)
+        local kind, theirs, ours = compare(payment, paid_back, totals[payment.reference])
+        totals[payment.reference] = nil
+        compared = compared + 1
+        if not kind then return end -- The provider and the ledger agree.
         add(find_attempt(ctx, { payment.attempt }), { reference = payment.reference, difference = kind,
             at_provider = theirs, in_ledger = ours, currency = payment.currency })
     end)
     -- Each payment that the provider listed has been removed from `totals`. The rest are only in the ledger.
     for reference, recorded in pairs(totals) do
         local attempt = find_attempt(ctx, { reference, provider = ctx.name })
-        -- Without an attempt, the time of the ledger entry decides whether the payment is in the period.
+        -- If no payment attempt was found, report the payment only if it was recorded before the end time `to`.
         if attempt or recorded.at < to then
             add(attempt, { reference = reference, difference = "not at the provider", at_provider = 0,
                 in_ledger = recorded.received, currency = recorded.currency })

@@ -30,11 +30,14 @@ local function holders_of(tx, method, payment_reference, orders)
     local holders, seen = {}, {}
     for _, order in ipairs(orders) do -- The loop appends split-off orders to `orders`, and visits them too.
         local by_entry = {}
-        for _, entry in ipairs(not seen[order] and tx:ledger(order) or {}) do
+        local entries = not seen[order] and tx:ledger(order) or {} -- Read each order's ledger only once.
+        for _, entry in ipairs(entries) do
             local reference = entry.kind == "payment" and entry.reference or entry.payment_reference
             local is_other_provider = entry.kind == "payment" and entry.method ~= method
             if M.provider_reference(reference) == payment_reference and not is_other_provider then
-                local number = entry.payment or entry.entry -- The entry that brought the money into this order.
+                -- Get the number of the ledger entry that brought the money into this order. That is the entry that
+                -- `entry.payment` refers to, or else this entry itself.
+                local number = entry.payment or entry.entry
                 if not by_entry[number] then
                     by_entry[number] = { order = order, entry = number, left = 0, returned = {}, reference = reference }
                     holders[#holders + 1] = by_entry[number]
@@ -59,7 +62,7 @@ local function record_return(tx, holders, req)
     local unrecorded = req.amount
     for _, holder in ipairs(holders) do unrecorded = unrecorded - (holder.returned[req.reference] or 0) end
     for _, holder in ipairs(holders) do
-        -- Skip an order whose ledger already has this refund. Otherwise take at most the amount that the order holds.
+        -- Skip an order whose ledger already has this refund. `holder.left` is the most that the order can refund.
         local amount = holder.returned[req.reference] and 0 or math.min(unrecorded, holder.left)
         if amount > 0 then
             local _, entry = tx:refund(holder.order, { amount = amount, payment = holder.entry,
@@ -71,12 +74,14 @@ local function record_return(tx, holders, req)
     return unrecorded
 end
 
---- Records that money has come back to the venue, because a chargeback was reversed or a refund failed. Each order in
---- `holders` whose ledger has that chargeback or refund gets a new payment of the same amount. Like record_return, this
---- function returns the amount that could not be recorded, which is always 0 here.
+--- Records that money has come back to the venue, because a chargeback was reversed or a refund failed. `holders` lists
+--- the orders that the original payment paid for. Each order gets a new payment for the amount that it had lost.
+--- Returns the amount that could not be recorded, which is always 0.
 local function record_reversal(tx, holders, method, req)
     for _, holder in ipairs(holders) do
+        -- `holder.returned` maps the ID of each chargeback or refund of `holder.order` to its amount.
         if holder.returned[req.reference] then
+            -- The new payment's reference combines the IDs of the original payment and of the chargeback or refund.
             tx:pay(holder.order, { amount = holder.returned[req.reference], method = method,
                 reference = ("%s after %s"):format(req.payment, req.reference) })
         end
@@ -101,7 +106,9 @@ function M.command(provider)
             if not (req.payment and req.reference and req.amount) then
                 deny { code = "BADARG", message = "--payment, --reference and --amount are required" }
             end
+            -- `holders` lists the orders that hold money from the original payment.
             local holders = holders_of(tx, provider.name, req.payment, { table.unpack(req.orders) })
+            -- Both functions return the amount that could not be recorded in the ledger.
             local unrecorded = req.reversed and record_reversal(tx, holders, provider.name, req)
                 or record_return(tx, holders, req)
             return { unrecorded = unrecorded }
@@ -121,9 +128,9 @@ function M.returns_of(provider, ctx, reference)
     return returns
 end
 
---- Records a refund or chargeback in the ledger, by running the plugin's command NAME-return. If refund.status is
---- "failed", the command instead records that the money has come back to the venue. `payment` is the provider's ID of
---- the original payment, and `orders` lists the orders that this payment was for.
+--- Records a refund or chargeback in the ledger, by running the plugin's command NAME-return. A failed refund is
+--- recorded as reversed, because the venue gets the money back. `payment` is the provider's ID of the original payment,
+--- and `orders` lists the orders that this payment was for.
 ---@param refund ProviderReturn
 local function record(ctx, orders, payment, refund)
     local arguments = { payment = payment, reference = refund.reference, amount = refund.amount,
@@ -150,7 +157,8 @@ function M.record_external(provider, ctx, attempt, returns)
     for _, refund in ipairs(returns or M.returns_of(provider, ctx, payment_reference)) do
         if attempt.status == "unmatched" then
             unmatched_refunded = unmatched_refunded + (refund.status == "made" and refund.amount or 0)
-        -- Skip a successful refund that has a `key`. Usher's own refund job started that refund and will record it.
+        -- Record failed refunds, and successful refunds that have no `key`. A `key` means that Usher's refund job
+        -- started the refund. That job records the success itself.
         elseif refund.status == "failed" or refund.status == "made" and not refund.key then
             record(ctx, orders, payment_reference, refund)
         end
@@ -174,12 +182,13 @@ local function removed_until(order)
 end
 
 --- Returns the plugin's `refund` hook, which adds a job whenever a payment made with this provider must be refunded.
---- The job's `key` identifies the refund at the provider. It is derived from the ledger entry, because the job's ID
---- changes each time the job repeats.
+--- The job's `key` identifies the refund at the provider. The key is built from the ledger entry, because the job's ID
+--- can change between runs.
 ---@param provider PaymentProvider
 function M.hook(provider)
     return function(tx, order, entry)
         if entry.kind ~= "refund_owed" or entry.method ~= provider.name or not entry.payment_reference then return end
+        -- If the order's event is being removed, the option `at` delays the job until the event cannot be restored.
         tx:enqueue("refund", { key = ("%s-%d"):format(entry.order, entry.entry), order = entry.order,
             payment = entry.payment, amount = entry.amount, currency = entry.currency,
             reference = M.provider_reference(entry.payment_reference) },
@@ -187,12 +196,8 @@ function M.hook(provider)
     end
 end
 
---- Computes the unpaid amount of each refund that became due from one payment. Returns a map from the number of the
---- refund's ledger entry to that amount. `entries` is the order's ledger, and `payment` is the payment's entry number.
----
---- A "refund_withdrawn" entry means that an amount is no longer owed. It reduces the newest refunds first. After each
---- entry, every refund is also capped at the total that is still owed from the payment. A refund that was withdrawn or
---- paid in another way therefore stays at 0, even if a new refund becomes due.
+--- Computes how much of each refund of one payment is still unpaid. `entries` is the order's ledger, and `payment` is
+--- the payment's entry number. Returns a map from each refund's entry number to its unpaid amount.
 local function refunds_left(entries, payment)
     local left = {}
     local due = {} -- The ledger entry numbers of the refunds that became due, oldest first.
@@ -203,11 +208,16 @@ local function refunds_left(entries, payment)
             -- entry.refund_owed is the total that is owed for the whole order after this entry. The difference from the
             -- previous total is therefore the amount that this entry added or removed.
             owed = owed + entry.refund_owed - previous_order_total
-            if entry.kind == "refund_owed" then due[#due + 1], left[entry.entry] = entry.entry, entry.amount end
+            if entry.kind == "refund_owed" then
+                due[#due + 1] = entry.entry -- `entry.entry` is the entry's number.
+                left[entry.entry] = entry.amount
+            end
+            -- A "refund_withdrawn" entry cancels an amount that was owed. Subtract it from the newest refunds first.
             local withdrawn = entry.kind == "refund_withdrawn" and entry.amount or 0
             for i = #due, 1, -1 do
                 local reduction = math.min(withdrawn, left[due[i]])
-                withdrawn, left[due[i]] = withdrawn - reduction, math.min(left[due[i]] - reduction, owed)
+                withdrawn = withdrawn - reduction
+                left[due[i]] = math.min(left[due[i]] - reduction, owed) -- No refund can exceed the total owed.
             end
         end
         previous_order_total = entry.refund_owed
@@ -215,8 +225,8 @@ local function refunds_left(entries, payment)
     return left
 end
 
---- Returns the amount that a refund job must still pay back. `returns` lists the payment's refunds and chargebacks at
---- the provider. The function first records them in the ledger, because they may reduce the amount.
+--- Returns the amount that a refund job must still pay back. The list `returns` has the refunds and chargebacks that
+--- the payment provider reports. The function first records them in the ledger, because they can reduce the amount.
 local function still_owed(provider, ctx, job_data, returns)
     if #returns > 0 then
         local attempt, message, code = ctx.usher.payment { job_data.reference, provider = ctx.name }
@@ -224,7 +234,8 @@ local function still_owed(provider, ctx, job_data, returns)
         if attempt and attempt.received then M.record_external(provider, ctx, attempt, returns) end
     end
     local entry = tonumber(job_data.key:match "%d+$") -- The key ends with the number of the refund's ledger entry.
-    return refunds_left(assert(ctx.usher.ledger { job_data.order }), job_data.payment)[entry] or 0
+    local owed_by_entry = refunds_left(assert(ctx.usher.ledger { job_data.order }), job_data.payment)
+    return owed_by_entry[entry] or 0
 end
 
 --- Finds or starts the refund at the provider for a refund job. The first case that applies decides the result:
@@ -234,19 +245,20 @@ end
 ---   staff started at the provider, or a failed refund that Usher started.
 --- - Otherwise, starts a new refund and returns it.
 local function find_or_start_refund(provider, ctx, job)
-    local owed, obstacle = job.data, nil
-    local returns = provider.refunds(ctx, owed.reference)
-    for _, refund in ipairs(returns) do
+    local owed, obstacle = job.data, nil -- `owed` describes the refund that this job must make.
+    local repayments = provider.refunds(ctx, owed.reference) -- Chargebacks are appended below.
+    for _, refund in ipairs(repayments) do
         if refund.key == owed.key then return refund end
         -- A refund with a `key` was started by Usher, and blocks a new refund if it has failed. A refund without a
         -- `key` was started by staff, and blocks a new refund while it is pending.
         if refund.status == (refund.key and "failed" or "pending") then obstacle = refund end
     end
     for _, chargeback in ipairs(provider.chargebacks and provider.chargebacks(ctx, owed.reference) or {}) do
-        returns[#returns + 1] = chargeback
+        repayments[#repayments + 1] = chargeback
     end
-    local amount = still_owed(provider, ctx, owed, returns)
+    local amount = still_owed(provider, ctx, owed, repayments)
     if amount <= 0 then return nil end
+    -- The idempotency key changes after every ATTEMPTS_PER_KEY attempts.
     return obstacle or provider.refund(ctx, { reference = owed.reference, amount = amount, currency = owed.currency,
         key = owed.key, idempotency_key = ("%s-%d"):format(owed.key, job.attempt // ATTEMPTS_PER_KEY) })
 end

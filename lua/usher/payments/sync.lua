@@ -5,14 +5,14 @@ local refunds = require "usher.payments.refunds"
 
 local M = {}
 
--- A payment attempt is extended only if the provider's checkout expires more than this many ms later than the attempt
--- expires. A smaller difference is treated as clock skew.
+-- If the provider's checkout expires later than the payment attempt, the attempt is extended. A difference of up to
+-- this many ms is ignored as clock skew.
 local EXTENSION_MS_MIN = 60000
 -- The longest time that a payment attempt may stay open. It is below the limit of 30 days that `set-payment` enforces.
 local ATTEMPT_MS_MAX = 29 * 86400000
 
 --- Extends an open payment attempt to `expires_at`, the time at which the provider's checkout ends. An attempt never
---- lasts longer than ATTEMPT_MS_MAX in total, and extensions of up to EXTENSION_MS_MIN are skipped.
+--- lasts longer than ATTEMPT_MS_MAX in total. Does nothing unless the attempt would gain more than EXTENSION_MS_MIN.
 ---@param attempt table A response of `payment`.
 ---@param expires_at? integer
 function M.follow_expiry(ctx, attempt, expires_at)
@@ -22,14 +22,14 @@ function M.follow_expiry(ctx, attempt, expires_at)
     end
 end
 
---- Settles a payment attempt with the payment that the provider reports, and returns the updated attempt. It logs a
---- warning if the resulting status is not "paid", unless the attempt had already been settled.
-local function settle(ctx, attempt, payment)
+--- Runs the command `settle` to record the provider's `payment` for a payment attempt. Returns the updated attempt.
+--- Logs a warning if the new status is not "paid", unless the attempt had already been settled.
+local function settle(ctx, attempt, reported)
     -- If the payment already has refunds, add a job that records them. The webhooks about those refunds may have been
     -- ignored, because Usher did not know the payment's ID yet.
-    if payment.has_returns then ctx:enqueue("poll", { payment = attempt.payment, returns = true }) end
-    local settled = assert(ctx.usher.settle { attempt.payment, payment.amount, payment.currency,
-        reference = payment.reference })
+    if reported.has_returns then ctx:enqueue("poll", { payment = attempt.payment, returns = true }) end
+    local settled = assert(ctx.usher.settle { attempt.payment, reported.amount, reported.currency,
+        reference = reported.reference })
     if settled.status ~= "paid" and not settled.already then
         ctx.log.warn(("payment %s is %s: %s"):format(settled.payment, settled.status, settled.reason))
     end
@@ -55,11 +55,13 @@ function M.attempt(provider, ctx, attempt)
         return attempt, false
     end
     assert(state.status == "failed" or state.status == "expired", "the provider's fetch returned an unknown status")
-    return assert(ctx.usher.expire_payment { attempt.payment, failed = state.status == "failed" }), true
+    local has_failed = state.status == "failed"
+    local ended_attempt = assert(ctx.usher.expire_payment { attempt.payment, failed = has_failed })
+    return ended_attempt, true
 end
 
 --- Brings a payment attempt up to date with the provider. For an unpaid attempt, this function fetches and records the
---- status. For an attempt that was paid before this call, it records the payment's refunds and chargebacks.
+--- status. For an attempt that was paid before this call, it records the returns (refunds and chargebacks).
 ---@param provider PaymentProvider
 ---@param attempt table A response of `payment`.
 function M.attempt_and_returns(provider, ctx, attempt)
@@ -73,8 +75,8 @@ end
 function M.start_polling(ctx, id) ctx:enqueue("poll", { payment = id }, { key = id, delay = ctx.settings.poll }) end
 
 --- Returns the handler of the job `poll`, which asks the provider about a payment attempt until its outcome is final.
---- If job.data.returns is set, the job instead waits until the payment is recorded, and then records its refunds and
---- chargebacks.
+--- A job with the flag `data.returns` has another task: it records the payment's refunds and chargebacks. Such a job
+--- first waits until the payment itself has been recorded.
 ---@param provider PaymentProvider
 function M.job(provider)
     return function(ctx, job)

@@ -22,9 +22,9 @@ end
 -- all of the order's places (`ask.seats`). Otherwise they are the places that the request adds (`ask.gains`).
 local function requested_places(ask) return ask.verb == "extend" and ask.seats or ask.gains end
 
---- Returns the customer's holds of the requested seats that have expired or were released since the time `since`. The
---- result maps each seat label to a list of { from, to } times in milliseconds, with the most recently ended hold
---- first. Standing places are ignored.
+--- Returns the customer's earlier holds on the requested seats. A hold counts if it has expired or been released since
+--- the time `since`. The result maps each seat label to a list of { from, to } times in milliseconds, with the most
+--- recently ended hold first. Standing tickets are ignored.
 local function ended_holds(tx, ask, since)
     local out = {}
     for _, place in ipairs(requested_places(ask)) do
@@ -61,9 +61,9 @@ end
 ---
 --- The rule looks at holds that expired or were released, completely or in part. The rule does not notice seats that
 --- were given up with `move` or `cancel`, so clients that may use those commands can evade it.
----@param spec { cooldown: integer|string, lifetime?: integer|string, exempt?: string[] } Both values are durations.
---- If `lifetime` is given, the customer may hold the seat again without waiting. All those holds and their extensions
---- must end within `lifetime` of the start of the first hold. After that, the customer must wait for `cooldown`.
+---@param spec { cooldown: integer|string, lifetime?: integer|string, exempt?: string[] } `cooldown` and `lifetime` are
+--- durations. `lifetime` starts when a customer first holds a seat. During `lifetime`, the customer can hold that seat
+--- again without waiting. No hold or extension can last beyond `lifetime`. The customer must then wait for `cooldown`.
 ---@return Rule rule A rule that rejects with `LIMIT`.
 function M.rehold(spec)
     local given = common.read("rehold", spec, { cooldown = "duration", lifetime = "duration" })
@@ -78,8 +78,8 @@ function M.rehold(spec)
             local oldest_relevant_time = math.max(held_since - cooldown - (lifetime or 0), 0)
             local ended = ended_holds(tx, ask, oldest_relevant_time)
             for _, place in ipairs(requested_places(ask)) do
-                -- `since` is when the customer began to hold this seat without any break as long as `cooldown`. It is
-                -- nil if the customer has not held the seat recently.
+                -- Holds of a seat form a series if the gaps between them are shorter than `cooldown`. `since` is the
+                -- start of the current series, or nil if the customer has not held the seat recently.
                 local since = place.seat and series_start(ended[place.label], held_since, cooldown)
                 if since and not lifetime then
                     return nil, { seat = place.seat, message = "you recently held SEAT and cannot hold it again yet",

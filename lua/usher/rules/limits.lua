@@ -19,6 +19,7 @@ function M.max_per_customer(n, spec)
     n = common.need("max_per_customer", "the limit", "count", n)
     local given = common.read("max_per_customer", spec, { category = "text" })
     local category = given.category
+    -- Counts the tickets in `places` that are for this event. If `category` is set, only that category counts.
     local function count(places, event)
         if not category then return heads(places, event) end
         local sum = 0
@@ -32,7 +33,7 @@ function M.max_per_customer(n, spec)
     return shortcuts.allows(not category and { customer_max = n } or nil, rule {
         name = "max_per_customer", code = "LIMIT", exempt = given.exempt, on = common.GETS,
         check = function(tx, ask)
-            local is_change = ask.verb ~= "take"
+            local is_change = ask.verb ~= "take" -- "take" creates an order. The other verbs move or transfer one.
             if is_change and common.adds_nothing(ask, count) then return true end
             local event = ask.event
             local held, booked = tx:count(event, ask.customer, category)
@@ -52,12 +53,12 @@ function M.max_per_customer(n, spec)
     })
 end
 
---- Limits the number of places that one order can have at an event. The rule is checked again when a hold is confirmed,
---- because the customer may have released some places. The rule also checks a move to other seats if the move changes
---- the number of places at the event.
----@param spec { min?: integer, max?: integer, step?: integer, at?: "confirm", exempt?: string[] } The number must be
---- between `min` and `max`, and a multiple of `step`. With `at = "confirm"`, a hold may have any size, and the limits
---- apply only when it is booked.
+--- Sets a minimum and a maximum for the number of places that one order can have at an event. The rule is checked again
+--- when a hold is confirmed, because releasing some places can leave too few. The rule also checks a move to other
+--- seats if the move changes the number of places at the event.
+---@param spec { min?: integer, max?: integer, step?: integer, at?: "confirm", exempt?: string[] } The number of tickets
+--- must be between `min` and `max`, and a multiple of `step`. With `at = "confirm"`, a hold can have any size, and the
+--- limits apply only when the hold is booked.
 ---@return Rule rule A rule that rejects with `DENIED`.
 function M.party(spec)
     local given = common.read("party", spec,
@@ -65,15 +66,15 @@ function M.party(spec)
     local min, max, step = given.min or 1, given.max, given.step or 1
     if max and max < min then common.misuse(2, "party: max is less than min") end
     if given.at and given.at ~= "confirm" then common.misuse(2, 'party: at must be "confirm"') end
-    -- Give the engine `min` and `max` as data, so that it can accept a new order within them without calling `check`.
-    -- This optimization is not available if the size must also be a multiple of `step`.
+    -- Pass `min` and `max` to the C fast path, which accepts a new order of a valid size without calling `check`.
+    -- The fast path cannot check that the size is a multiple of `step`, so it is used only if `step` is 1.
     return shortcuts.allows(step == 1 and { size_min = min, size_max = max } or nil, rule {
         name = "party", exempt = given.exempt,
         on = common.PARTY,
         check = function(_, ask)
-            -- With `at = "confirm"`, a request that leaves the order as a hold is not limited.
+            -- With the option `at = "confirm"`, skip the check if the order will still be a hold after this request.
             if given.at and ask.verb ~= "confirm" and ask.after == "held" then return true end
-            if common.keeps_size(ask) then return true end -- A move that does not change the party's size.
+            if common.keeps_size(ask) then return true end -- Allow a change of seats that keeps the number of tickets.
             local n = ask.size
             if n < min then
                 return nil, { message = ("a party of %d is too small"):format(n),
@@ -111,7 +112,8 @@ function M.occupancy(spec)
                 taken = taken + area.held + area.booked
             end
             local limit = given.seats or math.floor(total * given.percent / 100)
-            local added = ask.size -- For a change to an existing order, only the increase counts.
+            local added = ask.size
+            -- Any request other than "take" changes an existing order. Subtract the tickets that the order already has.
             if ask.order and ask.verb ~= "take" then added = added - heads(ask.order.seats, event) end
             if added <= 0 or taken + added <= limit then return true end
             local left = math.max(limit - taken, 0)
@@ -167,7 +169,8 @@ function M.quota(types, spec)
                 -- If the request changes an existing order, count only the tickets that the change adds.
                 if added > 0 and ask.order and ask.verb ~= "take" then
                     if ask.exchange then
-                        -- A swap is applied before the rules run, so `ask.order` no longer has its old seats.
+                        -- In a swap, subtract the tickets given up from the tickets received. `ask.order` cannot
+                        -- supply the old tickets, because the swap has already been applied.
                         added = count_tickets(ask.gains, ask.event, kind) - count_tickets(ask.leaves, ask.event, kind)
                     else
                         added = added - count_tickets(ask.order.seats, ask.event, kind)
@@ -175,7 +178,7 @@ function M.quota(types, spec)
                 end
                 if added > 0 then
                     local held, booked = tx:tickets(ask.event, kind)
-                    -- `taken` is the count before this request. For a swap, the totals already include `added`.
+                    -- `taken` is the count before this request. In a swap, `held + booked` already includes `added`.
                     local taken = held + booked - (ask.exchange and added or 0)
                     if taken + added > limit[kind] then
                         local left = math.max(limit[kind] - taken, 0)
@@ -192,8 +195,8 @@ function M.quota(types, spec)
     })
 end
 
---- Limits the number of places that one customer can hold at an event at the same time. Bookings do not count. A move
---- that adds no places is allowed even if the customer is already over the limit.
+--- Limits the number of tickets that one customer can have on hold at an event. Booked tickets do not count. A move
+--- that adds no tickets is allowed even if the customer is already over the limit.
 ---@param n integer The maximum number of held places.
 ---@param spec? { exempt?: string[] } The exempt roles.
 ---@return Rule rule A rule that rejects with `LIMIT`.
@@ -252,6 +255,7 @@ local function added_per_area(ask, area_by_category)
     local list, by_area = {}, {}
     local function add(places, sign)
         for _, place in ipairs(places) do
+            -- Tickets for another event, and seats that count toward no area, have no `area` and are skipped.
             local area = place.event == ask.event and (place.area or area_by_category[place.category])
             ---@type table|false|nil
             local entry = area and by_area[area.name]
@@ -263,7 +267,8 @@ local function added_per_area(ask, area_by_category)
         end
     end
     add(ask.seats, 1)
-    if ask.order and ask.verb ~= "take" then add(ask.order.seats, -1) end -- Subtract what the order already has.
+    -- If the request changes an existing order, subtract that order's current tickets. "take" creates a new order.
+    if ask.order and ask.verb ~= "take" then add(ask.order.seats, -1) end
     return list
 end
 
@@ -285,8 +290,8 @@ end
 ---@param areas table<string, number> The percentage for each area, from 100 to 1000. The key `default` applies to all
 --- other areas. If there is no `default`, the other areas cannot be overbooked.
 ---@param spec? { seats?: boolean } With `seats = true`, each occupied numbered seat also counts toward the limit of
---- the standing area that has the same category. Use this for airline cabins, so that a place is not sold again when
---- its passenger is assigned a seat.
+--- the standing area that has the same category. Use this for an airline cabin that is sold as a standing area. A
+--- passenger then still counts toward the cabin's limit after being assigned a seat.
 ---@return Rule rule A rule that rejects with `LIMIT`.
 function M.overbook(areas, spec)
     reject_exempt(type(areas) == "table" and areas.exempt)
@@ -296,7 +301,7 @@ function M.overbook(areas, spec)
     local overbook_rule = rule {
         name = "overbook", code = "LIMIT",
         check = function(_, ask)
-            if ask.exchange then return true end -- Swapping places between orders does not change the totals.
+            if ask.exchange then return true end -- If two orders swap seats, the number of tickets stays the same.
             local area_by_category = given.seats and areas_by_category(ask.event) or {}
             for _, added in ipairs(added_per_area(ask, area_by_category)) do
                 local area = added.area

@@ -74,16 +74,16 @@ function M.no_orphans(spec)
     if feasible and not FEASIBLE[feasible] then
         common.misuse(2, 'no_orphans: feasible must be "event" or "block"')
     end
-    -- Where suggested seats may leave an isolated seat: next to aisles and row ends, or nowhere.
+    -- The search option for alternative seats. "ends" allows an isolated seat beside an aisle or at the end of a row.
     local singles = aisles and "ends" or "never"
 
-    -- Returns whether the buyer could choose other adjacent seats that leave no isolated seat. If `feasible` is not
-    -- set, the function assumes so without searching.
+    -- Returns whether the buyer could choose other adjacent seats that leave no isolated seat. Always returns true if
+    -- the rule's option `feasible` is not set.
     local function avoidable(tx, ask)
         if not feasible then return true end
-        local seats = common.seats(ask.gains)
+        local seats = common.seats(ask.gains) -- The seats that the booking request `ask` adds to the order.
         if #seats == 0 then return true end
-        -- One result is enough (`most`), at any distance (`far`). Seats that the order gives up count as free.
+        -- Search for one alternative group of seats, at any distance. Seats that the order gives up count as free.
         local alternatives = tx:near(seats[1], #seats, { most = 1, singles = singles, far = true,
             section = feasible == "block", leaves = ask.leaves })
         return #alternatives > 0
@@ -92,11 +92,12 @@ function M.no_orphans(spec)
     return rule {
         name = "no_orphans", exempt = given.exempt,
         check = function(tx, ask)
-            if ask.verb ~= "take" and ask.exchange then return true end -- A swap frees no seat and takes no free one.
-            local orphan = tx:single(ask, aisles)
+            if ask.verb ~= "take" and ask.exchange then return true end -- A swap cannot isolate a free seat.
+            local orphan = tx:single(ask, aisles) -- A free seat that the request would isolate, or nil.
             if not orphan or not avoidable(tx, ask) then return true end
             -- The buyer sees this advice only if the engine finds no other seats to suggest.
             local advice = vacates(ask, orphan) and "keep %s, or sit elsewhere" or "take %s too, or sit elsewhere"
+            -- The engine replaces the word SEAT with the label of `seat`.
             return nil, { message = "this would leave SEAT alone", seat = orphan, singles = singles,
                 otherwise = advice:format(orphan.label) }
         end,

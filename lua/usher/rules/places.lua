@@ -24,7 +24,8 @@ local M = {}
 ---@return Rule rule A rule that rejects with `DENIED`.
 function M.accessible(spec)
     -- `companions` is validated here. The other parameters go to common.read, in a copy of `spec` without that key.
-    local copy, companions = {}, 1
+    local copy = {}
+    local companions = 1 -- The number of companion seats that each wheelchair ticket allows.
     for key, value in pairs(spec or {}) do copy[key] = value end
     if copy.companions ~= nil then
         companions, copy.companions = copy.companions, nil
@@ -36,7 +37,7 @@ function M.accessible(spec)
     local release = common.read("accessible: release", given.release,
         { companion = "moment", accessible = "moment" })
     local wheelchair_type = given.type or "wheelchair"
-    -- Returns whether the "accessible" or the "companion" seats are on sale to everyone by now.
+    -- Returns whether seats of this kind are now on sale to everyone. `seat_kind` is "accessible" or "companion".
     local function is_released(tx, ask, seat_kind)
         return release[seat_kind] ~= nil and tx.now >= release[seat_kind](ask.event)
     end
@@ -83,12 +84,12 @@ local function parse_channel(number, spec)
     local what = ("channels: channel %d"):format(number)
     -- Report errors at the policy's line that calls rules.channels. That line is at stack level 3 for this function,
     -- and at level 4 for common.read.
-    local error_level = 4
+    local error_level = 3
     local out = common.read(what, spec, { keys = "texts", seats = "texts", sections = "texts",
-        categories = "texts", roles = "texts", release = "moment" }, error_level)
-    if not (out.keys or out.roles) then common.misuse(3, "%s: keys or roles are required", what) end
+        categories = "texts", roles = "texts", release = "moment" }, error_level + 1)
+    if not (out.keys or out.roles) then common.misuse(error_level, "%s: keys or roles are required", what) end
     if not (out.seats or out.sections or out.categories) then
-        common.misuse(3, "%s: seats, sections or categories are required", what)
+        common.misuse(error_level, "%s: seats, sections or categories are required", what)
     end
     out.in_section, out.in_category = common.set(out.sections), common.set(out.categories)
     return out
@@ -165,7 +166,7 @@ function M.channels(list)
         local is_in_channel = false
         for _, channel in ipairs(channels) do
             if has(channel, place) then
-                -- Once the time channel.release has been reached, anyone may buy the channel's seats and areas.
+                -- After the sales channel's release time, anyone is allowed to buy its seats and standing tickets.
                 if has_access(channel, ask) or (channel.release and tx.now >= channel.release(place.event)) then
                     return true
                 end
@@ -248,6 +249,7 @@ function M.section_order(spec)
             by_name[section.name] = section
             if not given.sections then names[#names + 1] = section.name end
         end
+        -- Use the request's own count if it has one. Otherwise count the seats that the request adds.
         local party_size = ask.count or math.max(#common.seats(ask.gains), 1)
         local open, earlier_are_full = {}, true
         for _, name in ipairs(names) do
@@ -275,7 +277,7 @@ function M.section_order(spec)
                 cached = { event = ask.event, open = open_sections(tx, ask) }
                 rawset(ask, cache_key, cached)
             end
-            return cached.open[seat.section] ~= false
+            return cached.open[seat.section] ~= false -- An unlisted section has no entry, and is always open.
         end,
     }
 end

@@ -9,12 +9,13 @@ local rule = policy.rule
 ---@class (partial) Rules
 local M = {}
 
--- Parses the parameter `codes` into a map. A list such as { "FAN", "CLUB" } maps each code to true. A table of start
--- times maps each code to a function, which returns the time from which the code is valid for an event.
+-- Parses the parameter `codes`, and returns a table that is keyed by code. If `codes` is a list such as { "FAN" }, each
+-- value in the result is true. If `codes` maps codes to start times, each value in the result is a function. That
+-- function returns the code's start time for a given event.
 local function parse_codes(codes)
     if codes == nil then return nil end
     local out = {}
-    local is_valid = false -- Stays false if `codes` is empty or is not a table.
+    local is_valid = false -- Ends up true if `codes` is a non-empty table whose entries all have a valid form.
     local list = {} -- The entries with integer keys, which are checked for gaps below.
     if type(codes) == "table" then
         for key, value in pairs(codes) do
@@ -52,7 +53,7 @@ end
 local function period_of(given, codes, event)
     local from, to = given.from and given.from(event), given.to and given.to(event)
     if not codes then return { opens_at = from, closes_at = to } end
-    -- The rule has presale codes. The presale runs from `from` until `to`, but cannot start before any code is valid.
+    -- The rule has presale codes. The presale starts at `from`, or later if no code is valid yet at that time.
     local earliest_code_start = math.maxinteger
     for _, valid_from in pairs(codes) do
         -- `valid_from` is `true` instead of a function if the code has no start time of its own.
@@ -124,7 +125,7 @@ function M.online(inner)
                 if sale_dates.is_box_office(ask.user) then return true end
                 return evaluate(tx, ask, ...)
             end
-            -- A rule's sale dates are registered with its callback as the key. Register them for the new callback too.
+            -- `sale_dates.periods` maps a rule's callback to its sale dates. Give the new callback the same dates.
             sale_dates.periods[online[callback_name]] = sale_dates.periods[evaluate]
         end
     end

@@ -112,16 +112,15 @@ local function pick_order(crowd)
     return ref, order.seats
 end
 
--- Picks a random item of an earlier order: a seat, or some places in a standing area. Returns the order's reference,
--- such as "$17", the item, and a random count from 1 to the item's number of places.
----@return string? reference
----@return any place
----@return any count
+-- Picks a random item of an earlier order. An item is one seat, or a group of tickets for one standing area.
+---@return string? reference The order's reference, such as "$17".
+---@return any item
+---@return any count A random number from 1 to the item's number of tickets.
 local function pick_place(crowd)
-    local ref, places = pick_order(crowd)
+    local ref, items = pick_order(crowd)
     if not ref then return nil end
-    local place = crowd.random:pick(places)
-    return ref, place, crowd.random:int(1, place.count or 1)
+    local item = crowd.random:pick(items)
+    return ref, item, crowd.random:int(1, item.count or 1)
 end
 
 -- ---- Taking -----------------------------------------------------------------------------
@@ -132,9 +131,9 @@ local function take(verb)
         local event = crowd.random:pick(crowd.events)
         local line = { verb, event.id, crowd:customer() }
         add_places(crowd, line, event)
-        local second_event = crowd.random:chance(15) and other_event(crowd, event)
+        local second_event = crowd.random:chance(15) and other_event(crowd, event) -- In 15 percent of the commands.
         if second_event then add_places(crowd, line, second_event) end
-        local has_places = #line > 3
+        local has_places = #line > 3 -- The first three words are the verb, the event and the customer.
         return has_places and add_code(crowd, line) or nil
     end
 end
@@ -181,12 +180,13 @@ local function on_order(verb)
     end
 end
 
--- Returns an action that generates the command `verb` for a random, non-empty subset of an order's places.
+-- Returns a function that generates a command line for a random test. The line applies the command `verb` to a random,
+-- non-empty subset of an order's tickets.
 local function on_part(verb)
     return function(crowd)
-        local ref, places = pick_order(crowd)
-        if not (ref and places) then return nil end
-        local line, random = { verb, ref }, crowd.random
+        local order_name, places = pick_order(crowd)
+        if not (order_name and places) then return nil end
+        local line, random = { verb, order_name }, crowd.random
         local always_included = random:int(1, #places)
         for i, place in ipairs(places) do
             if i == always_included or random:chance(30) then
@@ -231,10 +231,11 @@ local function move_far(crowd)
     return to and add_code(crowd, { "move", ref, order_place_argument(crowd, place, count, place.type), to })
 end
 
---- Generates a `move` command that gives a random place of an order a random ticket type.
+--- Generates a `move` command that gives a random ticket type to one seat, or to some standing tickets, of an order.
 local function change_type(crowd)
     if not crowd.types then return nil end
     local ref, place, count = pick_place(crowd)
+    -- The command names the same tickets twice: first with the old type, and then with the new type.
     return ref and { "move", ref, order_place_argument(crowd, place, count, place.type),
         order_place_argument(crowd, place, count, crowd.random:pick(crowd.types)) }
 end

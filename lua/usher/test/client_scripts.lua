@@ -1,4 +1,4 @@
---- The method with which a test fixture runs a client script.
+--- Implements the test fixture's method `run_script`, which runs a client script.
 local script_side = require "usher.test.script_side"
 local words = require "usher.test.words"
 
@@ -34,11 +34,12 @@ local function run_text(owner, text, arguments, folder)
         modules = setmetatable({}, { __index = function(_, file) return read_file(folder .. file) end }),
         -- Returning nil means that a command is not a write. As a result, script.batch sends its commands one by one.
         command_kind = function() return nil end }
+    -- If `ok` is true, the other three values are the script's results. Otherwise `result` is the raised error.
     local ok, result, message, code = pcall(vm.require "node.client_script", context,
         function() return vm.chunks.compile(text, arguments[0], globals)() end)
     local run = { status = exited.status or 0, output = table.concat(lines) }
     -- The script fails if it raises an error, or if it returns nil and a message.
-    if not ok and result ~= exited then
+    if not ok and result ~= exited then -- The script raised a real error.
         message, code = script_side.message(result), type(result) == "table" and result.code or nil
     elseif result ~= nil then -- The script returned a value or called exit(), so there is no error message.
         message = nil

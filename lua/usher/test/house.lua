@@ -56,9 +56,9 @@ local function exists(path)
     return file ~= nil
 end
 
---- Returns the packed files of the policy that a test gives as Lua source or as a path. A relative path is looked up
---- next to the spec file first, and then in the working directory. The default is the policy.lua next to the spec, or
---- nil if there is none.
+--- Packs the files of a test's policy into a bundle. `policy` is Lua source or a path. A relative path is looked up in
+--- the test file's folder first, and then in the working directory. If `policy` is nil, the function uses policy.lua in
+--- the test file's folder, and returns nil if that file does not exist.
 local function bundle_of(policy)
     local _, spec = words.caller()
     local folder = spec and spec:match("^(.*)/[^/]*$") or "."
@@ -121,7 +121,7 @@ end
 local function add_event(self, id, event, options)
     local has_inline_chart = options.rows or options.areas
     local chart = event.chart
-    -- The default is the chart "house", which is built from options.rows and options.areas, or else the first chart ID.
+    -- options.rows and options.areas define a chart with the ID "house". If neither is set, use the first chart ID.
     if not chart then chart = has_inline_chart and "house" or sorted(options.charts)[1] end
     local line = { "add-event", id, chart }
     local function add(name, value)
@@ -142,6 +142,7 @@ end
 --- as one order of the customer "taken". `blocked` lists the seats to block.
 local function add_events(self, options, taken, blocked)
     local list = {}
+    -- `options.events` either lists event IDs, or maps each ID to the event's settings.
     for key, value in pairs(options.events or { "1" }) do
         if type(key) == "string" then
             list[#list + 1] = { id = key, event = value }
@@ -154,7 +155,7 @@ local function add_events(self, options, taken, blocked)
     local default_vm = load_vm(nil, 0)
     for _, one in ipairs(list) do
         local chart = add_event(self, one.id, one.event, options)
-        if chart == "house" then -- The chart from options.rows, which marks seats as booked or blocked.
+        if chart == "house" then -- `taken` and `blocked` apply only to this chart, which is built from options.rows.
             for _, run in ipairs(taken) do run_setup(self, default_vm, "book", one.id, "taken", table.unpack(run)) end
             if #blocked > 0 then run_setup(self, self.vm, "block", one.id, table.unpack(blocked)) end
         end
@@ -210,13 +211,14 @@ function M.fill(self)
     self.named = {} -- Maps each order name from a House:play script to the order's ID.
     self.lost = {} -- Maps an order name to the error message, if the command that creates the order was rejected.
     self.newest = {} -- Maps each customer to the ID of their newest order.
+    -- `order_of_events` lists the event IDs in the sequence in which the events were added.
     self.layouts, self.order_of_events, self.script_side = {}, {}, nil
     if self.bundle then
         local author, placeholder_sha = "test", ("0"):rep(64)
         self.store:record(self.bundle, self.policy_version, self.now, author, placeholder_sha)
     end
-    local taken, blocked = add_charts(self, options)
-    add_events(self, options, taken, blocked)
+    local booked_seats, blocked_seats = add_charts(self, options)
+    add_events(self, options, booked_seats, blocked_seats)
     for _, key in ipairs(sorted(options.kv or {})) do
         run_setup(self, self.vm, "set", key, json.encode(options.kv[key]))
     end
@@ -295,13 +297,14 @@ local function expand_order_name(self, word)
 end
 
 --- Runs one command without decoding its response. `user` and `vm` default to the fixture's user and policy VM.
---- - On success, returns true, the response as JSON, and the IDs of two orders that the command affected. An ID is ""
----   if there is no such order.
+--- - On success, returns true, the response as JSON, and the IDs of the first and second order in the response. An ID
+---   is "" if the response has no such order.
 --- - On failure, returns false, the code, the message, the hint, the error's extra JSON members, and whether the
 ---   command is unknown.
 function House:raw(line, user, vm)
     local list = type(line) == "table" and line or words.split(line)
     for i, word in ipairs(list) do list[i] = expand_order_name(self, word) end
+    -- A variable named `x_or_y` holds x on success, and y on failure.
     local ok, json_or_code, order_or_message, order_or_hint, members, unknown =
         self.store:run(vm or self.vm, list, self.now, user or self.user)
     if ok and order_or_message ~= "" then -- Remember the order, so that later lines can refer to it.
@@ -311,12 +314,11 @@ function House:raw(line, user, vm)
             self.newest[customer] = order
         end
     end
-    -- `unknown` is true if the command does not exist.
     return ok, json_or_code, order_or_message, order_or_hint, members, unknown
 end
 
---- Returns the ID of the order that the command `verb` created, or nil. `first_id` and `second_id` are the order IDs in
---- the command's result, where "" means no order. For `split`, the new order is the second one.
+--- Chooses between the two order IDs in the result of the command `verb`. Returns `first_id`, except for `split`, whose
+--- new order is `second_id`. Returns nil if the chosen ID is "", which means no order.
 ---@param verb string
 ---@param first_id string|nil
 ---@param second_id string|nil
@@ -343,10 +345,11 @@ function House:run(line, options)
     local ok, json_or_code, message, hint, members = self:raw(list, user_of(options))
     if ok then return (json.decode(json_or_code)) end
     local rejection = decode_rejection(json_or_code, message, hint, members)
-    -- If an argument such as `$ann` names an order that House:play failed to create, the hint explains why.
+    -- An argument such as `$ann` may refer to an order that House:play failed to create. If so, set the rejection's
+    -- hint to the reason for that failure.
     for _, word in ipairs(list) do
-        local lost = self.lost[word:match("^%$(.+)$") or ""]
-        if lost then rejection.hint = lost end
+        local failure_reason = self.lost[word:match("^%$(.+)$") or ""]
+        if failure_reason then rejection.hint = failure_reason end
     end
     return nil, rejection
 end
@@ -418,7 +421,7 @@ local function rejection_text(rejection)
 end
 
 --- Returns the message for a failed assertion: the command, the text `verdict` that describes its outcome, each rule's
---- result and the seat map.
+--- result and the seat map. `line` is the command, as a string or as a list of words.
 local function failure_report(self, line, verdict, rule_results)
     local labels, event = requested_labels(self, line)
     local text = type(line) == "table" and table.concat(line, " ") or line
@@ -498,7 +501,7 @@ end
 ---@return table response The decoded response.
 function House:grants(line, want)
     want = expectation_of(want)
-    local response, rejection = self:run(line, want) -- Passing `want` as the options applies want.user.
+    local response, rejection = self:run(line, want) -- Runs the command as the user `want.user`, if that is set.
     if not response then
         words.fail(failure_report(self, line, "was rejected: " .. rejection_text(rejection), self:says(line, want)))
     end
@@ -581,9 +584,11 @@ function House:play(script)
             user = { name = "test", access = access, roles = words.split(roles) }
         elseif line ~= "" and line:sub(1, 2) ~= "--" then
             local arguments = words.split(command or line)
+            -- On success, the third and fourth results are order IDs. On failure, the third is the error message.
+            -- `is_unknown` is true if the command does not exist.
             local ok, code, order_or_message, other_order, _, is_unknown = self:raw({ table.unpack(arguments) }, user)
             if is_unknown then words.fail(line .. ": " .. order_or_message) end
-            if name then -- Remember the order's ID under this name, or else why there is no order.
+            if name then -- Store the order's ID in `named` on success, or the error text in `lost` on failure.
                 self.named[name] = ok and M.made_by(arguments[1], order_or_message, other_order) or nil
                 self.lost[name] = not ok and ("%s was rejected: %s %s"):format(line, code, order_or_message) or nil
             end

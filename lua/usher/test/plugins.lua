@@ -12,7 +12,11 @@ local House = {}
 --- folder has no plugin. A relative path is tried first from the folder of the calling test file.
 local function read_folder(path)
     local _, spec_file = words.caller()
-    local beside_spec = spec_file and path:sub(1, 1) ~= "/" and (spec_file:match "^(.*)/[^/]*$" or ".") .. "/" .. path
+    local beside_spec -- The path as seen from the test file's folder. It stays nil for an absolute path.
+    if spec_file and path:sub(1, 1) ~= "/" then
+        local spec_folder = spec_file:match "^(.*)/[^/]*$" or "."
+        beside_spec = spec_folder .. "/" .. path
+    end
     -- The bundle is one string, in which file names and file contents alternate.
     local bundle = beside_spec and core.plugin_bundle(beside_spec) or core.plugin_bundle(path)
     if not bundle then return nil end
@@ -67,7 +71,7 @@ function House:install(plugin, settings, secrets)
     local response, rejection = self:run(line, { user = { name = "test" } })
     if rejection then words.fail(("the plugin was not installed: %s %s"):format(rejection.code, rejection.message)) end
     ---@cast response -nil
-    local scripts = script_side.of(self) -- Runs the plugins' jobs and routes for this fixture.
+    local scripts = script_side.of(self) -- The fixture's runner for the plugins' jobs and routes.
     scripts.secrets[response.name] = secrets or scripts.secrets[response.name]
     scripts.plugins[response.name] = nil -- Discard any loaded copy, so that `refresh` loads the plugin again.
     local loaded, problem = pcall(scripts.refresh, scripts)

@@ -20,6 +20,7 @@ local PROPERTY_KEYS = { holds = true, steps = true, customers = true, length = t
 
 -- Calls the test's property function `holds`. Returns the reason if the property is violated, and nil otherwise.
 local function check_property(holds, house, step)
+    -- Takes the results of pcall. `...` is the error if `ok` is false, and otherwise the results of `holds`.
     local function violation_of(ok, ...)
         if not ok then return tostring((...)) end
         -- Returning nothing counts as success, but returning nil or false does not.
@@ -41,10 +42,11 @@ local UNJUDGED = { release = true, cancel = true, ["cancel-seat"] = true, split 
 -- unknown or the policy has a bug, returns nil and a message.
 local function play_step(house, step)
     local outcome = { line = step.line, user = step.user, judged = {} }
-    if step.line[1] == "pass" then
+    if step.line[1] == "pass" then -- This step only advances the test's clock.
         house:pass(step.line[2])
         return outcome
     end
+    -- A successful command returns its JSON response and two order IDs. A failed one returns an error code and message.
     local ok, json_or_code, order_or_message, other_order, _, is_unknown =
         house:raw({ table.unpack(step.line) }, step.user)
     if is_unknown then return nil, order_or_message end
@@ -52,7 +54,8 @@ local function play_step(house, step)
     outcome.order = house_of.made_by(step.line[1], order_or_message, other_order)
     house.named[tostring(step.number)] = outcome.order
     local result = house_of.json.decode(json_or_code)
-    -- `already` means that the command changed nothing, so no order counts as newly allowed.
+    -- Leave `outcome.judged` empty if the rules did not check all of the order's seats, or if the command changed
+    -- nothing (`already`).
     if UNJUDGED[step.line[1]] or type(result) == "table" and result.already == true then return outcome end
     for _, id in ipairs { order_or_message, other_order } do
         if id ~= "" then table.insert(outcome.judged, id) end
@@ -64,11 +67,11 @@ end
 -- violation, if a command is unknown, or if the policy has a bug. Otherwise returns nil. If given, the callback
 -- on_order(step, order_id) is called after each step whose result includes an order.
 local function replay(house, steps, holds, on_order)
-    house_of.fill(house)
+    house_of.fill(house) -- Reset `house`, the test fixture.
     for _, step in ipairs(steps) do
-        local outcome, mistake = play_step(house, step)
-        if mistake then return mistake end
-        if outcome then
+        local outcome, error_message = play_step(house, step)
+        if error_message then return error_message end
+        if outcome then -- A rejected command has no outcome.
             if outcome.order and on_order then on_order(step, outcome.order) end
             local why = check_property(holds, house, outcome)
             if why then return why end
@@ -111,7 +114,8 @@ local function drop_arguments(steps, breaks)
         while position > 3 do -- Keep the first three words, such as "hold 1 ann".
             local line = { table.unpack(step.line) }
             local word_count = line[position - 1]:find("^%-%-") and 2 or 1 -- An option is removed with its value.
-            for _ = 1, word_count do table.remove(line, position + 1 - word_count) end
+            local first_removed = position - word_count + 1 -- `position` is the last word to remove.
+            for _ = 1, word_count do table.remove(line, first_removed) end
             local changed = { table.unpack(steps) }
             changed[i] = with_line(step, line)
             if breaks(changed) then
@@ -126,6 +130,7 @@ end
 -- Helps to shrink a failing test by replacing `best` commands with explicit seats. For example, `best 1 ann 2` becomes
 -- `hold 1 ann A4 A5`. Otherwise `best` would choose different seats whenever an earlier step is removed, and the
 -- failure would disappear. A replacement is kept only if `breaks(steps)` reports that the test still fails.
+-- `house` is the test fixture, and `holds` is the function that checks the property.
 local function replace_best(house, steps, holds, breaks)
     local lines = {}
     replay(house, steps, holds, function(step, order)
@@ -158,6 +163,8 @@ local function shrink(house, steps, holds, budget)
         return replay(house, candidate, holds) ~= nil
     end
     local previous_length
+    -- The `best` command picks seats automatically. Replace it with fixed seats, so that removing an earlier step does
+    -- not change which seats it gets.
     steps = replace_best(house, drop_steps(steps, breaks), holds, breaks)
     repeat
         previous_length = #steps
@@ -236,9 +243,9 @@ local function almost_full(house)
     return all > 0 and free * 20 <= all
 end
 
--- Resets the test fixture, runs random steps, and adds them to the counters in `total`. The run ends when almost all
--- seats are taken, after options.length steps, or when total.steps reaches `total_steps_max`. If the property or an
--- invariant of the store is violated, or the policy has a bug, returns a message and the steps of this run.
+-- Resets the test fixture `house`, and runs random commands (steps) from simulated customers. Checks the test's
+-- property, `options.holds`, after each successful step. Updates the counters in `total`. If the run finds a failure,
+-- returns a message and the run's steps.
 local function run_once(house, options, random, total, total_steps_max)
     house_of.fill(house)
     local crowd = customers.new(house, random, options)
@@ -247,16 +254,16 @@ local function run_once(house, options, random, total, total_steps_max)
         local line, user = crowd:step()
         local step = { number = number, line = line, user = user }
         steps[number] = step
-        local done, why = play_step(house, step)
+        local outcome, failure = play_step(house, step)
         total.steps = total.steps + 1
-        if done then
+        if outcome then -- The command succeeded.
             total.granted = total.granted + 1
-            why = check_property(options.holds, house, done)
-        elseif not why then
+            failure = check_property(options.holds, house, outcome)
+        elseif not failure then -- The command was rejected, which is not a test failure.
             total.refused = total.refused + 1
         end
-        crowd:done(number, line, done ~= nil, done and done.order)
-        if why then return why, steps end
+        crowd:done(number, line, outcome ~= nil, outcome and outcome.order)
+        if failure then return failure, steps end
         if number % 16 == 0 then -- Counting the free seats is slow, so do it only on every 16th step.
             full_checks = almost_full(house) and full_checks + 1 or 0
             if full_checks == 2 then break end -- Stop once two consecutive checks have found almost all seats taken.
@@ -284,6 +291,7 @@ end
 --- Returns a message if the options of test.property are invalid, and nil otherwise.
 local function options_error(options)
     if type(options) ~= "table" then return "test.property expects a table" end
+    -- `holds` checks whether the property holds. Its argument, `house`, is the test fixture.
     if type(options.holds) ~= "function" then
         return "test.property: holds = function(house) ... end is required"
     end
@@ -306,7 +314,7 @@ local function with_overrides(options)
     return out
 end
 
---- Prints the totals of a property test. total.houses is the number of runs, each of which used a fresh test fixture.
+--- Prints the totals of a property test. A "house" is a test fixture, and each run uses a new one.
 local function print_summary(total, options)
     print(("\n%s: %d customers in %d houses, seed %d: %d commands succeeded, %d rejected; the property holds"):format(
         options.name or "property", total.customers, total.houses, options.seed or 1, total.granted, total.refused))
@@ -348,12 +356,13 @@ function M.run(options)
     local run_options = setmetatable({ length = options.length or 150 }, { __index = options })
     local random = Random.new(options.seed or 1)
     local total = { steps = 0, customers = 0, granted = 0, refused = 0, houses = 0 }
-    -- The limit on steps. If the test gives only a number of customers, that number ends the test instead.
+    -- If the options limit only the number of customers, the number of steps is unlimited.
     local steps_max = options.steps or (options.customers and math.huge or 20000)
     while total.steps < steps_max and total.customers < (options.customers or math.huge) do
         total.houses = total.houses + 1
         local why, steps = run_once(house, run_options, random, total, steps_max)
         if why then
+            -- Look for a shorter list of steps that still violates the property. `options.holds` checks the property.
             local replays_max = 2000
             local shrunk = shrink(house, steps, options.holds, replays_max)
             local shrunk_reason = replay(house, shrunk, options.holds) or why

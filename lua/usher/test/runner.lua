@@ -31,15 +31,16 @@ end
 --- in `arg`, and stores the number so that it overrides the option of that name in every property test.
 local function take_number(name)
     for i, word in ipairs(arg) do
-        local value = word == "--" .. name and arg[i + 1] or word:match("^%-%-" .. name .. "=(.*)$")
+        local is_bare_option = word == "--" .. name -- The value must then be the next argument.
+        local value = is_bare_option and arg[i + 1] or word:match("^%-%-" .. name .. "=(.*)$")
         if value then
             local n = math.tointeger(tonumber(value))
             if not n or n < 1 then fail(("--%s must be a whole number, 1 or more"):format(name)) end
             table.remove(arg, i)
-            if word == "--" .. name then table.remove(arg, i) end -- The value was a separate argument.
+            if is_bare_option then table.remove(arg, i) end -- Remove the value too.
             require("usher.test.property").run_with[name] = n
             return
-        elseif word == "--" .. name then
+        elseif is_bare_option then -- The value is missing.
             fail(("--%s must be a whole number, 1 or more"):format(name))
         end
     end

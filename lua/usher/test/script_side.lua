@@ -71,8 +71,9 @@ function Side:run(user, words)
     local earlier, line = self.responses[request_key], table.concat(words, "\0")
     if earlier and earlier.line == line then return earlier.text end
     if earlier then return nil, "the request ID was already used for another request", "CONFLICT" end
-    local ok, json_or_code, message, hint, _, unknown = house.store:run(house.vm, words, house.now, user)
-    if unknown then hint = "if it is a node command, supply it with house:fake_command" end
+    -- `json_or_code` is the JSON response on success, and the error code otherwise.
+    local ok, json_or_code, message, hint, _, is_unknown_command = house.store:run(house.vm, words, house.now, user)
+    if is_unknown_command then hint = "if it is a node command, supply it with house:fake_command" end
     if not ok then return nil, message, json_or_code, hint ~= "" and hint or nil end
     if request_key then self.responses[request_key] = { line = line, text = json_or_code } end
     return json_or_code
@@ -246,8 +247,8 @@ local function add_commands(owner, commands)
     for _, command in ipairs(is_single and { commands } or commands) do owner.commands[command.name] = command end
 end
 
---- Loads a plugin into a new script VM as a node does, and returns that VM with the plugin's handlers. `record` is the
---- stored plugin, including its files.
+--- Loads a plugin into a new script VM, as a node does. Returns a ScriptOwner, which holds the VM and the plugin's
+--- handlers. `record` is the stored plugin, including its files.
 function Side:load_plugin(record)
     local owner = self:new_owner { name = "plugin:" .. record.name, access = "operator", roles = { PLUGIN_ROLE } }
     local secrets = {}
@@ -272,12 +273,12 @@ function Side:refresh()
     for i, record in ipairs(store:plugins()) do
         if record.enabled then
             -- The store keeps each plugin's record under the internal key "\1plugin/NAME".
-            local owner, stored = self.plugins[record.name], store:value("\1plugin/" .. record.name)
-            if not owner or owner.stored ~= stored then -- The plugin is new, or its stored record has changed.
+            local plugin, stored = self.plugins[record.name], store:value("\1plugin/" .. record.name)
+            if not plugin or plugin.stored ~= stored then -- The plugin is new, or its stored record has changed.
                 local with_files = true
-                owner = self:load_plugin(store:plugins(with_files)[i])
+                plugin = self:load_plugin(store:plugins(with_files)[i])
             end
-            owner.stored, current[record.name] = stored, owner
+            plugin.stored, current[record.name] = stored, plugin
         end
     end
     self.plugins = current

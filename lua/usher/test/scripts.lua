@@ -63,7 +63,9 @@ local function serve(instance, route_index, req)
     local ok, problem = pcall(instance.serve, route_index, req, {
         write = function(text) body_parts[#body_parts + 1] = text end,
         respond = function(status, content_type, header_lines, body)
-            response.status, response.headers["content-type"], body_parts[1] = status, content_type, body
+            response.status = status
+            response.headers["content-type"] = content_type
+            body_parts[1] = body
             for name, value in header_lines:gmatch "([^:]+): ([^\r]*)\r\n" do
                 response.headers[name:lower()] = value
             end
@@ -85,6 +87,7 @@ function House:request(line, options)
     for key in pairs(options) do
         if not REQUEST_OPTIONS[key] then words.fail(("house:request: unknown option '%s'"):format(tostring(key))) end
     end
+    -- Replace $NAME with the ID of the order called NAME, or else of the newest order of the customer NAME.
     local expanded = line:gsub("%$([%w_]+)", function(who) return self.named[who] or self.newest[who] end)
     local method, name, path, query = expanded:match "^(%u+) /x/([^/]+)(/[^?]*)%??(.*)$" -- METHOD /x/NAME/PATH?QUERY
     if not method then words.fail(('house:request expects a line such as "GET /x/NAME/PATH", not %q'):format(line)) end
@@ -101,7 +104,7 @@ function House:request(line, options)
     if options.user then
         user = self:as(options.user).user
     elseif not rawget(self, "store") then
-        -- `self` is a view from house:as, because only a view lacks its own `store` field. Use the view's user.
+        -- house:as(user) returns a wrapper of the test fixture that has no `store` field of its own. Use its user.
         user = self.user
     end
     local route, body, headers = instance.routes[route_index], encode_request(options)
@@ -120,8 +123,8 @@ end
 
 -- ---- Timers ----
 
---- Runs each timer that is due once, even if several of its periods have passed. Fails the test if a timer raises an
---- error.
+--- Runs the timers that are due. Each timer runs only once, even if several of its periods have passed. Fails the test
+--- if a timer raises an error.
 ---@return integer count The number of timers that ran.
 function House:run_timers()
     local count = 0
@@ -206,7 +209,8 @@ function House:check(name)
     return scripts.checks[name]()
 end
 
---- Runs a node command of a plugin or a script, as the fixture's user.
+--- Runs a node command as the test fixture's user. A node command runs on one node, outside a transaction. The command
+--- must be defined by a plugin or a script.
 ---@param name string The command's name.
 ---@param req? table The arguments by name, as `run` receives them. They are not parsed, and get no defaults.
 ---@return any response The decoded response, or nil if the command was rejected.

@@ -28,9 +28,9 @@
 ---@field rulesets? table<string, PolicySpec> Named variants that an event selects with `--rules`. A ruleset inherits
 --- every field that it omits.
 ---@field productions? PolicySpec The ruleset for events that belong to a production (a show with one or more dates).
---- It inherits every field that it omits, except that `price`, `charges` and `types` come from the production's
+--- Omitted fields come from the main policy, but `price`, `charges` and `types` come from the production's
 --- [price list](../guides/price-lists.md).
----@field commands? table[] Additional commands, made with `command`. One with a built-in command's name replaces it.
+---@field commands? table[] Additional commands, made with `command`. They replace built-in commands of the same name.
 ---@field settings? any Custom settings for the policy's own commands to read.
 
 --- The argument of the function `plugin`. The file `plugin.lua` returns the result of that call. See
@@ -56,7 +56,7 @@
 
 --- The permissions that a plugin asks for. `plugin install` shows them to the operator.
 ---@class PluginNeeds: Closed
----@field tx? string[] The changing methods of `tx` that its hooks and transaction commands use, such as `"finish"`.
+---@field tx? string[] The `tx` methods with which the plugin changes the cluster's state, such as `"finish"`.
 ---@field commands? string[] The commands that its jobs, timers, routes and node commands call.
 ---@field http? boolean Whether it sends HTTP requests.
 ---@field mail? boolean Whether it sends mail.
@@ -74,8 +74,9 @@
 ---@field reseat? OrderHook Runs when an order moves to other places.
 ---@field release? OrderHook Runs when a hold is released. Seats released from a hold form a separate order, and the
 --- hook receives that order. `other` is the hold that remains, or nil if all of it was released.
----@field cancel? OrderHook Runs when all or part of an order is cancelled. `other` is the order if it still has places.
----@field expire? OrderHook Runs when a hold expires. If it fails, it is undone and logged, and the hold still expires.
+---@field cancel? OrderHook Runs when all or part of an order is cancelled. `other` is the remaining order, if any.
+---@field expire? OrderHook Runs when a hold expires. If the hook fails, its changes are undone and the error is logged.
+--- The hold still expires.
 ---@field split? fun(tx: Tx, order: Order, gone: Place[], other: Order) Runs when an order is split. `other` is the new
 --- order, and `gone` lists the seats and standing places that moved to the new order.
 ---@field give? OrderHook Runs when an order is transferred. `other` is the previous customer's ID.
@@ -179,8 +180,8 @@
 --- The settings of a waiting room.
 ---@class WaitingRoomSpec: Closed
 ---@field opens string|integer|fun(event: Event): string|integer|nil When the room opens: a time, or an offset from
---- the event's start such as `"-30d"`. At that time, a random draw orders the waiting visitors, and the first ones are
---- called. If `opens` is a function that returns nil, the event has no waiting room.
+--- the event's start such as `"-30d"`. At that time, the waiting visitors are put in random order, and the first ones
+--- are called (invited to buy). If `opens` is a function that returns nil, the event has no waiting room.
 ---@field rate integer The maximum number of visitors to call per minute.
 ---@field active? integer The maximum number of buyers at once. By default, only the stock limits them.
 ---@field claim? string|integer How long a called visitor has to claim the turn. The default is `"2m"`.

@@ -19,8 +19,8 @@
 ---@field row Row As in `Seat`.
 ---@field position integer As in `Seat`.
 ---@field data any The value of `data` in `{"seat":"A1","data":{}}`. The order stores it, and it moves with the ticket.
----@field answers table|nil In an order, the answers for this ticket. If `count` is more than 1, use
---- `order.ticket_answers`.
+---@field answers table|nil The buyer's answers to the questions about this ticket. Only a ticket in an order has them.
+--- If `count` is more than 1, use `order.ticket_answers`.
 
 --- A ticket for one person.
 ---@class Ticket
@@ -52,7 +52,7 @@
 ---@field first_held_at integer The time when the seats were first held.
 ---@field changed_at integer The time of the last change.
 ---@field tickets Ticket[] One ticket for each seat and standing place. It is empty unless the order is booked and the
---- cluster has feature level 3. The codes are secrets, so never pass them to `tx:emit` or return them to other users.
+--- cluster has feature level 3. Ticket codes are secrets. Never pass them to `tx:emit` or return them to other users.
 ---@field booked_at integer|nil The time when the order was booked.
 ---@field refunds Refund[] The amount that each cancellation of a booking returns to the customer.
 ---@field paid integer The payments, less all refunds that are owed or made.
@@ -68,7 +68,7 @@
 ---@field contact Contact|nil The buyer's contact details.
 ---@field answers table|nil The buyer's answers to questions about the whole order.
 ---@field ticket_answers (table|false)[]|nil The answers for each ticket, in the order of `seats`, or false for a ticket
---- without answers. An item of `seats` with three standing places has three entries in this list.
+--- without answers. Each standing ticket has its own entry, even if `seats` groups several tickets in one item.
 ---@field policy integer The version of the policy that last evaluated the order.
 ---@field index integer The log index of the order's last change.
 ---@field unjudged boolean Whether the order bypassed the rules with `rules = false`.

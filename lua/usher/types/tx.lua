@@ -24,7 +24,7 @@
 --- and price functions may only read.
 ---@class Tx
 ---@field plugin? { name: string, settings: table } The name and settings of the running plugin, if any. Each plugin has
---- its own key-value data. Of the methods that change the state, its `tx` has only those that the plugin
+--- its own key-value data. A plugin can change the state only with the `tx` methods that it
 --- [declares](../guides/write-plugin.md#permissions).
 ---@field now integer The time of the log entry, or the node's time in a read. This is a policy's only clock.
 ---@field index integer The log index that the entry will have.
@@ -137,7 +137,7 @@ function Tx:set(key, value) end
 ---@return string[] keys The keys.
 function Tx:keys(prefix, after, limit) end
 
---- Returns the nth key, in sorted order, among the keys that start with `prefix`. The earlier keys are not read.
+--- Returns the key at `position` in the sorted list of keys that start with `prefix`. The earlier keys are not read.
 ---@param prefix string Count only keys that start with this text. It must not be empty.
 ---@param position integer The position, starting at 1.
 ---@return string? key The key, or nil if there are fewer keys.
@@ -212,7 +212,7 @@ function Tx:extend(order, until_ms, options) end
 ---@param how "released"|"cancelled"|"expired" How the order or the places end.
 ---@param seats? SeatLike[] The places to remove. By default the whole order ends.
 ---@param options? { refund_fees?: boolean, owed?: boolean, force?: boolean, keep?: integer } `refund_fees` also refunds
---- the non-refundable charges. `owed` records the refund as still to be paid, even if the order's payment was handled
+--- the non-refundable charges. `owed` records that the venue still owes the refund, even for an order that was paid
 --- outside Usher. With `force`, a hook cannot reject the change. `keep` is the maximum amount to withhold from a
 --- booking's refund, for example as a cancellation fee.
 ---@return Order order The order after the change.

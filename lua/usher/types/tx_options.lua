@@ -29,8 +29,8 @@
 ---@field metadata? string JSON text to store with the order.
 ---@field rules? boolean False bypasses the rules. The order records this in `unjudged`.
 ---@field overbook? boolean Whether an area may exceed its capacity.
----@field late? Order An expired hold to confirm. Its seats must still be free, each of its events must be open, and the
---- policy's rules must allow the request.
+---@field late? Order An expired hold to turn into a booking. The hold's seats must still be free, and their events must
+--- be open for sale. The policy's rules must also allow the booking.
 ---@field method? string How the booking was paid, such as `"cash"`. If neither `method` nor `unpaid` is given, a
 --- guest's booking is unpaid, and any other booking counts as paid outside Usher ("paid elsewhere").
 ---@field reference? string The provider's ID of the payment, or a receipt number. It needs `method`.
@@ -64,7 +64,8 @@
 ---@field category? string Search only this category.
 ---@field also? Event[] Further events at which the same seats must be free. Their seats are not returned.
 ---@field types? string[] The ticket type of each person, with `""` for none. If `types` is omitted, seats are checked
---- and priced without a ticket type. A seat then remains a candidate even if the price function fails with `BADARG`.
+--- and priced without a ticket type. The search then ignores a `BADARG` error from the price function, because the
+--- command can still assign types afterwards.
 ---@field hold? integer|string Evaluate the seats as a hold of this duration, as in `tx:take`. By default they are
 --- evaluated as a booking.
 ---@field leaves? SeatLike[] When an order moves, the seats or standing places that it gives up. The search treats these

@@ -1,4 +1,4 @@
---- The response types of the commands for questions and for the shop's forms.
+--- The response types for checkout questions and shop forms.
 local declare = require "node.api.declare"
 local alias, object = declare.alias, declare.object
 
