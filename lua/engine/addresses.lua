@@ -34,13 +34,13 @@ end
 ---@param text string
 ---@return boolean
 function M.is_in(text)
-    -- Redact no address. The third result then says whether the text has any address.
+    -- The callback returns false, so no address is removed. The third result says whether any address remains.
     local _, _, has_address = M.remove_from_text(text, function() return false end)
     return has_address
 end
 
---- Returns the list `copy` without the nil gaps that removing elements has left. An element that is also nil in
---- `original` is a JSON null, and keeps its place.
+--- Returns the list `copy` without gaps. `copy` is the list `original` with some elements set to nil. An element that
+--- is also nil in `original` is a JSON null, and is kept.
 local function without_removed(copy, original)
     local list, last, count = json.list {}, 0, 0
     for i in pairs(original) do last = math.max(last, i) end
@@ -53,10 +53,10 @@ local function without_removed(copy, original)
     return list
 end
 
---- Removes the email addresses for which `is_erased` returns true from a JSON value. Such an address is redacted within
---- a string. A table entry whose key contains such an address is dropped. If `whole` is true, every string, list or
---- object that contains an erased address and no other address is dropped, because it is about the erased person. The
---- result is nil if `value` itself is dropped.
+--- Removes erased email addresses from a JSON value. `is_erased` decides which addresses are erased. In a string, an
+--- erased address is redacted. A table entry is dropped if its key contains an erased address. If `whole` is true, a
+--- string, list or object is dropped if it contains an erased address and no other address. The result is nil if
+--- `value` itself is dropped.
 ---@param value any
 ---@param is_erased AddressTest
 ---@param whole? boolean
@@ -83,14 +83,15 @@ function M.remove(value, is_erased, whole)
     return rest, true, others
 end
 
---- Returns whether two email addresses are equal, ignoring case. This function does not decode Punycode: a part of the
---- domain that starts with "xn--" counts as equal to any non-ASCII part. So use it only to compare an address with a
---- result of searching for that address. The search has already compared the decoded domains.
+--- Returns whether two email addresses are equal, ignoring case. The comparison is loose for international domains: a
+--- part that starts with "xn--" (Punycode) matches any non-ASCII part. Use this function only to check search results,
+--- because the search has already compared the domains exactly.
 ---@param a string
 ---@param b string
 ---@return boolean
 function M.is_same(a, b)
-    -- Returns the address in lower case, with "*" in place of each dot-separated part that matches `pattern`.
+    -- Returns the address in lower case, with "*" in place of each dot-separated part that matches `pattern`. The two
+    -- %f patterns match the start and the end of a part.
     local function masked(address, pattern) return (address:lower():gsub("%f[^@.]" .. pattern .. "%f[.\0]", "*")) end
     local ASCII_FORM, UNICODE_FORM = "xn%-%-[%w-]+", "[^@.]*[\128-\255][^@.]*"
     return a:lower() == b:lower() or masked(a, ASCII_FORM) == masked(b, UNICODE_FORM)

@@ -49,10 +49,10 @@ function M.write(tx, order, admitted)
     tx:set_order_field(order, "check_ins", rows)
 end
 
--- An order has `tickets` tickets for a seat or standing area, of which `check_in.count` were admitted, and gives up
--- `leaving` of them. Returns how many admitted tickets stay and how many leave. Those not admitted leave first.
-local function divide(check_in, tickets, leaving)
-    local stay = math.min(check_in.count, tickets - leaving)
+-- Returns how many checked-in tickets stay in an order and how many leave it. The order has `total` tickets for a seat
+-- or standing area, and `leaving` is the number that leave. Tickets that are not checked in leave first.
+local function divide(check_in, total, leaving)
+    local stay = math.min(check_in.count, total - leaving)
     return stay, check_in.count - stay
 end
 
@@ -73,7 +73,8 @@ end
 ---@param from table[] The places that the order gave up.
 ---@param to table[] The new place for each element of `from`.
 function M.follow(tx, order, check_ins, old_places, from, to)
-    local moved, tickets_left = {}, {}
+    local moved = {}
+    local tickets_left = {} -- For each old seat or area, the number of tickets that have not moved yet.
     for i, place in ipairs(from) do -- Subtract the moving check-ins from their old seats or areas.
         local key = M.key(place)
         local check_in = check_ins[key]

@@ -79,8 +79,8 @@ local function count_wheelchair_spaces(places)
 end
 
 --- Returns blocks of free seats near the requested seats, as tx:near does. If the request includes wheelchair spaces,
---- every block has equally many wheelchair spaces, at the same positions in the list. Wheelchair spaces are rare, so a
---- search for them covers the whole venue and all categories.
+--- block[i] is a wheelchair space exactly when wanted[i] is one. Wheelchair spaces are rare, so a search for them
+--- covers the whole venue and all categories.
 ---@param tx Tx
 ---@param wanted Place[] The requested places, which must be numbered seats of one event.
 ---@param options NearOptions It is modified.
@@ -105,7 +105,8 @@ end
 --- seats lack a requested wheelchair space, or include wheelchair or companion seats although none were requested.
 ---@param tx Tx
 ---@param wanted Place[] The requested places, which must be numbered seats.
----@param request { customer: string, hold?: integer, order?: Order, leaves?: Place[] } A move releases `leaves`.
+---@param request { customer: string, hold?: integer, order?: Order, leaves?: Place[] } `leaves` lists the seats that
+--- the order gives up in a move.
 ---@return Seat[]|nil
 function M.find(tx, wanted, request)
     local events, position_by_label, count = by_event(wanted)
@@ -113,12 +114,12 @@ function M.find(tx, wanted, request)
     if not events or not enough_free_seats(events, count, vacated) or tx:used() >= USED_MAX then return nil end
     ---@cast position_by_label -nil
     local best = tx:settings(events[1]).best or {}
-    -- `orphans` is the policy's setting for whether a block may leave a single free seat beside it.
+    -- Run the seat search tx:best in a protected call. `best.orphans` is the policy's setting for isolated free seats.
     local ok, seats = tx:attempt(tx.best, tx, { event = events, customer = request.customer, count = count,
         hold = request.hold, order = request.order, leaves = vacated[1] and vacated, orphans = best.orphans,
         score = score_near(tx, events, wanted[1].seat), tries = TRIES })
     if not ok or not seats or (has_accessible_seat(seats) and not has_accessible_seat(wanted)) then return nil end
-    -- `seats` has `count` seats for each event in turn. Put them into the order of the requested seats.
+    -- `seats` is grouped by event, with `count` seats per event. Rearrange it so that out[i] replaces wanted[i].
     local offset, out = {}, {}
     for e, event in ipairs(events) do offset[event] = (e - 1) * count end
     for i, place in ipairs(wanted) do
@@ -145,7 +146,7 @@ local function rejected_area(gains, label)
     for _, area in ipairs(areas) do
         if area.free < requested[area] then return area, requested[area] end
     end
-    -- No requested area is too full. If the rejection names an area anyway, a rule must have rejected that area.
+    -- Every area has enough free capacity. If the rejection still names an area (`label`), a rule rejected that area.
     if label and areas[1] then return areas[1], requested[areas[1]] end
 end
 
@@ -153,7 +154,7 @@ end
 -- `area`. The result has the form that tx:judge accepts.
 local function places_with_other_area(request, area, other)
     local out, moved_by_type = {}, {}
-    for _, place in ipairs(request.gains) do -- The tickets that the request adds in `area` go to `other`.
+    for _, place in ipairs(request.gains) do -- Move the request's new tickets from `area` to `other`.
         if place.area == area then
             local kind = place.type or ""
             moved_by_type[kind] = (moved_by_type[kind] or 0) + place.count
@@ -161,7 +162,8 @@ local function places_with_other_area(request, area, other)
         end
     end
     for _, place in ipairs(request.seats) do -- All other tickets stay where they are.
-        local kept = place.count - (place.area == area and moved_by_type[place.type or ""] or 0)
+        local moved = place.area == area and moved_by_type[place.type or ""] or 0
+        local kept = place.count - moved
         if kept > 0 then
             out[#out + 1] = { seat = place.seat, area = place.area, type = place.type, count = kept }
         end
@@ -169,7 +171,8 @@ local function places_with_other_area(request, area, other)
     return out
 end
 
--- Returns the set of areas that the request already uses or leaves. They are not suggested as alternatives.
+-- Returns the set of standing areas in which the request reserves tickets (`seats`) or gives up tickets (`leaves`).
+-- These areas are not suggested as alternatives.
 local function areas_of(request)
     local set = {}
     for _, places in ipairs { request.seats, request.leaves or {} } do
@@ -193,7 +196,10 @@ local function arguments_with_area(request, area, other)
     local out = json.list {}
     for i, place in ipairs(request.gains) do
         local word = place.label
-        if place.area then word = ("%s*%d"):format(place.area == area and other.label or word, place.count) end
+        if place.area then
+            local label = place.area == area and other.label or place.label
+            word = ("%s*%d"):format(label, place.count)
+        end
         if place.type then word = word .. "=" .. place.type end
         -- `request.home` is the command's default event, whose seats and areas need no "EVENT:" prefix.
         out[i] = place.event == request.home and word or place.event.id .. ":" .. word
@@ -223,7 +229,7 @@ function M.area(tx, request, label)
     local area, count = rejected_area(request.gains, label)
     if not area or tx:used() >= USED_MAX then return nil end
     local used_areas = areas_of(request)
-    local original_price -- The price of the original request. It is nil until it is needed, and false if there is none.
+    local original_price -- The price of the original request: nil if not computed yet, and false if it has no price.
     local fallback -- The first allowed area that has the same category but another price.
     -- tx:near lists the areas of the same category first.
     for _, candidate in ipairs(tx:near(area, count, AREA_TRIES)) do
@@ -233,10 +239,12 @@ function M.area(tx, request, label)
         if not used_areas[candidate] then
             allowed, price = judge(tx, request, places_with_other_area(request, area, candidate))
         end
+        -- Compute the original price once, when it is first needed for a comparison.
         if allowed and same_category and original_price == nil then
             local priced, total = judge(tx, request, request.seats, false) -- Only compute the price; run no rules.
             original_price = priced and total or false
         end
+        -- An area of the same category must have the original price. An area of another category can have any price.
         if allowed and (not same_category or price == original_price) then
             return arguments_with_area(request, area, candidate)
         end

@@ -50,9 +50,10 @@ local function copy(answers)
     return out
 end
 
---- Decodes the JSON answers of a request into { values, members, tickets }. `values` and `members` both hold the
---- per-order answers, but only `members` keeps the answers that are null. If the request has per-ticket answers,
---- `tickets` lists { values, members } for each ticket.
+--- Decodes the JSON answers of a request into { values, members, tickets }. The result's fields are:
+--- - `values`: the per-order answers, without those that are null.
+--- - `members`: the same answers, including those that are null.
+--- - `tickets`: a list with { values, members } for each ticket, or nil if there are no per-ticket answers.
 local function decode(text)
     helpers.object_text(text, "answers") -- Rejects anything but a JSON object.
     local values, members = json.decode(text), require("engine.cjson").decode(text) -- Only cjson keeps nulls.
@@ -60,7 +61,7 @@ local function decode(text)
     values.tickets, members.tickets = nil, nil
     if tickets ~= nil and not json.is_list(tickets) then reject "tickets must be a list with one object per ticket" end
     local given = { values = values, members = members, tickets = tickets and {} }
-    -- Take the length from `ticket_members`, because a null element leaves a gap in `tickets`.
+    -- A JSON null leaves a gap in `tickets`, so #tickets is unreliable. `ticket_members` is the same list with nulls.
     for i = 1, tickets and #ticket_members or 0 do
         if type(tickets[i]) ~= "table" or json.is_list(tickets[i]) then reject("ticket %d must be an object", i) end
         given.tickets[i] = { values = tickets[i], members = ticket_members[i] }
@@ -72,12 +73,13 @@ end
 --- null or blank answer deletes the stored answer. `whose` names the order or ticket in error messages.
 local function merged(stored, given, asked, whose)
     local out = copy(stored)
-    -- Iterate over `given.members`, because `given.values` omits the answers that are null.
+    -- `given.members` has all given answers. `given.values` has only those that are not null.
     for name in pairs(given and given.members or {}) do
         local question, value = asked[name], given.values[name]
         if not question then reject("%s has no question '%s'", whose, name:sub(1, 60)) end
         if type(value) == "string" and not value:find "%S" then value = nil end
-        local expected = value ~= nil and questions.expected(question, value) -- Set only if the answer is invalid.
+        -- For an invalid answer, `expected` describes what a valid answer looks like.
+        local expected = value ~= nil and questions.expected(question, value)
         if expected then reject("'%s' of %s must be %s", name, whose, expected) end
         out[name] = value
     end
@@ -139,7 +141,7 @@ function M.update(tx, order, text)
     if order.status == "held" and order.expires_at <= tx.now then
         deny { code = "EXPIRED", message = "the hold has expired", hint = "hold the seats again" }
     end
-    -- Moving a hold to its current seats runs the rules and the pricing again.
+    -- Call tx:reseat with the same seats, only to check the rules and compute the price again.
     if M.save(tx, order, text) and order.status == "held" then return tx:reseat(order, order.seats) end
     return order
 end
@@ -167,12 +169,11 @@ function M.require_all(tx, order)
     end
 end
 
---- Stores the request's answers in a new order. If a guest is completing the sale, it also checks that all required
---- questions are answered. The engine calls this before any hook runs.
+--- Saves the buyer's answers to the checkout questions when an order is created. If a guest is completing the sale, it
+--- also checks that all required questions are answered. The engine calls this before any hook runs.
 ---@param tx Tx
 ---@param order Order
----@param text string The request's argument `answers` as JSON, or "". It is ignored if the order has no questions,
---- because a command may then use that argument for something else.
+---@param text string The request's argument `answers` as JSON, or "". It is ignored if the order has no questions.
 ---@param guest_books boolean Whether the command completes a sale for a guest.
 function M.on_take(tx, order, text, guest_books)
     if text ~= "" and questions_for(tx, order.seats).any then M.save(tx, order, text) end
@@ -217,7 +218,8 @@ local function stored_for(order, tickets)
     local matched = {}
     -- Match in two passes: first by the same seat or standing area, and then only by the same event.
     for _, key_of in ipairs { M.key_of, function(place) return place.event.id end } do
-        local unmatched = {} -- Maps each key to the positions of the unmatched old tickets, last first.
+        -- Group the indexes of the unmatched old tickets by `key_of`. Each group is in descending order.
+        local unmatched = {}
         for old_index = #old_tickets, 1, -1 do
             local key = key_of(old_tickets[old_index])
             unmatched[key] = unmatched[key] or {}
@@ -226,7 +228,10 @@ local function stored_for(order, tickets)
         for i, place in ipairs(tickets) do
             -- If this ticket has no match yet, take the first unmatched old ticket with the same key.
             local old_index = not out[i] and table.remove(unmatched[key_of(place)] or {})
-            if old_index then out[i], matched[old_index] = stored[old_index] or {}, true end
+            if old_index then
+                out[i] = stored[old_index] or {}
+                matched[old_index] = true
+            end
         end
     end
     return out
@@ -240,6 +245,7 @@ end
 ---@return table<string, table[]>
 function M.by_place(tx, ask)
     local applicable, tickets, out = questions_for(tx, ask.all), tickets_of(ask.all), {}
+    -- For ticket i, stored[i] has the answers that the order already has, and given[i] has the request's new answers.
     local stored = ask.order and stored_for(ask.order, tickets) or {}
     local given = (given_for(ask, applicable) or {}).tickets or {}
     for i, place in ipairs(tickets) do

@@ -100,6 +100,7 @@ function M.page(tx, query)
     -- A position is the sortable part of an entry's key, and newer entries sort first. `boundary(time)` is a position
     -- that sorts before all entries that are older than `time`, and after all other entries.
     local function boundary(time) return position_of(math.max(0, math.min(time, TIME_MAX)), 0) end
+    -- The scan goes back in time, so it starts at `query.to` and stops at `query.from`.
     local start_after, stop_at = query.after or "", query.from and boundary(query.from)
     if query.to and boundary(query.to) > start_after then start_after = boundary(query.to) end
     local positions, keys = {}, {}

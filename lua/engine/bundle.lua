@@ -55,6 +55,7 @@ end
 --- package.loaded.
 local function module_environment(globals, chunks, loaded, try_require)
     local env, lock = copy_of(globals), chunks.lock
+    -- Replace each missing library with a table of stubs. Only `debug` keeps a few working functions (DEBUG).
     for name in next, MISSING_LIBRARIES do
         env[name] = lock(setmetatable(name == "debug" and copy_of(DEBUG) or {}, { __index = function(_, key)
             return failing("there is no global '%s' in the sandbox, so %s.%s cannot be called", name, name, key)
@@ -63,7 +64,7 @@ local function module_environment(globals, chunks, loaded, try_require)
     for _, name in ipairs(MISSING_FUNCTIONS) do
         env[name] = env[name] or failing("there is no global '%s' in the sandbox", name)
     end
-    -- The inner function returns true and the module, or false and an error. chunks.raising raises that error.
+    -- The inner function returns (true, module) or (false, error). The wrapper returns the module or raises the error.
     env.require = chunks.raising(function(name)
         if MISSING_LIBRARIES[name] then return true, env[name] end
         return try_require(name)
@@ -75,8 +76,8 @@ local function module_environment(globals, chunks, loaded, try_require)
     -- Some libraries add missing functions to `_G`, so each policy or plugin gets a separate, writable `_G` table.
     local writable = copy_of(env)
     env._G, writable._G = writable, writable
-    -- Look up an unknown global in the writable `_G`. If it is not there either, raise an error, except for the names
-    -- in ABSENT.
+    -- If `env` lacks a global, look it up in `writable`. A global that is in neither table raises an error, unless
+    -- ABSENT lists its name. Such a global is nil.
     return lock(setmetatable(env, { __index = function(_, name)
         local added = rawget(writable, name)
         if added == nil and not ABSENT[name] then raise_unknown_global(globals, name) end
@@ -136,8 +137,8 @@ function M.run(options, main)
         loading[name] = true
         local ok, result = load_module(name)
         loading[name] = nil
-        -- The third result is set for a "module '...' not found" error, so that it is reported at the `require` call.
-        -- Other errors already include their location.
+        -- The third result tells the caller to add the location of the `require` call to the error. Only a "module
+        -- '...' not found" error needs that. Other errors already include their location.
         if not ok then return false, result, type(result) == "string" and result:find "^module '" end
         -- As in standard Lua, a module that returns nothing is cached as true, unless it set package.loaded itself.
         if result ~= nil then loaded[name] = result elseif loaded[name] == nil then loaded[name] = true end
@@ -145,6 +146,7 @@ function M.run(options, main)
     end
     globals.require = chunks.raising(try_require)
 
+    -- The main file's globals are read-only, and reading an unknown global raises an error.
     local env = chunks.lock(setmetatable(copy_of(globals), { __index = function(_, name)
         raise_unknown_global(globals, name)
     end }))

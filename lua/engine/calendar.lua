@@ -27,8 +27,8 @@ function M.date(days)
     days = days + 719468 -- Count from 0000-03-01, so that a leap day is the last day of its year.
     local era = days // 146097 -- An era is 400 years.
     local day_of_era = days - era * 146097
-    -- Subtract the leap days, so that every year has 365 days. There is one every 4 years (1460 days), except every
-    -- 100 years (36524 days). The era's last day (number 146096) is a leap day too.
+    -- Subtract the leap days, and then divide by 365. A leap day occurs every 4 years (1460 days), but is omitted every
+    -- 100 years (36524 days). The last day of the 400-year era (day 146096) is also a leap day.
     local year_of_era = (day_of_era - day_of_era // 1460 + day_of_era // 36524 - day_of_era // 146096) // 365
     local day_of_year = day_of_era - (365 * year_of_era + year_of_era // 4 - year_of_era // 100)
     local month = (5 * day_of_year + 2) // 153 -- March is 0. From March on, every five months have 153 days.

@@ -49,7 +49,7 @@ local function charge_error(charge)
     end
 end
 
---- Returns whether `charge`, which is in the engine's form or nil, is a percentage that is added to the price.
+--- Returns whether a charge is a percentage that is added to the price. `charge` is a normalized charge, or nil.
 local function is_added_percentage(charge) return charge ~= nil and charge.rate ~= 0 and not charge.included end
 
 --- Validates a list of charges, and returns it in the normalized form that the engine reads. Returns nil and an error

@@ -30,7 +30,7 @@ local function switch(third_choice)
     end
 end
 
---- For each cjson configuration function, a list with each argument's field in the settings and its validator.
+--- Maps each cjson configuration function to a list of its arguments. Each argument is { setting name, validator }.
 local SETTERS = {
     encode_sparse_array = { { "convert", switch() }, { "ratio", integer(0, INT_MAX) },
         { "safe", integer(0, INT_MAX) } },
@@ -43,9 +43,10 @@ local SETTERS = {
 }
 
 --- Returns the settings of a new cjson instance, which the encoder in src/sandbox/lua_json.c reads. An array is too
---- sparse to encode if its highest index exceeds both `safe` and (number of elements) * `ratio` + `slack`. Two defaults
---- differ from the lua-cjson library: that library has no `slack`, and here `precision` is unset, so that floats keep
---- all their digits.
+--- sparse to encode if its highest index exceeds both `safe` and (number of elements) * `ratio` + `slack`.
+--- The defaults match the lua-cjson library, with two exceptions:
+--- - `slack` does not exist in lua-cjson.
+--- - `precision` is unset, so that floats keep all their digits.
 local function default_settings()
     return { dialect = "cjson", convert = "off", ratio = 2, safe = 10, slack = 64, encode_depth = 1000,
         decode_depth = 1000, keep_buffer = "on", encode_invalid = "off", decode_invalid = "on" }
@@ -58,8 +59,8 @@ local function reported(settings, field)
     return value or 14 -- `precision` is the only setting that can be nil. Report lua-cjson's default of 14 digits.
 end
 
---- Returns the cjson configuration function called `name`. That function stores each argument that is not nil in
---- `settings`, and returns the current values of its settings.
+--- Returns the cjson configuration function called `name`. That function stores its arguments in `settings`, and
+--- returns the resulting values. A nil argument leaves its setting unchanged.
 local function setter(name, settings)
     return function(...)
         local results = {}
@@ -69,7 +70,7 @@ local function setter(name, settings)
                 local value, expected = validate(argument)
                 if not value then error(("bad argument #%d to '%s' (expected %s)"):format(i, name, expected), 2) end
                 settings[field] = value
-                -- Once the caller sets its own limit for sparse arrays, drop the default allowance for extra holes.
+                -- `slack` is added to the limit for sparse arrays. Clear it, so the caller's limit applies exactly.
                 if name == "encode_sparse_array" then settings.slack = 0 end
             end
             results[i] = reported(settings, field)

@@ -190,7 +190,7 @@ function M.add_used(tx, name, change, event)
 end
 
 --- Returns the currency to which a voucher, gift card or other code is restricted, or nil if it is not restricted. A
---- gift card that was defined without a currency is restricted to the currency in which it has already paid.
+--- gift card that was defined without a currency gets its currency when a buyer first uses it.
 ---@param name string
 ---@param code CodeSpec
 ---@return string|nil
@@ -206,8 +206,8 @@ function M.set_currency(tx, name, currency)
     if tx:get(CURRENCY .. name) ~= currency then tx:set(CURRENCY .. name, currency) end
 end
 
---- Returns the definition of a redeemable code such as a voucher, or nil if there is no such code. It adds how much has
---- been `used` and how much is `left`, which is money for a gift card and a number of uses otherwise.
+--- Returns the definition of a redeemable code such as a voucher, or nil if there is no such code. The result also has
+--- the fields `used` and `left`. They are amounts of money for a gift card, and numbers of uses for any other code.
 ---@param name string The code, as M.normalize returns it.
 ---@return Code|nil
 function M.describe(tx, name)
@@ -222,7 +222,7 @@ end
 
 -- ---- Stored codes -----------------------------------------------------------------
 
--- Rejects the request if the policy declares a voucher or other code called `name`, because commands cannot change it.
+-- Rejects the request if the policy declares a voucher or other code called `name`. Commands cannot change such codes.
 local function check_not_declared(tx, name)
     if (M.declared(tx) or {})[name] then
         deny { code = "CONFLICT", message = "the policy declares this code", hint = "change it there and deploy again" }

@@ -64,6 +64,7 @@ local current = { user = nil, used = {} }
 -- remaining orders then ignore that code instead of failing. This lets a customer confirm several holds with one
 -- voucher.
 local function is_spent_by_request(tx, name, code)
+    -- If `current.user` is not `tx.user`, then `current` is left over from an earlier request.
     return current.used[name] and current.user == tx.user and code.kind ~= "access"
         and code_data.describe(tx, name).left == 0
 end
@@ -85,8 +86,8 @@ local function discount_text(uses, name, code)
     return text
 end
 
---- Creates the record for a voucher or other code that is being added to an order, but does not store it. A pass is a
---- discount of 100 percent.
+--- Creates the record for a voucher or other code that is being added to an order, but does not store it. A code of
+--- the kind "pass", such as a season pass, gives a discount of 100 percent.
 ---@param uses CodeUse[] The order's other codes.
 ---@param name string The code, as code_data.normalize returns it.
 ---@param code CodeSpec
@@ -100,8 +101,8 @@ function M.new_use(uses, name, code)
 end
 
 --- Returns the vouchers and other codes that an order will use: its current ones, followed by those that the request
---- adds. An entered code is skipped if it is unknown, or if this request has used it up on another order. Nothing is
---- stored.
+--- adds. Unknown codes are skipped. A code is also skipped if another order in this request took the code's last use
+--- or remaining balance. This function stores nothing.
 ---@param order Order|nil
 ---@return CodeUse[] uses
 ---@return table<string, true> new The codes that the order does not use yet.
@@ -134,14 +135,15 @@ end
 -- once per ticket. A per-order code counts once for all orders that were split from the same purchase.
 local function customer_uses(tx, request, use)
     local count = 0
-    -- `use.purchase` is the ID of the order that first used the code. Orders with the same value count as one use.
+    -- `use` records how the current request uses the code. `use.purchase` is the ID of the original order, before any
+    -- split. Mark that purchase as seen, so that it is not counted.
     local seen_purchases = { [use.purchase or ""] = true }
     for order in tx:each_order { customer = request.customer, status = "live" } do
-        local other = order ~= request.order and find_use(uses_of(tx, order), use.code)
-        if other and other.tickets then
-            count = count + sum(other.tickets)
-        elseif other and other.purchase and not seen_purchases[other.purchase] then
-            count, seen_purchases[other.purchase] = count + 1, true
+        local other_use = order ~= request.order and find_use(uses_of(tx, order), use.code)
+        if other_use and other_use.tickets then -- A per-ticket code.
+            count = count + sum(other_use.tickets)
+        elseif other_use and other_use.purchase and not seen_purchases[other_use.purchase] then
+            count, seen_purchases[other_use.purchase] = count + 1, true
         end
     end
     return count
@@ -163,8 +165,8 @@ local function event_problem(tx, name, code, places)
 end
 
 -- Checks the usage limits of a voucher or other code, and returns an error message or nil. `new_uses` is the number of
--- uses to add, which must fit the code's total limit. `tickets` maps each event ID to the order's number of tickets
--- there, which must fit the code's limit per event.
+-- uses to add, and is checked against the code's total limit. `tickets` maps event IDs to the order's ticket counts,
+-- and is checked against the code's limit per event.
 local function count_problem(tx, use, code, new_uses, tickets)
     local left = code_data.describe(tx, use.code).left
     if left == 0 and new_uses > 0 then
@@ -193,7 +195,7 @@ end
 ---@param is_new boolean
 ---@return Denial|nil
 local function check_use(tx, request, use, is_new)
-    if use.kind == "gift-card" and not is_new then return nil end
+    if use.kind == "gift-card" and not is_new then return nil end -- A gift card is checked here only when it is added.
     local tickets = tickets_by_event(request.places)
     local count = use.per == "ticket" and sum(tickets) or 1 -- The order's total number of uses.
     local added_uses = 0 -- The number of uses that the request adds.
@@ -209,6 +211,7 @@ local function check_use(tx, request, use, is_new)
     end
     local problem
     if added_uses > 0 then problem = period_problem(tx, code) end
+    -- Check that the code is valid for the order's events. A transfer to another customer skips this check.
     if not problem and not request.given then problem = event_problem(tx, use.code, code, request.places) end
     if problem then return { code = "DENIED", message = problem } end
     problem = count_problem(tx, use, code, added_uses, tickets)
@@ -244,8 +247,8 @@ local RULE = policy.rule {
 
 -- ---- Discounts --------------------------------------------------------------------
 
---- Returns the discounts of an order's vouchers and passes as negative charges. Percentages come first, so that they
---- apply only to the ticket prices.
+--- Returns the discounts of an order's vouchers and passes as a list of negative charges. Percentage discounts come
+--- first in the list, so that they are computed before any fixed amount is subtracted.
 ---@param uses CodeUse[]
 ---@param is_first boolean Whether these are the charges of the order's first event. Only that event gets the fixed
 --- per-order discounts.
@@ -271,6 +274,7 @@ local function with_discounts(own)
     for i, charge in ipairs(type(own) == "table" and own or {}) do listed_charges[i] = charges.describe(charge) end
     return function(tx, ask, event) -- `ask` is the booking request.
         local uses, own_charges = planned_uses(tx, ask.order), listed_charges
+        -- The second argument is true for the order's first event. Only that event gets the fixed per-order discounts.
         local discounts = uses[1] and M.discounts(uses, event == ask.seats[1].event) or {}
         if type(own) == "function" then own_charges = own(tx, ask, event) end
         -- Invalid charges are returned unchanged, so that the caller reports them.
@@ -295,19 +299,23 @@ end
 -- ---- Counting ---------------------------------------------------------------------
 
 -- Adds `change` (1 or -1) to the number of orders that share one use of a per-order code. Several orders share a use
--- after the original order has been split. `begins` is true if no order had this use before.
+-- after the original order has been split. `begins` is true if the use is new and has not been counted yet.
 local function add_sharing_orders(tx, use, change, begins)
     local key = PARTS .. use.code .. "\1" .. use.purchase
-    -- The number of orders is stored only while it is above 1. A missing key means 0 for a new use, and otherwise 1.
+    -- Only counts above 1 are stored. If none is stored, the count is 1, or 0 if this is the first order (`begins`).
     local default_count = begins and 0 or 1
     local order_count = (tx:get(key) or default_count) + change
-    if order_count > 1 or tx:get(key) then tx:set(key, order_count > 1 and order_count or nil) end
-    -- Count one use of the code when the first order gets it, and release that use when no order has it any more.
+    if order_count > 1 then
+        tx:set(key, order_count)
+    elseif tx:get(key) then
+        tx:set(key, nil)
+    end
+    -- The orders together count as one use of the code. Add that use for the first order. Subtract it after the last.
     if begins or order_count == 0 then code_data.add_used(tx, use.code, change) end
 end
 
--- Records that a voucher or pass now covers `tickets`, the order's number of tickets at each event. It adds the
--- difference from `use.tickets` to the code's total counter and to its counter for each event.
+-- Records how many of an order's tickets a voucher or pass covers. `tickets` has the new number for each event, and
+-- `use.tickets` has the old number. The function adjusts the code's total and per-event counters by the difference.
 local function count_tickets(tx, use, tickets)
     local before = use.tickets or {}
     code_data.add_used(tx, use.code, sum(tickets) - sum(before))
@@ -318,18 +326,18 @@ local function count_tickets(tx, use, tickets)
     use.tickets = tickets
 end
 
---- Stores the list of codes that the order uses, and updates each code's counters for new uses and for the order's
---- current tickets.
+--- Stores `uses`, the list of vouchers and other codes that the order uses. Also updates each code's usage counters.
 ---@param uses CodeUse[]
 local function save(tx, order, uses)
     for _, use in ipairs(uses) do
         if use.per == "ticket" then
             count_tickets(tx, use, tickets_by_event(order.seats))
-        elseif use.per == "order" and not use.purchase then -- A new use, which has not been counted yet.
+        elseif use.per == "order" and not use.purchase then -- A per-order code that has not been counted yet.
             use.purchase = order.id
-            add_sharing_orders(tx, use, 1, true)
+            add_sharing_orders(tx, use, 1, true) -- Count the use, with this order as its only order.
         end
     end
+    -- Store the list. If the list is empty, delete any stored list instead.
     if #uses > 0 or tx:get(USES .. order.id) then tx:set(USES .. order.id, #uses > 0 and uses or nil) end
 end
 
@@ -340,7 +348,8 @@ local function end_uses(tx, order)
     if not uses then return end
     for _, use in ipairs(uses) do
         if use.tickets then count_tickets(tx, use, {}) end -- Per-ticket code: release the uses of all tickets.
-        if use.purchase then add_sharing_orders(tx, use, -1) end -- Per-order code: release this order's share.
+        -- After an order is split, several orders can share one use of a discount code. Stop counting this order.
+        if use.purchase then add_sharing_orders(tx, use, -1) end
     end
     tx:set(USES .. order.id, nil)
 end
@@ -354,7 +363,7 @@ local function filter(list, keep)
 end
 
 -- Rejects the request if the order exceeds a limit of one of its vouchers or other codes. `new` is the set of codes
--- that it did not use before. `given` is true if the order has just been transferred to another customer.
+-- that are new to the order. `given` is true if the order has just been transferred to another customer.
 local function enforce(tx, order, uses, new, given)
     local denial = check_uses(tx, { order = order, customer = order.customer, places = order.seats, given = given },
         uses, new)
@@ -363,19 +372,20 @@ local function enforce(tx, order, uses, new, given)
     policy.deny(denial)
 end
 
--- Adds a voucher or other code to the response's `codes_applied`, spelled as the buyer typed it. Also records in
--- `current` that this request has used the code.
+-- Adds a voucher or other code to the response's `codes_applied`, spelled as the buyer typed it. Also adds the code
+-- to `current.used`, the set of codes that this request has used.
 local function report_applied(tx, name)
     for typed in pairs(tx:codes()) do
         if code_data.normalize(typed) == name then tx:code_applied(typed) end
     end
-    if current.user ~= tx.user then current = { user = tx.user, used = {} } end -- Each request has a new `tx.user`.
+    -- Reset `current` when a new request begins. `tx.user` is a different table in each request.
+    if current.user ~= tx.user then current = { user = tx.user, used = {} } end
     current.used[name] = true
 end
 
 -- Pays as much as possible of the order's balance with the gift card `use.code`. A card pays nothing if it has been
--- deleted, has expired or is not valid for the order's events. Returns a true value if the card paid something now, or
--- if the order already used the card before this request (`is_new` is false).
+-- deleted, has expired or is not valid for the order's events. `is_new` is true if this request adds the card to the
+-- order. Returns false if the card is new and paid nothing, and otherwise a true value.
 local function pay_with_card(tx, order, use, is_new)
     local card = code_data.find(tx, use.code)
     local has_expired = card and card.to and tx.now >= card.to
@@ -385,18 +395,19 @@ local function pay_with_card(tx, order, use, is_new)
     return has_paid or not is_new
 end
 
--- Applies the request's vouchers and other codes to an order that was created, moved or confirmed. It then updates the
+-- Applies the request's codes, such as gift cards, to an order that was created, moved or confirmed. Then updates the
 -- usage counters of all the order's codes.
 local function update(tx, order)
     if not is_live(order) then return end
     local uses, new = planned_uses(tx, order) -- `new` is the set of the codes that this request adds.
     if #uses == 0 then return end
-    -- Drop a newly entered discount code that does not lower the price, as with free tickets, so that it is not wasted.
+    -- Do not use up a newly entered discount code if it saves nothing, for example because the tickets are free.
     uses = filter(uses, function(use)
         local is_new_discount = new[use.code] and use.text -- Only a code that gives a discount has a text.
         return not is_new_discount or discount_of(order, use) > 0
     end)
     enforce(tx, order, uses, new)
+    -- Pay with each gift card, and report each code that applies. Keep only the codes that stay attached to the order.
     uses = filter(uses, function(use)
         local applies = use.kind ~= "gift-card" or pay_with_card(tx, order, use, new[use.code])
         if applies then report_applied(tx, use.code) end
@@ -419,11 +430,13 @@ local function is_not_card(use) return use.kind ~= "gift-card" end
 -- The hook for a split. Copies the vouchers and other codes of `order`, except gift cards, to `new_order`, which was
 -- split off. A fixed discount per order is divided between the two orders.
 local function split(tx, order, _, new_order)
+    -- A `use` records that an order uses one code. Read the list twice, to get a separate copy for each order.
     local uses, copied_uses = uses_of(tx, order), filter(uses_of(tx, order), is_not_card)
     for _, use in ipairs(copied_uses) do
         use.tickets = nil -- Clear the copied ticket counts, so that `save` counts all tickets of the new order.
-        if use.purchase then add_sharing_orders(tx, use, 1) end -- Both orders share one use of a per-order code.
-        if use.purchase and use.amount then
+        local is_per_order = use.purchase ~= nil
+        if is_per_order then add_sharing_orders(tx, use, 1) end -- Both orders share one use of the code.
+        if is_per_order and use.amount then
             local original_use = find_use(uses, use.code)
             use.amount = math.min(discount_of(new_order, use), original_use.amount)
             original_use.amount = original_use.amount - use.amount
@@ -437,7 +450,8 @@ end
 -- vouchers and other codes, and detaches the previous customer's gift cards so that they make no further payments.
 local function give(tx, order)
     local uses = filter(uses_of(tx, order), is_not_card)
-    enforce(tx, order, uses, {}, true) -- No code is new, and `true` marks a transfer.
+    local added_codes, is_transfer = {}, true
+    enforce(tx, order, uses, added_codes, is_transfer)
     save(tx, order, uses)
 end
 
@@ -446,9 +460,8 @@ end
 ---@return CodeUse[]
 function M.of(tx, order) return uses_of(tx, order) end
 
--- Returns whether a held or booked order of the same customer shares this use of a per-order code. `order` itself has
--- no recorded uses yet, so it never matches. Orders share a use after a split, and `use.purchase` is then the ID of the
--- original order in each of them.
+-- Returns whether the customer has another held or booked order that uses the voucher `use.code` as part of the same
+-- purchase. This happens after an order is split. `use.purchase` is the ID of the order before the split.
 local function is_shared(tx, order, use)
     for other in tx:each_order { customer = order.customer, status = "live" } do
         local other_use = find_use(uses_of(tx, other), use.code)
@@ -475,14 +488,15 @@ function M.restore(tx, order, uses)
         use.tickets = nil -- None of the order's tickets are counted yet. `save` counts them.
         local problem = code and count_problem(tx, use, code, added_uses, tickets)
         if problem then policy.deny { code = "CONFLICT", message = problem, rule = RULE_NAME } end
-        if use.purchase then add_sharing_orders(tx, use, 1, not shared) end -- An unshared use is counted again.
+        -- Count this use of the code again, unless another order shares the use and has kept it counted.
+        if use.purchase then add_sharing_orders(tx, use, 1, not shared) end
     end
     save(tx, order, uses)
 end
 
 local HOOKS = {
     take = function(tx, order)
-        end_uses(tx, order) -- Confirming an expired hold reuses its ID, so first clear its earlier code uses.
+        end_uses(tx, order) -- If the order is an expired hold being confirmed, first forget the codes that it used.
         update(tx, order)
     end,
     confirm = update, reseat = update, release = shrink, cancel = shrink, expire = shrink, split = split, give = give,
@@ -491,16 +505,17 @@ local HOOKS = {
 
 -- ---- Installation -----------------------------------------------------------------
 
---- Enables vouchers and other codes in a validated policy, by adding RULE, HOOKS and the discounts to its rulesets. If
---- the policy has the key `codes`, the policy itself and all its rulesets are changed. Otherwise, only the built-in
---- ruleset for the events of productions is changed.
+--- Enables vouchers and other codes in a validated policy, by adding RULE, HOOKS and the discounts to its rulesets.
+--- If the policy has the key `codes`, codes are enabled for all events. Otherwise they are enabled only in the built-in
+--- ruleset price_lists.RULESET.
 ---@param validated table The policy, as engine/policy.lua has normalized it.
 ---@param specs any The value of the policy's key `codes`.
 ---@return string|nil problem An error message if that value is invalid.
 function M.install(validated, specs)
     if specs ~= nil and type(specs) ~= "table" then return "a table of codes is expected" end
     local declared = {}
-    local sets = { specs and validated or validated.rulesets[price_lists.RULESET] } -- The rulesets to change.
+    -- `sets` lists the rulesets to change. The policy itself counts as a ruleset.
+    local sets = { specs and validated or validated.rulesets[price_lists.RULESET] }
     for text, spec in pairs(specs or {}) do
         if type(text) ~= "string" then return "each key must be a code" end
         local name = code_data.normalize(text)
@@ -508,8 +523,10 @@ function M.install(validated, specs)
         if not code or declared[name] then return ("%s: %s"):format(text, problem or "it is declared twice") end
         declared[name] = code
     end
-    -- Releases the code uses that an order no longer needs. It is called from src/policy/rules/order_hooks.c.
+    -- Updates the usage counters of an order's vouchers and other codes, after the order has lost tickets or ended.
+    -- src/policy/rules/order_hooks.c calls this function.
     function validated.free_codes(tx, order) shrink(tx, order, nil, is_live(order) and order) end
+    -- If the policy has the key `codes`, also change all of the policy's named rulesets.
     for _, set in pairs(specs and validated.rulesets or {}) do sets[#sets + 1] = set end
     for _, set in ipairs(sets) do
         set.codes, set.charges = declared, with_discounts(set.charges)

@@ -63,9 +63,10 @@ function M.normalize(text)
     local is_json, contact = pcall(require("engine.cjson").decode, text) -- Unlike json, cjson keeps null members.
     local problem = not is_json and "the JSON is not valid" or contact_error(contact)
     if problem then return nil, problem end
-    local language = (contact.language or "") ~= "" and ',"language":' .. json.encode(contact.language) or ""
+    local has_language = (contact.language or "") ~= ""
+    local language_member = has_language and ',"language":' .. json.encode(contact.language) or ""
     return ('{"name":%s,"email":%s%s,"consent":true}'):format(json.encode(contact.name), json.encode(contact.email),
-        language)
+        language_member)
 end
 
 return M

@@ -11,7 +11,8 @@ function M.read_quoted(text, at)
     repeat
         local quote = text:find('"', at + 1, true)
         if not quote then return nil, #text + 1 end
-        parts[#parts + 1], at = text:sub(at + 1, quote - 1), quote + 1
+        parts[#parts + 1] = text:sub(at + 1, quote - 1)
+        at = quote + 1
     until text:sub(at, at) ~= '"' -- A doubled quote stands for one quote character and does not end the text.
     return table.concat(parts, '"'), at
 end

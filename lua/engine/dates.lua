@@ -38,7 +38,7 @@ end
 ---@return fun(date: string|table, zone?: string): integer ms_of
 ---@return fun(ms?: number, zone?: string): Date date_of
 function M.new(options)
-    local user_level = 2 + (options.depth or 0)
+    local user_level = 2 + (options.depth or 0) -- The stack level of the user's code, for error().
 
     -- Validates a time zone name and returns it, or returns nil for UTC. An unknown zone raises an error at stack
     -- `level`.
@@ -55,21 +55,21 @@ function M.new(options)
             local text, name = time_zone.split(date) -- The text may end in a zone name, such as "Europe/Helsinki".
             if name then date, zone = text, name end
         end
-        local seconds, has_offset, ms = seconds_of(date)
+        local seconds, has_offset, fraction_ms = seconds_of(date)
         -- A text that has its own offset, such as "Z" or "+02:00", cannot also be given a zone.
         if not seconds or (has_offset and zone ~= nil and zone ~= "UTC") then
             error((options.time or "time") .. ' takes "2026-05-01 10:00" (seconds may follow) or { year =, month =, '
                 .. 'day = }, and a zone: "Europe/Helsinki"', user_level)
         end
         local zone_name = zone_named(zone, user_level)
-        if not zone_name then return seconds * 1000 + (ms or 0) end
+        if not zone_name then return seconds * 1000 + (fraction_ms or 0) end
         local utc_seconds = time_zone.utc(zone_name, seconds)
         if not utc_seconds then
             local year, month, day = calendar.date(seconds // 86400)
             error(("%04d-%02d-%02d %02d:%02d does not exist in %s: the clocks go forward then"):format(year, month,
                 day, seconds // 3600 % 24, seconds // 60 % 60, zone), user_level)
         end
-        return utc_seconds * 1000 + (ms or 0)
+        return utc_seconds * 1000 + (fraction_ms or 0)
     end
 
     local function date_of(ms, zone)

@@ -119,9 +119,9 @@ local function inspect_frame(query, frame, field_names, chunks)
         answer, members = describe(nil, values[1]), members_of(values[1], field_names)
         answer.truthy = not not values[1]
         if query.text then
-            -- If the expression's only result is a string, show it in quotes. Otherwise format the results as `print`
-            -- does.
-            answer.text = type(values[1]) == "string" and values.n == 1 and inspect(values[1])
+            -- Show a single string in quotes. Format any other results as `print` does.
+            local is_single_string = type(values[1]) == "string" and values.n == 1
+            answer.text = is_single_string and inspect(values[1])
                 or print_line.format(field_names, table.unpack(values, 1, math.max(values.n, 1)))
         end
     else
@@ -161,7 +161,7 @@ function M.answer(query_text, frames, field_names, chunks)
     if not frames[query.frame] then return json.encode { error = "there is no such frame" } end
     local ok, result = pcall(inspect_frame, query, frames[query.frame], field_names, chunks)
     if ok then return json.encode(result) end
-    -- `result` is the error here. JSON can hold only valid UTF-8, so any other value is formatted first.
+    -- `result` is the error. Format it with inspect() unless it is a valid UTF-8 string, which JSON requires.
     local message = type(result) == "string" and utf8.len(result) and result or inspect(result)
     -- Remove the position that Lua puts before an error in the user's expression.
     return json.encode { error = (message:gsub("^expression:1: ", "")) }

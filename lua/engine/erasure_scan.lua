@@ -1,6 +1,6 @@
 --- Searches all stored data for the people and API keys on a list of erasures, and removes them. The list holds only
---- hashes, so the scan does not write an address to the log. The command `forget --email` uses this module, and so
---- does `apply-erasures`, which repeats earlier erasures after a backup is restored.
+--- hashes, which keeps e-mail addresses out of the Raft log. The commands `forget --email` and `apply-erasures` use
+--- this module. `apply-erasures` repeats earlier erasures after a backup is restored.
 ---
 --- A scan visits the orders, the plugins' data, the policy's data, the jobs and the API keys. It takes many short
 --- transactions, each of which returns a cursor for the next. Repeating a part of a scan does no harm.
@@ -26,8 +26,8 @@ local API_KEYS = "\1key:"
 
 local function count(scan, name, number) scan.counts[name] = scan.counts[name] + (number or 1) end
 
---- Returns whether `text`, such as a customer ID or an email address, is on the scan's list of things to erase. If the
---- timestamp `since` is given, erasures requested before it are ignored, so that data created after an erasure is kept.
+--- Returns whether `text`, such as a customer ID or an email address, is on the scan's list of things to erase.
+--- `since` is the optional creation time of the data. An erasure that was requested before that time does not apply.
 local function is_wanted(scan, kind, text, since)
     -- `next` avoids computing the hash when there is nothing of this kind to erase.
     local time = next(scan.wanted[kind]) and scan.wanted[kind][erasures.hash(text)]
@@ -97,10 +97,10 @@ local function details_of(order)
         phone = type(phone) == "string" and phone:gsub("%D", "") or nil }
 end
 
---- Returns whether several buyers share this customer ID, as the clients of an agency do. The ID counts as shared if
---- one of its orders has an email address that is not being erased. It also counts as shared if its orders have
---- different buyer names, and an order with a name has no email address. Phone numbers are checked in the same way as
---- names.
+--- Returns whether several buyers share this customer ID, as the clients of an agency do. That is assumed if:
+--- - One of the customer's orders has an email address that is not being erased, or
+--- - The orders have different buyer names, and at least one of the named orders lacks an email address.
+--- Phone numbers are checked in the same way as names.
 local function is_shared(scan, customer)
     local first_value, differs, without_address = {}, {}, {} -- Each is indexed by "name" or "phone".
     for order in scan.tx:each_order { customer = customer } do
@@ -116,9 +116,9 @@ local function is_shared(scan, customer)
     return false
 end
 
---- For a customer ID that several buyers share, anonymizes only the orders whose email address is being erased. All
---- these orders are handled in one call. Anonymizing one order removes its contact details, so a later check might no
---- longer detect that the ID is shared.
+--- Anonymizes the customer's orders whose email address is being erased. It is used when several buyers share one
+--- customer ID. It must handle all matching orders in one call: once some contact details are gone, a later call might
+--- not detect that the ID is shared.
 local function forget_orders_by_address(scan, customer)
     local ids = {}
     for order in scan.tx:each_order { customer = customer } do
@@ -140,7 +140,8 @@ local function remove_mentions(scan, order, metadata)
     end
 end
 
---- Checks one order against the scan's list of things to erase, and applies the first case that matches:
+--- Erases personal data from one order. The scan has a list of customers, email addresses and orders to erase, and the
+--- is_wanted functions search that list. The first matching case applies:
 --- - If the buyer is on the list, all of that buyer's orders are anonymized. Other buyers who share the same
 ---   customer ID keep their orders, unless that ID itself is on the list.
 --- - If the order is on the list, only this order is anonymized.
@@ -159,9 +160,8 @@ local function visit_order(scan, order)
     local function is_listed(text) return is_wanted(scan, "email", text:lower(), created_at) end
     local _, has_listed_address, has_other_addresses = addresses.remove(order_data, is_listed)
     if not has_listed_address then return end
-    -- If the order also has an email address that is not being erased, the order belongs to someone else, so remove
-    -- only the erased addresses. That edit fails if the order has ended. In that case, or if there is no other address,
-    -- anonymize the whole order.
+    -- An order that also has an unlisted email address belongs to someone else. Try to remove only the listed addresses
+    -- from it. This fails if the order is no longer held or booked. In all other cases, anonymize the whole order.
     if (buyer_address or has_other_addresses) and tx:attempt(remove_mentions, scan, order, metadata) then
         return count(scan, "orders")
     end
@@ -171,7 +171,7 @@ end
 --- Erases the listed people from one page of orders. Returns the order ID to continue after, or nil at the end.
 local function scan_orders(scan, after)
     -- If the order with the ID `after` has been deleted, restart from the first order.
-    after = after and scan.tx:order(after) and after
+    if after and not scan.tx:order(after) then after = nil end
     local orders, more = scan.tx:orders { after = after, limit = PAGE }
     local ids = {}
     for i, order in ipairs(orders) do ids[i] = order.id end
@@ -201,14 +201,14 @@ local function visit_key(scan, key)
         end
     end
     local _, key_has_address = addresses.remove_from_text(key, scan.is_erased)
-    -- The argument `true` also removes each nested value that has an erased address and no other address.
+    -- Remove the erased addresses. With `true`, a whole string or table is dropped if all of its addresses are erased.
     local cleaned_value, value_has_address = addresses.remove(value, scan.is_erased, true)
     if value == nil or not (key_has_address or value_has_address) then return end
     if key_has_address then cleaned_value = nil end -- Delete the whole entry.
     tx:set(key, cleaned_value)
     count(scan, "values")
-    -- A plugin may store a waiting guest's email address under a key with the guest's ID. If such an entry was
-    -- deleted, remove that guest from the waiting lists too.
+    -- If the entry was deleted and its key contains a guest ID, remove that guest from the waiting lists too. Plugins
+    -- use such keys to store the email addresses of guests on a waiting list.
     local guest = cleaned_value == nil and key:match("guest%-" .. ("%x"):rep(32))
     if guest then leave_lists(scan, guest) end
 end
@@ -235,13 +235,15 @@ end
 
 -- ---- Jobs --------------------------------------------------------------------------------
 
---- Deletes a job whose key or data has an erased email address. If the data also concerns other people, the job is
---- added again without that address, unless the job is dead or its key has the address. If only the job's error message
---- has the address, the message is redacted.
+--- Removes the email addresses that are being erased from a job:
+--- - If the key contains such an address, the job is deleted.
+--- - If the data contains one, the job is replaced by a copy without the address. No copy is made if no data remains,
+---   or if the job is dead (no longer retried).
+--- - If only the error message contains one, the message is redacted.
 local function visit_job(scan, job)
     local tx = scan.tx
     local _, in_key = addresses.remove(job.key, scan.is_erased)
-    -- The argument `true` also removes each nested value that has an erased address and no other address.
+    -- With the argument `true`, a string, list or object is dropped entirely if it mentions only erased addresses.
     local cleaned_data, in_data = addresses.remove(job.data, scan.is_erased, true)
     local cleaned_message, in_message = addresses.remove(job.error, scan.is_erased)
     if in_key or in_data then
@@ -250,16 +252,17 @@ local function visit_job(scan, job)
             tx:job_add(job.queue, cleaned_data, { at = job.due_at, key = job.key, attempts = job.attempts })
         end
     elseif in_message then
-        -- Replace the error message by recording another failure. A dead job (one that is no longer retried) cannot
-        -- fail, so retry it first. The last argument of job_fail then marks it as dead again.
+        -- Call job_fail to overwrite the job's error message. This does not work for a dead job (one that is no longer
+        -- retried), so revive such a job first. The last argument of job_fail marks the job as dead again.
         if job.state == "dead" then tx:job_change(job.queue, "retry", job.id) end
         tx:job_fail(job.queue, job.id, cleaned_message, job.state == "dead")
     end
     if in_key or in_data or in_message then count(scan, "jobs") end
 end
 
---- Erases the listed email addresses from one page of jobs. Returns the cursor "QUEUE STATE ID" to continue after, or
---- nil at the end. Within a queue, the states are visited in the order in which a job moves through them.
+--- Scans one page of jobs, and removes the email addresses that are being erased. Returns a cursor of the form "QUEUE
+--- STATE ID" for the next call, or nil at the end. Each queue's waiting jobs are scanned first, then its failing jobs,
+--- and then its dead jobs.
 local function scan_jobs(scan, after)
     -- Each queue has one list of jobs per state. Describe each nonempty list as { cursor prefix, queue, state }. The
     -- prefix is "QUEUE STATE ", with the state as a number so that the lists sort in the right order.
@@ -280,6 +283,7 @@ local function scan_jobs(scan, after)
         local jobs = already_scanned and {} or scan.tx:job_list(queue_name, state, start_after, PAGE)
         for i, job in ipairs(jobs) do
             visit_job(scan, scan.tx:job(queue_name, job.id, true)) -- `true` includes the job's data.
+            -- Stop at the end of the page, or once USED_MAX percent of the instruction budget is spent.
             if i == #jobs or scan.tx:used() >= USED_MAX then return prefix .. job.id end
         end
     end
@@ -293,8 +297,8 @@ local PHASES = { scan_orders, key_scanner("\1plugin-data/", visit_key), key_scan
     key_scanner(API_KEYS, visit_api_key) }
 
 --- Runs one step of a scan that removes the people and API keys in `list`, and returns the numbers of removed items.
---- Unless the scan is complete, the result also has `after`, the cursor for the next step. The last step records the
---- entries of `list` as carried out, so that they can be repeated after a backup is restored.
+--- Unless the scan is complete, the result also has `after`, the cursor for the next step. The last step saves a record
+--- of the completed erasures. If a restored backup brings the data back, that record is used to erase it again.
 ---@param tx Tx
 ---@param list Erasure[]
 ---@param cursor? string

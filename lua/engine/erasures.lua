@@ -41,7 +41,7 @@ end
 function M.request_purge(tx)
     tx:set(PURGE, tx.index)
     tx:set(PURGE_TIME, tx.now)
-    if tx:get(PURGE_DUE) then tx:set(PURGE_DUE, nil) end
+    if tx:get(PURGE_DUE) then tx:set(PURGE_DUE, nil) end -- A purge that was scheduled for later is no longer needed.
 end
 
 --- Requests the scheduled purge of erased data from the nodes' files, if its time has come.
@@ -51,8 +51,8 @@ function M.purge_if_due(tx)
 end
 
 --- Records that a customer, email address or order was erased, or that an API key was revoked. The record lets the
---- operator repeat the erasure after restoring a backup. Except for an API key, it also schedules the removal of the
---- erased data from the nodes' files.
+--- operator repeat the erasure after restoring a backup. This function also schedules the removal of the erased
+--- data from the nodes' files, except when an API key was revoked.
 ---@param tx Tx
 ---@param erasure Erasure
 function M.record(tx, erasure)
@@ -83,7 +83,7 @@ end
 ---@return Erasure[]
 function M.list(tx, after, limit)
     local list = {}
-    -- Each batch of keys starts after the last key of the previous batch. Treat `after` as the batch before the first.
+    -- Each batch starts after the last element of `keys`. For the first batch, that element is the key for `after`.
     local keys = { after and PREFIX .. after }
     repeat
         keys = tx:keys(PREFIX, keys[#keys], math.min(1000, limit - #list))

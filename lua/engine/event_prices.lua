@@ -5,9 +5,9 @@ local price_lists = require "engine.price_lists"
 
 local M = {}
 
---- Prices an order of one ticket of the type `kind`. Returns three values: the order's total, the ticket's price and
---- the order's charges. Returns nothing if the policy does not sell that ticket type. `place` is a seat or a standing
---- area.
+--- Computes the cost of buying one ticket. `place` is a seat or a standing area, and `kind` is the ticket type. Returns
+--- the order's total, the ticket's price and the order's charges. Returns nothing if the policy does not sell that
+--- ticket type.
 local function quote(tx, place, kind)
     -- This reserves nothing. With `rules = false` and `price = true`, tx:judge skips the rules and computes the price.
     local granted, total, price, list = tx:judge { verb = "take", customer = "guest", price = true, rules = false,
@@ -59,16 +59,16 @@ function M.tickets(tx, event, for_staff)
     for _, place in ipairs(event:samples()) do -- One sample ticket for each seat category.
         for _, kind in ipairs(types) do
             if for_staff or not kind.staff_only then
-                local total, price, list = quote(tx, place, kind.type)
-                if total then out[#out + 1] = M.describe(tx, place.category, kind, price, list) end
+                local total, price, charges = quote(tx, place, kind.type) -- All nil if the ticket is not for sale.
+                if total then out[#out + 1] = M.describe(tx, place.category, kind, price, charges) end
             end
         end
     end
     return out
 end
 
---- Returns an event's fees and taxes. If the policy computes them with a function, the result is the charges for one
---- standard ticket in the first category that the policy sells.
+--- Returns an event's fees and taxes. If the policy computes them with a function, they are computed for one
+--- sample ticket. That is a standard ticket in the first seat category that is for sale.
 ---@param tx Tx
 ---@param event Event
 ---@return Charge[]
@@ -85,8 +85,8 @@ function M.charges(tx, event)
     return out
 end
 
---- Returns the lowest and the highest price of a ticket without a type, including all charges, or nil if there are no
---- prices.
+--- Returns an event's lowest and highest ticket price, including all charges. Only tickets without a ticket type are
+--- considered. Returns nil if the event has no prices.
 ---@param tx Tx
 ---@param event Event
 ---@return integer|nil lowest

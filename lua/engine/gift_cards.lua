@@ -1,10 +1,9 @@
 --- Pays for orders with gift cards, and credits refunds back to the cards.
 ---
---- The payment ledger tracks the rest: it divides a payment between the parts of a split order, and chooses which
---- payment to refund. This module therefore stores only which card made each payment. ENTRY is the ID of the payment's
---- ledger entry.
+--- This module stores only which card made each payment. The payment ledger divides a payment between the parts of a
+--- split order, and chooses which payment to refund. In the keys below, ENTRY is the ID of the payment's ledger entry.
 ---   \1code-payment:ENTRY  { code = CODE, amount = the part that has not been refunded }
----   \1code-payments       the number of payments, which makes their references unique
+---   \1code-payments       a counter that gives each payment a unique reference
 local code_data = require "engine.code_data"
 
 local M = {}
@@ -26,13 +25,14 @@ function M.pay(tx, order, name, card)
     code_data.set_currency(tx, name, order.currency)
     local _, entry = tx:pay(order, { method = METHOD, amount = amount,
         reference = ("%s#%d"):format(code_data.last_characters(name), number) })
+    -- Store the card and the amount under the ledger entry's ID, so that a refund can go back to the card.
     tx:set(PAYMENT .. entry.entry, { code = name, amount = amount })
     return true
 end
 
 --- Implements the `refund` hook for payments that were made with a gift card. An `entry` of the kind "refund_owed"
 --- means that money is due to the buyer, and the hook then makes that refund immediately. Any other entry is a
---- completed refund. It is credited to the card if its method is "gift-card", but not if staff paid it out another way.
+--- completed refund. The hook credits a completed refund to the card only if the refund's method is "gift-card".
 ---@param order Order
 ---@param entry table The ledger entry.
 function M.refund(tx, order, entry)
@@ -44,6 +44,7 @@ function M.refund(tx, order, entry)
         return
     end
     if entry.method == METHOD then code_data.add_used(tx, payment.code, -entry.amount) end
+    -- Track how much of the payment is still refundable. Delete the record once nothing is left.
     payment.amount = payment.amount - entry.amount
     tx:set(key, payment.amount > 0 and payment or nil)
 end

@@ -36,9 +36,9 @@ local function reject(label)
         hint = "choose other seats, or try again later" }
 end
 
---- Chooses up to `count` timers to measure how long standing tickets are held, and returns their names. Each IP network
---- has the timers "slot 1" to "slot N", where N is `scope.limit`. The search starts after the slot at which the
---- previous search ended, and wraps around. It skips timers that are running or have reached the time limit.
+--- Returns the names of up to `count` available timers. A timer measures how long a standing ticket has been held.
+--- The guests at one IP address share `scope.limit` timers, which are used in rotation. A timer is unavailable if it
+--- is running or has reached the time limit for holds.
 local function next_slots(tx, scope, count)
     local key, names = records.key(scope.network, scope.event, "slot"), {}
     local number = (tx:get(key) or {}).number or 0
@@ -49,15 +49,15 @@ local function next_slots(tx, scope, count)
         if not is_running and not is_used_up(tx, scope, held_ms) then names[#names + 1] = "slot " .. number end
     end
     local settings = tx:settings(scope.event)
-    -- Store where the next search starts. By `expires_at`, the timers chosen now have been reset.
+    -- Store where this search ended, so that the next search can continue from there.
     tx:set(key, { number = number, expires_at = tx.now + settings.hold_max + settings.hold_ttl })
     return names
 end
 
---- Returns the names of the clocks (stored timers) that measure how long a hold's seats and standing tickets at the
---- event have been held. The second result maps each name to the label of the seat or standing area. `running` lists
---- the hold's current clocks. If `strict` is true and too few clocks are available for the standing tickets, the
---- request is rejected.
+--- Returns the names of the timers that measure how long each ticket of `order` has been held. The second result maps
+--- each name to the label of the seat or standing area. `running` lists the timers that the order already uses.
+--- Standing tickets get their timers from a limited pool. If the pool runs out and `strict` is true, the request is
+--- rejected.
 local function clock_names(tx, scope, order, running, strict)
     local names, labels, standing, area = json.list {}, {}, 0, nil
     local function add(name, label) names[#names + 1], labels[name] = name, label end
@@ -69,9 +69,10 @@ local function clock_names(tx, scope, order, running, strict)
         end
     end
     if standing == 0 then return names, labels end
-    -- One clock covers all of this guest's standing tickets. It is named after the guest's first order.
+    -- Add one timer for all of this guest's standing tickets. The timer's name contains the guest's first order ID.
     add("guest " .. tx:orders { customer = order.customer, limit = 1 }[1].id, area)
-    -- Each standing ticket also needs a "slot" clock of its own. Reuse the hold's current ones before choosing more.
+    -- Each standing ticket also needs its own timer, which measures how long the ticket has been held. The names of
+    -- these timers start with "slot ". First reuse the timers that are already running for this hold.
     for _, name in ipairs(running) do
         if standing > 0 and name:find "^slot " then
             add(name, area)
@@ -99,22 +100,21 @@ end
 local function shorten(tx, scope, order, added_held_ms, longest_held_ms, previous_expiry)
     local settings, expires_at = tx:settings(scope.event), order.expires_at
     local ttl = expires_at - tx.now
-    -- Subtract the time for which the seats were already held from a new hold's duration. Skip this if less than a
-    -- third of the duration would remain, which is too short for a checkout. The guest gains nothing from this
-    -- exception, because the guest could have extended the earlier hold.
+    -- Shorten a new hold by `added_held_ms`, but only if at least a third of its duration remains for the checkout.
     if not previous_expiry and ttl - added_held_ms >= ttl // 3 then expires_at = expires_at - added_held_ms end
     -- The added seats may be held for at most `hold_max` in total.
     if added_held_ms > 0 then expires_at = math.min(expires_at, tx.now - added_held_ms + settings.hold_max) end
-    -- Apply the same limit to all seats of an existing hold, but let the hold keep the time that it already had.
+    -- In an existing hold, limit every seat to `hold_max` in total. This step never moves the expiry time to before
+    -- `previous_expiry`.
     if previous_expiry then
         expires_at = math.min(expires_at, math.max(previous_expiry, tx.now - longest_held_ms + settings.hold_max))
     end
     if expires_at < order.expires_at then tx:extend(order, expires_at, { rules = false }) end
 end
 
---- Updates the clocks of a new or changed hold. A clock is a stored timer that measures how long guests at one IP
---- address have held a seat or standing ticket. Clocks are stopped for removed seats, and started or resumed for added
---- seats. If the seats were held from this address before, the hold is shortened or the request is rejected.
+--- Updates the timers ("clocks") that limit how long guests at one IP address can hold a seat or standing ticket.
+--- Stops the timers of the seats that were removed from the hold, and starts or resumes those of the added seats.
+--- Shortens the hold to account for the time already used. Rejects the request if an added seat has no time left.
 ---@param tx Tx
 ---@param scope GuestScope
 ---@param order Order
@@ -127,7 +127,7 @@ function M.update(tx, scope, order, running, adds_seats, previous_expiry)
     local was_running, added_held_ms, longest_held_ms = {}, 0, 0
     for _, name in ipairs(running) do
         was_running[name] = true
-        if not labels[name] then stop(tx, scope, order, name) end -- The hold no longer uses this clock.
+        if not labels[name] then stop(tx, scope, order, name) end -- Stop the timer of a seat that left the hold.
     end
     for _, name in ipairs(names) do
         local held_ms = read(tx, scope, name) or 0
@@ -135,7 +135,8 @@ function M.update(tx, scope, order, running, adds_seats, previous_expiry)
         if not was_running[name] then
             if adds_seats and is_used_up(tx, scope, held_ms) then reject(labels[name]) end
             if adds_seats then added_held_ms = math.max(added_held_ms, held_ms) end
-            -- Backdate the start, so that the clock resumes at `held_ms`. It resets `rest_ms` after the hold ends.
+            -- Backdate the start, so that the timer resumes at `held_ms`. `rest_ms` is the delay between the end of the
+            -- hold and the reset of the timer.
             tx:set(key_of(scope, name),
                 { order = order.id, since = tx.now - held_ms, rest_ms = tx:settings(scope.event).hold_ttl })
         end
@@ -151,7 +152,7 @@ end
 ---@return boolean
 function M.is_seat_used_up(tx, scope, label) return is_used_up(tx, scope, (read(tx, scope, "seat " .. label))) end
 
---- Appends to `seats` every seat that guests from one IP network have held for so long that they may not hold it again.
+--- Appends to `seats` every seat for which the guests from one IP network have used up their allowed hold time.
 ---@param tx Tx
 ---@param scope GuestScope
 ---@param seats Seat[]

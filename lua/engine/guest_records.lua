@@ -4,8 +4,8 @@
 --- list entry. The current state of that order or entry decides whether it counts toward the limit. A claim therefore
 --- needs no update when an order is paid, expires or is changed by staff. The keys are:
 ---   \1guests/NETWORK EVENT claim ID     a Claim
----   \1guests/NETWORK EVENT clock NAME   a Clock: how long the network has held a seat (engine/guest_clocks.lua)
----   \1guests/NETWORK EVENT slot         the last clock number tried for a standing ticket; valid until `expires_at`
+---   \1guests/NETWORK EVENT clock NAME   a timer for how long the network has held a ticket (engine/guest_clocks.lua)
+---   \1guests/NETWORK EVENT slot         where the last search for an unused timer ended; valid until `expires_at`
 ---   \1guests/NETWORK EVENT total        a cached upper bound on the seats of all claims; valid until `expires_at`
 ---   \1guests/                           the last key that M.sweep has examined
 local productions = require "engine.productions"
@@ -26,26 +26,26 @@ local M = {}
 ---@field rest_ms integer How long after the end of the hold the clock is forgotten.
 
 local PREFIX, PAGE = "\1guests/", 200
--- If an event has no start time, an unpaid or free booking counts toward the seat limit per IP address for this long.
+-- How long an unpaid or free booking counts toward the seat limit per IP address, if its event has no start time.
 local UNDATED_MS = 90 * 86400000
--- After a hold ends, its seats still count as held for this long when their total hold time is computed. A guest
--- therefore gains no time by releasing a seat briefly.
+-- A seat's total hold time keeps growing for this long after its hold has ended. A guest therefore cannot evade the
+-- time limit by releasing the seat briefly and holding it again.
 local OVERRUN_MS = 60000
 -- The percentage of the transaction's work limit (see tx:used) that one call of M.sweep may use.
 local USED_MAX = 10
 
---- Returns the storage key of a record about the guests from one IP network at an event. If `name` is "", it returns
---- the prefix of all records of that kind.
+--- Returns the storage key of a guest record. Each record belongs to one IP network and one event. If `name` is "",
+--- returns the key prefix of all records of the given `kind`.
 ---@param network string
 ---@param event Event
----@param kind "claim"|"clock"|"slot"|"total"
----@param name? string
+---@param kind "claim"|"clock"|"slot"|"total" The record type. The top of this file describes each type.
+---@param name? string The record's name. Omit it for "slot" and "total", which exist once per network and event.
 ---@return string
 function M.key(network, event, kind, name)
     return ("%s%s %s %s%s"):format(PREFIX, network, event.id, kind, name and " " .. name or "")
 end
 
---- Makes a hold that the waiting list has offered to a guest count toward the seat limit of the guest's IP network.
+--- Counts a hold toward the seat limit of a guest's IP network. The hold is an offer from the waiting list.
 ---@param tx Tx
 ---@param network string
 ---@param event Event
@@ -61,10 +61,11 @@ end
 function M.is_held(tx, order) return order.status == "held" and order.expires_at > tx.now end
 
 --- Returns whether `order` is an unpaid or free booking that still counts toward the seat limit per IP network at
---- `event`. It counts until the event ends, or for UNDATED_MS if the event has no start time.
+--- `event`. A booking counts until the event ends. If the event has no date, the booking counts for UNDATED_MS after it
+--- was made. `claim` is the stored record that links the order to the IP network.
 local function is_counted_booking(tx, claim, order, event)
     if order.status ~= "booked" then return false end
-    -- A fully paid order does not count. An order that the guest booked at no charge (`claim.free`) does.
+    -- A fully paid order does not count toward the seat limit. An order that was free of charge does count.
     if not claim.free and order.balance <= 0 then return false end
     local booked_at = order.booked_at or order.first_held_at
     return tx.now < (productions.ends_at(event) or booked_at + UNDATED_MS)
@@ -98,17 +99,17 @@ function M.read_clock(tx, clock)
     local order = clock and tx:order(clock.order)
     if not clock or not order or order.status == "booked" and not clock.stopped_at then return nil end
     -- The hold on the seat ends when the seat is removed from the order (`stopped_at`), or else when the order expires.
-    -- An order without an expiry time ended at its last change.
+    -- If the order has no expiry time, the hold has already ended, at the time of the order's last change.
     local ends_at = clock.stopped_at or order.expires_at or order.changed_at
     if tx.now >= ends_at + clock.rest_ms then return nil end
-    -- The timer runs on for OVERRUN_MS after the end, so that releasing a seat briefly gains no time.
+    -- Count up to OVERRUN_MS after the end of the hold as time during which the seat was held.
     local held_ms = math.min(tx.now, ends_at + OVERRUN_MS) - clock.since
     return held_ms, not clock.stopped_at and M.is_held(tx, order)
 end
 
 --- Returns whether a stored record about a guest's IP network no longer affects any limit, and so can be deleted.
 local function is_outdated(tx, record)
-    -- A record with `since` is a timer that measures how long a seat has been held.
+    -- A record with `since` measures how long a seat has been held. read_clock returns nil if that no longer matters.
     if record.since then return not M.read_clock(tx, record) end
     -- A record with `event` points to an order or a waiting list entry.
     if record.event then return M.places_of(tx, record) == 0 end
@@ -120,8 +121,9 @@ end
 ---@param tx Tx
 ---@param most integer
 function M.sweep(tx, most)
-    -- The cursor is stored under the key PREFIX itself. tx:used() is the percentage of the work limit used so far.
-    local stored_cursor, used_limit = tx:get(PREFIX), tx:used() + USED_MAX
+    local stored_cursor = tx:get(PREFIX) -- The cursor is stored under the key PREFIX itself.
+    -- Stop after using another USED_MAX percent of the transaction's work limit.
+    local used_limit = tx:used() + USED_MAX
     local after = stored_cursor
     repeat
         local limit = math.min(most, PAGE)
@@ -129,8 +131,8 @@ function M.sweep(tx, most)
         for _, key in ipairs(keys) do
             if is_outdated(tx, tx:get(key)) then tx:set(key, nil) end
         end
-        -- If fewer than `limit` keys were found, no records remain, and `after` becomes nil.
-        after, most = keys[limit], most - limit
+        after = keys[limit] -- Nil if this page is not full, which means that no records remain.
+        most = most - limit
     until not after or most == 0 or tx:used() >= used_limit
     if after ~= stored_cursor then tx:set(PREFIX, after) end
 end

@@ -13,17 +13,17 @@ local M = {}
 ---@field held? boolean That order must be a hold.
 ---@field contact? string The argument, of type `json`, that receives the guest's validated name and email address. The
 --- guest must send them as `contact`, with `"consent": true`.
----@field form? GuestForm Shows the command in the shop: on the order's page if it has `order`, and otherwise on the
---- event's page.
+---@field form? GuestForm Shows the command as a form in the shop. The form is on the order's page if the field `order`
+--- is set, and otherwise on the event's page.
 ---@field reserves? boolean The requested seats count toward the limits of the guest's IP address.
----@field books? boolean The command completes a sale. Required questions must be answered, the seats count as booked
---- from the guest's IP address, and the command is rejected if `web.checkout` is set.
+---@field books? boolean The command completes a sale. The guest must have answered all required questions. The seats
+--- count toward the booking quota of the guest's IP address. The command is rejected if `web.checkout` is set.
 ---@field waiting_list? boolean The command joins or leaves the waiting list of its `event`.
 ---@field route? string|false The path after `/shop/`. The default is the command's name, and `false` means none.
----@field access? string The access level that the guest has for this command. The default is `"client"`, and
---- only a read can have a higher one.
+---@field access? string The access level that the guest has for this command. The default is `"client"`. Only a
+--- read-only command can specify a higher level.
 ---@field shared? boolean The command is a read whose response is the same for everyone. A node reuses the response for
---- a second, and caches may keep it for two more.
+--- 1 second. HTTP caches are allowed to keep the response for another 2 seconds.
 ---@field statuses? string[] For `events` and `orders`, the statuses that the shop lists.
 ---@field public_fields? string[] For `order`, the fields that anyone with the order's URL can see.
 
@@ -36,8 +36,8 @@ local M = {}
 ---@field done? Label The confirmation. A `message` in the command's response replaces it.
 ---@field show? fun(tx: Tx, event: Event, order?: Order): boolean Returns whether a page shows the form. It does not
 --- restrict who can call the command.
----@field details? fun(tx: Tx, event: Event, order?: Order): table Returns the parts of the form that depend on the
---- state: `text`, and `choices`, which maps an argument to a list of `{ value =, label = }`.
+---@field details? fun(tx: Tx, event: Event, order?: Order): table Returns the form's dynamic parts, as a table with
+--- the fields `text` and `choices`. `choices` maps an argument's name to a list of `{ value =, label = }`.
 
 -- Returns the value that a request gives for the command's argument called `name`, or nil. `name` may be nil.
 local function argument(req, name) return name and req[name:gsub("%-", "_")] end
@@ -61,7 +61,7 @@ local function check_events(tx, req, command, order)
     end
     if command.guest.books and order and order.status == "expired" then return check_places(order.seats) end
     if not command.guest.reserves then return end
-    -- `req.event` and `req.seats` are real events and seats only if they have been parsed into userdata.
+    -- Event and seat objects are userdata. Ignore arguments that have these names but another type.
     if type(req.event) == "userdata" then sale_dates.check_guest(tx, req.event) end
     if type(req.seats) == "table" and type(req.seats[1]) == "userdata" then check_places(req.seats) end
     -- The command `best` also accepts a comma-separated list of event IDs.
@@ -83,8 +83,8 @@ function M.run(tx, req, command, customer, share)
     local order = argument(req, declaration.order)
     if order then check_order(declaration, order, customer) end
     check_events(tx, req, command, order)
-    -- The required checkout questions must be answered by the end of the guest's last request for a hold. That request
-    -- books the hold or, if the guest pays on an external checkout page, sends the contact details.
+    -- A guest completes the checkout by booking the hold, or by sending contact details before paying on an external
+    -- page. After either command, the order must have answers to all required questions.
     local needs_answers = order and order.status == "held" and (declaration.books or declaration.contact)
     -- To enforce the limit on unpaid seats per IP address, compare the guest's orders before and after the command.
     local before = share and guest_share.before(tx, req, command, customer, share)
@@ -120,6 +120,7 @@ local function field_for(definition, label, event, order)
     if field.type == "checkbox" then field.default = field.default == "true" end
     if field.type == "number" or field.type == "amount" then field.default = tonumber(field.default) end
     for i, value in ipairs(choices_for(definition, event, order) or {}) do
+        -- The first value turns the field into a "choice" field and creates the list of choices.
         field.type, field.choices = "choice", field.choices or json.list {}
         field.choices[i] = { value = value, label = value }
     end
@@ -138,7 +139,8 @@ local function form_for(tx, declaration, definition, event, order)
         button = form.button, done = form.done, contact = definition.guest.contact, values = {}, fields = json.list {} }
     local has_event = false
     for _, arg in ipairs(definition.args) do
-        if arg.name == declaration.order then
+        -- `out.values` receives the fixed arguments, and `out.fields` receives the input fields.
+        if arg.name == declaration.order then -- `declaration.order` is the name of the order argument.
             out.values[arg.name] = order.id
         elseif allowed[arg.name] and (details.choices or {})[arg.name] then
             local field = field_for(arg, (form.labels or {})[arg.name], event, order)
@@ -153,9 +155,9 @@ local function form_for(tx, declaration, definition, event, order)
     return out
 end
 
--- Returns whether a guest command's form belongs on the shop page that is being shown. That is the page of `order`, or
--- the event's page if `order` is nil. `declaration.order` is set if the command acts on an order, and
--- `declaration.held` if that order must be a hold rather than a booking.
+-- Returns whether a shop page should show the form for a command. `order` is the order that the page shows, or nil on
+-- an event's page. `declaration.order` is set if the command acts on an order. `declaration.held` is set if that order
+-- must be a hold rather than a booking.
 local function belongs_on(declaration, order)
     if not order then return not declaration.order end
     return declaration.order and order.status == (declaration.held and "held" or "booked")

@@ -32,9 +32,9 @@ end
 
 local function save(tx, event, seats) tx:set(PREFIX .. event.id, next(seats) and seats or nil) end
 
---- Blocks seats as house seats, which go on sale shortly before the event, or changes their release time. Returns the
---- labels of the seats that were skipped because they are taken, blocked for another reason, or not in the event's
---- chart.
+--- Turns seats into house seats. A house seat stays blocked until shortly before the event, and then goes on sale.
+--- For an existing house seat, only the release time changes. A seat is skipped if it is taken, blocked for another
+--- reason, or not in the event's chart. Returns the labels of the skipped seats.
 ---@param tx Tx
 ---@param event Event
 ---@param labels string[]
@@ -66,13 +66,14 @@ function M.can_keep(tx, event, before_ms)
     return event.starts_at ~= nil and event.starts_at - before_ms > tx.now and not event.attributes.cancelled
 end
 
---- Sets the house seats for performances that are added to the production later. House seats stay blocked until shortly
---- before a performance starts.
+--- Sets a production's default house seats, which apply to each new performance. House seats are seats that the venue
+--- withholds from sale until shortly before the performance starts.
 ---@param tx Tx
 ---@param production_id string
----@param labels string[] The seats to change. An empty list removes all of them.
----@param before_ms? integer How long before the start the seats are released. Nil removes the seats.
+---@param labels string[] The seats to change. An empty list clears all of the production's house seats.
+---@param before_ms? integer How long before the start the seats are released. If nil, they stop being house seats.
 function M.set_for_production(tx, production_id, labels, before_ms)
+    -- The stored table maps each seat label to its `before_ms`. If `labels` is empty, discard the stored table.
     local seats = labels[1] and tx:get(RUN_PREFIX .. production_id) or {}
     for _, label in ipairs(labels) do seats[label] = before_ms end
     tx:set(RUN_PREFIX .. production_id, next(seats) and seats or nil)
@@ -96,8 +97,8 @@ function M.keep_at_new_dates(tx, production_id, events)
     end
 end
 
---- Unblocks those of the event's house seats (seats withheld until shortly before the start) for which `is_chosen`
---- returns true. Returns how many it unblocked.
+--- Puts some of an event's house seats on sale, and returns how many. House seats are seats that the venue has
+--- withheld. The callback `is_chosen` selects the seats to put on sale.
 ---@param tx Tx
 ---@param event Event
 ---@param is_chosen fun(label: string, before_ms: integer): boolean
@@ -111,6 +112,7 @@ function M.release(tx, event, is_chosen)
         end
     end
     if #chosen > 0 then tx:unblock(chosen) end
+    -- Save the remaining house seats. Skip the write if the event had no stored house seats.
     if tx:get(PREFIX .. event.id) then save(tx, event, seats) end
     return #chosen
 end
@@ -123,7 +125,7 @@ local function release_key(tx, key)
     local left_ms = (event.starts_at or math.maxinteger) - tx.now -- The time until the event starts.
     for _, before_ms in pairs(tx:get(key)) do -- `before_ms` is how long before the start a seat goes on sale.
         if before_ms >= left_ms then
-            -- At least one seat is due, so release all seats that are due.
+            -- This seat's release time has come. Put it on sale, with every other seat whose release time has come.
             M.release(tx, event, function(_, seat_before_ms) return seat_before_ms >= left_ms end)
             return true
         end

@@ -33,8 +33,13 @@ local function entries_of(state, value, path, depth)
         end
         local is_name = type(key) == "string" and key:find "^[%a_][%w_]*$" and not RESERVED[key]
         local label = is_name and key or "[" .. format_value(state, key, path, depth + 1) .. "]"
-        local text = format_value(state, member, path .. (is_name and "." or "") .. label, depth + 1)
-        if key == next_index then next_index = next_index + 1 else text = label .. " = " .. text end
+        local member_path = path .. (is_name and "." or "") .. label -- For example, "value.a[1]".
+        local text = format_value(state, member, member_path, depth + 1)
+        if key == next_index then -- A list element is shown without its key.
+            next_index = next_index + 1
+        else
+            text = label .. " = " .. text
+        end
         entries[#entries + 1] = text
     end
     return entries

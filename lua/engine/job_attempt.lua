@@ -17,7 +17,7 @@ local function message_of(problem)
     local text = tostring(type(problem) == "table" and problem.message or problem)
     local is_valid, invalid_at = utf8.len(text)
     if not is_valid then text = text:sub(1, invalid_at - 1) end -- Keep only the valid prefix.
-    -- Truncate to 1,000 bytes. If that splits a multibyte character, remove the character's remaining bytes.
+    -- Truncate to 1,000 bytes. The pattern matches a multibyte character at the end. Remove it if it is incomplete.
     return text:sub(1, 1000):gsub("[\xC0-\xFF][\x80-\xBF]*$", function(last)
         return utf8.len(last) and last or ""
     end)

@@ -27,8 +27,8 @@ function M.hold_ttl(tx, places)
     return least
 end
 
---- Returns the order's first event that does not allow confirming an expired hold (the setting `late_confirm`), or nil
---- if all of its events allow that.
+--- Searches the order's events for one that has the setting `late_confirm` turned off. Returns the first such event, or
+--- nil. The setting allows a hold to be confirmed after it has expired.
 ---@param order Order
 ---@return Event|nil
 function M.never_late(tx, order)
@@ -67,8 +67,8 @@ end
 --- whereas this field is just nil.
 M.productions = require "engine.productions"
 
---- The option `--email` of the command `forget`. It is defined here because a user may copy the command's source into a
---- policy that also runs on older nodes. On those nodes M.FORGET_EMAIL is nil, so the copy simply lacks the option.
+--- The option `--email` of the command `forget`. It is defined outside the command's source, so that a copy of that
+--- source also works on older nodes. On those nodes, this field is nil and the command has no `--email`.
 M.FORGET_EMAIL = { "email", "string", meta = "ADDRESS", runs = "usher:forget-email",
     help = "erase the person who has this email address" }
 
@@ -215,8 +215,8 @@ function M.party(count, words)
 end
 
 --- Pairs each seat with one of a party's ticket types, in the form that tx:take accepts. The type "" means no type.
---- If there are more seats than types, the types are used again from the start. This suits a party with seats at
---- several events, provided that `seats` lists one event after another.
+--- If there are more seats than types, the types are used again from the start. A party that attends several events
+--- thus gets the same types at each event, provided that `seats` is grouped by event.
 ---@param seats Seat[]
 ---@param types string[]|nil
 ---@return table[]

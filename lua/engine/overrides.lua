@@ -18,6 +18,7 @@ local current = { user = nil, rules = {} }
 ---@param rule Rule
 ---@return boolean
 function M.skips(tx, rule)
+    -- `current.user` equals `tx.user` only if this request has --override.
     if not current.user or current.user ~= tx.user or rule.name == "codes" or rule.overbook then return false end
     -- `current.rules` lists the names of the skipped rules. Each name is also a key, to avoid duplicates.
     if not current.rules[rule.name] then table.insert(current.rules, rule.name) end

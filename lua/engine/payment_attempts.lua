@@ -67,7 +67,8 @@ function M.find_reference(tx, provider, reference)
 end
 
 --- Returns up to `limit` payment attempts, oldest first, starting after the attempt with the ID `after`.
----@param filter { order?: string, open_at?: string, unmatched?: boolean } `open_at` is the provider of open attempts.
+---@param filter { order?: string, open_at?: string, unmatched?: boolean } `open_at` is the name of a payment provider.
+--- It selects that provider's open attempts.
 ---@param after? string
 ---@param limit? integer
 ---@return Attempt[]
@@ -90,9 +91,12 @@ end
 --- Stores a payment attempt and its index keys if `keep` is true, and deletes them if `keep` is nil.
 local function write(tx, attempt, keep)
     local id = attempt.payment
+    -- tx:set deletes a key if the value is nil. Every value below is nil if `keep` is nil.
     tx:set(ATTEMPT_PREFIX .. id, keep and attempt)
-    tx:set(open_prefix(attempt.provider) .. id, keep and attempt.status == "open" or nil)
-    if attempt.status == "unmatched" then tx:set(UNMATCHED_PREFIX .. id, keep and not attempt.resolved or nil) end
+    local is_open = keep and attempt.status == "open"
+    tx:set(open_prefix(attempt.provider) .. id, is_open or nil)
+    local is_unresolved = keep and not attempt.resolved
+    if attempt.status == "unmatched" then tx:set(UNMATCHED_PREFIX .. id, is_unresolved or nil) end
     for _, part in ipairs(attempt.parts) do tx:set(order_prefix(part.order) .. id, keep) end
     -- Either reference may be nil. `pairs` skips a nil, whereas `ipairs` would stop there.
     for _, reference in pairs { attempt.reference, (attempt.received or {}).reference } do
@@ -131,8 +135,8 @@ function M.update_lock(tx, order, retry_ms)
         end
     end
     local is_held = order.status == "held" and order.expires_at > tx.now
-    -- `own_expiry` is when the hold would expire without the payment lock. If the hold and the lock expire together,
-    -- the lock may have extended the hold, so use the original time that was saved in the lock.
+    -- An order is locked during a payment, and the lock can extend the hold. `own_expiry` is the hold's expiry time
+    -- without that extension. If the hold and the lock expire together, read the original time from the lock.
     local own_expiry
     if is_held then own_expiry = order.expires_at == lock.expires_at and lock.hold_expires_at or order.expires_at end
     -- Only an order on which a payment is still due is locked.
@@ -140,15 +144,18 @@ function M.update_lock(tx, order, retry_ms)
     local new_lock = locked_until and is_due and { expires_at = locked_until, hold_expires_at = own_expiry }
     tx:set_order_field(order, "payment_lock", new_lock or nil)
     if own_expiry then
+        -- The time for another payment attempt is capped by the hold's current expiry.
         local retry_until = math.min(order.expires_at, tx.now + (retry_ms or RETRY_MS))
+        -- Keep the hold until the last open attempt expires, or until `retry_until` if no attempt is open.
+        -- The hold never ends before `own_expiry`.
         local expires_at = math.max(own_expiry, locked_until or retry_until)
         if expires_at ~= order.expires_at then tx:extend(order, expires_at, { rules = false }) end
     end
 end
 
---- Locks or unlocks each order of a payment attempt, depending on whether the order still has an open attempt.
+--- Updates the payment lock of each order in `attempt`. An order is locked while a payment for it is in progress.
 ---@param attempt Attempt
----@param retry_ms? integer How long an unlocked hold may outlast its original expiry, so that the buyer can try again.
+---@param retry_ms? integer The maximum extra time that a hold gets after unlocking, so that the buyer can retry.
 function M.update_locks(tx, attempt, retry_ms)
     for _, part in ipairs(attempt.parts) do
         local order = tx:order(part.order)
@@ -165,14 +172,13 @@ function M.close(tx, attempt, status)
     M.update_locks(tx, attempt)
 end
 
---- Deletes an open payment attempt and unlocks its orders. The buyer gets no extra hold time to try again. A deleted
---- attempt does not count toward an order's limit of attempts, so extra time would let a buyer keep a hold forever by
---- starting and discarding attempts.
+--- Deletes an open payment attempt and unlocks its orders. The orders' holds are not extended. Otherwise a buyer could
+--- keep a hold forever by starting and discarding attempts, because deleted attempts are not counted.
 ---@param attempt Attempt
 function M.discard(tx, attempt)
     attempt.status, attempt.closed_at = "failed", tx.now
     write(tx, attempt, nil) -- Nil deletes it.
-    M.update_locks(tx, attempt, 1) -- A retry time of 1 ms means that the holds get practically no extra time.
+    M.update_locks(tx, attempt, 1) -- Unlock the orders. Their holds get only 1 ms of extra time.
 end
 
 return M

@@ -1,7 +1,7 @@
 --- Validates and stores the pictures of productions. A key-value entry is too small for a picture, so each picture is
 --- stored in parts. src/net/http/shop/http_shop_picture.c serves the pictures.
 ---
----   \1picture:NAME      { type =, parts =, public_type = }, where `public_type` is set while guests may see it
+---   \1picture:NAME      { type =, parts =, public_type = }. `public_type` equals `type` if the picture is public.
 ---   \1picture:NAME/NN   one part, in base64
 ---
 --- NAME consists of the production's ID and a hash of the content.
@@ -54,8 +54,8 @@ end
 --- Returns the width and height of a complete WebP file, or nil.
 local function webp_size(bytes)
     if #bytes < 30 or bytes:sub(1, 4) ~= "RIFF" or bytes:sub(9, 12) ~= "WEBP" then return nil end
-    -- WebP numbers are little-endian, so each call of number_at passes the higher position first. Bytes 5 to 8 hold the
-    -- size of the rest of the file, and bytes 13 to 16 name the format.
+    -- Bytes 5 to 8 hold the size of the rest of the file, and bytes 13 to 16 name the format. WebP numbers are
+    -- little-endian. number_at takes the position of the most significant byte first.
     if number_at(bytes, 8, 5) + 8 > #bytes then return nil end -- The file is shorter than its header declares.
     local format = bytes:sub(13, 16)
     if format == "VP8X" then -- Extended format: width - 1 and height - 1 in three bytes each.
@@ -105,7 +105,7 @@ local function part_key(name, number) return ("%s%s/%02d"):format(PREFIX, name, 
 ---@param source string The bytes of the file, or a data: URL.
 ---@return string name
 function M.store(tx, owner, source)
-    -- If `source` is a data: URL, find where its base64 text starts. The short prefix is enough to search.
+    -- If `source` is a data: URL, find where its base64 text starts. Only the first 100 bytes are searched.
     local encoded_at = source:sub(1, 100):match "^data:[^,]*;base64,()"
     local bytes = source
     if encoded_at then bytes = decode_base64(source:sub(encoded_at)) or "" end -- media_type_of rejects "".
@@ -133,7 +133,7 @@ end
 ---@return string
 function M.path(name) return "/shop/pictures/" .. name end
 
---- Sets whether the shop serves a picture to guests. It does so while the picture's record has a `public_type`.
+--- Makes a picture public or private. The shop serves a picture to guests only if its record has a `public_type`.
 ---@param tx Tx
 ---@param name string
 ---@param public boolean

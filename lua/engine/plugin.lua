@@ -222,8 +222,8 @@ function M.load(options)
     local prefix = options.name and options.name .. "/" or ""
     if not options.files["plugin.lua"] then fail "there is no plugin.lua in the bundle" end
     local declared -- The table that the plugin's code has passed to plugin{...}.
-    -- These are the globals that the plugin's code sees. `policy = false` hides the global `policy`. `command{...}`
-    -- only returns its argument, because the VM that runs a command validates that command after loading.
+    -- These are the globals that the plugin's code sees. `policy = false` hides the global `policy`. The function
+    -- `command` returns its argument unchanged. Command definitions are validated later, after the plugin has loaded.
     local globals = { policy = false, command = unchanged, rule = policy.rule, deny = policy.deny,
         plugin = function(spec)
             declared = spec

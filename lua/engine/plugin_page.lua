@@ -72,7 +72,8 @@ local function read_menu(menu, compiled_routes)
     return out
 end
 
---- Checks that a plugin's `page.slots` maps known slots of the shop to its JavaScript files, and returns it.
+--- Validates and returns a plugin's table `page.slots`. Each key must name a known slot of the shop's pages, and each
+--- value must name one of the plugin's JavaScript files.
 local function read_slots(slots, files)
     if type(slots) ~= "table" then fail 'page.slots must be a table such as { event = "banner.js" }' end
     for name, file in pairs(slots) do
@@ -86,9 +87,8 @@ local function read_slots(slots, files)
     return slots
 end
 
---- Completes a plugin's definition. If the plugin has files in its folder page/, this adds a route that serves them. It
---- then validates the definition's `page` section against the plugin's routes and files, and raises an error if the
---- section is invalid.
+--- Adds a route to a plugin's definition for serving the plugin's folder page/, if that folder has files. Then checks
+--- the definition's `page` section against the plugin's routes and files. Raises an error if the section is invalid.
 ---@param definition table
 ---@param files table<string, string>
 function M.complete(definition, files)

@@ -1,8 +1,8 @@
 --- Runs the hooks, rules and transaction commands of plugins in the policy VM, beside the policy.
 ---
 --- A plugin's code never receives anything that the policy or another plugin also uses. Each plugin has its own `tx`,
---- its own instances of the built-in modules, and copies of all tables. A plugin's permissions therefore depend only on
---- its `tx`. The permissions come from the stored manifest, which the operator has approved.
+--- its own instances of the built-in modules, and copies of all tables. A plugin can therefore do only what its `tx`
+--- allows. The `tx` gets its permissions from the plugin's stored manifest, which the operator has approved.
 local methods = require "engine.plugin_methods"
 local plugin = require "engine.plugin"
 
@@ -106,12 +106,13 @@ local function new_tx(record)
     add_data_methods(members, name, tx)
     function members.settings(_, event) return copy(tx:settings(event)) end
     -- `tx.plugin` has the plugin's name and settings. Reading any other field of it raises an error.
-    members.plugin = M.native.chunks.lock(setmetatable({ name = name, settings = record.settings },
-        { __index = function(_, key)
-            error(key == "secrets" and OUTSIDE:format "a secret" or ("tx.plugin has no field '%s'"):format(key), 2)
-        end }))
-    -- Other fields are read from the real `tx` if they are safe to share. The rest raise an error that explains why.
-    return M.native.new_tx(name, setmetatable(members, { __index = function(_, key)
+    local function reject_plugin_field(_, key)
+        error(key == "secrets" and OUTSIDE:format "a secret" or ("tx.plugin has no field '%s'"):format(key), 2)
+    end
+    local plugin = setmetatable({ name = name, settings = record.settings }, { __index = reject_plugin_field })
+    members.plugin = M.native.chunks.lock(plugin)
+    -- Handles a key that is not in `members`. Reads a permitted field from the real `tx`, or raises an error.
+    local function read_other_field(_, key)
         if SHARED_FIELDS[key] then return tx[key] end
         if key == "user" then return copy(tx.user) end
         if key == "secrets" then error(OUTSIDE:format "a secret", 2) end
@@ -121,11 +122,12 @@ local function new_tx(record)
             error(("tx:%s is not available to plugins"):format(key), 2)
         end
         error(("tx has no field '%s'"):format(tostring(key)), 2)
-    end }))
+    end
+    return M.native.new_tx(name, setmetatable(members, { __index = read_other_field }))
 end
 
---- Returns a deep copy of one field of a booking request, for a plugin's rule. Some tables in a request wrap a seat,
---- and inherit the seat's fields through a metatable. Their copies inherit these fields too.
+--- Returns a deep copy of one field of a booking request, for a plugin's rule. If a table inherits from its field
+--- `seat` through a metatable, the copy inherits from the same seat.
 local function copy_field(value)
     if type(value) ~= "table" then return value end
     local out = {}
@@ -153,7 +155,7 @@ local function prepare_rule(original, name, guard)
     local what = ("rule '%s'"):format(original.name)
     local out = copy(original) ---@type any
     out.name, out.plugin, out.where = name .. "/" .. original.name, name, {}
-    -- If engine/rule_runner.lua finds a bug in this rule, it calls `fail`, which raises an error in the plugin's name.
+    -- `fail` raises an error that is attributed to the plugin. engine/rule_runner.lua uses it to report a faulty rule.
     out.fail = guard(what, function(message) error(message, 0) end)
     -- The rule receives `view`, a proxy for the request, instead of the request itself. The proxy is reused until the
     -- request or its event changes. tx:best calls the rule's `seat` function many times, and the rule may cache values
@@ -163,7 +165,8 @@ local function prepare_rule(original, name, guard)
         local f = original[member]
         if f then
             local guarded = guard(what, f)
-            out.where[member] = M.native.where(f)
+            out.where[member] = M.native.where(f) -- The function's location in the plugin's source.
+            -- `ask` is the booking request.
             out[member] = function(tx, ask, seat, place)
                 if ask ~= last_ask or rawget(ask, "event") ~= last_event then
                     last_ask, last_event, view = ask, rawget(ask, "event"), view_of(ask)
@@ -219,6 +222,7 @@ local function prepare(record, definition)
         out.commands[i] = prepare_command(one, guard)
         M.native.check_command(out.commands[i], "transaction")
     end
+    -- copy() makes a deep copy, and replaces each function with the result of the callback.
     out.questions = copy(definition.questions, function(f) return guard("question", f) end)
     out.shop = copy(definition.shop or {}, function(f) return guard("shop", f) end)
     out.shop.slots = copy((definition.page or {}).slots)
@@ -234,8 +238,9 @@ local records, prepared, reschedule_hooks = {}, {}, {}
 ---@param installed table[] The records of all installed plugins, from the C function plugins_push().
 ---@return integer
 function M.begin(installed)
-    records, prepared, M.rules, M.seat_rules, M.questions, M.shop = {}, {}, nil, false, {}, {}
-    reschedule_hooks = {}
+    records, prepared, reschedule_hooks = {}, {}, {}
+    M.rules, M.seat_rules = nil, false
+    M.questions, M.shop = {}, {}
     for _, record in ipairs(installed) do
         if record.enabled then records[#records + 1] = record end
     end
@@ -290,14 +295,14 @@ function M.finish()
     for _, rule in ipairs(rules) do
         M.seat_rules = M.seat_rules or rule.seat ~= nil
         for verb in pairs(rule.on) do
-            -- M.add_rules caches its results in `after`. Each key is a ruleset's list of rules, and is weak. Its value
-            -- is that list with the plugins' rules appended.
+            -- Group the rules by the kind of request (`verb`) that they apply to. Each group also has the field
+            -- `after`, a table with weak keys in which M.add_rules caches its results.
             by_verb[verb] = by_verb[verb] or { after = setmetatable({}, { __mode = "k" }) }
             table.insert(by_verb[verb], rule)
         end
     end
-    records, prepared = {}, {}
-    M.rules = rules[1] and by_verb or nil
+    records, prepared = {}, {} -- Free the data that was needed only while the plugins were loading.
+    M.rules = #rules > 0 and by_verb or nil
     reschedule_hooks = hooks.reschedule or {}
     return hooks, rules, commands, chain_prices(prices)
 end
@@ -318,25 +323,28 @@ end
 function M.add_rules(ruleset_rules, verb)
     local added = M.rules[verb] ---@type table?
     if not added then return ruleset_rules end
-    local all = added.after[ruleset_rules] -- `after` caches the combined list for each ruleset.
+    local cache = added.after -- Maps a ruleset's rules to the combined list.
+    local all = cache[ruleset_rules]
     if not all then
         all = table.move(ruleset_rules, 1, #ruleset_rules, 1, {})
         table.move(added, 1, #added, #ruleset_rules + 1, all)
-        added.after[ruleset_rules] = all
+        cache[ruleset_rules] = all
     end
     return all
 end
 
---- Loads a plugin without activating it, and returns its manifest and its definition. Raises an error if it is invalid.
+--- Loads a plugin without activating it, and returns its manifest and its definition. Raises an error if the plugin is
+--- invalid.
 ---@param files table<string, string>
 ---@return table manifest, table definition
 function M.inspect(files)
     local definition = load_definition(nil, files)
     for kind, list in pairs { transaction = definition.commands, node = definition.node_commands } do
-        for _, one in ipairs(list) do
-            local with_functions = copy(one, function(f) return f end)
+        for _, command in ipairs(list) do
+            -- Copy the command without its metatables. The callback keeps the command's functions unchanged.
+            local plain_command = copy(command, function(f) return f end)
             -- The last argument makes the check reject reserved names.
-            M.native.check_command(with_functions, kind, true)
+            M.native.check_command(plain_command, kind, true)
         end
     end
     -- Check that the plugin does not try to share variables between the policy VM and the script VM.

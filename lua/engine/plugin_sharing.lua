@@ -17,7 +17,7 @@ local function reachable_variables(describe, roots)
             seen[value], queue[#queue + 1] = true, value
         end
     end
-    for _, value in ipairs(queue) do
+    for _, value in ipairs(queue) do -- A breadth-first search: visit() appends to `queue` during the loop.
         if type(value) == "table" then
             for _, member in next, value do
                 if #queue < 10000 then visit(member) end -- Stop early, so that large data tables cost little.
@@ -74,8 +74,8 @@ local function changes_field(line, name)
         or code:find("table%.remove%(%s*" .. name .. "[,.)]")
 end
 
---- Returns the number of a source line that assigns to the variable `name` or its fields, or nil. It considers only the
---- lines of the functions that refer to the variable. `function_ranges` has the { first, last } lines of each.
+--- Finds an assignment to the variable `name` or to one of its fields. Returns the line number, or nil. Only the
+--- functions that use the variable are searched. `function_ranges` lists their line ranges as { first, last }.
 local function changing_line(compile, lines, name, function_ranges)
     local line = assigning_line(compile, lines, name)
     if line and is_inside(function_ranges, line) then return line end
@@ -86,7 +86,7 @@ end
 
 --- Raises an error if a plugin modifies a variable that is used both by its functions in the policy VM and by its
 --- functions in the script VM.
----@param definition table The result of engine.plugin's `load`, without a name.
+---@param definition table The result of engine.plugin's `load`, called without the option `name`.
 ---@param source string The text of plugin.lua.
 ---@param native table The functions of src/policy/engine/loading/plugin_load.c.
 function M.check(definition, source, native)
@@ -96,7 +96,7 @@ function M.check(definition, source, native)
     for line in (source .. "\n"):gmatch "([^\n]*)\n" do lines[#lines + 1] = line end
     for id, variable in next, in_policy_vm do
         if in_script_vm[id] and variable.name ~= "_ENV" then
-            -- Combine the line ranges of the functions that use the variable in either VM.
+            -- A `users` list has the line range of each function that uses the variable. Join the lists of both VMs.
             local script_users = in_script_vm[id].users
             local users = table.move(script_users, 1, #script_users, #variable.users + 1, variable.users)
             local line = changing_line(native.chunks.compile, lines, variable.name, users)

@@ -99,13 +99,15 @@ function M.list_fault(list)
     end
 end
 
---- Raises an error about `what`, at the caller's stack `level`, unless `list` is a proper list.
+--- Raises an error if `list` has gaps or named keys. `what` names the list in the message. `level` is the stack level
+--- that the caller would pass to error().
 local function check_list(what, list, level)
     local fault = M.list_fault(list)
     if fault then raise(level + 1, "%s%s", what, fault) end
 end
 
---- Maps each function of usher.rules to its name, to report a policy that lists the function without calling it.
+--- Maps each function of usher.rules to its name. An error message needs the name if a policy's list of rules contains
+--- such a function instead of the rule that the function returns.
 ---@type table<function, string>
 M.makers = {}
 
@@ -362,7 +364,8 @@ local function charge_list(list, what, level)
     return out
 end
 
---- Validates the settings that policies and rulesets share. Settings that `spec` omits come from `base`.
+--- Validates the settings that policies and rulesets share. Settings that `spec` omits come from `base`. Returns
+--- the combined settings. Error messages start with `what`, and are raised at the stack level `level`.
 local function settings(spec, base, what, level)
     local out = {}
     for key, value in pairs(base) do out[key] = value end
@@ -374,8 +377,8 @@ local function settings(spec, base, what, level)
         if spec.hold_max then raise(level + 1, "%s: hold_max is shorter than hold_ttl", what) end
         out.hold_max = out.hold_ttl
     end
-    -- A wait_ttl above hold_max is capped rather than rejected, because a policy that is already deployed may have such
-    -- a value. If that policy failed to load, the node would sell without rules.
+    -- Limit wait_ttl to hold_max. A larger value is not an error, because a deployed policy may have such a value and
+    -- must still load.
     out.wait_ttl = math.min(duration_of(spec, "wait_ttl", base.wait_ttl, what, level + 1), out.hold_max)
     check_type(what .. ": price", spec.price, "function", level + 1)
     check_called(what .. ": price", spec.price, level + 1)
@@ -387,7 +390,7 @@ local function settings(spec, base, what, level)
     end
     if spec.waiting_room then
         local is_valid, result = pcall(require("engine.room.install").read, spec.waiting_room)
-        -- On failure, `result` is the error message. The pattern drops the file name and line number at its start.
+        -- On failure, `result` is the error message. Remove the "FILE:LINE:" prefix from the message.
         if not is_valid then raise(level + 1, "%s: %s", what, tostring(result):match "waiting_room:.*" or result) end
         out.waiting_room = result
     end
@@ -430,9 +433,9 @@ local DEFAULTS = { hold_ttl = 600000, hold_max = 1800000, wait_ttl = 900000, rul
 --- The name of the ruleset that the events of productions use. `tx:rulesets` does not list it.
 M.PRODUCTIONS_RULESET = "usher.productions"
 
---- Returns the ruleset for the events of productions. It inherits from `base` like other rulesets, but by default its
---- prices and charges come from price lists. The built-in rule `sale_dates` is put first, unless the ruleset already
---- has a rule with that name. Errors are raised at stack `level`.
+--- Returns the ruleset for events that are performances of a production. The ruleset inherits from `base`, but by
+--- default its prices and charges come from price lists. The built-in rule `sale_dates` is put first, unless the
+--- ruleset already has a rule with that name. `level` is the call stack level for error messages.
 local function productions_ruleset(spec, base, level)
     check_type("policy: productions", spec, "table", level + 1)
     check_keys("policy: productions", spec or {}, SETTINGS, level + 1)
@@ -463,9 +466,9 @@ function M.policy(spec)
     out.name = spec.name or "policy"
     out.commands = spec.commands ~= nil and check_commands(spec.commands, "policy: commands", 2) or {}
     out.rulesets = {}
-    local base = {}
+    local base = {} -- The settings that rulesets inherit.
     for key in pairs(SETTINGS) do base[key] = out[key] end
-    -- Rulesets inherit wait_ttl as it was written, not capped at the policy's hold_max, because a ruleset may have a
+    -- out.wait_ttl is capped at the policy's hold_max. Rulesets inherit the uncapped value, because they can set a
     -- longer hold_max.
     base.wait_ttl = duration_of(spec, "wait_ttl", DEFAULTS.wait_ttl, "policy", 2)
     for name, set in pairs(spec.rulesets or {}) do

@@ -54,8 +54,8 @@ end
 
 --- Validates a required single-line text field, and returns it without surrounding spaces.
 local function read_text(path, value, bytes_max)
-    -- The first length check avoids trimming a huge string. An invalid value becomes "", which is rejected below.
-    local text = type(value) == "string" and #value <= 2 * bytes_max and value:match "^%s*(.-)%s*$" or ""
+    local can_trim = type(value) == "string" and #value <= 2 * bytes_max -- Trimming a huge string would be slow.
+    local text = can_trim and value:match "^%s*(.-)%s*$" or "" -- The empty string is rejected below.
     if text == "" or #text > bytes_max or text:find "%c" then
         reject(path, "must be a line of text with 1 to %d bytes", bytes_max)
     end
@@ -82,7 +82,7 @@ local function read_amount(path, value, currency, least)
     return amount
 end
 
---- Returns a percentage that is given as a number, or as text with a decimal point or comma.
+--- Validates a percentage and returns it as a number. `value` is a number, or text such as "7.5" or "7,5".
 local function read_percent(path, value)
     local number = value
     if type(value) == "string" then
@@ -201,17 +201,17 @@ local function read_code(path, entry, currency)
     local spec = read_amount_or_percent(path, entry, currency, "order")
     spec.kind, spec.from, spec.to = "voucher", entry.from, entry.to
     spec.uses = read_count(path .. ".uses", entry.uses)
-    spec.unlimited = spec.uses == nil or nil
+    spec.unlimited = spec.uses == nil or nil -- Use nil instead of false, so that the field is left out.
     spec.per_customer = read_count(path .. ".per_customer", entry.per_customer)
-    local valid, problem = code_data.read(name, spec)
-    if not valid then
+    local validated_spec, problem = code_data.read(name, spec)
+    if not validated_spec then
         ---@cast problem string
         local field = problem:match "^(%l+) must be a time" -- Find the field to blame: "from" or "to".
-        -- If the message names neither time but both are given, assume that `to` is earlier than `from`.
+        -- If the error names no field and the voucher has both times, assume that `to` is too early.
         if not field and spec.from and spec.to then field = "to" end
         reject(field and child_path(path, field) or path, "%s", problem)
     end
-    return { code = name, spec = valid }
+    return { code = name, spec = validated_spec }
 end
 
 --- Rejects the request if two entries of `list` have the same value for `key`. `seen` is the set of values that are
@@ -248,6 +248,7 @@ function M.read(text)
     end
     local codes, specs = entries("codes", CODES_MAX, read_code), {}
     local texts = {} -- Shared by fees and taxes, so that a fee and a tax cannot have the same text.
+    -- Reject duplicates. The third argument is the field to compare, and the fourth is its name in error messages.
     check_unique("types", list.types, "type", "name", {})
     check_unique("fees", list.fees, "text", "text", texts)
     check_unique("taxes", list.taxes, "text", "text", texts)

@@ -74,8 +74,8 @@ end
 ---@return Charge[]
 function M.charges_of(list)
     local out, fees, taxes = {}, list.fees, list.taxes
-    -- Appends the percentage fees if `percentages` is true, and the fixed fees otherwise. A charge with `same_base` is
-    -- computed from the same amount as the previous charge. A charge with `skip_free` does not apply to free tickets.
+    -- Appends the percentage fees to `out` if `percentages` is true, and the fixed fees otherwise. A fee with
+    -- `same_base` is computed from the same amount as the previous fee. A fee with `skip_free` skips free tickets.
     local function add_fees(percentages)
         for i = 1, #fees do
             local fee = fees[i]
@@ -86,7 +86,8 @@ function M.charges_of(list)
             end
         end
     end
-    -- Appends the taxes that are added to the prices if `added` is true, and those included in the prices otherwise.
+    -- Appends one kind of taxes to `out`. If `added` is true, it appends the taxes that are charged on top of the
+    -- prices. Otherwise it appends the taxes that the prices already include.
     local function add_taxes(added)
         local count_before = #out
         for i = 1, #taxes do
@@ -139,9 +140,8 @@ local function count_of_type(places, kind)
     return count
 end
 
---- Returns whether the booking request `ask` may include tickets of the staff-only type `kind`. A customer may keep
---- such tickets if staff have issued them. A waiting-list offer never counts as a staff request, even if a staff
---- member's request triggered it.
+--- Returns whether the booking request `ask` is allowed to use the staff-only ticket type `kind`. Staff can add tickets
+--- of this type, except through a waiting list. Other users can only keep the tickets that the order already has.
 local function may_use_staff_type(ask, kind)
     if not ask.waiting and M.is_staff(ask.user) then return true end
     -- The order must not end up with more tickets of this type than it has now.

@@ -6,7 +6,7 @@ local M = {}
 ---@type table<function, table>
 M.zones = setmetatable({}, { __mode = "k" })
 
---- The most events to examine. More would use too many of the Lua instructions that a policy deployment may run.
+--- The maximum number of events to examine. The limit keeps a policy deployment within its Lua instruction budget.
 local EVENTS_MAX = 20000
 local NAMES_SHOWN = 8
 
@@ -25,8 +25,9 @@ local function group_events(tx, candidate)
     local groups, by_zones, count, page = {}, {}, 0, tx:events()
     while page[1] and count < EVENTS_MAX do
         for _, event in ipairs(page) do
-            local ruleset = candidate.rulesets[event.ruleset] or candidate
-            local zones = M.zones[ruleset.price or false] -- Nil unless the price function is from rules.price_zones.
+            local ruleset = candidate.rulesets[event.ruleset] or candidate -- The policy itself is the default ruleset.
+            -- M.zones maps each price function from rules.price_zones to its table. Otherwise `zones` is nil.
+            local zones = M.zones[ruleset.price or false]
             local group = zones and by_zones[zones]
             if zones and not group then
                 group = { zones = zones, categories = {}, charts = {} }
@@ -51,10 +52,10 @@ function M.of_policy(tx, candidate)
     local warnings = json.list {}
     local groups, complete = group_events(tx, candidate)
     for _, group in ipairs(groups) do
-        local unknown, unpriced = {}, {}
-        -- `group.zones` maps category names to prices, and its entry "default" applies to all other categories. Report
-        -- a price without a category only if all events were examined, because a skipped event might have that
-        -- category.
+        local unknown, unpriced = {}, {} -- The prices without a category, and the categories without a price.
+        -- `group.zones` is the price table, by category name. Its entry "default" covers all other categories.
+        -- `complete` is true if all events were examined. Otherwise no price is reported, because a skipped event might
+        -- use it.
         for name in pairs(group.zones) do
             unknown[name] = complete and name ~= "default" and not group.categories[name] or nil
         end

@@ -14,7 +14,7 @@ local M = {}
 
 local RECORD, TEXT, DATE = "\1production:", "\1production-text:", "\1production-date:"
 local ENDS, ENDED, LATEST = "\1production-ends:", "\1production-ended:", "\1production-latest"
-local TIME_MAX = 999999999999999 -- The end time under which a production without dates is indexed.
+local TIME_MAX = 999999999999999 -- The largest indexed time. A production without dates gets this end time.
 local ID_BYTES_MAX <const> = 128
 local DURATION_MINUTES_DEFAULT, DURATION_MINUTES_MAX = 180, 1e9 -- As in src/policy/objects/event_time.c.
 
@@ -73,7 +73,7 @@ function M.latest(tx) return tx:get(LATEST) end
 ---@param event Event
 ---@return Production|nil
 function M.of_event(tx, event)
-    -- shared_of_event checks that the event belongs to the production, and M.get returns a copy that may be changed.
+    -- Check that the event belongs to a production. Then get a copy of the production, which the caller can modify.
     return M.shared_of_event(tx, event) and M.get(tx, shortcuts.attributes(event).production)
 end
 
@@ -85,8 +85,8 @@ end
 function M.shared_of_event(tx, event)
     local id = shortcuts.attributes(event).production
     local production = type(id) == "string" and #id <= ID_BYTES_MAX and shortcuts.get(tx, RECORD .. id)
-    -- A venue may use the attribute `production` for something else, so also check that the production lists this event
-    -- as one of its performances.
+    -- A venue might use the attribute `production` for something else. The event really belongs to the production only
+    -- if a DATE key links the two.
     return production and tx:get(DATE .. id .. ":" .. event.id) and production or nil
 end
 
@@ -109,8 +109,8 @@ end
 
 local function index_position(time) return ("%015d:"):format(math.max(0, math.min(time, TIME_MAX))) end
 
---- Adds a production to the two indexes by end time (ascending and descending) if `present` is true, and removes it
---- from them if `present` is nil.
+--- Adds a production to the two indexes by end time if `present` is true. Removes the production if `present` is nil.
+--- The index ENDS lists the earliest end first, and the index ENDED lists the latest end first.
 local function set_indexed(tx, production, present)
     if not production.ends_at then return end
     tx:set(ENDS .. index_position(production.ends_at) .. production.id, present)
@@ -122,9 +122,10 @@ end
 ---@param production Production
 function M.save(tx, production)
     local events = M.events(tx, production.id)
-    if not production.ends_at then tx:set(LATEST, production.id) end -- It is being saved for the first time.
-    set_indexed(tx, production, nil) -- Remove the index entry for the old end.
-    production.ends_at = events[1] and M.ends_at(events[#events]) or TIME_MAX
+    -- A production has no `ends_at` until it is first saved. The key LATEST holds the ID of the newest production.
+    if not production.ends_at then tx:set(LATEST, production.id) end
+    set_indexed(tx, production, nil) -- Remove the production from the indexes before its end time changes.
+    production.ends_at = events[1] and M.ends_at(events[#events]) or TIME_MAX -- TIME_MAX stands for "no dates".
     set_indexed(tx, production, true)
     tx:set(RECORD .. production.id, production)
 end
@@ -144,8 +145,7 @@ function M.delete(tx, production)
     if M.latest(tx) == production.id then tx:set(LATEST, nil) end
 end
 
---- Records that an event is a performance of the production. Pass true as `linked` to add the record, and nil to remove
---- it.
+--- Adds the event to the production's performances if `linked` is true. Removes the event from them if `linked` is nil.
 function M.link(tx, production, event_id, linked) tx:set(DATE .. production.id .. ":" .. event_id, linked) end
 
 --- Iterates over the productions that have not ended, sorted by the end of their last performance. If `past` is true,
@@ -157,8 +157,8 @@ function M.link(tx, production, event_id, linked) tx:set(DATE .. production.id .
 ---@return fun(): Production|nil, string|nil
 function M.each(tx, past, after)
     local prefix = past and ENDED or ENDS
-    -- Start at the current time. A production that ends exactly now counts as ended. The index of ended productions is
-    -- sorted by TIME_MAX minus the end time.
+    -- Start at the current time. Past productions are indexed by TIME_MAX minus their end time, so the latest comes
+    -- first. The other productions are indexed by their end time, which must be later than now.
     local cursor = index_position(past and TIME_MAX - tx.now or tx.now + 1)
     if after and after > cursor then cursor = after end
     return function()
@@ -175,7 +175,7 @@ end
 ---@return Production[]
 function M.using_price_list(tx, list_id)
     local found = {}
-    for production in M.each(tx) do
+    for production in M.each(tx) do -- M.each skips the productions that have ended.
         if production.price_list == list_id then found[#found + 1] = production end
     end
     return found

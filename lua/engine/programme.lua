@@ -59,9 +59,9 @@ end
 local STATE_RANKS = { on_sale = 1, presale = 2, scheduled = 3, sold_out = 4, closed = 5, cancelled = 6, over = 7,
     draft = 8 }
 
---- Returns the sale state of a production, and its next performance that is neither over nor cancelled. The state is
---- the one with the lowest rank in STATE_RANKS among the performances that have not ended, up to the first one that is
---- on sale, in presale or scheduled. A draft production always has the state "draft".
+--- Returns a production's sale state, and its next performance that is neither over nor cancelled.
+--- The function checks the upcoming performances in order, and keeps the best state that it sees. A lower number in
+--- STATE_RANKS is better. A draft production always has the state "draft".
 local function sale_of(tx, production, events)
     local best, next_date = { state = events[1] and "over" or "closed" }, nil
     for _, event in ipairs(events) do
@@ -76,13 +76,13 @@ local function sale_of(tx, production, events)
     return production.status == "draft" and { state = "draft" } or best, next_date
 end
 
---- Adds the fields of a production that only the box office sees to `response`.
+--- Adds a production's private fields to `response`. Only the box office sees these fields.
 local function add_private_fields(response, production, events)
     response.price_list, response.presale_code = production.price_list, production.presale_code
     response.free, response.capacity = 0, 0
     for _, event in ipairs(events) do
-        -- Skip cancelled performances. The attribute `cancelled` counts only while the event is not open.
-        if event.status == "open" or event.attributes.cancelled ~= true then
+        local is_cancelled = event.status ~= "open" and event.attributes.cancelled == true
+        if not is_cancelled then
             local free, capacity = sale_dates.availability(event)
             response.free, response.capacity = response.free + free, response.capacity + capacity
         end

@@ -158,7 +158,7 @@ local function read_question(spec)
     local question = { name = spec[1], type = spec[2], label = spec.label or spec[1], help = spec.help,
         per = spec.per or "order", required = spec.required or false, default = spec.default, show = spec.show }
     problem = READ_LIMITS[question.type](question, spec)
-    -- Reject keys that do not apply to this type of question. READ_LIMITS has not copied such keys to `question`.
+    -- The call above copied the keys that apply to this type of question from `spec` to `question`. Reject the others.
     for _, key in ipairs { "choices", "min", "max" } do
         if spec[key] ~= nil and question[key] == nil then
             problem = problem or ("a question of type %s has no %s"):format(question.type, key)

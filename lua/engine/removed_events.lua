@@ -15,10 +15,10 @@ M.WINDOW_MS = 7 * 86400000
 
 local RECORD, PART, ATTRIBUTES = "\1removed/", "\1removed-part/", "\1removed-attributes/"
 local PART_ITEMS = 100
---- Expired records are deleted only until the transaction has used this percentage of its budget.
+--- The deletion of expired records stops once the transaction has used this percentage of its budget.
 local CLEANUP_USED_MAX = 10
---- The longest attributes, in bytes, that are stored inside a removed event's record. The record holds them as a JSON
---- string, and escaping makes them longer. Longer attributes might not fit, so they get a separate key.
+--- A removed event's attributes are stored in the event's record if they have at most this many bytes. Otherwise they
+--- are stored under a separate key. The limit leaves space for JSON escaping.
 local QUOTED_BYTES_MAX = 16000
 
 ---@class Removal
@@ -54,15 +54,15 @@ function M.get(tx, id)
     return is_restorable and removal or nil
 end
 
---- Returns the removals that can still be undone among the next `limit` records after the event ID `after`. The second
---- result is the ID to continue after, if there may be more records.
+--- Returns one page of removed events that can still be restored. It examines up to `limit` removals, starting after
+--- the event ID `after`. The second result is the value of `after` for the next page, or nil at the end.
 ---@param tx Tx
 ---@param after? string
 ---@param limit integer
 ---@return Removal[], string|nil
 function M.list(tx, after, limit)
     local keys, removals = tx:keys(RECORD, after and RECORD .. after, limit), {}
-    -- M.get returns nil for an expired record, which adds nothing to the list.
+    -- Expired records are skipped, because M.get returns nil for them.
     for _, key in ipairs(keys) do removals[#removals + 1] = M.get(tx, key:sub(#RECORD + 1)) end
     return removals, #keys == limit and keys[limit]:sub(#RECORD + 1) or nil
 end
@@ -102,8 +102,8 @@ function M.take_part(tx, id)
     return part
 end
 
---- Stores `part`, one batch of a removed event's orders or blocked seats, with the current time. Its key has the next
---- sequence number, and `removal.parts` is advanced to that number.
+--- Timestamps and stores `part`, which is one batch of a removed event's orders or blocked seats. Increments the
+--- counter `removal.parts`, and uses the new value in the storage key.
 local function add_part(tx, removal, part)
     removal.parts, part.at = removal.parts + 1, tx.now
     tx:set(("%s%08d"):format(part_prefix(removal.event), removal.parts), part)
@@ -133,9 +133,9 @@ local function blocked_seats(tx, event)
     return blocked
 end
 
---- Starts recording the removal of an event that has active orders, and returns a recorder. The caller must call the
---- recorder's `cancel` for each order, with the order's tickets for this event, and then its `finish`. The event gets
---- the attribute `removed_until`, so that hooks know that the event may be restored.
+--- Starts recording the removal of an event that has active orders, and returns a recorder. Call `recorder.cancel` for
+--- each order, passing the order's tickets for this event. Then call `recorder.finish`. The event gets the attribute
+--- `removed_until`, which tells hooks that the event can still be restored.
 ---@param tx Tx
 ---@param event Event
 ---@return { cancel: fun(order: Order, places: Place[]), finish: fun() }
@@ -149,14 +149,15 @@ function M.begin(tx, event)
     if not (earlier and earlier.restoring) then M.delete(tx, event.id) end
     local removal = { event = event.id, at = tx.now, chart = event.chart, attributes = event.attributes_text,
         ruleset = event.ruleset, currency = event.currency, open = event.status == "open",
-        parts = earlier and earlier.parts or 0 }
+        parts = earlier and earlier.parts or 0 } -- `parts` counts the stored batches of orders and blocked seats.
     local attributes_json = event.attributes_text ~= "" and event.attributes_text or nil
+    -- Store long attributes under a separate key, because they might not fit into the record.
     if attributes_json and #attributes_json > QUOTED_BYTES_MAX then
         removal.attributes = nil
         tx:set(ATTRIBUTES .. event.id, json.decode(attributes_json))
     end
     add_list(tx, removal, "blocked", blocked_seats(tx, event))
-    -- Adding `removed_until` fails if the attributes would exceed their size limit. The removal then continues anyway.
+    -- Try to add the attribute `removed_until`. If the attributes would become too large, remove the event without it.
     tx:attempt(function()
         local patch = ('{"removed_until":%d}'):format(tx.now + M.WINDOW_MS)
         tx:event_set(event, { attributes = helpers.merge_text(attributes_json, patch) })
@@ -169,7 +170,7 @@ function M.begin(tx, event)
         local codes = code_uses.of(tx, order)
         order = tx:finish(order, "cancelled", partial and places or nil)
         if not booked then return end -- Holds are not restored.
-        if not partial then
+        if not partial then -- To restore a whole order, only its ID and its promotion or voucher codes are needed.
             if #codes > 0 then return add_part(tx, removal, { order = order.id, codes = codes }) end
             cancelled[#cancelled + 1] = order.id
             return
@@ -178,8 +179,8 @@ function M.begin(tx, event)
         for i, place in ipairs(places) do
             saved[i] = { label = place.label, area = place.area and true, count = place.count, type = place.type }
         end
-        -- Store the amount by which the order's price fell. The old price would be wrong if the order changed again
-        -- before the event is restored.
+        -- Store the price reduction instead of the order's old price, because the order can change again before the
+        -- event is restored.
         add_part(tx, removal, { order = order.id, places = saved, reduction = price - order.price })
     end
     function recorder.finish()

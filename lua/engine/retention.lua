@@ -76,15 +76,16 @@ local function sweep_waiting_lists(tx, cutoff)
     end)
 end
 
---- Continues the daily pass that erases the contact details of past events. It also requests the purge of erased data
---- from the nodes' files if that is due, and deletes outdated records of guests.
+--- Continues the daily job that erases buyers' contact details after their events have ended. Also deletes outdated
+--- guest records. When a purge is due, tells the nodes to remove the erased data from their files.
 ---@param tx Tx
----@param keep_ms integer How long after the end of an event contact details are kept, or 0 for no limit.
+---@param keep_ms integer How long to keep contact details after an event ends, or 0 for no limit.
 function M.tick(tx, keep_ms)
     if tx.feature_level < 3 then return end -- Some nodes may still run a version without this feature.
     erasures.purge_if_due(tx)
     guest_records.sweep(tx, math.maxinteger)
     local sweep = tx:get(SWEEP) or {}
+    -- Run if `keep_ms` has changed, if a pass is unfinished (no `next_at`), or if the next daily pass is due.
     local is_due = sweep.keep_ms ~= keep_ms or (sweep.next_at or 0) <= tx.now
     if keep_ms == 0 or not is_due then return end
     local after = sweep_orders(tx, sweep.after, tx.now - keep_ms) -- The cursor, or nil once all orders are done.

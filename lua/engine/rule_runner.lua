@@ -17,7 +17,8 @@ local M = {}
 --- allowed.
 ---@class Ask
 ---@field verb "take"|"confirm"|"reseat"|"extend"|"wait"|"split"|"give"|"join" The kind of request. `take` creates an
---- order, and `reseat` is a move or a swap. `wait` joins the waiting list and `join` the waiting room, without seats.
+--- order, and `reseat` is a move or a swap. `wait` joins the waiting list, and `join` enters the waiting room. These
+--- last two requests have no seats.
 ---@field command string The name of the command that made the request.
 ---@field event Event The event being evaluated. Rules run once for each event that the request affects.
 ---@field seats Place[] All places that the order will have at this event.
@@ -27,8 +28,8 @@ local M = {}
 ---@field leaves Place[] The places at this event that a move or a swap gives up.
 ---@field order? Order The existing order that the request changes.
 ---@field customer string The customer who will own the order. For `give`, `order.customer` is the previous owner.
----@field user User The user who sent the request. For a request or an offer of the waiting list, this is an anonymous
---- user who has no roles and is not marked as a guest.
+---@field user User The user who sent the request. Waiting list requests and waiting list offers have an anonymous
+--- user, who has no roles and is not marked as a guest.
 ---@field codes table<string, true> The codes given with `--code`, either now or when the order was created.
 ---@field answers table<string, any> The answers to the order's questions, with the defaults for those not answered.
 ---@field metadata? string The request's metadata, as JSON text.
@@ -99,9 +100,9 @@ local function planned_statuses(ask)
     for _, place in ipairs(ask.exchange and {} or ask.leaves) do
         if place.seat then plan[place.seat] = "free" end
     end
-    local after = ask.verb == "confirm" and "booked" or ask.after
+    local new_status = ask.verb == "confirm" and "booked" or ask.after
     for _, place in ipairs(ask.seats) do
-        if place.seat then plan[place.seat] = after end
+        if place.seat then plan[place.seat] = new_status end
     end
     rawset(ask, "plan", plan)
     return plan
@@ -138,8 +139,8 @@ local function at_event(places, event)
     return out, size
 end
 
---- Returns the metatable of booking requests, so that C can set it without calling M.complete. Like that function, it
---- remembers `tx` for computing a request's lazy fields.
+--- Returns the metatable of booking requests, for C code that builds a request without calling M.complete. Also
+--- remembers `tx`, which is needed to compute the request's lazy fields.
 ---@param tx Tx
 ---@return table
 function M.ask_metatable(tx)
@@ -158,20 +159,21 @@ function M.complete(tx, ask)
     return setmetatable(ask, ask_meta)
 end
 
--- Returns a copy of the booking request `ask` that is restricted to one of its events. `gains` and `leaves` are the
--- seats and standing tickets that the request adds and releases.
+-- Returns a copy of the booking request `ask` that is restricted to one of its events. `ask.gains` lists the
+-- tickets that the request adds, and `ask.leaves` lists the tickets that it releases.
 local function ask_for_event(ask, event)
     local copy = {}
     for key, value in next, ask do copy[key] = value end
-    -- Clear the cached seat statuses (`plan`). The field `all` lists the places at all of the request's events.
-    copy.event, copy.plan, copy.all = event, nil, ask.seats
+    copy.event = event
+    copy.plan = nil -- Clear the cached seat statuses.
+    copy.all = ask.seats -- The seats and standing tickets at all of the request's events.
     copy.seats, copy.size = at_event(ask.seats, event)
     copy.gains = at_event(ask.gains, event)
     copy.leaves = at_event(ask.leaves, event)
     return setmetatable(copy, ask_meta)
 end
 
---- Returns true if any of the places is at `event`.
+--- Returns true if any seat or standing ticket in the list `places` belongs to `event`.
 local function any_at(places, event)
     for i = 1, #places do
         if places[i].event == event then return true end
@@ -276,9 +278,9 @@ local function raised_denial(rule, member, value)
     return value
 end
 
--- Returns the rejection from a rule's `check` function that did not allow the request. `count` is the number of values
--- that `check` returned, and `granted` and `denial` are the first two. Raises an error if they are not a valid
--- rejection.
+-- Extracts the rejection from the results of a rule's `check` function. Call it after `check` has rejected a request.
+-- `count` is the number of results, and `granted` and `denial` are the first two. Raises an error if the results are
+-- not a valid rejection.
 local function returned_denial(rule, count, granted, denial)
     if count == 0 then raise_rule_error(rule, "check", "returned nothing: %s", CHECK_ADVICE) end
     -- The caller has already handled the results that allow the request. If `granted` is truthy here, it is a table or
@@ -294,14 +296,15 @@ local function returned_denial(rule, count, granted, denial)
     return denial
 end
 
--- Converts the results of pcall(rule.check) to a rejection, or to nil if the request is allowed. The rule rejects the
--- request by returning nil or false, or by raising a rejection. If the rule's first result is a table or a string, this
--- function raises an error, because the author probably meant to reject. Any other first result allows the request.
+-- Converts the results of pcall(rule.check) to a rejection, or to nil if the request is allowed. A rule rejects the
+-- request by returning nil or false, or by raising a rejection. A table or a string is invalid as the first result.
+-- Any other first result allows the request.
 local function check_result(rule, ok, ...)
     local result = ... -- The function's first result, or the error if it failed.
     if not ok then return raised_denial(rule, "check", result) end
     if result == true then return nil end -- A shortcut for the usual case, to avoid the type() calls below.
     if result and type(result) ~= "table" and type(result) ~= "string" then return nil end
+    -- returned_denial() builds the rejection for nil or false, and raises an error for a table or a string.
     return returned_denial(rule, select("#", ...), ...)
 end
 
@@ -316,8 +319,9 @@ local function with_seat(seat, denial)
     return out
 end
 
---- Calls a rule's `seat` function for each seat that the booking request `ask` adds (`ask.gains`). For a confirmation,
---- extension or split, it uses the order's existing seats. Returns the first rejection, or nil.
+--- Calls a rule's `seat` function for each seat that the booking request `ask` adds (`ask.gains`). A confirmation,
+--- extension or split adds no seats, so the order's existing seats are checked instead. Returns the first rejection, or
+--- nil.
 local function judge_seats(tx, ask, rule)
     local places = ADDS_NO_PLACES[ask.verb] and ask.seats or ask.gains
     for _, place in ipairs(places) do
@@ -344,22 +348,23 @@ local function with_defaults(tx, rule, denial)
     return out
 end
 
---- Appends a rule's outcome to a dry run's `trace`. `denial` is nil if the rule passed. The word SEAT in the
---- rejection's message is replaced by the seat's label. If the rule was skipped because the user has an exempt role,
---- `exempt` is that role.
+--- Appends a rule's outcome to a dry run's `trace`. `denial` is the rule's rejection, or nil if the rule passed. The
+--- word SEAT in `denial.message` is replaced by the label in `denial.seat`. If the rule was skipped because the user
+--- has an exempt role, `exempt` is that role.
 local function add_trace(trace, rule, event, denial, exempt)
     local message = denial and denial.message
     if message then
         local seat = (denial.seat or "a seat"):gsub("%%", "%%%%") -- Escape "%", which is special in a replacement.
+        -- The two %f patterns match word boundaries.
         message = tostring(message):gsub("%f[%w_]SEAT%f[^%w_]", seat)
     end
     trace[#trace + 1] = { rule = rule.name, event = event.id, ok = denial == nil,
         code = denial and denial.code, message = message, exempt = exempt }
 end
 
--- Runs the rules for one event and returns the first rejection, or nil. If `trace` is given, it runs all rules and
--- records each result there. It skips the first `passed` rules, because the C engine has already run them and they
--- allowed the request.
+-- Runs the rules for one event and returns the first rejection, or nil. If the list `trace` is given, the function
+-- continues after a rejection and adds each rule's result to the list. `passed` is the number of rules to skip at the
+-- start, because the C fast path has already checked them.
 local function judge_at(tx, ask, event, trace, passed)
     local first
     local rules = tx:settings(event).judges[ask.verb] -- The policy's rules for this kind of request.
@@ -380,7 +385,7 @@ local function judge_at(tx, ask, event, trace, passed)
             elseif denial then
                 return denial
             end
-            first = first or denial or nil
+            first = first or denial or nil -- Remember the first rejection. `or nil` turns false into nil.
         elseif trace then
             add_trace(trace, rule, event, nil, exempting_role(rule, ask))
         end
@@ -388,15 +393,16 @@ local function judge_at(tx, ask, event, trace, passed)
     return first
 end
 
---- Interprets the results of a rule's `check` function, for C code that has called that function itself. Returns the
---- rejection, or nil if the rule allows the request or a manager overrides the rule.
+--- Converts the results of a rule's `check` function to a rejection. Returns nil if the rule allows the request or a
+--- manager overrides the rule. The C fast path calls `check` directly, and then passes the results to this function.
 ---@param tx Tx
 ---@param rule Rule
 ---@param ... any The results, as `pcall` returns them.
 ---@return table|nil denial
 function M.denial_of(tx, rule, ...)
     local denial = check_result(rule, ...)
-    return denial and not overrides.skips(tx, rule) and with_defaults(tx, rule, denial) or nil
+    if not denial or overrides.skips(tx, rule) then return nil end
+    return with_defaults(tx, rule, denial) or nil
 end
 
 --- Runs the rules on a booking request, once for each event that the request affects. In a dry run, `trace` is a list
@@ -404,14 +410,14 @@ end
 ---@param tx Tx
 ---@param ask table The request to evaluate, as the engine built it. It has `event`, or `events` if there are several.
 ---@param trace? table[]
----@param passed? integer The number of leading rules to skip, because the C engine has already run them. It is 0 if
---- the request has several events.
+---@param passed? integer The number of leading rules to skip, because the C engine has already run them. No rules are
+--- skipped if the request has several events.
 ---@return table|nil denial The first rejection, or nil if the request is allowed.
 function M.judge(tx, ask, trace, passed)
-    M.complete(tx, ask)
+    M.complete(tx, ask) -- Adds the request's methods and computed fields.
     local events = rawget(ask, "events")
     if not events then return judge_at(tx, ask, ask.event, trace, passed or 0) end
-    local first
+    local first -- The first rejection. A dry run continues after it, to evaluate the remaining events.
     for _, event in ipairs(events_to_evaluate(ask, events)) do
         local denial = judge_at(tx, ask_for_event(ask, event), event, trace, 0)
         if denial and not trace then return denial end
@@ -439,9 +445,10 @@ end
 ---@param price integer The total price of the tickets.
 ---@return table[]
 function M.charges(tx, ask, f, event, price)
-    M.complete(tx, ask)
+    M.complete(tx, ask) -- Adds the methods and computed fields to the booking request `ask`.
     ask.price = price
-    return M.read_charges(f, (f(tx, ask, event)))
+    local result = f(tx, ask, event)
+    return M.read_charges(f, result) -- `f` is passed only for the error message.
 end
 
 -- ---- Suggesting the nearest alternative that all rules allow ------------------------
@@ -457,13 +464,13 @@ local function type_of(ask, seats, i)
 end
 
 -- Formats the suggested `seats` as command arguments of the form [EVENT:]LABEL[=TYPE]. The ticket types come from the
--- rejected request `ask`.
+-- parameter `ask`, which is the booking request that was rejected.
 local function seat_arguments(ask, seats)
     local out, has_several_events = json.list {}, rawget(ask, "events") ~= nil
     for i, seat in ipairs(seats) do
-        local kind = type_of(ask, seats, i)
+        local ticket_type = type_of(ask, seats, i)
         local label = has_several_events and seat.event.id .. ":" .. seat.label or seat.label
-        out[i] = kind and label .. "=" .. kind or label
+        out[i] = ticket_type and label .. "=" .. ticket_type or label
     end
     return out
 end
@@ -484,7 +491,8 @@ local function same_seats(seats, places)
     return #seats == #places
 end
 
--- Returns a copy of the booking request `ask` that requests `seats` instead of its new seats (`ask.gains`).
+-- Copies the booking request `ask`, and replaces the requested seats with `seats`. In a request, the field `gains`
+-- lists the requested seats. The field `seats` also includes the seats that the order already has and keeps.
 local function ask_with_seats(ask, seats)
     local copy, replaced = {}, {}
     for key, value in next, ask do copy[key] = value end
@@ -508,8 +516,8 @@ local function resolve_seats(ask, list)
     return out
 end
 
--- Returns whether seats[i] is a wheelchair space whenever the i-th requested seat (in `ask.gains`) is one. `seats` is a
--- rule's suggestion, so an entry may be missing or may not be a Seat object (a userdata).
+-- Returns whether the list `seats` replaces each requested wheelchair space with a wheelchair space. `ask.gains` lists
+-- the requested seats. `seats` comes from a policy rule, so its entries might not be Seat objects (userdata).
 local function keeps_access(ask, seats)
     for i, place in ipairs(ask.gains) do
         if place.seat.accessible and not (type(seats[i]) == "userdata" and seats[i].accessible) then return false end
@@ -517,16 +525,15 @@ local function keeps_access(ask, seats)
     return true
 end
 
--- Returns the blocks of seats to try instead of the requested seats (`ask.gains`). The rejecting rule's own suggestion
--- comes first, followed by free blocks nearby. Each block has as many wheelchair spaces as the request. The exception
--- is a buyer who may not book a wheelchair space, who gets only nearby blocks of ordinary seats.
+-- Returns a list of alternatives to the requested seats (`ask.gains`), which a rule has rejected with `denial`. Each
+-- alternative is a list of seats.
 local function candidates(tx, ask, denial)
-    -- `singles` says whether a block may leave a single free seat beside it. `leaves` are the seats that the order
-    -- gives up.
+    -- `singles` restricts alternatives that would isolate a free seat. `leaves` lists the seats that the order frees.
     local options = { most = TRIES, singles = denial.singles, leaves = ask.leaves }
     local rejected_seat = denial.rule == "accessible" and denial.seat and ask.event:seat(denial.seat)
     -- If the rule "accessible" has denied the buyer a wheelchair space, look for ordinary seats.
     if rejected_seat and rejected_seat.accessible then return tx:near(ask.gains[1].seat, #ask.gains, options) end
+    -- Otherwise find nearby seats with as many wheelchair spaces as requested. The rule's own suggestion goes first.
     local list = alternatives.near(tx, ask.gains, options)
     local suggested = type(denial.alternative) == "table" and resolve_seats(ask, denial.alternative)
     if suggested and keeps_access(ask, suggested) then table.insert(list, 1, suggested) end
@@ -539,8 +546,7 @@ local function has_price(tx, ask)
         local price = tx:settings(place.event).price
         if price then
             local ok, result = pcall(price, tx, ask, place)
-            -- If the price function raises a table, it rejects the request. Any other error is a bug, and is raised
-            -- again.
+            -- An error value that is a table is a rejection of the request. Any other error is a bug, so rethrow it.
             if not ok and type(result) ~= "table" then error(result, 0) end
             local amount = ok and math.tointeger(result)
             if not amount or amount < 0 then return false end
@@ -549,7 +555,7 @@ local function has_price(tx, ask)
     return true
 end
 
--- Returns whether `seats` are a valid alternative to the requested seats (`ask.gains`). They must be free, differ from
+-- Returns whether `seats` are a valid alternative for the booking request `ask`. The seats must be free, differ from
 -- the requested seats, pass all rules, and have a price.
 local function allowed(tx, ask, seats)
     for _, seat in ipairs(seats) do
@@ -567,19 +573,19 @@ local function propose(denial, words)
     denial.alternative = words
     local own_hint = denial.hint
     denial.hint = (own_hint and own_hint .. "; " or "") .. "possible: " .. table.concat(words, " ")
-    -- The C engine builds the response field `possible` from `offered`. It uses the two hints to see whether the policy
-    -- has replaced the hint or has named seats itself (src/policy/response/rejection.c).
+    -- src/policy/response/rejection.c builds the response field `possible` from `offered`. That code compares
+    -- `offered.hint` with the final hint to detect a later change. `own_hint` is the hint without the suggestion.
     denial.offered = { possible = words, hint = denial.hint, own_hint = own_hint }
 end
 
 -- Returns the duration of a new hold in milliseconds, or nil if the request does not create a hold.
 local function hold_duration(tx, ask)
+    -- The verb "take" creates an order. `ask.after` is the order's status after the request.
     local expires_at = ask.verb == "take" and ask.after == "held" and ask.expires_at
     return expires_at and expires_at - tx.now or nil
 end
 
--- Searches the whole venue for an alternative to the requested seats (`ask.gains`), and returns the seats or nil. It is
--- used when the rules allow no block nearby.
+-- Searches the whole venue for an alternative to the requested seats (`ask.gains`). Returns the seats found, or nil.
 local function search_venue(tx, ask)
     return alternatives.find(tx, ask.gains, { customer = ask.customer, hold = hold_duration(tx, ask), order = ask.order,
         leaves = ask.leaves })
@@ -588,7 +594,7 @@ end
 -- Suggests another standing area for the booking request `ask`, which was rejected because of the area `label`. Returns
 -- the suggestion as command arguments, or nil.
 local function other_area(tx, ask, label)
-    -- Places at the event `home` are written without an "EVENT:" prefix.
+    -- `home` is the request's own event. The suggestion omits the "EVENT:" prefix for that event.
     return alternatives.area(tx, { verb = ask.verb, customer = ask.customer, seats = ask.seats, gains = ask.gains,
         leaves = ask.leaves, order = ask.order, hold = hold_duration(tx, ask), metadata = ask.metadata,
         home = rawget(ask, "event") }, label)
@@ -598,8 +604,8 @@ end
 --- It picks the nearest alternative that all rules allow and that has a price, if there is one. `ask.gains` lists what
 --- the buyer requested, and `ask.exchange` is true for a swap.
 ---@param tx Tx
----@param ask table The ask that was rejected.
----@param denial table
+---@param ask table The rejected booking request.
+---@param denial table On entry, `denial.alternative` is the rule's own suggestion, if it made one.
 function M.alternative(tx, ask, denial)
     -- If the rejection is not about particular seats, there is nothing to suggest. `denial.otherwise` is the rule's
     -- fallback hint for when nothing is suggested.
@@ -621,9 +627,10 @@ function M.alternative(tx, ask, denial)
         if not one_type and type(denial.alternative) == "table" and #denial.alternative ~= #ask.gains then
             denial.alternative = nil
         end
+        -- `ask.events` is set only if the request spans several events.
         if numbered and not rawget(ask, "events") then tries = candidates(tx, ask, denial) end
     end
-    denial.alternative = nil
+    denial.alternative = nil -- propose() sets this field again once a suggestion has passed the checks.
     -- Try the rule's own suggestion and the nearby blocks first. The whole venue is searched only if they all fail.
     for _, seats in ipairs(tries) do
         if allowed(tx, ask, seats) then return propose(denial, seat_arguments(ask, seats)) end
@@ -631,7 +638,7 @@ function M.alternative(tx, ask, denial)
     denial.hint = denial.hint or denial.otherwise
     -- Do not search for other seats if the request:
     -- - adds no seats (`ask.gains` is empty),
-    -- - is a swap, or
+    -- - swaps seats between two orders (`ask.exchange`), or
     -- - confirms an expired hold ("take" with an existing order). Such a hold can only get its original seats back.
     if #ask.gains == 0 or ask.exchange or ask.verb == "take" and ask.order then return end
     if numbered then
@@ -652,11 +659,11 @@ end
 function M.filter(tx, ask, seat)
     local event = seat.event
     if rawget(ask, "event") ~= event then
-        -- Switch the request to this seat's event, and clear the seat statuses that were cached in `plan`.
+        -- Switch the request to this seat's event, and clear `ask.plan`, which is a cache of seat statuses.
         ask.event, ask.plan = event, nil
         M.complete(tx, ask)
     end
-    local rules = tx:settings(event).judges[ask.verb]
+    local rules = tx:settings(event).judges[ask.verb] -- The event's rules for this kind of request.
     if plugins.rules then rules = plugins.add_rules(rules, ask.verb) end
     for _, rule in ipairs(rules) do
         if rule.seat and not (rule.exempts and is_exempt(rule, ask)) then

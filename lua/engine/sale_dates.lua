@@ -25,8 +25,8 @@ local RULE_NAME = "sale_dates"
 ---@field presale_at? integer When the presale starts, if it has not yet.
 ---@field code_accepted? boolean Whether the given codes open the presale.
 
---- The rules that limit when tickets are on sale, such as `rules.window`. Each key is a rule's `check` function. Its
---- value is a function that returns the rule's sale period for an event. M.state uses these periods.
+--- The rules that limit when tickets are on sale, such as `rules.window`. The table maps a rule's `check` function to
+--- a function that returns the rule's sale period for an event. M.state uses these periods.
 ---@type table<function, fun(event: Event): SalePeriod>
 M.periods = setmetatable({}, { __mode = "k" })
 
@@ -98,6 +98,7 @@ local STRICTNESS = { presale = 1, scheduled = 2, closed = 3 }
 local function stricter(a, b)
     if not (a and b) then return a or b end
     if a.state == b.state then
+        -- `at` is when the general sale starts. A missing `at` counts as later than any time.
         local b_starts_later = (b.at or math.maxinteger) > (a.at or math.maxinteger)
         return b_starts_later and b or a
     end
@@ -111,7 +112,8 @@ end
 ---@return Sale
 function M.state(tx, event, production)
     local sale = own_restriction(tx, event, production)
-    if sale and not STRICTNESS[sale.state] then return sale end -- Rules cannot change a state such as "cancelled".
+    -- Rules can affect only the states in STRICTNESS. Any other state, such as "cancelled", is final.
+    if sale and not STRICTNESS[sale.state] then return sale end
     -- tx:settings and period_for raise a rejection if the event lacks something that its rules need. The sale then
     -- counts as closed.
     local has_settings, settings = pcall(tx.settings, tx, event)
@@ -124,7 +126,9 @@ function M.state(tx, event, production)
             sale = stricter(sale, restriction)
         end
     end
-    return sale or { state = M.availability(event) > 0 and "on_sale" or "sold_out" }
+    if sale then return sale end
+    -- Nothing restricts the sale, so the state depends on the number of free tickets.
+    return { state = M.availability(event) > 0 and "on_sale" or "sold_out" }
 end
 
 --- Returns whether `codes` let a buyer into the presale of an event. Call it only while the event's sale state is
@@ -136,7 +140,7 @@ end
 function M.accepts_codes(tx, event, codes)
     local request, production = { codes = {} }, productions.of_event(tx, event)
     for _, code in ipairs(codes) do request.codes[code] = true end
-    -- A sale period lets the buyer in if its general sale is open, or if it accepts one of the buyer's presale codes.
+    -- Returns true if the sale period is open to everyone, or if the buyer has a presale code that is valid now.
     local function is_open(period) return not restriction_in(period, tx.now) or period.accepts(request, tx.now) end
     for _, rule in ipairs(tx:settings(event).rules) do
         -- M.periods has an entry for the `check` function of each `window` rule, and for no other rule.
@@ -162,8 +166,8 @@ local function denial_for(event, sale)
     return { message = message, rule = RULE_NAME, hint = sale.state == "presale" and "enter it with --code" or nil }
 end
 
---- The rule that enforces the online sale period for every event of a production. Outside that period, a buyer may
---- still complete a hold, or exchange seats within the same event until the event is over.
+--- The rule that enforces the online sale period for every event of a production. Outside that period, a buyer can
+--- still confirm an existing hold. A buyer can also change seats within an event that is not over yet.
 M.rule = policy.rule {
     name = RULE_NAME, on = { "take", "reseat", "wait" },
     check = function(tx, ask)
@@ -177,14 +181,13 @@ M.rule = policy.rule {
     end,
 }
 
---- Rejects a guest's request for seats at an event that is over, or whose online sale is closed. This also applies to
---- events without a production.
+--- Rejects a guest's request for seats if the event is over or its online sale is closed.
 ---@param tx Tx
 ---@param event Event
 function M.check_guest(tx, event)
     -- An event that is not open needs no check here, because it rejects every sale anyway.
-    local sale = event.status == "open" and own_restriction(tx, event)
-    if sale then policy.deny(denial_for(event, sale)) end
+    local restriction = event.status == "open" and own_restriction(tx, event)
+    if restriction then policy.deny(denial_for(event, restriction)) end
 end
 
 return M

@@ -49,7 +49,7 @@ end
 ---@field door? string
 ---@field scanned? boolean True if the ticket's own code was scanned.
 
---- Returns a table that maps the position of each used ticket in the order to its time and entrance of admission. The
+--- Returns when and at which door each ticket was used. The result is indexed by the ticket's position. The
 --- command `admit` records only how many people entered for each seat or standing area, and not which tickets they had.
 --- Such check-ins are assigned to the first unscanned tickets for that seat or area.
 ---@param order Order

@@ -1,9 +1,9 @@
 --- Converts a seating plan in any supported format into the table that tx:chart_put() takes.
 ---
---- The reader never guesses silently. Every cell and line is either understood or reported with its position: as an
---- error that says what to write, or as a note. A seat number that the plan gives is never changed.
+--- The conversion never guesses silently. An unclear cell or line produces an error or a note with its position. An
+--- error also says what to write instead. The plan's seat numbers are never changed.
 ---
---- The readers are in engine/plan/: own_json, pretix and seatsio for JSON, and forms for text and workbooks.
+--- The parsers are in engine/plan/. `own_json`, `pretix` and `seatsio` read JSON. `forms` reads text and workbooks.
 local warnings = require "engine.plan.warnings"
 local labels = require "engine.plan.labels"
 local own_json = require "engine.plan.own_json"
@@ -118,6 +118,7 @@ local function read_source(source, options, notes)
     if is_text and source:find "^data:[^,\n]*;base64," then
         parsed = forms.read_workbook(source, options, notes)
     else
+        -- The option --sheet applies only to workbooks.
         reject_options(options, "a file that is not a workbook", "sheet")
         if is_text then
             local without_byte_order_mark = source:gsub("^\u{feff}", "")
@@ -127,6 +128,8 @@ local function read_source(source, options, notes)
         end
     end
     if parsed then return parsed.rows, parsed.areas end
+    -- The remaining formats are JSON objects, to which the options --hall and --columns do not apply. An object with
+    -- the field `zones` is a pretix plan.
     reject_options(options, "a plan that is not a table", "hall", "columns")
     if source.zones ~= nil then return require("engine.plan.pretix").read(source, notes), {} end
     local seatsio = require "engine.plan.seatsio"
@@ -135,7 +138,8 @@ local function read_source(source, options, notes)
     return rows, areas, true
 end
 
---- Reads a plan. Raises an error table with the code BADARG or TOOBIG.
+--- Parses a seating plan. The result's `notes` field lists warnings. If the plan is invalid, raises an error table with
+--- the code BADARG or TOOBIG.
 ---@param source table|string decoded JSON, the text of a file, or a workbook as a base64 `data:` URL
 ---@param options? PlanOptions
 ---@return Plan
@@ -149,13 +153,13 @@ function M.read(source, options)
         return { encoded = source.encoded, rows = {}, areas = {}, notes = type(notes) == "table" and notes or {} }
     end
     local notes = report.new()
-    local rows, areas, is_own = read_source(source, options or {}, notes)
+    local rows, areas, is_usher_json = read_source(source, options or {}, notes)
     if #rows == 0 and #areas == 0 then
         report.reject(nil, nil, "write at least one row, such as A 1-24", "the plan has no seats and no areas")
     end
     local plan = { rows = by_section(rows), areas = areas }
     give_labels(plan, notes)
-    if not is_own then -- Only plans in formats other than Usher's own JSON are checked for likely mistakes.
+    if not is_usher_json then -- Check plans in other formats for likely mistakes.
         warnings.drop_bad_aliases(plan, notes)
         warnings.note(plan, notes)
     end

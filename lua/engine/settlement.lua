@@ -22,13 +22,14 @@ end
 local function book_late(tx, order, payment)
     local price, codes = order.price, {}
     for code in pairs(tx:codes(order)) do codes[#codes + 1] = code end
-    tx:with_codes(codes)
+    tx:with_codes(codes) -- Make the rules see the hold's codes instead of the current request's codes and user.
     local booked_at_same_price = tx:attempt(function()
+        -- The option `late` names the expired hold to book.
         tx:take { late = order, method = payment.method, reference = payment.reference }
         assert(order.price == price) -- If the price differs, this error makes tx:attempt undo the booking.
     end)
     if not booked_at_same_price then
-        -- Book the order without a payment, restore the original price, and then record the payment.
+        -- Book the expired hold (`late`) as unpaid, set its price back to the hold's price, and record the payment.
         tx:take { late = order, unpaid = true }
         tx:amend(order, { price = price })
         tx:pay(order, payment)
@@ -36,8 +37,8 @@ local function book_late(tx, order, payment)
     tx:with_codes(nil) -- Restore the request's own user and codes.
 end
 
---- Records the payment of `part`, which is one order's share of a payment attempt. If the order is a hold, it is
---- booked, even if it has expired. Rejects the request if the order was released, cancelled or already paid, or if the
+--- Records the payment of `part`, which is one order's share of a payment attempt. Turns a hold into a booking, even
+--- if the hold has expired. Rejects the request if the order was released, cancelled or already paid, or if the
 --- amount due is no longer `part.amount`.
 local function pay_part(tx, part, payment)
     local order = order_of(tx, part)
@@ -83,8 +84,8 @@ local function owe_refund(tx, attempt, payment)
     if received ~= attempt.amount then parts = { { order = parts[1].order, amount = received } } end
     for _, part in ipairs(parts) do
         local order = order_of(tx, part)
-        -- `due` is how much of the money the order's balance absorbs. tx:pay marks the rest as owed to the buyer, so
-        -- only `due` needs the explicit refund below.
+        -- `due` is the part of the payment that covers the order's unpaid balance. tx:pay already marks any excess as
+        -- owed to the buyer, so only `due` needs the explicit refund below.
         local due = math.min(math.max(order.balance, 0), part.amount)
         local _, entry = tx:pay(order, { amount = part.amount, method = payment.method, reference = payment.reference })
         if entry.already then reject("this payment is already recorded for order %s", order.id) end
@@ -95,9 +96,9 @@ end
 --- Calls the function `step`. Returns nil on success. After a rejection, the step's changes are undone and the
 --- rejection's message is returned. Any other error, such as a bug in a policy, is raised again, so that the payment is
 --- processed again later instead of being refunded.
-local function rejection_of(step, tx, attempt, payment)
-    local succeeded, problem = tx:attempt(step, tx, attempt, payment)
-    tx:with_codes(nil) -- Restore the request's own user and voucher codes, which the step may have replaced.
+local function rejection_of(step, tx, payment_attempt, payment)
+    local succeeded, problem = tx:attempt(step, tx, payment_attempt, payment) -- Like pcall, but undoes a failed step.
+    tx:with_codes(nil) -- Restore the request's voucher codes and its user, in case `step` replaced them.
     if succeeded then return nil end
     if type(problem) ~= "table" or problem.code == "INTERNAL" then error(problem, 0) end
     -- A rejection's message has the placeholder SEAT for the seat's label.
@@ -131,7 +132,7 @@ function M.settle(tx, attempt, received)
         end
     end
     attempts.save(tx, attempt)
-    attempts.update_locks(tx, attempt)
+    attempts.update_locks(tx, attempt) -- Lock an order again if another payment for it is in progress.
 end
 
 return M

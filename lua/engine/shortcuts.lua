@@ -13,7 +13,7 @@ local M = {}
 ---@field customer_max? integer The maximum number of places that the customer has at the event, including the order's.
 ---@field held_max? integer The maximum number of tickets that the customer has on hold, including those of the new
 --- order. This limit is checked only if the new order is a hold.
----@field untyped? true No place has a ticket type.
+---@field untyped? true If set, the order must not specify any ticket types.
 
 ---@type table<function, Bounds>
 local bounds_of = setmetatable({}, { __mode = "k" })
@@ -29,15 +29,16 @@ function M.allows(bounds, rule)
     return rule
 end
 
---- Returns a list with the Bounds of a ruleset's rules, in order. Bounds are the conditions under which a rule
---- certainly allows a new order. The list stops at the first rule without Bounds, because that rule could change the
---- request that later rules see. A rule with a per-seat function (`seat`) counts as having no Bounds.
+--- Returns a list with the bounds of each rule in a ruleset. Bounds are limits, such as a maximum order size, within
+--- which the rule always allows an order. The list stops at the first rule that has no bounds or has a per-seat
+--- function (`seat`), because that rule could change the request that later rules see.
 ---@param set Settings
 ---@return Bounds[] bounds
 ---@return boolean complete Whether all of the ruleset's rules for new orders have bounds.
 ---@return table|nil zones The price list, if `price_zones` created the ruleset's price function.
 function M.of_ruleset(set)
-    local list, rules = {}, set.judges and set.judges.take -- The rules for new orders.
+    local list = {}
+    local rules = set.judges and set.judges.take -- `judges` lists the rules for each action. `take` creates an order.
     for i, rule in ipairs(rules or {}) do
         list[i] = not rule.seat and bounds_of[rule.check] or nil
         if not list[i] then break end

@@ -24,7 +24,8 @@ end
 --- Updates an order's per-ticket answers after the order has moved to other seats. The answers for each old seat in
 --- `from` go to the corresponding new seat in `to`.
 ---@param order Order
----@param by_place table<string, (table|false)[]> The result of M.read before the move.
+---@param by_place table<string, (table|false)[]> The result of M.read before the move: for each seat or standing
+--- area, a list with the answers of each ticket. This function removes the answers from those lists as it uses them.
 ---@param from table[] The places that the order gave up.
 ---@param to table[] The new place for each element of `from`.
 function M.follow(tx, order, by_place, from, to)

@@ -10,7 +10,7 @@ local calendar = require "engine.calendar"
 
 local M = {}
 
---- Returns the C time zone functions. They are loaded on first use, so that plain Lua can load the rules without them.
+--- Returns the C module for time zones. It is loaded on first use, so that a plain Lua interpreter can load this file.
 ---@return Tzdata
 local function tzdata() return require "engine.tzdata" end
 

@@ -11,18 +11,18 @@
 --- retried from the front of the list until a whole pass serves no one.
 ---
 --- One transaction serves at most 50 entries, evaluates at most 200, and uses about a quarter of its work limit. A
---- longer list is processed in a "round" of several consecutive transactions. If seats become free during a round, they
---- are offered to every entry once, starting at the round's cursor and wrapping around. In this case only, a customer
---- may be served before an earlier customer who could have been served.
+--- longer list is processed in a "round" of several consecutive transactions. If seats become free during a round, the
+--- round continues to the end of the list and then wraps around, so that every entry is tried once more. Only in this
+--- case can a customer overtake an earlier customer who could have been served.
 ---
 --- The list is stored in the policy's key-value store. Entry numbers increase, so keys sort in order of arrival.
 ---   wait:EVENT:NUMBER      one entry
 ---   waitc:EVENT:CUSTOMER   an index: the key of that customer's entry
----   waitc                  the range of indexed numbers; older versions wrote no index, so their entries are scanned
+---   waitc                  the range of entry numbers that the index covers; other entries are found by scanning
 ---   wait::EVENT            the cursor of the current round
----   wait                   the next number, for cluster members that run an older version
---- The next number is also stored under a key that commands cannot access. A policy may use the keys `wait` and `waitc`
---- for its own data. Such values are left unchanged, and the waiting list works without those keys.
+---   wait                   a copy of the next entry number, for cluster members that run an older version
+--- The next entry number itself is stored under a key that commands cannot access. If a policy stores its own data
+--- under `wait` or `waitc`, that data is left unchanged, and the waiting list works without those keys.
 local guest_records = require "engine.guest_records"
 local helpers = require "engine.order_helpers"
 
@@ -62,8 +62,8 @@ function M.list(tx, event, after, most)
     return out
 end
 
--- Returns the range of waiting-list entry numbers that can be looked up by customer in the index. The range includes
--- `from` and excludes `to`. It is empty if no valid range is stored.
+-- An index maps customers to their waiting-list entries. Returns the range of entry numbers that this index covers.
+-- The range includes `from` and excludes `to`. It is empty if no valid range is stored.
 local function indexed_range(tx)
     local known = tx:get "waitc"
     if type(known) == "table" and math.type(known.from) == "integer" and math.type(known.to) == "integer" then
@@ -72,11 +72,11 @@ local function indexed_range(tx)
     return { from = 0, to = 0 }
 end
 
--- Adds the entry number `number` to the range that the customer index covers. If an older version of Usher has added
--- unindexed entries since the last indexed one, the range restarts at `number`.
+-- Extends the range of indexed waiting list entries to include entry `number`. If `number` does not directly follow
+-- the range, a new range starts at `number`. This happens if an older Usher version has added unindexed entries.
 local function extend_indexed_range(tx, number)
     local range, stored = indexed_range(tx), tx:get "waitc"
-    -- A policy may use the key "waitc" for its own data. Write the key only if it is unset or already holds the range.
+    -- Usher stores the range under the key "waitc". If a policy has put its own data there, do not overwrite the data.
     if stored == nil or type(stored) == "table" and stored.to == range.to then
         tx:set("waitc", { from = range.to == number and range.from or number, to = number + 1 })
     end
@@ -93,17 +93,18 @@ local function next_number(tx, event)
     if math.type(legacy_count) ~= "integer" or legacy_count < private_count or legacy_count > NUMBER_MAX then
         return private_count, false
     end
-    -- The key "wait" is ahead of the private counter. It is a real counter, and not a policy's data, if the indexed
-    -- range ends at that number or the event has an entry with the preceding number.
+    -- The number under "wait" is greater than the private counter. Either an older Usher version advanced it, or it is
+    -- a policy's own data. It counts as Usher's if it matches the end of the index or follows an existing entry.
     return legacy_count, indexed_range(tx).to == legacy_count or tx:get(key_of(event, legacy_count - 1)) ~= nil
 end
 
--- Looks up the customer's entry through the index. The index may be stale, because older versions remove an entry
--- without removing its index key.
+-- Returns the customer's waiting-list entry from the index, or nil. The result is validated, because the index can be
+-- stale: older Usher versions remove an entry without updating the index.
 local function indexed_entry(tx, event, customer)
     local key, prefix = tx:get(index_key(event.id, customer)), prefix_of(event)
-    local wait = type(key) == "string" and key:sub(1, #prefix) == prefix and read_entry(tx, key)
-    return wait and wait.customer == customer and wait or nil
+    local is_key_of_event = type(key) == "string" and key:sub(1, #prefix) == prefix
+    local entry = is_key_of_event and read_entry(tx, key)
+    return entry and entry.customer == customer and entry or nil
 end
 
 -- Searches the waiting list's keys between `after` and `stop`, both exclusive, and returns the customer's entry or nil.
@@ -211,8 +212,8 @@ function M.forget(tx, customer)
     return found
 end
 
--- Returns the choices of seats or standing tickets that could be offered to a waiting customer, best first. The second
--- result is true if there are no choices, and the only reason is that too few seats and standing tickets are free.
+-- Returns the possible offers for the waiting list entry `wait`, best first. Each offer is a list of seats or standing
+-- tickets. The second result is true if the event has too few free tickets for any offer.
 local function choices_for(tx, event, wait)
     local settings = tx:settings(event)
     local best = settings.best or {}
@@ -221,20 +222,21 @@ local function choices_for(tx, event, wait)
         types = wait.types }
     if seats then return { helpers.with_types(seats, wait.types) } end
     local areas = helpers.areas_for(event, wait.category, wait.count, wait.types)
-    -- If the policy forbids leaving a single free seat (`orphans` is false), the search may have failed for that
-    -- reason, and a larger party may still fit.
+    -- If `orphans` is false, the policy forbids leaving a single free seat. The search can then fail even though enough
+    -- seats are free.
     local too_few_free = #areas == 0 and rule_failure == nil and best.orphans ~= false
     return areas, too_few_free
 end
 
 -- Holds seats for the waiting-list entry `wait`, removes the entry, and returns the order. If no hold can be created,
--- it returns nil. The second result is then true if the reason is that too few seats and standing tickets are free.
+-- returns nil and a flag. The flag is true if too few seats and standing tickets are free.
 local function offer(tx, event, wait)
     local choices, no_room = choices_for(tx, event, wait)
     local order = helpers.take_first(tx, choices, { customer = wait.customer, hold = tx:settings(event).wait_ttl,
         metadata = json.encode { waited_since = wait.at } })
     if not order then return nil, no_room end
     if wait.contact then tx:set_contact(order, wait.contact) end
+    -- Count the order toward the seat limit of the guest's IP address (`wait.network`).
     if wait.network then guest_records.add_order(tx, wait.network, event, order) end
     M.leave(tx, wait)
     tx:emit("wait", { event = event.id, order = order.id, customer = wait.customer })
@@ -257,8 +259,8 @@ function M.served_with(tx, event, customer)
     end
 end
 
--- Returns the counters for serving one event's waiting list in this transaction: the orders made, and the numbers of
--- entries served and tried.
+-- Returns a table that tracks this transaction's work on one event's waiting list. `made` holds the new orders by entry
+-- key. `tries` counts the entries that were tried, and `served` counts the entries that got seats.
 local function new_work()
     return { made = {}, served = 0, tries = 0,
         too_large = {} } -- For each category, the smallest party size that did not fit.
@@ -275,13 +277,14 @@ local function try_entry(tx, event, round, work, wait)
     local ok, order, no_room = tx:attempt(offer, tx, event, wait)
     if ok and no_room then
         work.too_large[category] = wait.count
-        -- Return false (sold out) if a request for one seat in any category did not fit.
+        -- The event is sold out if the entry wanted just one seat and did not specify a category.
         return wait.count > 1 or category ~= ""
     end
     work.tries = work.tries + 1
     if ok and order then
         work.made[wait.key], work.served = order, work.served + 1
-        -- The new hold may change the rules' decisions, so all entries up to the last rejected one must be retried.
+        -- The new hold might change the rules' decisions. Schedule another pass over the list (`again`), up to the last
+        -- entry that was rejected (`refused`).
         round.again = round.refused
     else
         -- Remember the rejected entry that is furthest down the list.
@@ -290,20 +293,21 @@ local function try_entry(tx, event, round, work, wait)
     return true
 end
 
--- Returns the stored progress through an event's waiting list, or {} to start at the front. Progress is stored when a
--- long list takes several transactions (a "round"). If `continues` is true, the round resumes unchanged. Otherwise
--- seats may have been freed, so every entry must be tried again: the round resumes at its cursor `after`, wraps around
--- at the end of the list, and stops when it is back at that cursor (`stop`).
+-- Returns the saved progress of a round, which is one pass over an event's waiting list. A long list needs several
+-- transactions per round. Returns {} if no round is in progress. `continues` is true if the caller only resumes the
+-- round, and false if more seats might have become free.
 local function load_round(tx, event, continues)
     local round = tx:get(round_key(event))
     if type(round) ~= "table" then return {} end
     if continues then return round end
+    -- Try every entry again: start at the saved cursor, wrap around at the end of the list, and stop at that cursor.
     return { after = round.after, stop = round.after }
 end
 
--- Tries to offer seats to each waiting list entry after the cursor `round.after`. The pass ends with the entry
--- `round.upto` if that is set, and otherwise at the end of the list. If `round.stop` is set, the pass instead wraps
--- around to the front and ends with the entry `round.stop`.
+-- Makes one pass over the waiting list, and tries to offer seats to each entry. The pass starts after the entry
+-- `round.after`, and normally ends at the end of the list. There are two exceptions:
+-- - If `round.upto` is set, the pass ends early, with that entry.
+-- - If `round.stop` is set, the pass wraps around to the front of the list, and ends with that entry.
 --
 -- Returns nil if the pass is complete, true if the event is sold out, and false if the transaction has reached its work
 -- limits.
@@ -312,7 +316,8 @@ local function run_pass(tx, event, round, work)
         local keys = tx:keys(prefix_of(event), round.after, PAGE)
         for _, key in ipairs(keys) do
             local is_back_at_start = round.wrapped and key > round.stop
-            if is_back_at_start or round.upto and key > round.upto then return nil end
+            local is_past_last_entry = round.upto and key > round.upto
+            if is_back_at_start or is_past_last_entry then return nil end -- The pass is complete.
             if work.served >= SERVE_MAX or work.tries >= TRIES_MAX or tx:used() >= USED_MAX then
                 return false
             end
@@ -322,26 +327,26 @@ local function run_pass(tx, event, round, work)
         end
         if #keys < PAGE then -- This is the end of the list.
             if round.wrapped or not round.stop then return nil end
-            round.wrapped, round.after = true, nil
+            round.wrapped, round.after = true, nil -- Continue from the front of the list.
         end
     end
 end
 
--- Repeats passes over the waiting list until no rejected entry needs another try. Returns true if it has finished, and
--- otherwise false and the progress to store for the next transaction.
+-- Scans the waiting list repeatedly, until no rejected entry needs another try. Returns true if the work is finished.
+-- Otherwise returns false and the progress, which the caller stores for the next transaction.
 local function run_round(tx, event, round, work)
     while true do
-        -- The result is true if the event is sold out, false if the transaction has reached its work limits, and nil if
-        -- the pass is complete.
-        local is_sold_out = run_pass(tx, event, round, work)
-        if is_sold_out ~= nil then return is_sold_out, round end
-        if not round.again then return true end -- `again` is the last entry that needs another try.
+        local outcome = run_pass(tx, event, round, work)
+        if outcome == true then return true, round end -- The event is sold out, so there is nothing left to offer.
+        if outcome == false then return false, round end -- The transaction has reached its work limits.
+        -- The pass is complete. `again` is the last entry that needs another try, so the next pass ends there.
+        if not round.again then return true end
         round = { upto = round.again, refused = round.refused }
     end
 end
 
---- Offers an event's free seats to the customers on its waiting list. Returns a map from the key of each served
---- waiting-list entry to the hold that was created for it.
+--- Offers an event's free seats to the customers on its waiting list. Each offer is a hold. Returns the new holds,
+--- indexed by the key of the customer's waiting-list entry.
 ---@param tx Tx
 ---@param event Event
 ---@param continues? boolean True to continue where the last transaction stopped. Otherwise all entries are tried.

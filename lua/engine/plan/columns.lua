@@ -92,23 +92,24 @@ local PREFIXES = { "seat", "platz", "sitz", "numerodela", "numerodu", "numerode"
 -- French and Spanish for "of the seat", without spaces. They end headers such as "type de place".
 local SUFFIXES = { "deplace", "desiege", "deasiento", "debutaca" }
 local TAKES_ENDING = words.set "hall level section row seat category table"
--- These headers normally mean a row or a category. If another column already has that role, they mean a level.
+-- A column with one of these headers normally holds the row or the category. If another column already has that role,
+-- the column is read as the level (floor) instead.
 local LEVEL_IF_SPARE = words.set "rang tier"
 local AMBIGUOUS_RANK = 100 -- This is added to the rank of an ambiguous header (see role_of).
 local OPTION_RANK = -1 -- A column named in --columns gets this rank, which beats that of any header.
 
---- Returns the column role (such as "row") that a normalized header suggests, and whether the header is ambiguous. It
---- also tries the header without a known prefix or suffix.
+--- Returns the column role (such as "row") that a normalized header suggests, and whether the header is ambiguous.
+--- The tables PLAIN and AMBIGUOUS map headers to roles. A header can also match after a prefix or suffix is removed.
 local function stem_role(stem)
     if PLAIN[stem] or AMBIGUOUS[stem] then return PLAIN[stem] or AMBIGUOUS[stem], not PLAIN[stem] end
     for _, prefix in ipairs(PREFIXES) do
         local rest = stem:sub(1, #prefix) == prefix and stem:sub(#prefix + 1) or ""
-        -- A single remaining letter, such as "x" or "a", is not accepted as a header.
+        -- The text after the prefix must be longer than one letter, so "x" or "a" does not match.
         if #rest > 1 and (PLAIN[rest] or AMBIGUOUS[rest]) then
             return PLAIN[rest] or AMBIGUOUS[rest], not PLAIN[rest]
         end
     end
-    -- Try the header without a suffix such as "de place". This is accepted only for the role "category".
+    -- Remove a suffix such as "de place", and check whether the rest of the header means "category".
     for _, suffix in ipairs(SUFFIXES) do
         local rest = stem:sub(-#suffix) == suffix and stem:sub(1, -#suffix - 1) or ""
         if (PLAIN[rest] or AMBIGUOUS[rest]) == "category" then return "category", not PLAIN[rest] end
@@ -120,9 +121,9 @@ end
 local function role_of(name)
     if #name > 60 or not name:find "^%D*$" then return nil end -- No known header is long or has a digit.
     local key = words.key(name)
-    if PLAIN[key] then return PLAIN[key], 0 end
-    -- Try the header without an ending such as "name" or "number". The first ending is "", which removes nothing. An
-    -- ending's position in the list is the rank.
+    if PLAIN[key] then return PLAIN[key], 0 end -- An exact match of a known header gets the best rank.
+    -- Remove an ending such as "name" or "number" from the column header, and look up the rest. Endings that come
+    -- earlier in ENDINGS are better matches. The first ending is "", which removes nothing.
     for rank, ending in ipairs(ENDINGS) do
         if #key > #ending and (ending == "" or key:sub(-#ending) == ending) then
             local role, ambiguous = stem_role(key:sub(1, #key - #ending))
@@ -158,9 +159,10 @@ local function assign(layout, role, column)
     layout.score = layout.score + 1
 end
 
---- Removes column roles from the layout if they conflict with a more certain role. For example, columns named "start"
---- and "end" beside a "seat" column probably hold times, not seat numbers. It also records which roles were guessed,
---- and whether the seat and row headers are plurals. `ranks` has the rank of each role that was derived from a header.
+--- Decides which columns give the seats. `layout.at` maps each role, such as "seat" or "first", to a column. If two
+--- roles conflict, the less certain role is removed. For example, columns named "start" and "end" beside a "seat"
+--- column probably hold times, not seat numbers. The function also records which roles were guessed, and whether the
+--- seat and row headers are plurals. `ranks` has the rank of each role that was derived from a header.
 local function resolve_seat_roles(layout, ranks)
     local at = layout.at
     --- Returns the rank of a role's column. The lower the rank, the more certain the role. A column named in --columns
@@ -171,8 +173,9 @@ local function resolve_seat_roles(layout, ranks)
     end
     local function is_uncertain(role) return rank(role) > AMBIGUOUS_RANK end
     --- Returns whether to read the seats from the range columns ("first", "last", "count") instead of the "seat"
-    --- column. An unambiguous range column beats an ambiguous "seat" column. Otherwise the range wins only if --columns
-    --- names "first" or "last" and does not name "seat".
+    --- column. The range columns are used in two cases:
+    --- - The "seat" column's header has several possible meanings, but a range column's header has only one.
+    --- - The option --columns names "first" or "last", and does not name "seat".
     local function range_beats_seat()
         local range_rank = math.min(rank "first", rank "last", rank "count")
         if is_uncertain "seat" then return range_rank < AMBIGUOUS_RANK end
@@ -185,7 +188,7 @@ local function resolve_seat_roles(layout, ranks)
     if not at.last and not at.count and not layout.plural and is_uncertain "first" then at.first = nil end
     if not at.first and is_uncertain "last" then at.last = nil end
     if at.seat and layout.plural and (at.first or at.last) then
-        -- If the table also has a first or last seat, a column named "seats" holds the number of seats.
+        -- Another column gives each row's first or last seat, so treat the column "seats" as the number of seats.
         at.count, at.seat = at.count or at.seat, nil
     elseif at.seat and range_beats_seat() then
         at.seat = nil
@@ -196,9 +199,9 @@ local function resolve_seat_roles(layout, ranks)
     if not (at.first_row and at.last_row) or at.row then at.first_row, at.last_row = nil, nil end
     for role, column in pairs(at) do
         local key = words.key(layout.names[column] or "")
-        -- The user is warned about each role that was guessed from an ambiguous header. Headers such as "number", "no"
-        -- and "nr" are ambiguous too, but get no warning.
-        local is_number = key:find "^n[uor]"
+        -- Record the roles that were guessed from an ambiguous header, so that the user gets a warning. Skip headers
+        -- that start with "nu", "no" or "nr", which usually mean "number".
+        local is_number = key:find "^n[uor]" -- The header starts with "nu", "no" or "nr".
         if (ranks[role] or 0) > AMBIGUOUS_RANK and not is_number then layout.guessed[column] = role end
     end
     layout.plural_rows = at.row and PLURAL_ROWS[words.key(layout.names[at.row] or "")]
@@ -223,10 +226,12 @@ local function assign_by_name(layout, taken)
     for column, name in ipairs(layout.names) do
         local role = found[column]
         local is_spare = role and column ~= best[role] -- Another column suits the role better.
-        -- Every hall column is used, unless --columns has named the hall columns. Extra section columns are used too.
+        -- Several columns can together identify a hall or a section. Assign all columns with the role "hall", unless
+        -- --columns has already chosen them. Also assign the remaining columns with the role "section".
         if role == "hall" and not chosen_halls or role == "section" and is_spare then
             assign(layout, role, column)
         elseif is_spare and not layout.at.level and LEVEL_IF_SPARE[words.key(name)] then
+            -- A header such as "tier" can also mean the level (floor). Its usual role is taken, so use it as the level.
             assign(layout, "level", column)
             layout.guessed[column] = "level"
         end
@@ -244,8 +249,8 @@ function M.ruler_number(name)
     return name:match "^%u$"
 end
 
---- Returns a map from column to seat number for the header line of a grid, which has one column per seat. If the line
---- has fewer than two seat numbers, the map has its seat letters instead. Returns nil if neither is found.
+--- Reads the header cells `names` of a seating grid, which has one column per seat. Returns a map from column to seat
+--- label. The labels are either numbers (at least two) or letters. Returns nil if the header has no such labels.
 local function find_ruler(names)
     local numbers, letters, number_count, joined_letters = {}, {}, 0, ""
     for column, name in ipairs(names) do
@@ -284,17 +289,18 @@ function M.parse_option(option)
     local entries, seen = {}, {}
     for part in (option and option .. "," or ""):gmatch "([^,]*)," do
         local left, right = part:match "^([^=]*)=(.*)$"
-        -- If the part is COLUMN=ROLE, swap the sides, so that `left` is the role and `right` is the column.
+        -- Convert COLUMN=ROLE to ROLE=COLUMN, so that `left` is the role and `right` is the column.
         if left and not option_role(left) then left, right = right, left end
         local role = option_role(left or part)
         if not role then
             report.reject("--columns", nil, "the roles are " .. table.concat(ROLES, ", ") .. " and ignore",
                 "%s names no role", report.quote(part))
         elseif seen[role] and role ~= "ignore" and role ~= "hall" and role ~= "section" then
+            -- Only those three roles can be given to several columns.
             report.reject("--columns", nil, USAGE, "the role '%s' is given twice", role)
         end
         ---@type any
-        local column = #entries + 1
+        local column = #entries + 1 -- The default column is the part's position in the option.
         if right then
             column = words.trim(right)
             -- 1 to 9999 is a column number. Anything else is a header name.
@@ -320,7 +326,7 @@ end
 --- --columns option. If the header lacks a column that `mapping` names, the first such column is the second result.
 ---@param names string[]
 ---@param mapping { role: string, column: string|integer }[]
----@param index integer the line's index
+---@param index integer the index of the header line
 ---@return PlanLayout layout
 ---@return string|nil missing
 function M.of_header(names, mapping, index)
@@ -330,16 +336,16 @@ function M.of_header(names, mapping, index)
         if column then
             assign(layout, entry.role, column)
             taken[column] = true
-            -- `score` rates how much this line looks like a header, and assign() has just added 1 to it. A column that
-            -- is given by number is found in every line, which proves nothing. So subtract the 1 again, unless the cell
-            -- is a known column name.
-            if column == entry.column and not role_of(names[column] or "") then layout.score = layout.score - 1 end
+            -- `score` rates how much this line looks like a header, and assign() has just added 1 to it. Undo that if
+            -- the user chose the column by number and the cell is not a known column name.
+            local is_chosen_by_number = column == entry.column
+            if is_chosen_by_number and not role_of(names[column] or "") then layout.score = layout.score - 1 end
         elseif not missing then
             missing = entry.column --[[@as string]] -- A column that is given by number is always found.
         end
     end
     -- In a grid, the header has a seat number above each column (1, 2, 3, ...). `layout.ruler` holds these numbers.
-    -- They are kept only if the table has a column with the role "row" or "table", and none with the role "seat".
+    -- A sheet that has a "seat" column is not a grid.
     layout.ruler = not layout.at.seat and find_ruler(names) or nil
     for column in pairs(layout.ruler or {}) do taken[column] = true end
     assign_by_name(layout, taken)
@@ -352,8 +358,9 @@ function M.of_header(names, mapping, index)
 end
 
 --- Returns a true value if the layout has enough columns to describe seats or standing areas.
+--- `layout.ruler` is set if the header has a seat number above each column. `layout.halls` lists the hall columns.
 local function has_seats(layout)
-    local at = layout.at
+    local at = layout.at -- Maps each role, such as "row", to its column number.
     if at.row or at.seat or at.label or at.first or at.last or at.first_row then return true end
     local has_tables = at.table and (at.count or layout.ruler)
     local has_areas = at.capacity and (at.section or at.table)
@@ -377,9 +384,9 @@ function M.find_header(lines, mapping)
     return best
 end
 
---- Builds a table's layout from the parsed --columns option (`mapping`). It is used if no header was recognized. It
---- first looks for a line that fits `mapping` as a header, and otherwise uses only column numbers. Rejects the plan if
---- a named column does not exist or no column holds the seats.
+--- Builds a table's layout from the parsed --columns option (`mapping`), when automatic header detection has failed.
+--- Looks for a header line that matches `mapping`. If there is none, uses only the columns that are given by number.
+--- Rejects the plan if a named column does not exist or no column holds the seats.
 ---@param lines PlanLine[]
 ---@param mapping { role: string, column: string|integer }[] not empty
 ---@return PlanLayout
@@ -394,10 +401,10 @@ function M.of_mapping(lines, mapping)
         if #lines[index] > #widest then widest = lines[index] end
     end
     -- No line is a header, so use an empty one. Only the columns that are given by number are then found.
-    local layout, missing = M.of_header({}, mapping, 0)
+    local layout, missing = M.of_header({}, mapping, 0) -- `missing` is the name of a column that was not found.
     if missing then
-        -- A column was given by name. For the error message, look for a name that is missing from the line with the
-        -- most cells, which is the likeliest header.
+        -- --columns refers to a column by its name, but no header line was found. Treat the line with the most cells
+        -- as the header, and report a column name that this line lacks.
         missing = select(2, M.of_header(widest, mapping, 0))
         if missing then
             report.reject("--columns", nil, "the columns are " .. report.list(widest), "there is no column %s",

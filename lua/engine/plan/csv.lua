@@ -19,9 +19,9 @@ local function cell_values()
     end })
 end
 
---- Reads a CSV line that contains quotes, starting at byte `at`, and appends its cells to `line`. Returns the byte
---- position and the line number of the next line. `separator` is escaped for use in a pattern, so its last byte is the
---- actual separator. `values` maps a cell's raw text to its value.
+--- Reads a CSV line that contains quotes, starting at byte `at` of `text`. Appends the cells to the list `line`.
+--- Returns the byte position and the line number of the next line. `separator` is one character, with a "%" in front
+--- if a Lua pattern needs that. `values` maps a cell's raw text to its value.
 local function read_quoted_line(text, at, separator, line, values, notes)
     -- The pattern captures a cell's unquoted text, the character that ends the cell, and the position after that.
     local cell_pattern, number = "^([^\n" .. separator .. "]*)(.?)()", line.number
@@ -56,7 +56,8 @@ function M.read(text, separator, notes, lines_max)
     local escaped = separator:gsub("%p", "%%%0")
     local cell_pattern = "[^" .. escaped .. "]*"
     local text_pattern = "[^%s\"" .. escaped .. "]" -- Any character except whitespace, quotes and the separator.
-    local lines, values, count = {}, cell_values(), 0
+    local values = cell_values() -- values[cell] is the cell's text, trimmed and unescaped.
+    local lines, count = {}, 0
     local at, number = 1, 1 -- The byte position and the line number of the next line.
     if text:find "^sep=.\n" then at, number = 7, 2 end -- Skip Excel's six-byte line that declares the separator.
     while at <= #text and count ~= lines_max do
@@ -64,7 +65,7 @@ function M.read(text, separator, notes, lines_max)
         local line, column = { number = number }, 0
         if raw:find('"', 1, true) then
             at, number = read_quoted_line(text, at, escaped, line, values, notes)
-            raw = table.concat(line)
+            raw = table.concat(line) -- Quoted cells can span lines, so the check for text below needs all the cells.
         else
             for cell in raw:gmatch(cell_pattern) do
                 column = column + 1

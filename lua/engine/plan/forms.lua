@@ -15,8 +15,8 @@ local HEAD_BYTES = 65536 -- Only this many leading bytes are examined to guess t
 local FORMS_HINT = "write a table with a header such as section,row,seat (--columns maps other names), a grid with one "
     .. "cell per seat, or lines such as A 1-24"
 
---- Returns the layout of a plan: its header line and the meaning of each column. The plan may be a table, which has one
---- line per seat or per row, or a grid, which has one cell per seat. Returns nil if it is neither. `mapping` is the
+--- Returns the layout of a seating plan file: its header line and the meaning of each column. The file is either a
+--- table (one line per seat or row) or a grid (one cell per seat). Returns nil if it is neither. `mapping` is the
 --- parsed --columns option.
 local function find_layout(lines, mapping)
     local layout = columns.find_header(lines, mapping) or #mapping > 0 and columns.of_mapping(lines, mapping)
@@ -25,12 +25,10 @@ local function find_layout(lines, mapping)
         return layout
     end
     if grid.has_seat_ranges(lines) then return nil end -- The lines are ranges of seats, such as "A 1-24".
-    -- A header normally needs two known column names. A single name is enough if it is the name of the seat or label
-    -- column, it is in the first line, and that line does not look like a row of a seat grid.
+    -- No line has two known column names. Accept line 1 as the header if it names the seat column or the label column.
     local first = lines[1]
-    local may_be_header = lines[2] -- A header needs a line below it.
-        -- A line that ends with an empty cell or contains a digit is more likely a row of seats than a header.
-        and first[#first] ~= "" and not table.concat(first):find "%d"
+    -- A header needs a line below it. A line with a digit or an empty last cell is probably a row of seats instead.
+    local may_be_header = lines[2] and first[#first] ~= "" and not table.concat(first):find "%d"
     layout = may_be_header and columns.of_header(first, mapping, 1)
     if layout and (layout.at.seat or layout.at.label) then return layout end
     return grid.infer(lines)
@@ -48,13 +46,15 @@ end
 --- Reads a plan's lines and adds the result to `rows`. With a `layout`, the lines are read as a table or a grid.
 --- Without one, they are read as seat ranges such as "A 1-24". `section`, if given, is the default section name.
 local function read_lines(lines, layout, rows, options, section)
+    -- The option --hall needs a column of halls. reject_hall() raises an error only if that option was given.
     if not layout or #layout.halls == 0 then reject_hall(options) end
     if not layout then
         if range_list.read(lines, rows, section or "main") then return end
         report.reject(lines[1], nil, FORMS_HINT, "%s does not start a seating plan in any known form",
             report.quote(table.concat(lines[1], " ")))
     end
-    if layout.cells and layout.header == 0 and layout.at.row then
+    local is_grid_without_header = layout.cells and layout.header == 0
+    if is_grid_without_header and layout.at.row then -- `layout.at.row` is the column with the row names.
         rows.notes:note(nil, nil,
             "there is no header, so the plan was read as a grid with its rows' names in column %d",
             layout.at.row)
@@ -76,7 +76,7 @@ local function choose_separator(text, mapping)
         local layout = head:find(separator, 1, true) and columns.find_header(lines, mapping)
         local score = 0
         if layout then
-            -- `head` has at most HEAD_BYTES separators, so a recognized header scores at least as high as any count.
+            -- Prefer a separator that yields a recognized header. The other branch scores at most HEAD_BYTES.
             score = layout.score * HEAD_BYTES
         else
             for _, line in ipairs(lines) do score = score + #line - 1 end
@@ -86,8 +86,8 @@ local function choose_separator(text, mapping)
     return best
 end
 
---- Splits text into lines of one cell each. It skips lines that have only separators, and removes the quotes that a
---- spreadsheet puts around a whole line.
+--- Splits text into lines, and returns each line as { TEXT, number = LINE_NUMBER }. Skips lines that have only
+--- separators, and removes the quotes that a spreadsheet puts around a whole line.
 local function whole_lines(text)
     local lines, number = {}, 0
     for line in text:gmatch "[^\n]*" do
@@ -97,7 +97,7 @@ local function whole_lines(text)
     return lines
 end
 
---- Reads a plan from text.
+--- Parses a seating plan from text, such as CSV, and returns its rows of seats.
 ---@param text string
 ---@param options PlanOptions
 ---@param notes PlanReport
@@ -107,7 +107,7 @@ function M.read_text(text, options, notes)
     if text:find "^%s*<" or text:find "^%%PDF" or not utf8.len(text) then
         report.reject(nil, nil, "save the plan as .xlsx, .ods or CSV in UTF-8", "this file format is not supported")
     end
-    -- Convert all kinds of line ending to "\n".
+    -- Convert the line endings CR, CR LF and CR CR LF to "\n". CR CR without an LF counts as two line endings.
     text = text:gsub("\r\r?\n?", { ["\r\r"] = "\n\n", ["\r"] = "\n", ["\r\n"] = "\n", ["\r\r\n"] = "\n" })
     -- Remove terminal colour codes, NUL padding and the DOS end-of-file character.
     text = text:gsub("\27%[[%d;]*m", ""):gsub("[\0\26]", "")
@@ -143,15 +143,16 @@ local function sheet_selector(option)
             for key in pairs(wanted) do unmatched[key] = nil end
             return true
         end
+        -- `key` is the list entry that matches the sheet's name or else its number. It is nil if no entry matches.
         local key = wanted[name] and name or wanted[tostring(index)] and tostring(index)
         if key then unmatched[key] = nil end
         return key ~= nil
     end, unmatched
 end
 
---- Reads a workbook and returns the sheets that contain the plan. With --sheet, those are the selected sheets that are
---- not empty. Without it, exactly one visible sheet must have text or look like a plan, or the workbook is rejected.
---- Each other sheet that is hidden or has text then gets a warning.
+--- Reads a workbook and returns the sheets that contain the seating plan. With --sheet, it returns the selected sheets
+--- that have text. Without --sheet, it returns the visible sheet that has text, and warns about ignored sheets. If
+--- several visible sheets have text, exactly one of them must look like a seating plan.
 local function choose_sheets(url, options, mapping, notes)
     local is_wanted, unmatched = sheet_selector(options.sheet)
     -- `all` has every sheet of the workbook, but `lines` is empty in the sheets that were not selected.
@@ -238,15 +239,17 @@ function M.is_list(source, options)
     if options.columns or options.hall then return true end
     if first.seats ~= nil then return false end -- The member `seats` marks a row in Usher's own format.
     local names = member_names { first }
-    -- Treat the first object's member names as a table's header. `at` maps "row", "seat" and so on to an index in
-    -- `names`.
+    -- Interpret the first object's field names like the column headings of a spreadsheet. `at` maps each recognized
+    -- meaning, such as "row" or "seat", to an index in `names`.
     local at = columns.of_header(names, {}, 0).at
-    -- If no member names the row, the seat must be a string such as "A1". The member `labels` marks a seats.io report,
-    -- which has its own reader.
+    -- If the object has no field for the row, the seat must be a string such as "A1". An object with the field `labels`
+    -- belongs to a seats.io report, which is parsed elsewhere.
     if not at.row then return at.seat ~= nil and type(first[names[at.seat]]) == "string" and first.labels == nil end
-    if at.last or at.count then return true end -- Each object has a range or a number of seats.
+    -- Accept the list if its objects have a field for a row's last seat or for its number of seats.
+    if at.last or at.count then return true end
     if not at.seat then return false end
-    -- A flat list repeats row names. If none repeats, this is probably a list of rows with "seat" mistyped for "seats".
+    -- If each object is one seat, some objects have the same row name. If all row names differ, each object is probably
+    -- a row, and the author typed "seat" instead of "seats".
     for _, object in ipairs(source) do
         local name = type(object) == "table" and object[names[at.row]]
         if name and seen[name] then return true end
@@ -255,7 +258,7 @@ function M.is_list(source, options)
     return false
 end
 
---- Reads a JSON list of objects as a table, with one line per object and one column per member name.
+--- Reads a JSON list of objects as if it were a spreadsheet. Each object is a line, and each member name is a column.
 ---@param source table
 ---@param options PlanOptions
 ---@param notes PlanReport
@@ -280,7 +283,8 @@ function M.read_list(source, options, notes)
         end
         for column, name in ipairs(names) do
             local value = object[name]
-            -- Reject a list or an object in a member that the plan uses, such as the row. In an alias, it is ignored.
+            -- A JSON member such as the row or the seat must not be a list or an object. The seat's alias and unused
+            -- members are exempt: a list or an object there counts as empty.
             if type(value) == "table" and role_by_column[column] and role_by_column[column] ~= "alias" then
                 report.reject(line, nil, "write text or a number", "the member %s is a list or an object",
                     report.quote(name))

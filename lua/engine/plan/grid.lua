@@ -32,9 +32,11 @@ local function kind_of(text, folded, run)
     return "number"
 end
 
---- Returns a table that maps the text of a grid cell to a description, which is computed on first use. In a
---- description, `kind` is the result of kind_of(), and `runs` lists the seats or seat ranges that the text names.
---- `mark` is the symbol if the cell is one such as "x". `wheelchair` is true for a wheelchair symbol.
+--- Returns a table that maps the text of a grid cell to a description. Each description is computed on first use:
+--- - `kind` is the result of kind_of().
+--- - `runs` lists the seats or seat ranges that the text names.
+--- - `mark` is set if the text is a symbol such as "x", and holds that symbol.
+--- - `wheelchair` is true if the text is a wheelchair symbol.
 local function cell_kinds()
     return setmetatable({}, { __index = function(kinds, text)
         local folded = words.fold(text)
@@ -63,8 +65,8 @@ function M.detect(lines, layout)
     local row_column = at.row or at.table
     -- A grid needs a column of row or table names. It has no columns for seat ranges, labels or coordinates.
     if not row_column or at.first or at.last or at.label or at.x then return end
-    -- Collect the columns that may hold seats: the seat column, and each column whose header is empty, is a seat number
-    -- or repeats the seat column's header.
+    -- Collect the seat column and the other columns that might hold seats. Such a column has no header, a seat number
+    -- as its header, or the same header as the seat column.
     local cells = {}
     for column = at.seat or row_column + 1, width_of(lines) do
         local name = names[column] or ""
@@ -75,10 +77,11 @@ function M.detect(lines, layout)
             break
         end
     end
-    -- If there are several such columns, sample the lines to see whether one line holds several seats.
+    -- If several columns might hold seats (`cells`), check the first lines for a line that holds several seats.
     local kinds, previous_key, repeats, has_wide_line = cell_kinds(), nil, 0, false
     local last_line = math.min(#lines, layout.header + SAMPLE_LINES)
-    for i = layout.header + 1, #cells > 1 and last_line or 0 do
+    local sample_end = #cells > 1 and last_line or 0 -- 0 skips the loop.
+    for i = layout.header + 1, sample_end do
         local line, extra_seats = lines[i], 0 -- `extra_seats` counts the seats outside the seat column.
         for _, column in ipairs(cells) do
             local kind = column ~= at.seat and kinds[line[column] or ""].kind
@@ -89,12 +92,12 @@ function M.detect(lines, layout)
             end
         end
         if extra_seats >= 2 then has_wide_line = true end
-        -- The cells from the first column to the column of row names identify the line's row.
+        -- Join the line's cells up to and including the row name. Together they identify one row of seats.
         local row_key = table.concat(line, "\0", 1, math.min(#line, row_column))
         if row_key == previous_key then repeats = repeats + 1 end
         previous_key = row_key
     end
-    -- If at least half of the lines name the same row as the line above, the table has one line per seat.
+    -- The table has one line per row of seats if fewer than half of its lines repeat the previous line's row name.
     local has_line_per_row = 2 * repeats < last_line - layout.header
     -- A header that consists of seat numbers (`layout.ruler`) is enough to make the table a grid.
     if layout.ruler or has_wide_line and has_line_per_row then layout.cells = cells end
@@ -109,13 +112,15 @@ function M.has_seat_ranges(lines)
     for i = 1, math.min(#lines, SAMPLE_LINES) do
         local line = lines[i]
         -- Recognize a line such as "A: 1,2,3", which the CSV reader has split into the cells "A: 1", "2" and "3".
-        has_range = has_range
-            or #line > 1 and line[1]:find "^%w%w?:?%s+%d+$" ~= nil and line[2]:find "^%d+$" ~= nil
+        if not has_range and #line > 1 then
+            has_range = line[1]:find "^%w%w?:?%s+%d+$" ~= nil and line[2]:find "^%d+$" ~= nil
+        end
         for column, cell in ipairs(line) do
             -- Look for ranges only in cells that contain a digit and are not very long.
-            for _, token in ipairs(cell:find "%d" and #cell < 200 and seat_numbers.tokenize(cell) or {}) do
-                local run = seat_numbers.item(token)
-                has_range = has_range or run ~= nil and run.first ~= nil -- Only a range such as "1-24" has `first`.
+            local is_candidate = cell:find "%d" and #cell < 200
+            for _, token in ipairs(is_candidate and seat_numbers.tokenize(cell) or {}) do
+                local item = seat_numbers.item(token)
+                if item ~= nil and item.first ~= nil then has_range = true end -- Only a range ("1-24") has `first`.
             end
             -- Adjacent cells such as "3-1" and "3-2" are seat labels of row 3, not ranges.
             local row = cell:match "^(%d+%-)%d+$"
@@ -147,19 +152,20 @@ end
 
 --- Returns whether the first line of a grid is a header with seat numbers. That is assumed if seats are marked with a
 --- symbol such as "x" in the second line, but not in the first.
-local function is_ruler(drawn, kinds)
+local function is_ruler(grid_lines, kinds)
     local function has(line, kind)
         for _, cell in ipairs(line or {}) do
             if kinds[cell].kind == kind then return true end
         end
         return false
     end
-    return not has(drawn[1], "mark") and has(drawn[2], "mark")
+    return not has(grid_lines[1], "mark") and has(grid_lines[2], "mark")
 end
 
 --- Returns whether a grid column holds row names rather than seats. `drawn` lists the grid's lines that have seats, and
---- `kinds` is a cache from cell_kinds(). A column of numbers holds row names if both of these are true:
---- - In some line, the next cell is not a number that differs by 1 or 2, as a neighbouring seat's would.
+--- `kinds` maps a cell's text to its classification. A single cell with a letter or a word usually decides the result.
+--- A column of numbers holds row names if both of these are true:
+--- - In some line, the cell to the right does not continue the seat numbering, which has steps of 1 or 2.
 --- - No two consecutive lines have the same number in this column.
 local function names_rows(drawn, column, kinds)
     local line_by_number, repeated, breaks_numbering = {}, false, false
@@ -172,6 +178,7 @@ local function names_rows(drawn, column, kinds)
         if cell.kind == "label" and (following.kind == "number" or following.kind == "mark") then return true end
         -- Compare a number with the next cell, unless this is the first line and it is a header of seat numbers.
         if cell.kind == "number" and (i > 1 or not is_ruler(drawn, kinds)) then
+            -- `step` is the difference between the two numbers, or false if the next cell is not a number.
             local step = following.kind == "number"
                 and tonumber(following.runs[1].number) - tonumber(cell.runs[1].number)
             if line_by_number[text] and line.number == line_by_number[text] + 1 then repeated = true end
@@ -186,7 +193,7 @@ end
 --- Returns whether the numbers in the lines look like seat numbers, rather than the unrelated values of a table without
 --- a header. `kinds` is a cache from cell_kinds(). Both of these must be true, from `first_column` on:
 --- - At least two thirds of the pairs of neighbouring numbers differ by at most 2.
---- - Some line has three numbers, or a cell that is neither a number nor a gap. Anything less is too little evidence.
+--- - There is enough evidence: a line has at least three numbers, or a cell is neither a number nor a gap.
 local function is_consecutive(lines, first_column, kinds)
     local near_pairs, far_pairs, has_evidence = 0, 0, false
     for _, line in ipairs(lines) do
@@ -215,13 +222,13 @@ function M.infer(lines)
     local at = {}
     if names_rows(drawn, first_column, kinds) then
         at.row = first_column
-        -- The first column may hold section names instead. That is assumed if the second column has row names, and if
-        -- the last line starts with a gap or with text other than a word for "row".
+        -- Check whether the first column holds section names and the second holds row names. The first cell of the
+        -- last line must then be blank, a gap symbol, or text that does not start with a word for "row".
         local last_line = drawn[#drawn]
         local leading_kind = kinds[last_line[first_column] or ""].kind
         local like_section = (leading_kind == "text" or leading_kind == "gap")
             and not words.ROW[words.key(last_line[first_column]:match "^%S*")]
-        -- If the third column has a letter, the letter in the second column is a seat and not a row name.
+        -- The third column must not hold a letter. Letters in both the second and third columns are seats.
         if like_section and names_rows(drawn, first_column + 1, kinds)
             and kinds[last_line[first_column + 2] or ""].kind ~= "letter" then
             at.section, at.row = first_column, first_column + 1
@@ -229,11 +236,13 @@ function M.infer(lines)
     end
     local layout = columns.of_roles(at)
     local first_seat_column = (at.row or first_column - 1) + 1 -- The first column with seats.
-    -- The first line is a header of seat numbers if it has no row name, or if symbols such as "x" start in the second.
+    -- Check whether the grid's first line is a header of seat numbers. There are two signs of such a header:
+    -- - The second line marks seats with a symbol such as "x", but the first line does not.
+    -- - The grid has a column of row names, and that column is empty in the first line.
     if #drawn > 1 and (is_ruler(drawn, kinds) or at.row and drawn[1][at.row] == "") then
         layout.ruler, layout.names = {}, drawn[1]
         for column = first_seat_column, #drawn[1] do layout.ruler[column] = columns.ruler_number(drawn[1][column]) end
-        -- Set `layout.header` to the index of that header in `lines`.
+        -- The header of seat numbers is `drawn[1]`. Set `layout.header` to its index in `lines`.
         repeat layout.header = layout.header + 1 until lines[layout.header] == drawn[1]
     end
     if not is_consecutive(drawn, first_seat_column, kinds) then return nil end
@@ -242,8 +251,8 @@ function M.infer(lines)
     return layout
 end
 
---- Adds a warning for each seat in a grid line that names another row than the previous seat, or whose number skips
---- some numbers. `entries` lists the line's seats (GridSeat) from left to right.
+--- Checks one line of a seating grid. Adds a warning if two neighboring seats have different row names, or if their
+--- seat numbers have a gap. `entries` lists the line's seats (GridSeat) from left to right.
 local function check_sequence(entries, line, notes)
     local step
     for i = 2, #entries do
@@ -254,7 +263,7 @@ local function check_sequence(entries, line, notes)
         elseif tonumber(left.number or "") and tonumber(right.number or "") then
             local distance = math.abs(tonumber(right.number) - tonumber(left.number))
             step = step or math.min(distance, 2) -- The first two seats show whether the numbers rise by 1 or by 2.
-            -- If the first two seats differ by 2 and an empty cell is between them, that cell may be a forgotten seat.
+            -- An empty cell between the first two seats might be a forgotten seat if their numbers differ by 2.
             local is_step_doubtful = i == 2 and entries[i].aisle_before and distance == 2
             if distance > step or is_step_doubtful then
                 notes:note(line, entries[i].column, "the seat numbers jump from %s to %s", left.number, right.number)
@@ -284,11 +293,11 @@ function M.reader(lines, layout, notes)
             elseif IS_SEAT[kind] then others = others + 1 end
         end
     end
-    -- The most common kind of cell decides whether the grid shows seats as symbols such as "x", as letters or as
-    -- numbers. If every seat cell contains "1", then "1" is treated as such a symbol.
+    -- Use the cell counts to guess how the grid shows seats: as numbers, letters or marks (symbols such as "x"). If
+    -- every seat cell contains "1", treat "1" as a mark. When testing for marks, a letter counts only half.
     local only_ones = marks + letters + others == 0
     local uses_marks = only_ones or marks > ones + others + letters // 2
-    -- One arbitrary header cell shows whether the header has numbers rather than letters.
+    -- `ruler` holds the header's seat labels, if any. Test one of them to see whether they are numbers or letters.
     local has_numbered_header = ruler and tonumber(select(2, next(ruler)) or "")
     local uses_letters = not uses_marks and letters > ones + others and not has_numbered_header
     local first_mark -- The first seat symbol that was found, such as "x". All other seats must use the same one.
@@ -297,9 +306,9 @@ function M.reader(lines, layout, notes)
             "the grid has marks instead of seat numbers, so each row was numbered from 1, from left to right")
     end
 
-    -- Returns a list with the one seat of a cell that has a symbol such as "x". Returns nil for any other cell. The
-    -- seat's number comes from the header. If the header has no seat numbers, it is `position`, the seat's index in its
-    -- row.
+    -- If the cell marks a seat with a symbol such as "x", returns a list with that one seat. Otherwise returns nil.
+    -- The seat number comes from the grid's header. If the header has no seat numbers, the function uses `position`,
+    -- the seat's index in its row.
     local function marked_run(line, column, position)
         local text, cell = line[column], kinds[line[column]]
         if not (cell.mark or cell.wheelchair or only_ones and text == "1") then return nil end
@@ -316,7 +325,8 @@ function M.reader(lines, layout, notes)
         return { { text = text, number = ruler and ruler[column] or tostring(position) } }
     end
 
-    --- Returns whether a cell whose text equals the name of its row can still be a seat, such as seat 3 in row 3.
+    --- Returns whether a cell that repeats its row's name can be a seat. A number can, such as seat 3 in row 3. Any
+    --- cell can if the grid's seats have letters. A mark such as "x" can if the grid shows its seats as marks.
     local function could_be_seat(cell) return uses_letters or cell.kind == "number" or uses_marks and cell.mark end
 
     return function(line, row, parsed)
@@ -330,15 +340,17 @@ function M.reader(lines, layout, notes)
                 follows_gap = #entries > 0 or nil -- A gap before the first seat is not an aisle.
             else
                 local runs
-                -- The cell must show its seat in the same way as the rest of the grid: as a symbol, letter or number.
+                -- A grid writes its seats as symbols, as letters or as numbers. This cell must use the same style.
                 if uses_marks then
                     runs = marked_run(line, column, #entries + 1)
                 elseif (cell.runs and cell.runs[1].letters or false) == uses_letters and cell.kind ~= "text" then
+                    -- The cell and the grid both use letters, or both use numbers.
                     runs = parsed[text]
                 end
                 if not runs then report.reject(line, column, CELL_HINT, "%s is not a seat", report.quote(text)) end
                 for i, run in ipairs(runs) do
-                    -- There is an aisle before this cell if it follows a gap, or if it is a range that follows seats.
+                    -- Put an aisle before the cell if it follows a gap. Also put one before a range such as 5-9
+                    -- (`run.first` is set), unless the range starts the row.
                     local starts_block = i == 1 and (follows_gap or run.first and #entries > 0)
                     entries[#entries + 1] = { run = run, column = column,
                         accessible = uses_marks and cell.wheelchair or nil,

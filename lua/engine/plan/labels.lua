@@ -71,7 +71,7 @@ local function check_numbers(row, notes)
     end
 end
 
---- Adds a row's range of seat numbers to ranges[prefix]. The row must be given as a count of seats. Returns false if
+--- Adds a row's range of seat numbers to ranges[prefix]. `row.seats` must be the number of seats. Returns false if
 --- the range overlaps that of another row with the same label prefix.
 local function add_range(ranges, prefix, row)
     local first, last = row.first, row.first + row.seats - 1
@@ -182,13 +182,14 @@ local function choose_form(rows, taken)
         end
         return false
     end
-    local section_if_several = many_sections() and function(row) return sections[row.section] .. "-" end
-        or function() return "" end
+    local has_many_sections = many_sections()
+    local function section_if_several(row) return has_many_sections and sections[row.section] .. "-" or "" end
     local names = {}
     for _, row in ipairs(rows) do names[row] = clean(row.name) .. (row.joined and "" or dash) end
-    local forms = { -- The labels look like "A1", "Stalls-A1", "2-A1" (for the second row named A) and "Stalls-2-A1".
-        function(row) return names[row] end,
-        function(row) return sections[row.section] .. "-" .. names[row] end,
+    local forms = {
+        function(row) return names[row] end, -- "A1"
+        function(row) return sections[row.section] .. "-" .. names[row] end, -- "Stalls-A1"
+        -- The last two formats number the rows that share a name, as in "2-A1" and "Stalls-2-A1".
         function(row) return section_if_several(row) .. occurrence[row] .. "-" .. names[row] end,
         function(row) return sections[row.section] .. "-" .. occurrence[row] .. "-" .. names[row] end,
     }

@@ -49,7 +49,8 @@ local function optional(value, wanted, ...)
 end
 
 --- Returns the JSON list `value`, or an empty list if `value` is nil. Rejects the plan if `value` is a JSON object or
---- contains a null, because ipairs would silently skip items. what:format(...) names the list in the error message.
+--- contains a null, because ipairs would silently skip items. The format string `what` and its arguments `...` give the
+--- list's name for the error message.
 local function list_of(value, what, ...)
     local list, count = optional(value, "table", what, ...) or {}, 0
     for _ in pairs(list) do count = count + 1 end
@@ -64,8 +65,9 @@ end
 local function known_keys(object, keys, what, ...)
     for key in pairs(object) do
         if not keys[key] then
-            report.reject(what:format(...), nil, 'write a list of rows, such as [{"row":"A","seats":10}], or of seats, '
-                .. 'such as [{"row":"A","seat":1},{"row":"A","seat":2}]', "unknown member '%s'", key)
+            local hint = 'write a list of rows, such as [{"row":"A","seats":10}], or of seats, '
+                .. 'such as [{"row":"A","seat":1},{"row":"A","seat":2}]'
+            report.reject(what:format(...), nil, hint, "unknown member '%s'", key)
         end
     end
 end
@@ -166,6 +168,7 @@ end
 
 --- Fills `out.seats` from a row that lists its seats individually.
 local function listed_row(row, out, notes)
+    -- These keys are valid only if `row.seats` is a number instead of a list.
     for _, key in ipairs { "first", "aisles", "accessible", "companion", "restricted" } do
         if row[key] ~= nil then
             bad("row %s: %s needs a number of seats; in a list, set it on each seat", row.name, key)
@@ -176,11 +179,12 @@ local function listed_row(row, out, notes)
     for i, seat in ipairs(row.seats) do out.seats[i] = full_seat(seat, row, i, notes) end
 end
 
---- Validates and returns row `i` of the plan. `section` is its default section.
+--- Validates `source`, which is row `i` of a JSON seating plan. Returns a new table with the row's name, section and
+--- seats. `section` is the default section. `notes` counts the plan's seats and rejects a plan that is too large.
 local function read_row(source, i, section, notes)
     need(source, "table", "row %d", i)
     known_keys(source, ROW_KEYS, "row %d", i)
-    local row = {}
+    local row = {} -- A copy of `source`, whose fields are normalized below.
     for key, value in pairs(source) do row[key] = value end
     row.name = source.row or source.name
     if type(row.name) == "number" then row.name = tostring(whole(row.name)) end
@@ -238,7 +242,8 @@ local function check_names(rows, areas, categories, tables)
     for _, area in ipairs(areas) do check(area.category, nil, "area " .. area.name) end
 end
 
---- Returns the rows and areas of a decoded plan. Seats that are given by a count have no labels yet.
+--- Returns the rows and standing areas of a decoded seating plan. If a row specifies only its number of seats, those
+--- seats have no labels yet.
 ---@param source table
 ---@param notes PlanReport
 ---@return LabelRow[] rows

@@ -5,7 +5,8 @@
 local M = {}
 
 local AISLE = 1.5 -- A gap wider than this multiple of the row's median gap is an aisle.
--- A row counts as straight if every seat is within this multiple of the median gap from the line through its end seats.
+-- The tolerance for a straight row, as a fraction of the median gap between seats. A row is straight if no seat is
+-- further than this from the line between the row's two ends.
 local STRAIGHT = 0.35
 
 local function distance(a, b) return math.sqrt((a.x - b.x) ^ 2 + (a.y - b.y) ^ 2) end
@@ -60,7 +61,8 @@ local function make_grid(seats)
         left, right = math.min(left, seat.x), math.max(right, seat.x)
         low, high = math.min(low, seat.y), math.max(high, seat.y)
     end
-    -- A bucket is twice as wide as the average spacing of the seats, whether they lie along a line or fill the area.
+    -- `size` is the width of a grid square: twice the average distance between seats. The three estimates of that
+    -- distance are for a horizontal line of seats, a vertical line, and a filled rectangle.
     local size = math.max((right - left) / #seats, (high - low) / #seats,
         math.sqrt((right - left) * (high - low) / #seats)) * 2
     local grid = { size = size, left = left, low = low }
@@ -100,7 +102,8 @@ local function near_links(seats)
     -- Sort by the rounded distance, then by the difference between the two seat indices, then by the lower index.
     table.sort(links, function(a, b)
         if a[4] ~= b[4] then return a[4] < b[4] end
-        if a[2] - a[1] ~= b[2] - b[1] then return a[2] - a[1] < b[2] - b[1] end
+        local index_gap_a, index_gap_b = a[2] - a[1], b[2] - b[1]
+        if index_gap_a ~= index_gap_b then return index_gap_a < index_gap_b end
         return a[1] < b[1]
     end)
     return links, median(nearest)
@@ -155,7 +158,8 @@ local function join_chains(seats, chains)
         local best, best_distance = 1, math.huge
         -- The very first chain starts at whichever of its two end seats comes first in `seats`.
         local reversed = chains[1][1] > chains[1][#chains[1]]
-        -- Compare at most 200 chains in each round, so that the total time is not quadratic.
+        -- The first round has no last seat, so it compares no chains and takes chain 1. Later rounds compare at most
+        -- 200 chains, so that the total time is not quadratic.
         local candidates = last and math.min(#chains, 200) or 0
         for i = 1, candidates do
             local chain = chains[i]
@@ -165,7 +169,10 @@ local function join_chains(seats, chains)
             end
         end
         local chain = table.remove(chains, best)
-        for i = 1, #chain do out[#out + 1] = seats[chain[reversed and #chain + 1 - i or i]] end
+        for i = 1, #chain do
+            local position = reversed and #chain + 1 - i or i
+            out[#out + 1] = seats[chain[position]]
+        end
         last = out[#out]
     end
     return out

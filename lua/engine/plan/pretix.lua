@@ -3,8 +3,8 @@
 ---     {"zones": [{"name":, "position":, "rows": [{"row_number":, "position":,
 ---         "seats": [{"seat_guid":, "seat_number":, "position": {"x":, "y":}, "category":}]}]}]}
 ---
---- A zone is a section. The positions of zone, row and seat add up. The editor keeps a seat's GUID when its label
---- changes, so the GUID becomes the alias.
+--- Each zone becomes a section. A seat's coordinates are the sum of the zone's, the row's and the seat's `position`.
+--- A seat's GUID becomes its alias, which is an ID that stays the same when the seat's label changes.
 local physical_order = require "engine.plan.physical_order"
 local report = require "engine.plan.report"
 local words = require "engine.plan.words"

@@ -46,7 +46,8 @@ local function starts_seats(tokens, i, runs, after)
     local first_run, previous_token = runs[1], tokens[i - 1]
     if first_run.letters or first_run.unusual then return false end
     local starts_with_range = first_run.first ~= nil -- Only a range such as 1-24 has the field `first`.
-    if first_run.row then return starts_with_range or #runs > 1 end -- Labels such as "A1-A6" or "A1, A2" are seats.
+    -- Labels that include the row count as seats only in a range ("A1-A6") or a list ("A1, A2").
+    if first_run.row then return starts_with_range or #runs > 1 end
     -- A number at the start of the line, or after a word such as "Row", is the name of a row.
     if not previous_token or is_word(words.ROW, previous_token) then return false end
     -- A number before a colon and a range is the name of a row, like 3 in "Stalls 3: 1-24".
@@ -57,18 +58,20 @@ local function starts_seats(tokens, i, runs, after)
     -- Token `i` is a single number, and a range follows later. The punctuation decides whether the number is a seat or
     -- the name of the row.
     if has_range then
-        -- If no comma follows the number, it is a seat only between a colon and a semicolon, like 1 in "A: 1; 3-4". In
-        -- "Stalls 12;1-10" and "Stalls 12 1, 3-4", 12 is the row.
+        -- A number with no comma after it is normally the row, like 12 in "Stalls 12;1-10". The exception is a number
+        -- between a colon and a semicolon. For example, 1 is a seat in "A: 1; 3-4".
         if tokens[i + 1] ~= "," then return previous_token == ":" and tokens[i + 1] == ";" end
-        -- A number before a comma is normally a seat. The exception is a line such as "Stalls, 12, 1-10", where 12 is
-        -- the row: the number is between two commas, and the next item is a range that starts at or below it.
-        return previous_token ~= "," or not second_run.first or (tonumber(first_run.number) or 0) < second_run.first
+        -- A comma follows the number. The number is a seat, unless it is between two commas and a range comes next.
+        if previous_token ~= "," or not second_run.first then return true end
+        -- The number is a seat if it is below the start of that range. In "Stalls, 12, 1-10", 12 is the row.
+        return (tonumber(first_run.number) or 0) < second_run.first
     end
     -- The list has no range. Count the neighboring numbers that differ by at most 2, as seat numbers do. Larger
     -- differences suggest that the numbers are the columns of a spreadsheet.
     local close_pairs = 0
     for k = 2, #runs do
         local a, b = tonumber(runs[k - 1].number), tonumber(runs[k].number)
+        -- A pair also counts if one of its items is not a plain number.
         if not a or not b or math.abs(a - b) <= 2 then close_pairs = close_pairs + 1 end
     end
     local mostly_close = #runs > 2 and 2 * close_pairs >= #runs
@@ -105,8 +108,8 @@ local function find_seats(tokens, line, notes)
     while i <= #tokens do
         local runs, after = seat_numbers.scan(tokens, i)
         if runs[1] and starts_seats(tokens, i, runs, after) then return i, runs, after end
-        -- The seats do not start at token `i`. If a long list was parsed from there, continue after that list, because
-        -- parsing it again from each of its tokens would take quadratic time.
+        -- Try the next token. If the rejected list of seats (`runs`) is long, skip the whole list instead. Parsing it
+        -- again from each of its tokens would take quadratic time.
         i = #runs > 20 and after or i + 1
     end
     -- The line has no seat numbers. Look for a range of seat letters, or for a seat count such as "24 seats".
@@ -152,11 +155,12 @@ local function row_names(tokens, last, line, notes)
     local first, is_clearly_list = last, false
     while first > 2 and continues_row_list(tokens, first) do
         -- The names are clearly a list if a word such as "and" joins them, or if there are at least three.
-        if tokens[first - 1] ~= "," or first < last then is_clearly_list = true end
-        first = first - 2
+        local has_three_names = first < last
+        if tokens[first - 1] ~= "," or has_three_names then is_clearly_list = true end
+        first = first - 2 -- Step back over the separator to the previous name.
     end
-    -- Two names with a comma between them are a list only after a word such as "Rows". In "Block A, B", the section is
-    -- "Block A" and the only row is B.
+    -- Read "A, B" as two rows only if a word such as "Rows" precedes it. In "Block A, B", the section is "Block A" and
+    -- the only row is B.
     if not is_clearly_list and not is_word(words.ROW, tokens[first - 1]) then first = last end
     local names = {}
     for i = first, last, 2 do
@@ -174,7 +178,7 @@ end
 --- Returns whether token `i` can be skipped between a row's name and its seats, like ":" and "seats" in "B: seats 1-9".
 local function is_filler(tokens, i)
     local token = tokens[i]
-    if PUNCTUATION[token] then return token ~= ")" end -- A ")" belongs to the name before it.
+    if PUNCTUATION[token] then return token ~= ")" end -- Skip any punctuation except ")", which is part of a name.
     -- Skip a word such as "seats". Also skip a word such as "row", unless it is the first word of the line.
     return is_word(words.SEAT, token) or i > 1 and is_word(words.ROW, token)
 end
@@ -199,7 +203,8 @@ local function read_name(text, tokens, start, run, line, notes)
     else
         names, first = row_names(tokens, last, line, notes)
         local row = tokens[last]
-        -- In "A Stalls", the row name comes before the section instead of after it.
+        -- Detect a row name that comes before the section, as in "A Stalls". The supposed section is then just one
+        -- or two capital letters, and the supposed row name is a word of at least four letters.
         local is_swapped = first == 2 and #row > 3 and row:find "^%a+$" and tokens[1]:find "^%u%u?$"
         -- A row name starts with a letter, a digit or a non-ASCII character, and has no "?" or "#".
         local is_malformed = not row:find "^[%w\128-\255][^?#]*$"
@@ -238,6 +243,7 @@ end
 --- they look like seat numbers. `is_aside` is true if the remark is in brackets or in a comment.
 local function read_remark(remark_words, is_aside, part, line, notes)
     local text, significant_words, has_price = table.concat(remark_words, " "), {}, false
+    -- Collect the significant words, which are all words except those that mean "seat".
     for _, word in ipairs(remark_words) do
         -- Reject a remark such as "except 13", because ignoring it would create a seat that does not exist.
         if is_word(EXCEPT, word) and text:find "%d" then
@@ -249,9 +255,12 @@ local function read_remark(remark_words, is_aside, part, line, notes)
     local flag = FLAG_BY_KEY[words.key(table.concat(significant_words))]
     local count = #remark_words == 2 and #significant_words == 1 and tonumber(significant_words[1]) -- "24 seats"
     local has_keyword = #remark_words == 2 and is_word(CATEGORY, remark_words[1]) -- "category gold"
-    -- A remark in brackets, in a comment or with a price is never read as a category or as mistyped seats.
+    -- Text is free-form if it is inside brackets, is inside a comment, or contains a price. Free-form text is never
+    -- read as a category or as mistyped seat numbers.
     local is_free_text = is_aside or has_price
+    -- Text that starts with a digit or "?", or is a spreadsheet error, is probably a mistyped list of seats.
     local looks_like_seats = not count and (text:find "^[%d?]" or words.is_error(text))
+    -- A category starts with a letter. It is a single word, or follows a keyword such as "category".
     local looks_like_category = #significant_words > 0 and (#remark_words == 1 or has_keyword)
         and text:find("^" .. words.LETTER)
     if flag then
@@ -263,7 +272,8 @@ local function read_remark(remark_words, is_aside, part, line, notes)
         reject(line, nil, "put commas between seats, as in 1-12, 14, and put a remark in parentheses",
             "%s after the seats was not understood", quote(text))
     elseif looks_like_category and not is_free_text and not part.category then
-        -- "category gold" gives the category "gold". A name of one or two bytes keeps the word before it: "PK 1".
+        -- Drop the keyword, so that "category gold" becomes "gold". Keep the whole text if the name after the keyword
+        -- has only one or two bytes, as in "category 1".
         part.category = has_keyword and #remark_words[2] > 2 and remark_words[2] or text
         if notes:is_new("category " .. part.category) then
             notes:note(line, nil, "%s was read as a category", quote(part.category))
@@ -281,7 +291,8 @@ local function starts_comment(word) return word == "//" or word:find "^#" and no
 local function read_remarks(tokens, i, part, line, notes)
     local remark_words = {} -- the words of the current remark
     local open_brackets = 0
-    local in_comment = false -- A comment runs to the end of the line.
+    local in_comment = false -- A comment, such as "# note", runs to the end of the line.
+    -- An aside is a remark in brackets or in a comment. Numbers in an aside do not start a seat range.
     local function is_aside() return in_comment or open_brackets > 0 end
     local function end_remark()
         if #remark_words > 0 then read_remark(remark_words, is_aside(), part, line, notes) end
@@ -332,7 +343,7 @@ local function build_row(name, section, parts, line, notes)
     for _, part in ipairs(parts) do notes:count(seat_numbers.count(part.runs)) end
     local first_run = first_part.runs[1]
     local is_simple_range = #parts == 1 and #first_part.runs == 1 and first_run.step == 1 and first_run.format == "%d"
-    -- For a row with one plain range, store only the first number and the seat count, and no list of seats.
+    -- A row with one plain range is stored compactly: `row.seats` is then the number of seats instead of a list.
     if is_simple_range and not has_flag(first_part) then
         row.seats, row.first = first_run.last - first_run.first + 1, first_run.first
         row.aisles, row.category = {}, first_part.category or "default"
@@ -349,7 +360,7 @@ local function build_row(name, section, parts, line, notes)
                 local part_starts_after_gap = k == 1 and distance ~= 1
                 if run.aisle_before or part_starts_after_gap then
                     previous.aisle_after = true
-                elseif distance > 2 then
+                elseif distance > 2 then -- A distance of 2 is normal in rows with only odd or only even numbers.
                     notes:note(line, nil, "the seat numbers jump from %s to %s", previous.number, run.number)
                 end
             end
@@ -369,7 +380,8 @@ local function build_row(name, section, parts, line, notes)
         end
     end
     row.seats, row.checked = seats, true -- `checked` means that the seat numbers are known to be unique.
-    row.joined = first_run.row and first_run.letters -- Labels such as "1A" have no dash between the row and the seat.
+    -- `joined` means that the labels have no dash between the row and the seat, as in "1A".
+    row.joined = first_run.row and first_run.letters
     return row
 end
 
@@ -377,6 +389,7 @@ end
 --- Returns nil if the line has no seats.
 local function read_line(text, line, section, notes)
     local tokens = seat_numbers.tokenize(text)
+    -- `runs` lists the parsed seats and ranges. They begin at the token `start`, and end before the token `after`.
     local start, runs, after = find_seats(tokens, line, notes)
     if not start then return nil end
     local own_section, names = read_name(text, tokens, start, runs[1], line, notes)
@@ -389,8 +402,8 @@ local function read_line(text, line, section, notes)
         local following, next_row = read_remarks(tokens, after, parts[#parts], line, notes)
         if following then
             runs, after = seat_numbers.scan(tokens, following)
-            -- Two parts are normally separated by an aisle. If the first has a category or a flag, that may be the only
-            -- reason for the split, so the aisle then requires an explicit "|".
+            -- Put an aisle between this part and the next. If this part has a category or a flag, do so only if the
+            -- line marks the aisle with "|".
             local part = parts[#parts]
             local is_plain = not (part.category or has_flag(part))
             if runs[1] then runs[1].aisle_before = is_plain or tokens[following - 1] == "|" end
@@ -410,8 +423,9 @@ end
 --- nil for any other line. Most lines of a large plan are simple, and the full parser could exceed the limit on Lua
 --- instructions per request.
 local function plain_line_reader(notes)
+    -- `parts_of[seats]` parses the seat ranges and caches the result: the `parts` argument of build_row, or false.
     local parts_of = words.memo(function(seats)
-        -- A final number after a space, as in "1-12 45", may be a remark, so leave that line to the full parser.
+        -- In "1-12 45", the last number might not be a seat. Leave such a line to the full parser.
         local runs = not seats:find "%d +%d+$" and seat_numbers.read(seats)
         return runs and { { runs = runs } } or false
     end)
@@ -439,7 +453,7 @@ end
 --- `after_rows` is true if an earlier line had seats.
 local function is_heading(kind, name, after_rows)
     if kind ~= "title" then return kind == "section" end
-    -- Below other rows, a line of three or more words whose first letter is lower case is a remark, not a heading.
+    -- After the first row of seats, a line is a remark if it starts in lower case and has at least three words.
     local is_prose = after_rows and name:find "^%l%S*%s+%S+%s"
     return not is_prose
 end
@@ -451,15 +465,17 @@ end
 ---@return boolean found false if no line has seats
 function M.read(lines, rows, section)
     local notes, seen, found_seats = rows.notes, {}, false
-    local heading -- The latest heading, until a row has used it as its section.
+    local heading -- The latest section heading. It is reset to nil when that section gets its first row.
     local failed -- The first line that looks like a row but could not be read, as { line, text }.
     local read_plain_line = plain_line_reader(notes)
     local function ignore(line, text) notes:note(line, nil, "%s has no seats and was ignored", quote(text)) end
     for _, line in ipairs(lines) do
         local text = words.trim(table.concat(line, "\t"))
-        -- Try the fast parser first. `kind`, `name` and `is_comment` are set only for lines that it cannot read.
-        ---@type table?, boolean?, string?, any, any
-        local new_rows, has_section, kind, name, is_comment = read_plain_line(text, line, section), false, nil, nil, nil
+        local new_rows = read_plain_line(text, line, section) -- Try the fast parser first.
+        ---@type boolean?
+        local has_section = false
+        ---@type string?, any, any
+        local kind, name, is_comment -- These are set only if the fast parser cannot read the line.
         if not new_rows then
             kind, name = words.classify(text)
             is_comment = starts_comment(text:match "^%S*") or text:find "^//"
@@ -491,6 +507,7 @@ function M.read(lines, rows, section)
         elseif kind ~= "rule" then -- A drawn line such as "-----" needs no warning.
             ignore(line, text)
         end
+        -- After an unreadable line, continue only to find out whether any line has seats.
         if failed and found_seats then break end
     end
     if failed then

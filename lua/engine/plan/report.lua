@@ -101,11 +101,11 @@ function M.new() return setmetatable({ notes = {}, kinds = {}, keys = {}, seats 
 ---@param column integer|nil
 ---@param format string
 function Report:note(line, column, format, ...)
-    -- Warnings with the same format string are of one kind. `kind.last` is the index of the kind's last stored warning.
+    -- Count the warnings that have this format string.
     local kind = self.kinds[format] or { count = 0 }
     self.kinds[format], kind.count = kind, kind.count + 1
     if kind.count <= NOTES_OF_A_KIND_MAX then
-        kind.last = #self.notes + 1
+        kind.last = #self.notes + 1 -- The index of the last stored warning with this format string.
         self.notes[kind.last] = sentence(line, column, format, ...)
     end
 end

@@ -36,8 +36,8 @@ end
 ---@param notes PlanReport
 ---@return PlanRows
 function M.new(notes)
-    local shapes = {}
-    -- Maps a seat number to the entry of `shapes` for its form. Both entries are created on first use.
+    local shapes = {} -- A counter for each form ("shape") of seat number.
+    -- A cache that maps a seat number to the counter for its form. A missing counter is created on first use.
     local by_number = setmetatable({}, { __index = function(cache, number)
         local name = shape_of(number)
         shapes[name] = shapes[name] or { count = 0 }
@@ -76,7 +76,7 @@ function Rows:add(row, seat, line, column)
     local seats, label, number = row.seats, seat.label, seat.number
     -- A seat's label, such as "A-12", must be unique in the whole plan. Without a label, the seat's number must be
     -- unique in its row.
-    local seen = label and self.labels or row.lines
+    local seen = label and self.labels or row.lines -- Maps each label or number to the line where it appeared.
     local key = label or number
     if seen[key] then
         local what = (label and "the label " or "seat ") .. report.quote(key)
@@ -87,8 +87,9 @@ function Rows:add(row, seat, line, column)
         report.reject(line, column, "give a label to every seat of the row, or to none",
             "only some seats of row %s have a label", report.quote(row.name))
     end
-    if number ~= "" and not label then -- Count each form of seat number, and keep examples to warn about rare forms.
-        local shape = self.shape_by_number[number]
+    -- Count how often each format of seat number occurs. Keep a few examples, for the warning about rare formats.
+    if number ~= "" and not label then
+        local shape = self.shape_by_number[number] -- The list of examples for this format, with a `count` field.
         shape.count = shape.count + 1
         if shape.count <= EXAMPLES_MAX then shape[shape.count] = { line = line, column = column, number = number } end
     end
@@ -138,9 +139,10 @@ local function check_letter_order(row, notes)
 end
 
 --- Puts a row's seats into physical order. If every seat has coordinates, the coordinates decide the order. Otherwise
---- the seats keep their order from the file, unless their numbers were sorted as text (1, 10, 2). Large gaps in the
---- numbers then become aisles, unless the file has an aisle column. A row from a spreadsheet that is laid out like the
---- venue (`row.drawn`) is not checked for order or gaps.
+--- the seats keep their order from the file, unless their numbers were sorted as text (1, 10, 2).
+---
+--- In a row without coordinates, large gaps in the numbers become aisles, unless the file has an aisle column.
+--- `row.drawn` means that a spreadsheet shows the row as in the venue. Such a row is not checked for order or gaps.
 local function arrange(row, notes)
     local all_have_coordinates, all_numeric = true, true
     for _, seat in ipairs(row.seats) do
@@ -163,30 +165,30 @@ local function arrange(row, notes)
     end
 end
 
---- Warns about a row with a single seat, because the author may have meant a seat count, such as 12 for 1-12. It warns
---- if the other rows are longer, or if the seat has no label and its number is not 1.
+--- Warns about a row that has only one seat. The plan's author might have written "12" to mean the seats 1-12. The
+--- warning is given if the other rows are longer, or if the seat has no label and its number is not 1.
 function Rows:note_single_seat(row)
-    if #row.seats ~= 1 or row.counted then return end -- A row that was given as a range or count is unambiguous.
+    if #row.seats ~= 1 or row.counted then return end -- A row given as a range or a count needs no warning.
     local seat = row.seats[1]
-    local other_rows_are_longer = self.seats >= 3 * #self.rows -- The average row has at least three seats.
+    local rows_are_long = self.seats >= 3 * #self.rows -- The average row has at least three seats.
     local like_count = not seat.label and seat.number ~= "1"
-    if other_rows_are_longer or like_count then
+    if rows_are_long or like_count then
         self.notes:note(row.where, nil, "row %s has only one seat, %s; for several, write a range such as 1-12",
             report.quote(row.name), report.quote(seat.label or seat.number))
     end
 end
 
---- Returns whether one form of seat number, such as "plain" (12) or "suffix" (12A), is rare enough in this plan to be a
---- probable mistake. shape_of lists the forms.
+--- Returns whether a form of seat number is so rare in this plan that it is probably a mistake. `form` is a result of
+--- shape_of(), such as "plain" (12) or "suffix" (12A).
 function Rows:is_suspect(form)
     if form == "unusual" then return true end
     local count, plain = self.shapes[form].count, self.shapes.plain
     local under_a_third = 3 * count < self.seats
-    -- Plain numbers such as "12" can be a mistake only if the plan also has one-letter seats such as "C".
+    -- Treat plain numbers such as "12" as a mistake if they are rare and the plan also has seats such as "C".
     if form == "plain" then return under_a_third and self.shapes.letter ~= nil end
-    -- Any other form is a probable mistake if under a third of the seats have it, or if plain numbers are at least as
-    -- common.
-    return under_a_third or plain ~= nil and count <= plain.count
+    -- A form such as "12A" is probably a mistake if fewer than a third of the seats have it, or if it is no more common
+    -- than plain numbers.
+    return under_a_third or (plain ~= nil and count <= plain.count)
 end
 
 --- Sorts the seats of each row into physical order, and adds warnings about single-seat rows and unusual seat numbers.
@@ -199,6 +201,8 @@ function Rows:finish()
             self:note_single_seat(row)
         end
     end
+    -- Warn about each rare form of seat number. For example, "12" has the form "plain", and "12A" has the form
+    -- "suffix". `self.shapes` maps each form to examples from this plan.
     for _, form in ipairs { "plain", "serial", "letter", "suffix", "prefix", "unusual" } do
         local examples = self.shapes[form]
         if examples and self:is_suspect(form) then

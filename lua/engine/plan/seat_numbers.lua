@@ -71,8 +71,8 @@ local function push_token(tokens, word, at)
     end
 end
 
---- Splits text into a list of words and punctuation marks. The list's field `at` has the byte position of each token. A
---- range such as "1 to 12" becomes the single token "1-12".
+--- Splits text into a list of words and punctuation marks. The list's field `at` has the byte position of each token.
+--- push_token merges a range such as "1 to 12" into the single token "1-12".
 ---@param text string
 ---@return SeatTokens
 function M.tokenize(text)
@@ -101,8 +101,8 @@ local function range(text, first, last, format)
     return { text = text, first = first, last = last, step = first <= last and 1 or -1, format = format }
 end
 
---- Returns the seat range from `first` to `last`, which are strings of digits, or nil if they are too long. If the
---- range has a row name, as in "A01-A12", the seat numbers keep their leading zeros.
+--- Returns the seat range from `first` to `last`. Both are strings of digits. Returns nil if either string is too long.
+--- If the range has a row name, as in "A01-A12", the seat numbers keep their leading zeros.
 local function number_range(text, first, last, row)
     if #first > DIGITS_MAX or #last > DIGITS_MAX then return nil end
     local padded = row and #first == #last and (first:find "^0" or last:find "^0")
@@ -208,17 +208,19 @@ function M.is_price(word) return CURRENCIES[words.fold((word:gsub("[%d%.]+", "")
 --- Returns whether the seat or range `run` belongs to the same list of seats as `previous`, the seat or range before
 --- it. `separated` is true if a separator such as a comma is between them. `following` is the token after `run`.
 local function continues(previous, run, separated, following)
+    -- Only a range has the field `first`.
     local is_amount = not run.first and following and (M.is_price(following) or words.SEAT[words.fold(following)])
     -- A number that is a price ("25 EUR") or a quantity ("24 seats") is not a seat number.
     if is_amount then return false end
-    -- Both must have the same row, and both must use numbers or both letters. An irregular name never continues a list.
+    -- `run` and `previous` must have the same row and the same kind of numbering (digits or letters). A seat with an
+    -- unusual name, such as L-2.1, never continues a list.
     if run.unusual or run.row ~= previous.row or run.letters ~= previous.letters then return false end
-    -- Without a separator, a range can only follow a range, and a single seat a single seat.
+    -- Without a separator, the two items must both be ranges or both be single seats.
     return separated or (run.first ~= nil) == (previous.first ~= nil)
 end
 
---- Parses consecutive seat numbers and ranges, starting at token `i`. It sets `aisle_before` on each one that follows
---- an aisle. An aisle is assumed at each "|", and between a range and its neighbor.
+--- Parses a list of items, starting at token `i`. An item is a seat number or a range of seats. Two items are separated
+--- by an aisle if either item is a range, or if "|" is between them. The item after an aisle gets `aisle_before`.
 ---@param tokens SeatTokens
 ---@param i integer
 ---@param mixed? boolean true to accept any seat after a separator, as in "1, A2, C", and not only similar ones
@@ -234,6 +236,7 @@ function M.scan(tokens, i, mixed)
         if previous then
             local accepts_any = mixed and separated
             if not accepts_any and not continues(previous, run, separated, tokens[after]) then return runs, i end
+            -- Only a range has the field `first`.
             if previous.first or run.first or tokens[i] == "|" then run.aisle_before = true end
         end
         ---@cast after -nil
@@ -264,7 +267,8 @@ end
 function M.count(runs)
     local count = 0
     for _, run in ipairs(runs) do
-        local size = run.first and (run.last - run.first) // run.step + 1 or 1
+        local size = 1 -- A single seat has no `first`.
+        if run.first then size = (run.last - run.first) // run.step + 1 end
         count = math.min(count + size, 1 << 53) -- The limit prevents an overflow.
     end
     return count

@@ -71,7 +71,8 @@ end
 --- two consecutive seats are not linked.
 local function arrange(seats)
     local by_label, out, done = {}, {}, {}
-    for _, seat in ipairs(seats) do by_label[seat.id] = seat end
+    for _, seat in ipairs(seats) do by_label[seat.id] = seat end -- `id` is the seat's label in seats.io.
+    -- Appends `seat` and the chain of seats to its right, and marks an aisle after the chain. `seat` can be nil.
     local function follow(seat)
         while seat and not done[seat] do
             done[seat], out[#out + 1] = true, seat
@@ -85,7 +86,7 @@ local function arrange(seats)
     -- Add the seats whose links form a circle, as at a round table. The loop above missed them, because each has a left
     -- neighbour.
     for _, seat in ipairs(seats) do follow(not done[seat] and seat or nil) end
-    out[#out].aisle_after = nil
+    out[#out].aisle_after = nil -- The end of the row is not an aisle.
     return out
 end
 
@@ -114,7 +115,8 @@ function M.read(source, notes)
     local rows, areas, row_by_key, non_seats, has_seats = {}, {}, {}, {}, {}
     for _, object in ipairs(objects_of(source, notes)) do
         local labels = type(object.labels) == "table" and object.labels or {}
-        local kind, parent = object.objectType or "seat", text_of(labels.parent)
+        local kind = object.objectType or "seat"
+        local parent = text_of(labels.parent) -- The label of the seat's row or dining table.
         local section = clean(text_of(labels.section) ~= "" and text_of(labels.section) or text_of(object.section))
         if kind == "seat" then
             notes:count(1)
@@ -123,7 +125,9 @@ function M.read(source, notes)
             if not row then
                 row = { name = clean(parent), section = section ~= "" and section or "main", seats = {},
                     where = "object " .. report.quote(object.label) }
-                row_by_key[key], rows[#rows + 1], has_seats[parent] = row, row, true
+                row_by_key[key] = row
+                rows[#rows + 1] = row
+                has_seats[parent] = true
             end
             row.seats[#row.seats + 1] = read_seat(object, parent)
         else

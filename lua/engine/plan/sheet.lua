@@ -58,8 +58,8 @@ local whole_number = seat_numbers.plain_number
 
 -- ---- Names and attributes ----
 
---- Returns the name of the section that a table line belongs to. The name joins the heading above the line, if any, and
---- the line's cells in the section columns. If all of these are empty, the result is the default section.
+--- Returns the name of the seating section for a line of the spreadsheet. The name joins the heading above the line, if
+--- any, and the line's cells in the section columns. If all of these are empty, the result is the default section.
 function Reader:section(line)
     local name = line.heading
     for _, column in ipairs(self.section_columns) do
@@ -72,13 +72,13 @@ function Reader:section(line)
             self.notes:note(line, column, "the section is empty, unlike in other lines")
         end
     end
-    return name and self.cleaned[name] or self.default_section
+    return name and self.cleaned[name] or self.default_section -- self.cleaned[name] caches words.clean(name).
 end
 
---- Returns the name of the seat row that a table line describes, or "FIRST-LAST" if the line covers a range of rows. An
---- invalid name in the row column rejects the plan. Each distinct name is validated only once.
+--- Returns the name of the seat row in one line of a spreadsheet. Returns "FIRST-LAST" if the line covers a range of
+--- rows. Raises an error if the row column has an invalid name.
 function Reader:row_text(line)
-    local at = self.at
+    local at = self.at -- Maps each kind of column, such as `first_row`, to its column number.
     if at.first_row then
         local first, last = line[at.first_row] or "", line[at.last_row] or ""
         return first == last and first or first .. "-" .. last
@@ -86,7 +86,7 @@ function Reader:row_text(line)
     local text = line[self.row_column] or ""
     if not self.checked[text] then table_lines.check_name(line, self.row_column, "row") end
     self.checked[text] = true
-    return self.row_names[text]
+    return self.row_names[text] -- This table computes whole_number(text) on first use and caches the result.
 end
 
 --- Returns the seat category of a table line, or "default" if it has none. An invalid category rejects the plan, and a
@@ -146,8 +146,8 @@ function Reader:flag(line, role)
     return YES[word]
 end
 
---- Copies a table line's optional cells (coordinates, table, alias, aisle and flags such as "accessible") to `seats`,
---- the seats that the line describes.
+--- Copies the optional cells of a spreadsheet line to the line's `seats`. These cells give the coordinates, table name,
+--- alias, aisle, and flags such as "accessible".
 function Reader:set_attributes(line, seats)
     local at = self.at
     local x, y = self:coordinate(line, "x"), self:coordinate(line, "y")
@@ -202,13 +202,14 @@ function Reader:parse_seats(text)
     end
     if not self.label_form then
         local runs = seat_numbers.read(text)
-        -- The result is final, except for a single name of an unknown form, such as "L-2.1", in a table without row
-        -- names. Such a name may be a label that includes the row.
+        -- Normally return `runs`. The exception is a single unusual name, such as "L-2.1", in a table without row
+        -- names. That name might include the row, so split_label() parses it below.
         if runs and (self.has_rows or #runs > 1 or not runs[1].unusual) then return runs end
         -- Do not try the text as a label such as "Stalls-A12" if the table has its own row names, or if the text is a
         -- date or ends like a range ("1-12", "A1-A12").
         if self.has_rows or words.is_date(text) or text:find "%d%-%a*%d+$" then return false end
     end
+    -- Parse the text as a label that includes the row. If `label_form` is "dashed", all seats are such labels.
     local label = split_label(text)
     return label and { label } or false
 end
@@ -229,12 +230,14 @@ function Reader:count_in(line, column)
     return count
 end
 
---- Returns a line's seats as a range such as "1-12", built from its columns for the first seat, the last seat or the
---- count. `self.at` maps these roles to column numbers.
+--- Returns the seats of one spreadsheet line as a range such as "1-12". The line gives either the last seat or the
+--- number of seats. If the sheet has no column for the first seat, the range starts at 1.
 function Reader:range_text(line)
-    local at = self.at
+    local at = self.at -- at.first, at.last and at.count are column numbers, or nil if the sheet lacks that column.
+    -- Validate the cells for the first seat and the last seat.
     for _, role in ipairs { "first", "last" } do
-        local is_required = role == "first" or not at.count -- A count can replace the last seat.
+        -- The cell for the last seat is optional if the sheet has a column for the number of seats.
+        local is_required = role == "first" or not at.count
         if at[role] and is_required and (line[at[role]] or "") == "" then
             reject(line, at[role], "write the first and the last seat, even if they are the same",
                 "the %s seat is missing", role)
@@ -264,16 +267,20 @@ end
 --- range of seats. The second result is the number of the column that they were read from.
 function Reader:runs(line)
     local at = self.at
+    -- `at` maps a column's role, such as "seat" or "label", to its number. `self.ranged` is set if separate columns
+    -- give a range of seats. `self.parsed[text]` is the list of runs in `text`, or false if `text` is invalid.
     local column = at.seat or at.first or at.last or at.count or at.label or at.capacity
     local text, label = line[column] or "", line[at.label] or ""
-    -- A line with a cell in the label column describes one seat, unless the label itself is a range.
+    -- A line that has a label describes one seat, unless the label is a range such as "A1-A6".
     if label ~= "" and not self.ranged then
         table_lines.check_name(line, at.label, "seat")
+        -- Parse the seat column if the table has one, and otherwise the label.
         local runs = self.parsed[at.seat and text or label]
-        if runs and runs[1].first then -- The text was parsed as a range.
+        if runs and runs[1].first then -- Only a range of seats, such as "1-6", has the field `first`.
             -- A label counts as a range only if a letter follows the dash, as in "A1-A6". "3-12" is one seat.
             local label_is_range = label:find "%-%a"
             if not at.seat then
+                -- Without a seat column, the label itself can give a range of seats.
                 if label_is_range then return runs, column end
             elseif label_is_range or text ~= label then
                 reject(line, at.label, "give each seat its own line, or leave the label empty",
@@ -306,13 +313,16 @@ function Reader:runs(line)
     return runs, column
 end
 
---- Decides which row a seat or a range of seats (`run`) belongs to. `row` is the text of the line's row cell. `run` may
---- name a row too: the seat "S1" reads as seat 1 in row S. Returns the row name, and the seat or range to use.
+--- Decides which row `run` belongs to. `run` is one seat or a range of seats. `row` is the text in the table's row
+--- column. `run` can name a row too: "S1" means seat 1 in row S. Returns the row name, and the seat or range to use.
 function Reader:place(run, row, line, column)
+    -- If the row column is empty, use the row that `run` names. `self.cleaned` maps a text to its normalized form.
     if row == "" then return run.row and self.cleaned[run.row] or "", run end
+    -- Use the row column if `run` names no row, has a complete seat label of its own, or names the same row.
     if not run.row or run.label or words.fold(run.row) == words.fold(row) then return row, run end
-    -- The seat text and the row cell name different rows, as for "S1" in row A. That is an error for a range
-    -- (`run.first` is set) and in a grid. Otherwise the whole text "S1" becomes the seat number.
+    -- The row in the seat text differs from the row column, as for seat "S1" in row A. That is an error for a range
+    -- (`run.first` is set), and in a spreadsheet that has one cell for each seat (`layout.cells` is set). Otherwise the
+    -- whole text "S1" becomes the seat number.
     if run.first or self.layout.cells then
         reject(line, column, "correct the row or the seats", "%s is not in row %s", quote(run.text), quote(row))
     end
@@ -329,8 +339,8 @@ function Reader:add_run(line, column, section, row_name, run, aisle_before, seat
     end
     if run.section and #self.section_columns == 0 then section = self.cleaned[run.section] end
     local row, category = rows:row(section, row_name, line), self:category(line)
-    -- These are the row's first seats. Record the notation that the file uses for the row, for example whether it is a
-    -- grid or a range. The class LabelRow in labels.lua describes the four fields.
+    -- If the row has no seats yet, record how the file writes the row, for example as a grid or as a range. The fields
+    -- are documented in the class LabelRow (labels.lua).
     if not row.seats[1] then
         row.drawn, row.explicit_aisles = self.is_drawn, self.at.aisle ~= nil
         row.counted, row.joined = run.first ~= nil, run.row and run.letters
@@ -347,21 +357,21 @@ function Reader:add_run(line, column, section, row_name, run, aisle_before, seat
     end
 end
 
---- Returns the names of the rows that a line's row cell `text` stands for. `count` is the line's number of seats. A
---- cell such as A-F is a range of rows if the line has several seats.
+--- Returns the list of row names for one spreadsheet line. `text` is the cell in the "row" column, and `count` is the
+--- line's number of seats. A cell such as A-F is a range of rows if the line has several seats.
 function Reader:rows_of(line, text, count)
     local names = self.row_ranges[text] -- The names of the rows if `text` is a range, and otherwise false.
-    -- If the table has columns for the first and the last row (`at.first_row`), a range is expected.
+    -- `self.at` maps column roles to column numbers. A table with first-row and last-row columns must give a range.
     if self.at.first_row and not names and text:find "%-" then
         reject(line, self.at.first_row, "write rows such as A and F, or 1 and 12", "%s is not a range of rows",
             quote(text))
     elseif names and (count > 1 or self.at.first_row) then
-        -- Report how the range was expanded, unless it is a numeric range from the first-row and last-row columns.
+        -- Report how the range was expanded. Skip the report if the range's two ends are numbers in separate columns.
         if not self.at.first_row or text:find "%a" then
             self.notes:note(line, self.row_column, "%s was read as the rows %s", quote(text), table.concat(names, " "))
         end
         return names
-    elseif names and not self.at.label then
+    elseif names and not self.at.label then -- The cell looks like a range, but the line has only one seat.
         self.notes:note(line, self.row_column, "%s was read as the name of one row", quote(text))
     elseif count > 1 and text:find "^%w%w?%s*[,;&]" then -- The cell is a list such as "A, B" or "A & B".
         reject(line, self.row_column, "write one row per line, or a range such as A-F", "%s is a list of rows",
@@ -370,10 +380,10 @@ function Reader:rows_of(line, text, count)
     return { self.cleaned[text] }
 end
 
---- Compares a line's count and capacity cells with `count`, the number of seats that the line names. A mismatch is
---- usually a warning. If the line gives its first and last seat, a wrong count rejects the plan.
+--- Checks the columns "count" and "capacity" of a spreadsheet line against `count`, the actual number of seats. A
+--- mismatch adds a warning. If the line gives a first and a last seat, a mismatch in the column "count" is an error.
 function Reader:check_count(line, count)
-    local at = self.at
+    local at = self.at -- `at.count` and `at.capacity` are column numbers, or nil if the sheet lacks that column.
     if at.count and (line[at.count] or "") ~= "" and self:count_in(line, at.count) ~= count then
         if self.ranged then
             reject(line, at.count,
@@ -392,14 +402,14 @@ end
 --- those rows gets the same seats.
 function Reader:read_seats(line)
     local section, row_text, seats = self:section(line), self:row_text(line), {}
-    -- A run is one seat or a range of seats. In a grid, `entries` has each run with its column, aisle and
-    -- accessibility.
+    -- Each element of `runs` is one seat or a range of seats. If the sheet is a grid, `entries[i]` gives the column,
+    -- aisle and accessibility of `runs[i]`.
     local entries, runs, column = nil, {}, nil
     if self.read_grid then
         entries = self.read_grid(line, row_text, self.parsed)
         for i, entry in ipairs(entries) do runs[i] = entry.run end
-        -- A grid line with several seats shows their physical order, which must be kept.
-        self.is_drawn = #runs > 1 or runs[1] and runs[1].first ~= nil
+        -- If this spreadsheet line lists several seats, they are in physical order. That order must be kept.
+        self.is_drawn = #runs > 1 or runs[1] and runs[1].first ~= nil -- Only a range has the field `first`.
         if #runs == 0 then return self.notes:note(line, nil, "row %s has no seats and was ignored", quote(row_text)) end
         -- "Row A" becomes "A".
         local word, name = row_text:match "^(%S+)%s+(%S+)$"
@@ -412,9 +422,11 @@ function Reader:read_seats(line)
     local count = seat_numbers.count(runs)
     if self.at.count or self.at.capacity then self:check_count(line, count) end
     local names = self:rows_of(line, row_text, count)
-    for _ = 1, #names do self.notes:count(count) end -- Check the plan's size limit before creating the seats.
+    -- Count each row's seats toward the plan's size limit before creating them.
+    for _ = 1, #names do self.notes:count(count) end
     for _, name in ipairs(names) do
         for i, run in ipairs(runs) do
+            -- Only a grid has `entries`. In a table, the fields are read from the run itself.
             local entry = entries and entries[i] or run ---@type table
             self:add_run(line, entry.column or column, section, name, run, entry.aisle_before, seats)
             seats[#seats].accessible = entry.accessible
@@ -433,13 +445,13 @@ function Reader:unnamed_row(line, section)
     return tostring(self.positions[section])
 end
 
---- Returns true if a table line describes a standing area. Such a line has a capacity. In addition, either its row cell
---- is empty or its seat cell has no digit.
+--- Returns true if a spreadsheet line describes a standing area. Such a line has a capacity. In addition, the line has
+--- either no row name, or a seat column that contains no digit.
 function Reader:is_area(line)
-    local at = self.at
+    local at = self.at -- Maps each kind of column, such as "capacity", to its column number.
     if (line[at.capacity] or "") == "" or self.layout.cells then return false end -- A grid has no areas.
     if (line[self.row_column] or "") == "" then return true end
-    -- In a table without a seat column, the capacity of a named row is its number of seats.
+    -- If the spreadsheet has no seat column, this line is a row of seats, and its capacity is the number of seats.
     if not self.has_seat_column then return false end
     local seats = line[at.seat or at.first or at.last or at.count or at.label] or ""
     return not seats:find "%d"
@@ -476,17 +488,18 @@ function Reader:row_key(line)
     return key
 end
 
---- Returns whether a column holds counts, such as "20" or "20 seats", rather than names. `key_of` returns the group
---- that a table line belongs to, such as its row of seats. The column must have at least one count, at most one count
---- for each group, and no other text. Empty cells and standing areas are skipped.
+--- Returns whether a spreadsheet column holds counts, such as "20" or "20 seats", rather than names. `key_of` divides
+--- the spreadsheet's lines into groups, such as rows of seats. The column must have at least one count, at most one
+--- count for each group, and no other text. Empty cells and standing areas are skipped.
 function Reader:has_one_number_each(data, column, key_of)
     local seen, found = {}, false
     for _, line in ipairs(data) do
         local text = whole_number(line[column] or "")
         if text ~= "" and not self:is_area(line) then
-            -- `unit` is "" for "20", and "seats" for "20 seats".
+            -- `unit` is "" for "20", "seats" for "20 seats", and nil if the text does not have that form.
             local key, unit = key_of(self, line), text:match "^%d+%s*(%D*)$"
-            if seen[key] or not unit or unit ~= "" and not words.SEAT[words.fold(unit)] then return false end
+            if seen[key] or not unit then return false end
+            if unit ~= "" and not words.SEAT[words.fold(unit)] then return false end -- The unit must mean "seats".
             seen[key], found = true, true
         end
     end
@@ -494,27 +507,29 @@ function Reader:has_one_number_each(data, column, key_of)
 end
 
 --- Detects whether cells hold complete seat labels, with both a row and a seat number. Returns "lettered" if every seat
---- in the columns `cells` looks like 1A, "dashed" if every seat looks like 1-12, and otherwise nil. Viewed alone, 1A
+--- in `seat_columns` looks like 1A, "dashed" if every seat looks like 1-12, and otherwise nil. Viewed alone, 1A
 --- would be read as a seat number with a suffix, and 1-12 as a range.
-function Reader:find_label_form(data, cells)
+function Reader:find_label_form(data, seat_columns)
     local all_lettered, all_dashed, prefix_repeats, seen = true, true, false, {}
     for _, line in ipairs(data) do
-        for _, column in ipairs(cells) do
+        for _, column in ipairs(seat_columns) do
             local text, row = line[column], line[self.row_column]
             if not text then break end
             if text:find "%d" then
-                -- `number` is "12" for "12A", and `prefix` is "A3" for "A3-7".
+                -- Try both label forms. The text "12A" gives number = "12". The text "A3-7" gives prefix = "A3".
                 local number, prefix = text:match "^(%d+)%a$", text:match "^(.*%d)%-%d+$"
-                -- A form remains possible only if this cell has that form and agrees with the row cell, if any.
+                -- Check that every label so far looks like "12A", or that every label looks like "A3-7". If the line
+                -- has a row name, the first part of the label must also match that name.
                 all_lettered = all_lettered and number and (not row or whole_number(row) == number)
                 all_dashed = all_dashed and prefix and (not row or prefix:sub(-#row) == row)
                 if not all_lettered and not all_dashed then return nil end
                 -- Detect whether two seats in the same section and row have the same text before the dash.
                 local key = self:row_key(line) .. "\0" .. (prefix or "")
-                prefix_repeats, seen[key] = prefix_repeats or seen[key], true
-            elseif text ~= "" and not self.layout.cells then
-                -- Text without digits is neither like 1A nor like 1-12. In a grid it may mark an aisle, so it is
-                -- ignored there.
+                prefix_repeats = prefix_repeats or seen[key]
+                seen[key] = true
+            elseif text ~= "" and not self.layout.cells then -- `layout.cells` is set if the plan is a grid of seats.
+                -- The cell has no digits, so it is not a seat label such as "1A" or "1-12". Grids skip this branch,
+                -- because they can use such text to mark an aisle.
                 return nil
             end
         end
@@ -529,6 +544,8 @@ end
 --- Decides whether the table gives its seats as counts, as first and last seats, or as labels, and stores the result in
 --- the reader's fields `counts`, `ranged` and `label_form`. Rejects the plan if the columns do not determine the seats.
 function Reader:choose_mode(data, header)
+    -- `at` maps a role, such as "seat" or "count", to the number of its column. `layout.cells` is set only if the table
+    -- is a grid with one seat per cell.
     local at, layout = self.at, self.layout
     local has_coordinates = at.x and at.y
     local has_seats = self.has_seat_column or at.capacity or layout.cells or has_coordinates
@@ -552,7 +569,7 @@ function Reader:choose_mode(data, header)
     elseif not self.has_seat_column then
         count_column = at.capacity
     end
-    -- `counts` means that `count_column` really has one number of seats for each row.
+    -- Set `self.counts` if `count_column` holds a single number for each row. That number is the row's seat count.
     self.counts = count_column and not layout.cells and not at.label
         and self:has_one_number_each(data, count_column, self.row_key)
     if self.counts or self.ranged and not at.first then -- Without a first seat, each row is numbered from 1.
@@ -570,7 +587,8 @@ function Reader:choose_mode(data, header)
         self.notes:note(data[1], at.seat,
             "seats such as 1-2 were read as labels with a row and a number, not as ranges")
     end
-    -- A column with a plural name such as "rows" and one number for each section probably counts the rows.
+    -- Reject a column that probably has row counts instead of row names. Such a column has a plural header, such as
+    -- "rows", and contains only one number per section.
     if layout.plural_rows
         and self:has_one_number_each(data, at.row, function(_, line) return self:section(line) end) then
         reject(header, at.row, "write the names of the rows as a range, such as 1-10 or A-J",
@@ -581,7 +599,8 @@ end
 --- Returns the columns that the reader does not use.
 function Reader:unused_columns(data)
     local layout, used, width = self.layout, {}, #self.layout.names
-    -- Every column with a role is used, except for "level", which is used only if it is in `self.section_columns`.
+    -- Mark each recognized column as used, except the "level" column. That column is marked below if it is one of
+    -- `self.section_columns`.
     for role, column in pairs(self.at) do used[column] = role ~= "level" or nil end
     for _, list in ipairs { layout.halls, layout.cells or {}, self.section_columns } do
         for _, column in ipairs(list) do used[column] = true end
@@ -630,8 +649,8 @@ function Reader:note_columns(data, header, unused)
 end
 
 --- Returns the error hint for two table lines, `line` and `other`, that have the same seat. `unused` lists the columns
---- that the reader ignores. If the two lines differ in such a column, it may name a hall or a section, and the hint
---- suggests that. Among several such columns, it picks the one whose value changes least often from line to line.
+--- that the reader ignores. If the two lines differ in an ignored column, the hint suggests reading that column as the
+--- hall or the section. If several columns qualify, the hint names the one that changes least often from line to line.
 function Reader:duplicate_hint(data, unused, line, other)
     local best, fewest_changes = nil, #data
     for i = 1, math.min(#unused, HINT_COLUMNS_MAX) do
@@ -662,8 +681,8 @@ function Reader:check_total(total, since_last, all)
 end
 
 --- Creates a reader that converts the table lines in `data` to rows of seats, and adds them to `rows`. `layout` gives
---- the role of each column. The class SheetReader describes the fields. Those made with `memo` are tables that compute
---- and cache a value for each cell text.
+--- the role of each column. The class SheetReader describes the reader's fields. `memo(f)` returns a table that
+--- computes f(text) on the first lookup of `text`, and caches the result.
 local function new_reader(layout, data, section_columns, rows, default_section)
     local at = layout.at
     local self = setmetatable({ layout = layout, at = at, rows = rows, notes = rows.notes, checked = {}, filled = {},
@@ -696,15 +715,16 @@ function M.read(lines, layout, rows, options)
     local data, section_columns = table_lines.prepare(lines, layout, options.hall, rows.notes)
     local self = new_reader(layout, data, section_columns, rows, options.section or "main")
     local header = lines[layout.header]
-    self:choose_mode(data, header)
+    self:choose_mode(data, header) -- Decide whether the table gives seats as counts, ranges or labels.
     self.read_grid = layout.cells and grid.reader(data, layout, rows.notes)
     local unused = self:unused_columns(data)
     self:note_columns(data, header, unused)
+    -- `rows` calls this function to get the error hint if two lines have the same seat.
     function rows.duplicate_hint(line, other) return self:duplicate_hint(data, unused, line, other) end
     local seats_at_start, seats_at_last_total = rows.seats, rows.seats -- `rows.seats` counts the seats read so far.
     for _, line in ipairs(data) do
         if layout.at.capacity and self:is_area(line) then self:read_area(line) else self:read_seats(line) end
-        if line.total then -- A line of totals follows this line in the file.
+        if line.total then -- The file states a total after this line. Compare that total with the seats read.
             self:check_total(line.total, rows.seats - seats_at_last_total, rows.seats - seats_at_start)
             seats_at_last_total = rows.seats
         end

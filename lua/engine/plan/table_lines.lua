@@ -7,8 +7,8 @@ local M = {}
 
 local quote = report.quote
 
---- Rejects the plan if a cell holds a spreadsheet error such as #REF!, or a date. Spreadsheets turn input such as 1-12
---- into dates. Unless the cell is a seat, a date that starts with a letter is allowed: "May 1" may be a real name.
+--- Rejects the plan if a cell holds a date or a spreadsheet error such as #REF!. A date is usually a range such as 1-12
+--- that the spreadsheet has converted. Text such as "May 1" could be a real name, so only the seat column rejects it.
 ---@param line PlanLine
 ---@param column integer
 ---@param what string the cell's role, such as "seat"
@@ -67,8 +67,8 @@ local function is_header_again(line, names)
     return #names > 0
 end
 
---- Returns a function that checks whether a line of the table is a total. It avoids mistaking a section with a name
---- such as "Total Arena" for a total. `at` maps column roles to column numbers.
+--- Returns a function that checks whether a line of the table holds a total, such as "Stalls total". A section name
+--- such as "Total Arena" does not count as a total. `at` maps column roles, such as "row", to column numbers.
 local function total_detector(at)
     local known_sections = {}
     -- Maps a cell's text to its subject, which is the thing that it is a total of: "stalls" for "Stalls total", and ""
@@ -77,19 +77,20 @@ local function total_detector(at)
         or false end)
     return function(line, first) -- `first` is the line's first column with text.
         local section, row = line[at.section] or "", line[at.row] or ""
-        -- Look for a total's label in the section cell, the row cell, and the first cell unless that is the category.
+        -- Look for a label such as "Total" in the section cell, then in the row cell, and then in the first non-empty
+        -- cell. The first non-empty cell is skipped if it is in the category column.
         local section_cell_subject = subject_of[section]
         local subject = section_cell_subject or subject_of[row] or first ~= at.category and subject_of[line[first]]
         if not subject then
             known_sections[section] = true
             return false
         end
-        -- A line with a row name of one or two letters describes seats, even if its section is named like a total.
+        -- A line whose row name is one or two letters describes seats, even if its section has a name such as "Total".
         if section_cell_subject and row:find "^%a%a?$" then return false end
         if subject == "" or section == "" or row == "" then return true end
-        -- The section cell is not a total's label if an earlier line has used the same text as a section's name.
+        -- A section name such as "Total Arena" does not mark a total if an earlier line has used it as a section.
         if known_sections[section] and section_cell_subject then return false end
-        -- A section cell such as "Stalls total" marks a total if "Stalls" is an earlier section, ignoring digits.
+        -- A line labelled "Stalls total" is a total if an earlier section has a name such as "Stalls" or "Stalls 2".
         for name in pairs(section_cell_subject and known_sections or {}) do
             if words.key(name):gsub("%d", "") == subject then return true end
         end
@@ -99,7 +100,7 @@ local function total_detector(at)
 end
 
 --- Interprets a table line whose only text is in `column`. If that text is a heading, returns the section's name and
---- either "section" or "title" (see words.classify). A row name without seats rejects the plan. Other text is ignored.
+--- either "section" or "title". Raises an error if the text looks like a row or a row's name. Other text is ignored.
 --- `is_last` is true for the table's last line, which cannot be a heading because no seats follow it.
 local function read_heading(line, column, layout, is_last, notes)
     local at, text = layout.at, line[column]
@@ -120,8 +121,8 @@ local function read_heading(line, column, layout, is_last, notes)
     end
 end
 
---- For a table line whose only text is in `column`, returns whether that text names a seat rather than a heading. Such
---- lines occur in a one-column list of seat labels, and below merged cells. `layout.cells` is set for a grid.
+--- Returns true if the text in `column` names a seat, and false if it is a heading. The line's other cells must be
+--- empty. `layout.cells` is set if the spreadsheet is a grid with one cell for each seat.
 local function only_cell_is_seat(line, column, layout)
     local at, text = layout.at, line[column]
     if layout.cells then
@@ -138,7 +139,8 @@ local function only_cell_is_seat(line, column, layout)
 end
 
 --- Returns whether a number that is alone in the table's last line is a total rather than a seat. It counts as a total
---- if it is in the seat or count column, and `data` has at least two lines, all of which have a row name.
+--- if it is in the seat or count column, and every earlier line (`data`) has a row name. At least two earlier lines
+--- are required.
 local function is_bare_total(line, column, data, at)
     if #data < 2 or not at.row then return false end
     if column ~= at.seat and column ~= at.count then return false end
@@ -152,7 +154,8 @@ end
 --- Adds a warning for each heading that does not clearly name a section. If such a heading is the plan's only heading
 --- and is above all seats, it is treated as the document's title and ignored.
 local function report_headings(headings, data, notes)
-    -- A heading has the field `title` if it does not clearly name a section.
+    -- A heading has the field `title` if it does not clearly name a section. `data` lists the lines that have seats,
+    -- and data[1].heading is set if a heading is above the first of those lines.
     if #headings == 1 and headings[1].title and data[1].heading then
         notes:note(headings[1], nil, "%s was read as a title and ignored", quote(headings[1].title))
         for _, line in ipairs(data) do line.heading = nil end
@@ -171,14 +174,15 @@ local function is_comment_or_rule(line, first)
     return line[first]:find "^# " ~= nil or not table.concat(line):find "[^%-:=]"
 end
 
---- Returns the table's lines that describe seats, skipping headings, totals, comments and repeated headers. It sets
---- `line.heading` to the section heading above the line, and `line.total` to a line of totals that follows it.
+--- Returns the table's lines that describe seats. Skips headings, totals, comments and repeated headers. In a returned
+--- line, `heading` is the section heading above the line, and `total` is the line of totals below the line, if any.
 local function select_lines(lines, layout, notes)
     local data, is_total = {}, total_detector(layout.at)
     local heading -- The section name of the latest heading.
     local unused_heading -- The line of the latest heading, or nil once a line with seats has followed it.
-    local names, section_column, headings = layout.names, layout.at.section, {}
-    -- Warns about the latest heading if it has not been applied to any line with seats.
+    local names, section_column = layout.names, layout.at.section
+    local headings = {} -- The lines of the headings that became section names.
+    -- If no seats have followed the latest section heading, discards that heading with a warning.
     local function drop_unused_heading()
         if not (unused_heading and heading) then return end
         notes:note(unused_heading, nil, "%s has no seats and was ignored", quote(heading))
@@ -186,7 +190,7 @@ local function select_lines(lines, layout, notes)
     end
     for i = layout.header + 1, #lines do
         local line = lines[i]
-        local first, has_more_cells = first_cell(line)
+        local first, has_more_cells = first_cell(line) -- `first` is the column of the first non-empty cell.
         if line.item then -- An item of a JSON list is never a heading or a total.
             data[#data + 1] = line
         elseif line[first] == names[first] and is_header_again(line, names) then
@@ -200,15 +204,15 @@ local function select_lines(lines, layout, notes)
             if name then
                 drop_unused_heading()
                 heading, unused_heading = name, line
-                line.title = kind == "title" and name or nil -- Marks a heading that may not be a section's name.
+                line.title = kind == "title" and name or nil -- A "title" might be a section's name or just a caption.
             end
         elseif line[first]:find "^[%-:=#]" and is_comment_or_rule(line, first) then
             if line[first]:find "^#" then
                 notes:note(line, nil, "%s is a comment and was ignored", quote(text_of(line)))
             end
         else -- The line describes seats.
-            if not section_column then
-                headings[#headings + 1] = unused_heading
+            if not section_column then -- The table has no section column, so the latest heading names the section.
+                if unused_heading then headings[#headings + 1] = unused_heading end
                 line.heading, unused_heading = heading, nil
             elseif unused_heading and (line[section_column] or "") == "" then
                 line[section_column], unused_heading = heading, nil -- The heading fills the empty section cell.
@@ -223,9 +227,9 @@ local function select_lines(lines, layout, notes)
     return data
 end
 
---- Handles the lines above the table's header row, which are normally ignored with a warning. The exception is a
---- heading directly above the header row. If the first seats in `data` have no section heading but later ones do, that
---- heading is applied to the first seats.
+--- Handles the lines above the table's header row. These lines are ignored with a warning, with one exception. If the
+--- first seats in `data` lack a section heading but later seats have one, the line directly above the header row can
+--- supply the missing heading.
 local function read_titles(lines, layout, data, notes)
     for i = 1, layout.header - 1 do
         local text = text_of(lines[i])
@@ -240,17 +244,17 @@ local function read_titles(lines, layout, data, notes)
     end
 end
 
---- Restores a column's merged cells by copying each value down into the empty cells below it. CSV stores the value of a
---- merged cell only in its first line. Standing areas (lines with a capacity and no row) are not filled. `parent` is
---- an optional column, such as the section. Copying stops where the value in that column changes.
+--- Copies each value in `column` down into the empty cells below it. This restores merged cells, for which CSV stores
+--- the value only in the first line. `parent` is an optional second column, such as the section. Copying stops where
+--- the value in `parent` changes.
 local function fill_merged(data, column, parent, layout, notes)
-    -- First decide whether the column has merged cells, which appear as empty cells below a value. Lines with a
-    -- capacity are ignored, because they describe standing areas, which leave most columns empty.
+    -- First check whether the column has merged cells. An empty cell suggests that it does, unless the cell's line has
+    -- a capacity. Such a line can describe a standing area, which leaves most columns empty.
     local capacity, previous, first_empty = layout.at.capacity, nil, nil
     for _, line in ipairs(data) do
         local text = line[column] or ""
         if text == "" and (line[capacity] or "") == "" then
-            if not previous then return end -- The first line has no value to copy.
+            if not previous then return end -- This is the first line, so there is no cell above to copy from.
             first_empty = first_empty or line
         elseif text ~= "" and text == previous then
             return -- A value is repeated in consecutive lines, so this column does not use merged cells.
@@ -258,6 +262,7 @@ local function fill_merged(data, column, parent, layout, notes)
         previous = text
     end
     if not first_empty then return end
+    -- Now fill the empty cells. Skip standing areas, which have a capacity but no row name.
     local value, above = "", nil
     for _, line in ipairs(data) do
         if (line[column] or "") ~= "" then
@@ -295,7 +300,7 @@ local function varying_columns(data, list)
 end
 
 --- Returns the hall name in `names` that matches the text `wanted`. Rejects the plan unless exactly one hall matches.
---- A hall's name may be made from several columns (`hall_columns`). A match with any one of these cells is enough.
+--- A hall's name can span several columns (`hall_columns`). `wanted` may match the whole name or one column's text.
 --- `first_lines` maps each hall's name to the first table line of that hall.
 local function find_hall(names, first_lines, hall_columns, wanted)
     if first_lines[wanted] then return wanted end
@@ -328,11 +333,12 @@ local function select_hall(data, layout, wanted, notes)
             for _, column in ipairs(hall_columns) do M.check_cell(line, column, "hall") end
             names[#names + 1], first_lines[name] = name, line
         end
-        -- A table without a row column is compared by its table, seat or label column instead.
+        -- The key is the section and the row name. If there is no "row" column, use "table", "seat" or "label" instead.
         local key = (line[at.section] or "") .. "\0" .. (line[at.row or at.table or at.seat or at.label] or "")
         if not clash and hall_of_row[key] and hall_of_row[key] ~= name then clash = line end
         line.hall, hall_of_row[key] = name, name
     end
+    -- The name "" stands for lines without a hall. Such lines are an error if the halls must be told apart.
     if first_lines[""] and #names > 1 and (wanted or clash) then
         report.reject(first_lines[""], hall_columns[1], "write the hall in every line", "the hall is missing")
     elseif not wanted and clash then
@@ -366,15 +372,16 @@ local function distinguishes_lines(data, column, key_columns)
 end
 
 --- Returns the columns whose values make up a section's name. That is the section column or, if there is none, the
---- column for the level (floor). A table with both gets both only if some section appears on several levels.
---- `layout.blocks` lists more columns that subdivide sections. Each is included only if it distinguishes lines that
---- would otherwise describe the same row or seat.
+--- column for the level (floor). If a section appears on several levels, both columns are used.
+--- `layout.blocks` lists more columns that subdivide sections. Such a column is used only if it distinguishes lines
+--- that would otherwise describe the same row or seat.
 local function section_columns(data, layout)
     local at = layout.at
     local list = { at.section or at.level }
     if at.section and at.level and distinguishes_lines(data, at.level, list) then table.insert(list, 1, at.level) end
     for _, column in ipairs(layout.blocks) do
-        local key = table.move(list, 1, #list, 1, {}) -- The columns that identify a line: section, row and seat.
+        -- `key` starts as a copy of the section columns in `list`. The row and seat columns are added below.
+        local key = table.move(list, 1, #list, 1, {})
         key[#key + 1] = at.row
         -- A line can describe several seats if the table is a grid (`cells`) or its seat column has counts (`plural`).
         local names_one_seat = not layout.cells and not layout.plural
@@ -402,7 +409,8 @@ function M.prepare(lines, layout, hall, notes)
     merged[#merged + 1] = at.level
     merged[#merged + 1] = at.section
     for _, column in ipairs(merged) do fill_merged(data, column, nil, layout, notes) end
-    if (at.row or at.table) and not layout.cells then -- Row names may be merged too, unless the table is a seat grid.
+    -- The column of row names can also have merged cells, unless the spreadsheet is a grid with one cell per seat.
+    if (at.row or at.table) and not layout.cells then
         fill_merged(data, at.row or at.table, at.section, layout, notes)
     end
     data = select_hall(data, layout, hall, notes)

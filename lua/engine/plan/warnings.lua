@@ -35,11 +35,11 @@ local function note_spellings(uses, kind, notes)
         local key = words.fold(use.name):gsub("%.$", ""):gsub("(%a)[%s_%.]+", "%1")
         local other = by_key[key] -- An earlier name that resembles this one.
         by_key[key] = other or use
-        -- Two names that differ by one typo share a variant.
+        -- A variant is the name with at most one letter deleted. Two names that differ by one typo share a variant.
         for _, variant in ipairs(i <= TYPO_NAMES_MAX and variants_of(use.name) or {}) do
-            local near = by_variant[variant] or use -- The first name that had this variant.
-            if near ~= use and (near.rows == 1 or use.rows == 1) then other = other or near end
-            by_variant[variant] = near
+            local first = by_variant[variant] or use -- The first name that had this variant.
+            if first ~= use and (first.rows == 1 or use.rows == 1) then other = other or first end
+            by_variant[variant] = first
         end
         if use.name:find "<%a+>" or use.name:find "&%a+;" then
             notes:note(use.where, nil, "the name %s contains HTML and was kept as it is", quote(use.name))
@@ -53,8 +53,8 @@ local function note_spellings(uses, kind, notes)
     end
 end
 
---- Returns an empty list, and a function(name, row) that counts in that list how many rows use each name. Each entry
---- has the `name`, its number of `rows`, and `where` it was first used.
+--- Counts how many rows use each name. Returns an empty list, and a function(name, row) that records one use. The
+--- function keeps one list entry per name, with the `name`, the number of `rows`, and `where` the name was first used.
 local function use_counter()
     local uses, by_name = {}, {}
     return uses, function(name, row)
@@ -71,8 +71,8 @@ end
 local function note_row_names(rows, notes)
     local unusual, seen = {}, {}
     for _, row in ipairs(rows) do
-        -- A usual name is a number, or has at most two characters and no punctuation. Invalid UTF-8 counts as 3
-        -- characters, which makes it unusual.
+        -- A usual name is a number, or has at most two characters and no punctuation. utf8.len returns nil for invalid
+        -- UTF-8, and `or 3` makes such a name unusual.
         local is_usual = row.name:find "^%d+$" or (utf8.len(row.name) or 3) <= 2 and not row.name:find "%p"
         if not is_usual then unusual[#unusual + 1] = row end
         local key = row.section .. "\0" .. row.name:lower()
@@ -82,7 +82,7 @@ local function note_row_names(rows, notes)
         end
         seen[key] = row.name
     end
-    if 3 * #unusual > #rows then return end -- If more than a third of the rows have such names, they are intended.
+    if 3 * #unusual > #rows then return end -- Do not warn if more than a third of the row names are unusual.
     for _, row in ipairs(unusual) do
         notes:note(row.where, nil, "%s is an unusual name for a row of this plan and was kept as it is",
             quote(row.name))

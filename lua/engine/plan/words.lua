@@ -139,8 +139,9 @@ function M.is_row_name(word) return word:find "^%u%u?$" ~= nil or word:find "^%d
 ---@return string name the text without surrounding marks: "Stalls" for "== Stalls ==" or "Stalls:"
 function M.classify(text)
     local plain = text:gsub("\u{2500}", "-"):gsub("\u{2550}", "="):gsub("\u{2014}", "-") -- Line-drawing characters.
-    if not plain:find "[%w?\128-\255]" then return "rule", text end
+    if not plain:find "[%w?\128-\255]" then return "rule", text end -- The line has no letter, digit or "?".
     if text:find "^[#(]" or text:find "^//" or #text > 120 then return "comment", text end
+    -- Remove the decoration around the name, as in "== Stalls ==" or "[Stalls]". Otherwise remove only a final colon.
     local name = text:match "^[%-=%*_~%[%s]+(.-)[%-=%*_~%]:%s]*$" or text:match "^(.-)%s*:?$"
     local count, has_section_word, first = 0, false, nil -- A section word is a word such as "balcony".
     for word in each_word(name) do
@@ -149,7 +150,7 @@ function M.classify(text)
         if SECTION[word] then has_section_word = true end
     end
     -- "Total" alone is always a total. A line with other words, such as "Stalls total", must also contain a number.
-    local total_subject = M.total_of(name)
+    local total_subject = M.total_of(name) -- It is "" for "Total" alone.
     if total_subject == "" or total_subject and name:find "%d" then return "total", name end
     if text:find ":$" then return "section", name end
     local is_sentence = count > 6 or count > 2 and name:find "[%.!]$"

@@ -93,15 +93,16 @@ function Book:set(sheet, number, column, text, hidden)
     line[column] = text
 end
 
---- Copies the text of each vertically merged cell into the non-empty lines that the cell covers.
+--- Copies the text of each vertically merged cell into every spreadsheet row that the cell spans. Empty rows are
+--- skipped.
 function Book:fill_merges(sheet)
     local last_line = sheet.lines[#sheet.lines]
     for _, merge in ipairs(sheet.merges) do
         local text = (sheet.by_number[merge.top] or {})[merge.column] or ""
-        -- If the merged cell is empty, there is nothing to copy. `bottom` is then its top line, so the loop does not
-        -- run.
+        -- `bottom` is the last spreadsheet row to fill. If `text` is empty, `bottom` is `merge.top` and no row is
+        -- filled.
         local bottom = text ~= "" and math.min(merge.bottom, last_line.number) or merge.top
-        self:count(math.max(0, bottom - merge.top))
+        self:count(math.max(0, bottom - merge.top)) -- The covered cells count toward the workbook's size limit.
         for number = merge.top + 1, bottom do
             if sheet.by_number[number] then self:set(sheet, number, merge.column, text) end
         end
@@ -111,9 +112,9 @@ end
 
 -- ---- .xlsx ----
 
---- Reads the links from one file of an .xlsx archive (`part`) to other files in the archive. Each link is a table {
---- type, path }. The result is a list of the links, and also maps each link's ID to the link. The function `unpack`
---- reads a file from the archive.
+--- Returns the links from the file `part` to other files of the same .xlsx archive. Each link is a table with the
+--- fields `type` and `path`. The result is indexed both by position and by link ID. `unpack` is a function that reads a
+--- file from the archive.
 local function relationships(unpack, part)
     local folder, file = part:match "^(.-)([^/]*)$"
     local name, found = folder .. "_rels/" .. file .. ".rels", {}
@@ -173,7 +174,7 @@ local function read_shared_strings(book, unpack, path)
     local strings, next_event = {}, events(unpack(path), path)
     for kind, element in next_event do
         if kind == "open" and element == "si" then -- Each <si> element is one string.
-            book:count(1)
+            book:count(1) -- Each string counts as one cell toward the workbook's size limit.
             strings[#strings + 1] = read_string(next_event, "si")
         end
     end
@@ -201,8 +202,9 @@ local function format_kind(id, code)
     return symbols:find "[dmyhsDMYHS]" ~= nil and "date"
 end
 
---- Reads the cell styles of an .xlsx file. Returns a map from each style index (a cell's `s` attribute) to "date" or to
---- the number of digits to pad to. Other styles are omitted. `unpack` reads an archive member.
+--- Reads the cell styles of an .xlsx file into a map by style index (a cell's `s` attribute). A date style maps to
+--- "date". A zero-padded style such as "000" maps to its width. Other styles are omitted. `unpack` reads a file from
+--- the archive.
 local function read_formats(unpack, path)
     if not path then return {} end
     local format_strings, kind_by_style, style_index, inside = {}, {}, 0, nil
@@ -225,7 +227,8 @@ end
 --- from 1904 instead of 1900.
 local function date_text(serial, from_1904)
     local days = math.tointeger(math.max(0, math.min(serial, 2958465)) // 1) or 0 -- 2958465 is 9999-12-31.
-    -- Day 0 is normally 1899-12-30, which is 693899 days after 0000-03-01. In a 1904 workbook, it is 1462 days later.
+    -- Day 0 is normally 1899-12-30, which is 693899 days after 0000-03-01. If the workbook counts from 1904, day 0 is
+    -- 1462 days later.
     local since_year_0 = days + (from_1904 and 1462 or 0) + 693899
     -- The rest is Howard Hinnant's algorithm "civil_from_days". Its years start on 1 March, so that a leap day comes
     -- last. An era is 400 years (146097 days). 1460 days are 4 years without the leap day, and 36524 are a century.
@@ -251,6 +254,7 @@ end
 --- Reads the value of an .xlsx cell (a <c> element) as text, from the XML iterator `next_event`.
 local function read_xlsx_cell(next_event, attributes, context)
     local parts, in_value, formula, inline = {}, false, false, nil
+    -- `value` is the text of a "text" event, and otherwise an element's name.
     for kind, value in next_event do -- In a cell, <v> is the value, <is> an inline string, and <f> a formula.
         if kind == "text" then
             if in_value then parts[#parts + 1] = value end
@@ -266,7 +270,8 @@ local function read_xlsx_cell(next_event, attributes, context)
     end
     local text, cell_type = table.concat(parts), attributes.t or "n" -- The type "n" is a number, and "b" a boolean.
     if inline then return inline end
-    if text == "" then -- Only a formula that returns a string can have an empty result.
+    if text == "" then
+        -- If a formula has no value, its result was not saved. The exception is type "str", where "" is a valid result.
         return formula and cell_type ~= "str" and NO_RESULT or ""
     end
     if cell_type == "s" then -- The value is an index into the shared strings, counted from 0.
@@ -276,6 +281,7 @@ local function read_xlsx_cell(next_event, attributes, context)
     elseif cell_type ~= "n" then -- a formula's text, an error value, or an ISO 8601 date
         return words.trim(text)
     end
+    -- `format` is "date", the width of a zero-padded number, or nil for any other cell style.
     local format, number = context.formats[attributes.s or "0"], tonumber(text)
     if format == "date" and number then return date_text(number, context.from_1904) end
     text = words.trim(number_text(text))
@@ -378,7 +384,7 @@ end
 local function read_ods_row(book, sheet, next_event, first_line, repeats, hidden)
     local column, cells = 1, {}
     for kind, element, attributes in next_event do
-        if kind == "open" then
+        if kind == "open" then -- A cell starts. One cell element can stand for several identical cells.
             local copies = positive(attributes["number-columns-repeated"], 1, LINES_MAX)
             local text = read_ods_cell(next_event, attributes)
             if text ~= "" and element == "table-cell" and sheet then
@@ -387,7 +393,7 @@ local function read_ods_row(book, sheet, next_event, first_line, repeats, hidden
                 end
                 for at = column, column + copies - 1 do cells[#cells + 1] = { column = at, text = text } end
                 local height = positive(attributes["number-rows-spanned"], 1, LINES_MAX)
-                if height > 1 then
+                if height > 1 then -- The cell is merged with the cells below it.
                     table.insert(sheet.merges, { column = column, top = first_line, bottom = first_line + height - 1 })
                 end
             end

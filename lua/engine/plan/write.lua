@@ -9,8 +9,8 @@ local function cell(value)
     if value == nil then return "" end
     if value == true then return "yes" end
     local text = math.type(value) == "float" and ("%.9g"):format(value) or tostring(value)
-    -- Spreadsheets treat text that starts with =, +, - or @ as a formula. Prepend an apostrophe to prevent that. Do the
-    -- same if apostrophes already precede such a character, so that an import can always remove one.
+    -- Spreadsheets treat text that starts with =, +, - or @ as a formula. Prepend an apostrophe to prevent that. An
+    -- import removes this apostrophe again, so text such as "'=1" also needs an extra apostrophe.
     if type(value) == "string" and text:find "^'*[=+%-@]" then text = "'" .. text end
     return text:find '[",;\n\r]' and '"' .. text:gsub('"', '""') .. '"' or text
 end
@@ -21,7 +21,8 @@ end
 ---@return string
 function M.csv(plan)
     local records, lines = {}, {}
-    local used = { aisle = true } -- Always written, or an import would read gaps in the seat numbers as aisles.
+    -- Always write the column `aisle`. Without it, an import would treat gaps in the seat numbers as aisles.
+    local used = { aisle = true }
     for _, row in ipairs(plan.rows) do
         for _, seat in ipairs(row.seats --[[@as PlanSeat[] ]]) do
             records[#records + 1] = { section = row.section, row = row.name,

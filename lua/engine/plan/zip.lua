@@ -41,8 +41,9 @@ local function find_directory(bytes)
     if not position then M.damaged("the file is incomplete") end
     local end_record = position - 1
     if has_signature(bytes, end_record - 20, ZIP64_LOCATOR) then
-        -- A ZIP64 archive has a 20-byte locator directly before the end record. Byte 8 of the locator starts the offset
-        -- of the ZIP64 end record. Byte 48 of that record starts the offset of the central directory.
+        -- A ZIP64 archive has a 20-byte locator directly before the end record. The locator's field at byte 8 (that is,
+        -- at end_record - 12) points to the ZIP64 end record. That record's field at byte 48 points to the central
+        -- directory.
         local zip64_record = integer(bytes, end_record - 12, 8)
         return integer(bytes, zip64_record + 48, 8)
     end

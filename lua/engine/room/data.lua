@@ -30,14 +30,14 @@ local PASS = "\1room-pass:"
 ---@field marks? integer[][] Recent pairs of a time and `called`, oldest first, for measuring the speed of the queue.
 ---@field boost? { factor: integer, at: integer, free: integer, was_limit?: boolean } The limit on simultaneous buyers
 --- is computed from the unsold tickets and then multiplied by `factor`. `at` is when the factor was set, and `free` is
---- the number of free tickets at that time. `was_limit` is true if the limit has been reached since then.
----@field due? integer When the leader next advances the room.
+--- the number of available tickets at that time. `was_limit` is true if the limit has been reached since then.
+---@field due? integer When the leader next updates the waiting room's queue.
 ---@field paused? boolean Whether staff have paused the room.
 ---@field rate? integer The rate that staff have set.
 ---@field active_max? integer The number of active buyers that staff have set.
 
---- A summary of the list of visitors who have joined a waiting room. It is stored apart from the Room, because every
---- join rewrites it.
+--- A summary of the list of visitors who have joined a waiting room. The summary changes whenever a visitor joins, so
+--- it is stored separately from the Room record.
 ---@class RoomList
 ---@field joined integer The number of entries.
 ---@field joined_at? integer When the last entry was added.
@@ -46,7 +46,7 @@ local PASS = "\1room-pass:"
 
 --- The record of a customer who has joined a waiting room. Joining again replaces it.
 ---@class Visitor: Receipt
----@field position? integer The position. It is stored with the pass.
+---@field position? integer The position in the queue. It is set when the visitor gets a pass to buy tickets.
 ---@field until_ms? integer When the pass expires.
 
 --- Returns the secret random seed for a waiting room's draw. The seed is derived from the cluster's secret key for
@@ -57,31 +57,33 @@ local PASS = "\1room-pass:"
 ---@return string
 function M.seed(tx, id, serial) return crypto.hex(tx:derive(("draw:%s:%d"):format(id, serial))) end
 
---- Returns the stored room of an event, or nil.
+--- Returns the stored state of an event's waiting room, or nil.
 ---@param tx Tx
 ---@param id string
 ---@return Room|nil
 function M.find(tx, id) return tx:get(STATE .. id) end
 
---- Returns the stored room of an event, or an empty room that has not been stored yet.
+--- Returns the stored state of an event's waiting room. If there is none, returns an initial state without storing it.
+--- `commitment` is the hash of the random seed that will decide the order of the queue.
 ---@param tx Tx
 ---@param id string
 ---@return Room
 function M.load(tx, id)
     local room = M.find(tx, id)
     if room then return room end
-    local serial = (tx:get(SERIAL .. id) or 0) + 1 -- Distinguishes this room from removed rooms with the same event ID.
+    -- The serial number distinguishes this waiting room from the event's earlier, removed waiting rooms.
+    local serial = (tx:get(SERIAL .. id) or 0) + 1
     return { serial = serial, commitment = draw.commitment(M.seed(tx, id, serial)), called = 0, skipped = 0,
         pending = 0, active = 0, paced = 0 }
 end
 
 local function due_key(time, id, serial) return ("%s%015d:%s:%d"):format(DUE, time, id, serial) end
 
---- Stores a room, and schedules when the leader next advances it.
+--- Stores a waiting room. `due` is the time at which the leader must next update the waiting room.
 ---@param tx Tx
 ---@param id string
 ---@param room Room
----@param due? integer Nil means that the room waits for a request.
+---@param due? integer If nil, no update is scheduled.
 function M.save(tx, id, room, due)
     if room.due and room.due ~= due then tx:set(due_key(room.due, id, room.serial), nil) end
     if due and room.due ~= due then tx:set(due_key(due, id, room.serial), true) end
@@ -98,11 +100,13 @@ end
 ---@return RoomList
 function M.list(tx, id, room)
     local stored = tx:get(LIST .. id)
+    -- `head` is the list's running hash. For an empty list, it is the hash of the lottery's seed (`room.commitment`).
     if not stored then return { joined = 0, head = room.commitment, sizes = {} } end
     return { joined = stored[1], joined_at = stored[2], head = stored[3], sizes = stored[4] }
 end
 
---- Stores the summary (length, hash and group sizes) of the list of visitors who have joined a waiting room.
+--- Stores the summary of a waiting room's visitor list: the number of visitors, the time when the last visitor joined,
+--- the list's hash and the group sizes.
 ---@param tx Tx
 ---@param id string
 ---@param list RoomList
@@ -135,6 +139,8 @@ function M.entry_key(id, room, number) return ("\1room-data:%s:%d:e%d"):format(i
 ---@return Visitor|nil
 function M.visitor(tx, key)
     local stored = tx:get(key)
+    -- The record is stored as a list. `slot` is the visitor's number within the priority group. `head` is the hash of
+    -- the visitor list up to this visitor.
     return stored and { number = stored[1], group = stored[2], slot = stored[3], head = stored[4],
         position = stored[5], until_ms = stored[6] }
 end
@@ -163,7 +169,7 @@ end
 ---@param until_ms integer
 function M.begin_pass(tx, key, customer, until_ms)
     tx:set(key, { customer = customer, until_ms = until_ms })
-    -- A customer may be a buyer in several waiting rooms. This key holds the latest of the expiry times.
+    -- Several waiting rooms can admit the same customer. Store the time at which the last of these admissions expires.
     tx:set(PASS .. customer, math.max(until_ms, tx:get(PASS .. customer) or 0))
 end
 
@@ -174,26 +180,28 @@ end
 function M.end_pass(tx, key)
     local pass = tx:get(key)
     if not pass then return false end
-    -- The key PASS .. customer is shared by all of the customer's passes. Keep it if it holds another pass's expiry.
+    -- A customer can have several waiting room passes, which share one stored expiry time. Delete that time only if it
+    -- belongs to this pass.
     if pass.customer and tx:get(PASS .. pass.customer) == pass.until_ms then tx:set(PASS .. pass.customer, nil) end
     tx:set(key, nil)
     return true
 end
 
---- Removes an event's room at once. The leader deletes its many records later, in the background.
+--- Removes an event's waiting room at once. The leader deletes the waiting room's records later, in the background.
 ---@param tx Tx
 ---@param id string
 function M.remove(tx, id)
     local room = M.find(tx, id)
     if not room then return end
-    M.save(tx, id, room, tx.now) -- Schedule an update. M.each_due will find the room gone and delete its records.
+    -- Schedule a background update now. The update (M.each_due) deletes the records of a removed waiting room.
+    M.save(tx, id, room, tx.now)
     tx:set(STATE .. id, nil)
     tx:set(LIST .. id, nil)
 end
 
---- Deletes a customer's record in one waiting room, and returns whether there was one. If the customer has been
---- admitted and has not booked, there is also a record of the permission to buy (the pass). That record loses the
---- customer's ID, but stays until it expires, because its expiry decrements the room's count of active buyers.
+--- Deletes a customer from one waiting room, and returns whether the customer was there. An admitted customer may also
+--- have a pass, which is the permission to buy. The customer's ID is removed from the pass. The pass itself is kept,
+--- because the waiting room decrements its count of active buyers when the pass expires.
 local function forget_in_room(tx, id, room, customer)
     local key = M.visitor_key(id, room, customer)
     local visitor = M.visitor(tx, key)
@@ -212,9 +220,11 @@ end
 function M.forget(tx, customer)
     local found, keys = false, {}
     repeat
+        -- Read the next page of keys. Each key is the prefix SERIAL followed by an event ID. Its value is the number of
+        -- waiting rooms that have been created for that ID.
         keys = tx:keys(SERIAL, keys[#keys])
         for _, key in ipairs(keys) do
-            for serial = 1, tx:get(key) do -- The rooms that this event ID has had are numbered from 1.
+            for serial = 1, tx:get(key) do
                 found = forget_in_room(tx, key:sub(#SERIAL + 1), { serial = serial }, customer) or found
             end
         end
@@ -222,11 +232,12 @@ function M.forget(tx, customer)
     return found
 end
 
---- Deletes some of the records of a removed room, and returns whether none is left.
+--- Deletes some of the stored keys of a removed waiting room. Returns true once all keys are deleted.
 local function delete_records(tx, id, room)
     -- Delete the buyers' passes first, with M.end_pass, because each may have a second key outside the room's prefix.
     local passes = tx:keys(M.prefix(id, room, "p"))
     for _, key in ipairs(passes) do M.end_pass(tx, key) end
+    -- Delete the other keys only in a call that finds no more passes.
     return #passes == 0 and helpers.drop_keys(tx, M.prefix(id, room, ""))
 end
 
@@ -234,8 +245,7 @@ local ROOMS_PER_TICK, DELETE_PAUSE_MS = 16, 20
 local USED_MAX = 50 -- M.each_due stops once this percentage of the transaction's execution budget is used.
 
 --- Calls `visit` for up to ROOMS_PER_TICK waiting rooms whose scheduled update time has come. `visit` must save or
---- remove the room. If a scheduled room has been removed, some of its remaining records are deleted instead, and the
---- room is scheduled again until none are left.
+--- remove the waiting room. This function also deletes the leftover data of removed waiting rooms, in batches.
 ---@param tx Tx
 ---@param visit fun(id: string, room: Room)
 function M.each_due(tx, visit)
@@ -249,6 +259,7 @@ function M.each_due(tx, visit)
             room.due = nil
             visit(id, room)
         elseif not delete_records(tx, id, { serial = serial }) then
+            -- The waiting room has been removed, and some of its data is still left. Schedule the next batch.
             tx:set(due_key(tx.now + DELETE_PAUSE_MS, id, serial), true)
         end
     end

@@ -41,7 +41,8 @@ function M.append(head, entry) return hash(head .. ":" .. entry) end
 local function shuffle(key, n, x)
     for round = 1, ROUNDS do
         local prefix = key .. ":" .. round
-        -- The first six bytes of the hash form a big-endian number, the pivot. `x` is paired with (pivot - x) mod n.
+        -- Compute `other`, the index that `x` might swap with in this round: (pivot - x) mod n. The pivot is the first
+        -- six bytes of the hash, read as a big-endian number.
         local a, b, c, d, e, f = crypto.sha256(prefix):byte(1, 6)
         local other = ((a << 40 | b << 32 | c << 24 | d << 16 | e << 8 | f) - x) % n
         local high = math.max(x, other)

@@ -1,4 +1,5 @@
---- Moves a waiting room forward: makes the draw, calls visitors, and ends unclaimed turns and passes.
+--- Runs a waiting room's queue. This module assigns random queue positions, calls visitors when it is their turn to
+--- buy, and enforces their time limits.
 ---
 --- The leader calls a range of queue positions, a *wave*, by increasing `room.called`. It changes no visitor's record,
 --- so calling costs the same for any number of visitors. Waiting causes no writes either. A visitor whose position has
@@ -8,14 +9,15 @@ local data = require "engine.room.data"
 local M = {}
 
 local SECOND_MS, MINUTE_MS = 1000, 60000
--- While no visitors are called, the rate limit saves up its unused allowance for at most this long.
+-- A waiting room invites visitors at a limited rate. After a pause, it catches up on at most this much time.
 local BURST_MS = 10000
--- The limit on simultaneous buyers falls as places are sold, but never below this number. Otherwise a few absent
--- visitors would stall the sale of the last seats.
+-- The limit on simultaneous buyers falls as tickets are sold, but never below this number. Otherwise a few visitors
+-- who are admitted but do not buy would stall the sale of the last seats.
 local BUYERS_MIN = 10
 local BOOST_MAX = 1024 -- The largest factor by which adjust_boost raises the limit on simultaneous buyers.
 local MARK_MS, MARKS = 20000, 6 -- The queue's speed is measured from 6 samples, taken 20 seconds apart.
-local KEEP_MS = 7 * 86400000 -- A room is deleted this long after its event's start or its last use, whichever is later.
+-- A waiting room is deleted once the event's start and the waiting room's last use are both this far in the past.
+local KEEP_MS = 7 * 86400000
 -- One call of end_passes or end_waves deletes at most this many expired records.
 local EXPIRED_MAX = 500
 
@@ -30,13 +32,14 @@ function M.stock(event)
     return free, held
 end
 
---- Returns whether every visitor of a room has a position.
+--- Returns whether a waiting room's lottery for queue positions is complete. `room.fixed_index` is set while the
+--- lottery is still waiting for its random seed.
 ---@param room Room
 ---@return boolean
 function M.is_drawn(room) return room.draw ~= nil and not room.fixed_index end
 
---- Returns the public description of a draw among the visitors who have joined so far: their number, their groups and
---- the hash of their list. The seed is added later, when it is revealed.
+--- Returns the public description of a waiting room's lottery. It has the number of visitors so far, their groups, and
+--- the hash of the visitor list (`list.head`). The random seed is added later, when it is revealed.
 ---@param list RoomList
 ---@return Draw
 function M.draw_of(list)
@@ -49,33 +52,36 @@ end
 --- Publishes the secret random seed of a waiting room's draw. Does nothing unless an earlier log entry has closed the
 --- list of participants (`room.fixed_index` is that entry's index).
 ---
---- Only the leader's scheduled work may call this function. If commands could, a script could open the sale early in a
---- dry run and read the seed. The dry run would leave no trace.
+--- Call this function only from the leader's scheduled work, never from a command. Otherwise a script could read the
+--- seed early and undetected, by opening the sale in a dry run.
 local function reveal(tx, id, room)
     if not (room.fixed_index and tx.index > room.fixed_index) then return end
     room.draw.seed, room.fixed_index = data.seed(tx, id, room.serial), nil
 end
 
---- Returns the key prefix of a room's waves. A wave is a range of queue positions that were called together.
+--- Returns the key prefix for a waiting room's waves. A wave is a group of visitors who were invited at the same time.
 local function wave_prefix(event, room) return data.prefix(event.id, room, "w") end
 
---- Returns the key of the wave whose last position is `position`. These keys sort by position.
+--- Returns the storage key for a group of visitors who were invited together (a wave). `position` is the group's last
+--- position in the queue. The keys sort by position.
 local function wave_key(event, room, position) return ("%s%010d"):format(wave_prefix(event, room), position) end
 
---- Skips the called visitors who have not claimed their turn in time. Returns the next deadline for claiming a turn, or
---- nil if there is none. A wave is a range of queue positions that were called together and share a deadline.
+--- Removes a waiting room's expired invitations to buy. Returns the time of the next expiry, or nil if there is none.
+--- A wave is a range of queue positions that were invited together. Its invitations all expire at `wave.ends`.
 local function end_waves(tx, event, room)
     for _ = 1, EXPIRED_MAX do
         local key = tx:key_at(wave_prefix(event, room), 1)
         local wave = key and tx:get(key)
         if not wave or wave.ends > tx.now then return wave and wave.ends end
+        -- Skip the queue positions up to the wave's last one. `pending` counts the invitations that are still unused.
         room.skipped, room.pending = wave.last, room.pending - wave.pending
         tx:set(key, nil)
     end
-    return tx.now -- More waves may have expired, so ask to be called again at once.
+    return tx.now -- The loop reached its limit. A deadline of now makes the remaining work due immediately.
 end
 
---- Stops counting the buyers whose passes have expired. Returns when the next pass expires, or nil.
+--- Removes a waiting room's expired passes, and reduces its count of active buyers. A pass lets a visitor buy tickets
+--- for a limited time. Returns the expiry time of the next pass, or nil if no pass remains.
 local function end_passes(tx, event, room)
     local prefix = data.prefix(event.id, room, "p") -- The keys of passes, which sort by expiry time.
     for _ = 1, EXPIRED_MAX do
@@ -88,61 +94,63 @@ local function end_passes(tx, event, room)
     return tx.now -- More passes may have expired, so ask to be called again at once.
 end
 
---- Updates `room.boost.factor`, at most once every `settings.claim` milliseconds. `free` is the number of free tickets.
+--- Updates `room.boost.factor`, at most once every `settings.claim` milliseconds. `free` counts the available tickets.
 ---
---- The number of simultaneous buyers has a limit that depends on the unsold tickets, and the factor multiplies that
---- limit. The factor doubles if sales have stalled, and halves otherwise. Without it, visitors who have left, or who do
---- not want the last seats, would block the sale of those seats for days.
+--- The factor multiplies the limit on simultaneous buyers. The factor doubles if sales have stalled, and halves
+--- otherwise. This keeps visitors who buy nothing from blocking the sale of the last seats.
 local function adjust_boost(tx, room, settings, free)
     local last = room.boost
     if last and tx.now < last.at + settings.claim then return end
     local factor = last and last.factor or 1
     if last then
-        -- Sales have stalled if the limit was reached, but less than 10% of the free tickets were taken.
+        -- Sales have stalled if the number of buyers reached its limit, but they took under 10% of the free tickets.
         local is_stalled = last.was_limit and free > last.free * 0.9
         factor = is_stalled and math.min(factor * 2, BOOST_MAX) or math.max(factor // 2, 1)
     end
     room.boost = { at = tx.now, free = free, factor = factor }
 end
 
---- Returns how many more visitors may be called from the queue, and updates `room.boost`. The number of simultaneous
---- buyers never exceeds the configured maximum. A second limit depends on the unsold tickets:
+--- Returns how many more visitors the waiting room can invite to buy. The number of simultaneous buyers never exceeds
+--- the configured maximum. A second limit depends on the unsold tickets:
 ---
 --- - If some tickets are free, the limit is the number of parties that the unsold tickets can serve (at least
----   BUYERS_MIN), multiplied by `room.boost.factor`.
+---   BUYERS_MIN), multiplied by `room.boost.factor`. That factor grows while sales are stalled.
 --- - If all unsold tickets are held, the limit is BUYERS_MIN. Most visitors stay in the queue, because some holds will
 ---   expire within minutes.
---- - If the event is sold out, there is no second limit. Visitors can then join the waiting list in order. This empties
----   the queue, which would otherwise block the sale of seats that are returned later.
+--- - If the event is sold out, there is no second limit, so the queue empties. Visitors who stayed in the queue would
+---   block the sale of seats that are returned later.
 local function vacancies(tx, event, room, settings)
-    local buyers = room.active + room.pending -- Includes called visitors who have not claimed their turn yet.
+    local buyers = room.active + room.pending -- `pending` counts the invited visitors who have not responded yet.
     local configured_max = room.active_max or settings.active or math.maxinteger
     local free, held = M.stock(event)
     if free + held == 0 then return configured_max - buyers end
     local base_limit = math.max(free > 0 and math.ceil((free + held) / settings.party) or 0, BUYERS_MIN)
     local function boosted_limit() return base_limit * (free > 0 and room.boost and room.boost.factor or 1) end
+    -- Record whether the limit has been reached. `adjust_boost` uses this to detect stalled sales.
     if free > 0 and boosted_limit() <= buyers and room.boost then room.boost.was_limit = true end
-    adjust_boost(tx, room, settings, free)
+    adjust_boost(tx, room, settings, free) -- This can change the factor, so the limit is computed again below.
     return math.min(configured_max, boosted_limit()) - buyers
 end
 
---- Calls waiting visitors to their turn. Their number is limited by the rate per minute, the maximum number of active
---- buyers and the number of unsold tickets. `waiting` is the number of visitors who have not been called yet.
+--- Invites the next visitors in a waiting room to start buying. The rate per minute, the maximum number of active
+--- buyers and the unsold tickets limit how many are invited. `waiting` is the number of visitors not yet invited.
 local function call(tx, event, room, settings, waiting)
     local rate = room.rate or settings.rate
-    -- Each called visitor uses up 1/rate minutes, and `room.paced` is the moment up to which time has been used. Unused
-    -- time is saved up for BURST_MS, or for as long as one visitor needs if that is longer.
+    -- The rate allows one invitation for every 1/rate minutes since the time `room.paced`. To limit bursts, look back
+    -- at most BURST_MS, or 1/rate minutes if that is longer.
     local unused_since = math.max(room.paced, tx.now - math.max(BURST_MS, math.ceil(MINUTE_MS / rate)))
     local allowed_by_rate = (tx.now - unused_since) * rate // MINUTE_MS
     local count = math.min(waiting, allowed_by_rate, vacancies(tx, event, room, settings))
     if count <= 0 then return end
     room.paced = unused_since + math.ceil(count * MINUTE_MS / rate)
     room.called, room.pending = room.called + count, room.pending + count
+    -- Store this group of invited visitors. They have `settings.claim` milliseconds to accept the invitation.
     tx:set(wave_key(event, room, room.called), { last = room.called, pending = count, ends = tx.now + settings.claim })
 end
 
---- Appends the sample `{ current time, last called position }` to `room.marks`, at most once every MARK_MS.
---- M.per_minute computes the queue's speed from these samples. If `moving` is false, all samples are discarded instead.
+--- Appends a sample of the queue's progress to `room.marks`, at most once every MARK_MS. A sample holds the time and
+--- the last queue position that was invited to buy. M.per_minute computes the queue's speed from these samples. If
+--- `moving` is false, all samples are discarded instead.
 local function mark(tx, room, moving)
     local marks = moving and (room.marks or {}) or nil
     if marks and (not marks[1] or tx.now - marks[#marks][1] >= MARK_MS) then
@@ -152,26 +160,27 @@ local function mark(tx, room, moving)
     room.marks = marks
 end
 
---- Returns how many positions were called per minute recently, or nil if the measurement began less than MARK_MS ago or
---- is not running.
+--- Returns the recent speed of the waiting room's queue, in positions per minute. Returns nil if the speed is not being
+--- measured, or has been measured for less than MARK_MS.
 ---@param tx Tx
 ---@param room Room
 ---@return integer|nil
 function M.per_minute(tx, room)
-    local first = room.marks and room.marks[1] -- The oldest sample, which is `{ time, last called position }`.
+    -- `room.marks` records the queue's progress, oldest first. Each item is { time, `room.called` at that time }.
+    local first = room.marks and room.marks[1]
     if not first or tx.now - first[1] < MARK_MS then return nil end
     return math.ceil((room.called - first[2]) * MINUTE_MS / (tx.now - first[1]))
 end
 
---- Returns when a waiting room may be deleted. That is KEEP_MS after the latest of the event's start, the last join and
---- the last call of visitors (`room.paced`). If the event has no start time, the result is always in the future.
+--- Returns the time until which a waiting room is kept. That is KEEP_MS after the event's start or the queue's last
+--- activity, whichever is later. If the event has no start time, the result is always in the future.
 local function kept_until(tx, event, room, list)
     return math.max(event.starts_at or tx.now, list.joined_at or 0, room.paced) + KEEP_MS
 end
 
---- Advances a waiting room and saves it, together with the time of its next update. When the sale opens, this closes
---- the list of visitors who take part in the draw. After the draw, it ends expired turns and passes (permissions to
---- buy), and calls more visitors from the queue.
+--- Updates and saves a waiting room, and schedules its next update. When the sale opens, the function closes entry to
+--- the lottery for queue positions. After the lottery, it removes expired invitations and expired permissions to buy,
+--- and invites more visitors from the queue.
 ---@param tx Tx
 ---@param event Event
 ---@param room Room
@@ -180,12 +189,14 @@ end
 function M.advance(tx, event, room, settings, opens)
     local list = data.list(tx, event.id, room)
     if not room.draw and tx.now >= opens then
-        -- Setting `fixed_index` makes the room wait for the draw's random seed. A draw without visitors needs no seed.
+        -- Close entry to the lottery for queue positions. While `fixed_index` is set, the lottery waits for its random
+        -- seed. A lottery without visitors needs no seed.
         room.draw, room.fixed_index = M.draw_of(list), list.joined > 0 and tx.index or nil
     end
-    -- Before the opening, check every minute, because a new start time or a new policy can move the opening.
+    -- Until the sale opens, check again every minute. A new start time or a new policy can change when the sale opens.
     if not room.draw then return data.save(tx, event.id, room, math.min(opens, tx.now + MINUTE_MS)) end
-    if room.fixed_index then return data.save(tx, event.id, room, tx.now) end -- The next update reveals the seed.
+    -- If the lottery is still waiting for its random seed, schedule an immediate update, which publishes the seed.
+    if room.fixed_index then return data.save(tx, event.id, room, tx.now) end
     local next_claim_deadline = end_waves(tx, event, room) or math.maxinteger
     local next_pass_expiry = end_passes(tx, event, room) or math.maxinteger
     local deletion_time = math.max(kept_until(tx, event, room, list), tx.now + MINUTE_MS)
@@ -200,8 +211,8 @@ function M.advance(tx, event, room, settings, opens)
     data.save(tx, event.id, room, due)
 end
 
---- Gives a visitor a pass, which permits buying for a limited time. The visitor's queue position must have been called,
---- and the deadline for claiming the turn must not have been missed.
+--- Gives a visitor a pass, which permits buying for a limited time. The waiting room must already have invited the
+--- visitor to buy, and that invitation must not have expired.
 ---@param tx Tx
 ---@param visit Visit
 ---@param position integer
@@ -211,17 +222,18 @@ function M.claim(tx, visit, position)
     -- last position, so the wanted key is the first that sorts after the key for `position - 1`.
     local key = tx:keys(wave_prefix(event, room), wave_key(event, room, position - 1), 1)[1]
     local wave = tx:get(key)
-    -- The visitor stops being pending (called, but without a pass) and becomes an active buyer.
+    -- Count the visitor as an active buyer. `pending` counts the visitors whose turn has come but who have not entered
+    -- the shop yet.
     wave.pending, room.pending, room.active = wave.pending - 1, room.pending - 1, room.active + 1
     visitor.position, visitor.until_ms = position, tx.now + visit.settings.window
     tx:set(key, wave)
     data.save_visitor(tx, visit.key, visitor)
     data.begin_pass(tx, data.pass_key(event.id, room, visitor), visit.customer, visitor.until_ms)
-    -- The leader must update the room when the pass expires, if not earlier.
+    -- Schedule the waiting room's next update for no later than the end of this visitor's time to buy.
     data.save(tx, event.id, room, math.min(room.due or math.maxinteger, visitor.until_ms))
 end
 
---- Removes a customer who has booked from the waiting room's count of active buyers. The customer may still buy more
+--- Stops counting a customer as an active buyer in the waiting room, after a booking. The customer can still buy more
 --- until `visitor.until_ms`.
 ---@param tx Tx
 ---@param event Event
@@ -230,6 +242,7 @@ function M.finish(tx, event, customer)
     local room = data.find(tx, event.id)
     local visitor = room and data.visitor(tx, data.visitor_key(event.id, room, customer))
     if not (room and visitor and visitor.until_ms) then return end
+    -- end_pass returns false if the customer is no longer counted as active, for example after an earlier booking.
     if not data.end_pass(tx, data.pass_key(event.id, room, visitor)) then return end
     room.active = room.active - 1
     data.save(tx, event.id, room, room.due)
@@ -237,7 +250,7 @@ end
 
 --- Advances one waiting room as part of the leader's scheduled work. If the policy no longer gives the event a waiting
 --- room or an opening time, the visitors' positions are kept and the room is checked again later. The room is removed
---- if its event no longer exists, or once the time that kept_until returns has come.
+--- if its event no longer exists, or if the room's retention period has ended.
 local function tick_room(tx, id, room)
     local event = tx:event(id)
     if not event then return data.remove(tx, id) end
@@ -248,18 +261,18 @@ local function tick_room(tx, id, room)
         local has_queue = data.list(tx, id, room).joined > room.called
         return data.save(tx, id, room, tx.now + (has_queue and 10 * SECOND_MS or 10 * MINUTE_MS))
     end
-    reveal(tx, id, room)
+    reveal(tx, id, room) -- Publish the random seed of the lottery for queue positions, if that is due.
     M.advance(tx, event, room, settings, opens)
 end
 
---- Advances the rooms that are due. The leader calls this. A room that fails, for example because its event has lost
---- its start time, is tried again later, and `waiting-room` shows the error.
+--- Runs the scheduled update of each waiting room whose update is due. The leader calls this function. A failed update
+--- is retried later, and the command `waiting-room` shows the error.
 ---@param tx Tx
 function M.tick(tx)
     data.each_due(tx, function(id, room)
         if tx:attempt(tick_room, tx, id, room) then return end
         local stored = data.load(tx, id)
-        stored.due = nil -- data.each_due has already deleted the room's entry in the schedule.
+        stored.due = nil -- data.each_due has already removed this waiting room from the update schedule.
         data.save(tx, id, stored, tx.now + 10 * SECOND_MS)
     end)
 end

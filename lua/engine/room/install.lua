@@ -50,33 +50,37 @@ function M.read(spec)
     if not (out.opens and out.rate) then error("waiting_room: opens and rate are required", 0) end
     if out.rate > RATE_MAX then error(("waiting_room: rate must be at most %d"):format(RATE_MAX), 0) end
     if has_function then out.opens = opens_from(out.opens) end
-    out.claim = out.claim or DEFAULT_CLAIM_MS
-    out.window = out.window or DEFAULT_WINDOW_MS
-    out.party = out.party or DEFAULT_PARTY
+    out.claim = out.claim or DEFAULT_CLAIM_MS -- How long a visitor at the front of the queue has to respond.
+    out.window = out.window or DEFAULT_WINDOW_MS -- How long an admitted visitor has to buy tickets.
+    out.party = out.party or DEFAULT_PARTY -- The expected number of tickets per buyer.
     return out
 end
 
---- Implements the waiting room's rule: a customer needs an unexpired pass for the event, which the room issues when it
---- is the customer's turn. No pass is needed by cashiers and managers, for an event without an opening time, or in the
---- two cases explained below.
+--- Rejects the booking request `ask` unless the customer has an unexpired pass from the event's waiting room. The
+--- waiting room issues the pass when the customer's turn comes. Some requests need no pass, as explained below.
 local function check_pass(settings, tx, ask)
     local event, customer = ask.event, ask.customer
-    -- A change to an order needs no pass if it adds no seats. A buyer whose pass has expired can therefore still change
-    -- answers or ticket types, and then pay.
+    -- A change to an order needs no waiting room pass if it adds no seats. A buyer whose pass has expired can therefore
+    -- still change answers or ticket types, and then pay.
+    -- `common.heads` counts the tickets that the request adds for this event.
     if ask.verb == "reseat" and common.heads(ask.gains, event) <= 0 then return true end
-    -- An offer from the waiting list needs no pass, because the customer needed one to get on that list.
+    -- Skip the waiting room when seats are offered to a customer on the waiting list. That customer already went
+    -- through the waiting room to join the list.
     if ask.waiting and ask.verb ~= "wait" then return true end
     if ask.user.staff_role == "cashier" or ask.user.staff_role == "manager" then return true end
     local room = data.find(tx, event.id)
     local visitor = room and data.visitor(tx, data.visitor_key(event.id, room, customer))
     local until_ms = visitor and visitor.until_ms -- When the pass expires, or nil if none was issued.
-    if until_ms and until_ms > tx.now or not settings.opens(event) then return true end
+    if until_ms and until_ms > tx.now then return true end
+    if not settings.opens(event) then return true end -- An event without an opening time needs no pass.
     if until_ms then return nil, { message = "the time for buying is over", hint = "join again" } end
+    -- The hint suggests a command: `place` shows the position in the queue, and `join` enters the queue.
     return nil, { message = visitor and "it is not your turn yet" or "buyers queue for this event",
         hint = ("%s %s %s"):format(visitor and "place" or "join", event.id, customer) }
 end
 
---- Implements the `booked` hook, which removes the customer from the active buyers of each of the order's events.
+--- Implements the `booked` hook. The waiting rooms of the order's events stop counting the customer as someone who is
+--- still buying.
 local function on_booked(tx, order)
     local previous -- The previous seat's event, to avoid repeating the call for each seat of an event.
     for _, place in ipairs(order.seats) do
@@ -88,9 +92,10 @@ end
 --- Adds the waiting room's rule and hook to the validated settings of a policy or a ruleset.
 ---@param set Settings
 function M.install(set)
-    local settings = set.waiting_room --[[@as RoomSettings]]
-    policy.prepend(set, policy.rule { name = "queue", exempt = settings.exempt, on = { "take", "reseat", "wait" },
-        check = function(tx, ask) return check_pass(settings, tx, ask) end }, { booked = on_booked })
+    local room_settings = set.waiting_room --[[@as RoomSettings]]
+    local queue_rule = policy.rule { name = "queue", exempt = room_settings.exempt, on = { "take", "reseat", "wait" },
+        check = function(tx, ask) return check_pass(room_settings, tx, ask) end }
+    policy.prepend(set, queue_rule, { booked = on_booked })
 end
 
 return M

@@ -59,8 +59,8 @@ local function is_signed(tx, event, token)
     return require("usher.crypto").equal(draw.normalize_token(token), issued)
 end
 
---- Returns the response of the `draw` command, which has one page of the visitors in the lottery for queue positions.
---- Before the room opens, it lists the visitors who have joined so far.
+--- Implements the `draw` command. The draw is the lottery that assigns queue positions in a waiting room. The response
+--- describes the draw, and lists one page of its participants.
 ---@param tx Tx
 ---@param req { event: Event, after?: integer, token?: string }
 ---@return table
@@ -70,6 +70,7 @@ function M.list(tx, req)
     if after < 0 then deny { code = "BADARG", message = "--after must not be negative" } end
     local room = data.load(tx, id)
     local list = data.list(tx, id, room)
+    -- Use the final draw if there is one. Otherwise describe the visitors who have joined so far.
     local out = draw_of(room) or flow.draw_of(list) --[[@as table]]
     local entries = json.list {}
     for i = 1, math.min(out.size - after, PAGE) do entries[i] = tx:get(data.entry_key(id, room, after + i)) end

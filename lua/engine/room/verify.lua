@@ -4,7 +4,7 @@ local draw = require "engine.room.draw"
 
 local M = {}
 
---- The values that the user already has, and against which the published draw is checked.
+--- The values that the user supplies. The waiting room's published lottery draw must match these values.
 ---@class DrawClaims
 ---@field token? string The token that a visitor received on joining.
 ---@field commitment? string The commitment that was published before the opening.
@@ -24,19 +24,20 @@ local HASH_FORM = "a string of 64 lowercase hexadecimal digits"
 local COUNT_FORM = "a whole number of 0 or more, without quotes or a decimal point"
 local REMEDY = "save the list again from the waiting page, and do not edit or convert the file"
 
---- Rejects the list unless `value`, its field `name`, passes `is_valid`. `form` describes a valid value.
+--- Validates one field of a draw's list, and fails with BADARG if `is_valid(value)` is false. `name` is the field's
+--- name. `form` describes a valid value, for the error message.
 local function check_field(name, value, is_valid, form)
     if is_valid(value) then return end
     local problem = value == nil and "is missing or null" or "must be " .. form
     fail("BADARG", "this is not the list of a draw: `%s` %s; %s", name, problem, REMEDY)
 end
 
---- Raises an error unless `list` has the fields of a published draw, with the right types. `list.list` is the hash of
---- all entries. Also raises an error if there are entries but the seed has not been revealed yet.
+--- Checks the field types of `list`, the published data of a waiting room's lottery (the draw). Raises an error if a
+--- field is invalid, or if the lottery has entries but its random seed has not been revealed yet.
 local function check_format(list)
     if not is_table(list) then fail("BADARG", "this is not the list of a draw, which is a JSON object; %s", REMEDY) end
     check_field("commitment", list.commitment, is_hash, HASH_FORM)
-    check_field("list", list.list, is_hash, HASH_FORM)
+    check_field("list", list.list, is_hash, HASH_FORM) -- This field is the hash of all entries.
     check_field("size", list.size, is_count, COUNT_FORM)
     check_field("entries", list.entries, is_table, "an array")
     check_field("groups", list.groups, is_table, "an array")
@@ -49,15 +50,15 @@ local function check_format(list)
     if list.size > 0 and list.seed == nil then fail("CONFLICT", "the draw has not been made yet") end
 end
 
---- Checks that the draw's commitment (the hash of its seed) is the one in the visitor's token and in `claims`, and that
---- the revealed seed has this hash. Returns the parsed token (a Receipt), or nil if `claims` has no token.
+--- Verifies `list.commitment`, which must be the hash of the lottery's random seed. If `claims` has a commitment or a
+--- visitor's token, each must contain the same hash. Returns the parsed token (a Receipt), or nil if there is no token.
 local function check_commitment(list, claims)
     local receipt, commitment
     if claims.token then
         receipt, commitment = draw.read_token(claims.token)
         if not receipt then fail("BADARG", "the token is incomplete or malformed; copy all of it") end
         if commitment ~= list.commitment then mismatch "the token was issued under another commitment" end
-        -- A slot above 0 means that the visitor joined before the opening, so the draw must include the entry.
+        -- The lottery must include every visitor who joined before the sale opened. `slot` is 0 for later visitors.
         if receipt.slot > 0 and receipt.number > list.size then
             mismatch "the token was issued before the opening, but its entry was left out of the draw"
         end
@@ -72,9 +73,9 @@ local function check_commitment(list, claims)
     return receipt
 end
 
---- Recomputes the hash chain over all entries, and compares the result with the published hash, `list.list`. If there
---- is a `receipt` from a visitor's token, its entry must match too. `next_page` fetches further entries. Returns a map
---- from each group to its number of entries.
+--- Recomputes the hash chain over a waiting room's list of visitors. The result must equal the published hash, which
+--- is in `list.list`. The optional `receipt` describes one visitor's entry, and must match the list. `next_page`
+--- fetches more entries. Returns the number of entries in each group of visitors.
 local function check_entries(list, receipt, next_page)
     local head, number, sizes, entries = list.commitment, 0, {}, list.entries
     while entries do
@@ -99,8 +100,8 @@ local function check_entries(list, receipt, next_page)
     return sizes
 end
 
---- Checks that `list.groups` is in ascending order and matches `sizes`, which maps each group to the number of entries
---- that were counted for it. Each matched group is removed from `sizes`, so that any group left over was omitted.
+--- Checks that `list.groups` is in ascending order, omits no group, and has the correct sizes. `sizes` maps each group
+--- to its actual number of entries. This function removes the checked groups from `sizes`.
 local function check_groups(list, sizes)
     local previous = 0
     for _, listed in ipairs(list.groups) do
@@ -112,16 +113,17 @@ local function check_groups(list, sizes)
     if next(sizes) then mismatch("the draw omits group %d", next(sizes)) end
 end
 
---- Runs all checks on a published draw, and returns the response of `verify-draw`. Raises { code, message } if a check
---- fails.
+--- Verifies `list`, the published result of a waiting room's lottery. `claims` holds what a visitor was told, such as a
+--- token and a queue position. Returns the response of `verify-draw`. Raises { code, message } if a check fails.
 local function verify(list, claims, next_page)
     check_format(list)
-    local receipt = check_commitment(list, claims)
+    local receipt = check_commitment(list, claims) -- The visitor's parsed token, or nil.
     check_groups(list, check_entries(list, receipt, next_page))
     -- `signed` is present only if the server was asked to check the token's signature.
     if list.signed == false then mismatch "this cluster did not sign the token for this event" end
     local out = { verified = true, entries = list.size, commitment = list.commitment, seed = list.seed }
     if receipt then
+        -- `drawn` is true if the visitor joined in time to take part in the lottery.
         out.number, out.drawn = receipt.number, receipt.number <= list.size
         out.position = draw.position(list, receipt)
     end

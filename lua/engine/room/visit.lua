@@ -34,8 +34,8 @@ function M.settings(tx, event)
     return settings --[[@as RoomSettings]], opens --[[@as integer]]
 end
 
---- Returns a signed token that proves that a visitor has joined a waiting room. It is made from `receipt`, which
---- identifies the visitor's entry in the room's list, and `commitment`, the hash of the seed for the random draw.
+--- Returns a signed token, "TEXT.SIGNATURE", as proof that a visitor has joined a waiting room. `receipt` identifies
+--- the visitor's entry in the queue. `commitment` is the hash of the seed for the lottery that orders the visitors.
 ---@param tx Tx
 ---@param id string The event's ID.
 ---@param receipt Receipt
@@ -88,10 +88,12 @@ local function describe(tx, visit, may_issue_pass)
     local position = visitor.position
     if not position and flow.is_drawn(room) then position = draw.position(room.draw, visitor) end
     if may_issue_pass and position and not visitor.until_ms then
-        -- Positions up to `room.called` have been given a turn. The turns up to `room.skipped` have expired.
+        -- The visitors up to queue position `room.called` have been invited to buy. The invitations up to position
+        -- `room.skipped` have expired.
         local is_called = position > room.skipped and position <= room.called
-        if is_called then flow.claim(tx, visit, position) end
+        if is_called then flow.claim(tx, visit, position) end -- Issue the pass.
     end
+    -- `number`, `group`, `slot` and `head` are parts of the token, with which the visitor can verify the random draw.
     local out = { event = visit.id, customer = visit.customer, status = "waiting", number = visitor.number,
         group = visitor.group, slot = visitor.slot, head = visitor.head, position = position,
         token = M.token(tx, visit.id, visitor, room.commitment) }
@@ -132,10 +134,10 @@ local function append(tx, visit)
     end
     local entry = ("%d:%016x%016x"):format(group, tx:random(0, math.maxinteger), tx:random(0, math.maxinteger))
     local slot = (list.sizes[group] or 0) + 1 -- The entry's number within its priority group.
-    -- `list.head` is the running hash of all entries.
-    list.joined, list.head, list.sizes[group] = list.joined + 1, draw.append(list.head, entry), slot
+    list.head = draw.append(list.head, entry) -- Update the hash of all entries.
+    list.joined, list.sizes[group] = list.joined + 1, slot
     list.joined_at = tx.now
-    -- A visitor who joins after the list was closed for the random draw gets slot 0, which is not part of the draw.
+    -- `room.draw` is set once the lottery for queue positions is closed. Later visitors take no part, and get slot 0.
     visit.visitor = { number = list.joined, group = group, slot = room.draw and 0 or slot, head = list.head }
     data.save_list(tx, id, list)
     tx:set(data.entry_key(id, room, list.joined), entry)
@@ -149,11 +151,12 @@ end
 ---@return table
 function M.place(tx, req)
     local visit = read_visit(tx, req)
-    if visit.visitor then catch_up(tx, visit) end
-    return describe(tx, visit, true)
+    if visit.visitor then catch_up(tx, visit) end -- Run any overdue update of the waiting room first.
+    local may_issue_pass = true
+    return describe(tx, visit, may_issue_pass)
 end
 
---- Responds to a repeated `join` or `place` with the customer's current status.
+--- Returns the customer's current status in the waiting room. Used when a `join` or `place` command is retried.
 ---@param tx Tx
 ---@param req { event: Event, customer: string }
 ---@return table
@@ -167,11 +170,11 @@ function M.again(tx, req) return describe(tx, read_visit(tx, req), false) end
 function M.join(tx, req)
     local visit = read_visit(tx, req)
     catch_up(tx, visit)
+    -- With the argument `true`, describe() also gives the customer permission to buy if that is due.
     local current = visit.visitor and describe(tx, visit, true)
-    if current and current.status ~= "over" then return current end
+    if current and current.status ~= "over" then return current end -- "over" means that the time to buy has run out.
     append(tx, visit)
-    -- If the new visitor is first in the queue, try to admit them now. If others are ahead, the leader has already
-    -- scheduled the next update of the queue.
+    -- If the lottery for queue positions is complete and the customer is next in line, try to admit the customer now.
     if flow.is_drawn(visit.room) and visit.visitor.number == visit.room.called + 1 then advance(tx, visit) end
     return describe(tx, visit, true)
 end
