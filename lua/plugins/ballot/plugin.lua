@@ -58,8 +58,7 @@ local draw = command {
                     tx:set(key, { won = true })
                     winners[#winners + 1] = { order = order.id, customer = entry.customer, email = entry.contact.email }
                 elseif not rejected then
-                    -- The search failed because no seats are left, so the draw ends. If a booking rule had rejected
-                    -- this customer instead, the draw would continue with another entry.
+                    -- No seats are left, so stop drawing winners.
                     if #winners == 0 then return nil, reason, "TAKEN" end
                     break
                 end

@@ -1,8 +1,8 @@
 -- Lets guests reserve seats or join a queue only after they have entered a code that was mailed to them. The guide is
 -- docs/guides/hoarding.md. Every stored value has `email` and `expires_at`, under one of these keys:
 --   code/CUSTOMER     the code that the guest has to enter
---   guest/CUSTOMER    exists while the guest is confirmed
---   mailbox/ADDRESS   the time of the last code for this address, and the guest and time of its last confirmation
+--   guest/CUSTOMER    exists while the guest's email address counts as confirmed
+--   mailbox/ADDRESS   when the last code was sent, which guest last confirmed the address, and when
 local words = require "words"
 
 local MINUTE_MS = 60000
@@ -87,8 +87,7 @@ local confirm = command {
 local confirmed = rule {
     name = "confirmed", on = { "take", "wait", "join" },
     check = function(tx, ask)
-        -- For a request to join the waiting list, `ask.user` is anonymous. A guest is then recognized by the prefix of
-        -- the customer ID.
+        -- `ask.user.guest` is never set for a request to join the waiting list, so check the customer ID instead.
         local is_guest = ask.user.guest or ask.verb == "wait" and ask.customer:find "^guest%-"
         if is_guest and applies_to(tx, ask.event) and not current(tx, "guest/" .. ask.customer) then
             deny "Please confirm your email address first."
@@ -97,7 +96,7 @@ local confirmed = rule {
     end,
 }
 
----Mails a code, unless it has been used or has expired.
+---Emails a confirmation code to a guest, unless the code has been used or has expired.
 ---@param ctx PluginContext
 ---@param job RunningJob
 local function send(ctx, job)
@@ -113,8 +112,8 @@ end
 ---Examines the next KEYS_PER_TICK stored values, and deletes the expired ones.
 ---@param tx Tx
 local function delete_expired(tx)
-    -- The last key that the previous call examined is stored under the key "after". A new scan starts after the key
-    -- "after" itself. That skips no other record, because all other keys sort later.
+    -- The cursor is the last key that the previous call examined. Without a cursor, the scan starts just past the
+    -- cursor's own storage key, "after". That key sorts before all other keys.
     local cursor = tx:get "after"
     local keys = tx:keys("", cursor or "after", KEYS_PER_TICK)
     for _, key in ipairs(keys) do
@@ -135,7 +134,8 @@ local function forget(tx, customer)
     for _, key in ipairs { "code/" .. customer, "guest/" .. customer } do
         local value = tx:get(key)
         local mailbox = value and tx:get(mailbox_key(value.email))
-        -- Also delete the record of the email address, if this customer has confirmed the address or no guest has.
+        -- Also delete the record of the email address, unless a different customer has confirmed that address.
+        -- `mailbox.customer` is nil if the address is unconfirmed.
         if mailbox and (mailbox.customer or customer) == customer then tx:set(mailbox_key(value.email), nil) end
         if value then tx:set(key, nil) end
         found = found or value ~= nil

@@ -115,6 +115,7 @@ local function amount_lines(translate, facts)
     local function add(key, amount, currency)
         lines[#lines + 1] = translate(key, { amount = format_amount(translate, amount, currency) })
     end
+    -- `job.gone` lists the cancelled seats. It is set only in a mail about a cancellation.
     if job.gone and job.amount then add("refund_due", job.amount, job.currency) end
     if #facts.events > 0 and facts.price > 0 then add("total", facts.price, facts.currency) end
     if #facts.events > 0 and facts.balance > 0 and job.kind ~= "offer" then
@@ -148,8 +149,8 @@ end
 local function build_view(facts, ctx)
     local job, site = facts.job, ctx.site and ctx.site:gsub("/$", "")
     local language, translate = translator(facts.contact.language, ctx.settings)
-    -- For a cancellation, `job.gone` lists the cancelled seats by event. The mail shows the cancelled seats before the
-    -- remaining tickets, which are in `facts.events`.
+    -- Find the first event that the mail shows. Events with cancelled seats (`job.gone`) come before events with
+    -- remaining tickets (`facts.events`).
     local first_event = (job.gone and job.gone[1]) or facts.events[1]
     local name = (facts.contact.name or ""):gsub("%c+", " ")
     -- The values for the placeholders in the texts.

@@ -154,7 +154,8 @@ local function applies(tx, job, order)
     if job.kind == "offer" then return order.status == "held" and order.expires_at > tx.now end
     if order.status ~= "booked" then return false end
     if job.kind ~= "reminder" then return true end
-    if job.start_index ~= M.start_index(tx, job.event) then return false end -- The event was rescheduled.
+    -- Drop the reminder if the event's start time has changed since the reminder was queued.
+    if job.start_index ~= M.start_index(tx, job.event) then return false end
     local event, settings = tx:event(job.event), tx.plugin.settings
     if not (settings.remind and event and event.starts_at and event.starts_at > tx.now) then return false end
     local wait_ms = event.starts_at - settings.remind_before - tx.now
@@ -162,8 +163,8 @@ local function applies(tx, job, order)
 end
 
 --- Implements the command `mail-content`, which returns the data for one mail. If the mail should not be sent now, the
---- response has only `job`, and `later_ms` if the mail is due later. Only the plugin itself may call the command,
---- because the response has ticket codes and a secret key for accessing the order.
+--- response is just { job, later_ms }. `later_ms` is set only if the mail is due later. Only the plugin itself may call
+--- the command, because the full response has ticket codes and a secret key for accessing the order.
 ---@param tx Tx
 ---@return MailFacts
 function M.read(tx, req)

@@ -12,7 +12,7 @@ local DAY_MS = 24 * 3600 * 1000
 local RESENT_ORDERS_MAX = 10 -- The maximum number of orders whose tickets are mailed again for one request to /resend.
 local KEYS_PER_TICK = 200
 local ADDRESS_BYTES_MAX, EVENT_ID_BYTES_MAX, LANGUAGE_TAG_BYTES_MAX = 254, 200, 35
-local WAIT_ADDRESS_KEEP_MS = 366 * DAY_MS -- The longest time for which an address for the waiting list is stored.
+local WAIT_ADDRESS_KEEP_MS = 366 * DAY_MS -- How long to keep the email address of a customer on a waiting list.
 
 --- Returns whether a value looks like one e-mail address. The function `mail` checks it fully when sending.
 local function is_address(value)
@@ -87,8 +87,8 @@ function M.wait_route(ctx, req)
         expires_at = now() + WAIT_ADDRESS_KEEP_MS })
 end
 
---- The hook `take`, which runs for each new order. It acts only on holds with which the waiting list offers seats to a
---- guest. It moves the guest's stored e-mail address to the order, and queues a mail about the offer.
+--- The hook `take`, which runs for each new order. It acts only if the waiting list has created the order as a hold for
+--- a guest. The hook moves the guest's stored e-mail address to the order, and queues a mail that offers the seats.
 ---@param tx Tx
 ---@param order Order
 function M.mail_offer(tx, order)
@@ -125,9 +125,8 @@ end
 --- The hook `tick`. It examines the plugin's next KEYS_PER_TICK stored values, and deletes the outdated ones.
 ---@param tx Tx
 function M.delete_outdated(tx)
-    -- The last key that the previous call examined is stored under the key "cursor". A new scan starts after the key
-    -- "cursor" itself. That skips no other record, because all other keys sort later.
-    local cursor = tx:get "cursor"
+    local cursor = tx:get "cursor" -- The last key that the previous call examined, or nil to start a new scan.
+    -- A new scan starts after the string "cursor". All of the plugin's other keys sort after that string.
     local keys = tx:keys("", cursor or "cursor", KEYS_PER_TICK)
     for _, key in ipairs(keys) do
         if is_outdated(tx, tx:get(key)) then tx:set(key, nil) end

@@ -31,11 +31,11 @@ function M.record(tx, event, previous)
     local key = content.start_change_key(event.id)
     local earlier = tx:get(key)
     local change = { event = event.id, index = tx.index, changed_at = tx.now, known_before = tx.index }
-    -- `known_start` is the start time that buyers know, if they booked before the log index `known_before`. It stays
-    -- nil if the mails about an earlier change are partly sent, because buyers then know different start times.
-    if not earlier or earlier.done then
+    -- Set `known_start` to the start time that buyers were last told. It applies to orders from before the log index
+    -- `known_before`. Leave it nil if only some buyers have been mailed about the earlier change.
+    if not earlier or earlier.done then -- No mails about an earlier change are outstanding.
         change.known_start = previous
-    elseif not earlier.after then -- The start was changed before, but no buyer has been mailed about that yet.
+    elseif not earlier.after then -- `after` is the mail job's cursor. It is nil until the job has begun.
         change.known_start, change.known_before = earlier.known_start, earlier.known_before
     end
     tx:set(key, change)
@@ -47,19 +47,19 @@ end
 ---@param change StartChange
 local function needs_mail(order, event, change)
     if order.booked_at > change.changed_at then return false end
-    -- Suppose that the start time was changed from A (`known_start`) to B at the log index `known_before`, and then
-    -- back to A. A buyer may have seen B only if the order was created or modified at or after that log index.
+    -- `known_start` is the original start time, and `known_before` is the log index at which it was first changed.
+    -- The buyer of an order that was created or modified since then might have seen a different start time.
     return event.starts_at ~= change.known_start or order.index >= change.known_before
 end
 
---- Implements the command `mail-rescheduled`, which queues the mails and new reminders for the next batch of orders.
+--- Implements the command `mail-rescheduled`, which runs after an event's start time has changed. Each call handles one
+--- batch of orders. It queues mails that announce the new time, and schedules new reminders.
 ---@param tx Tx
 ---@return { done: boolean }
 function M.step(tx, req)
     local key, event = content.start_change_key(req.event), tx:event(req.event)
     local change = tx:get(key)
-    -- Each change of the start time queues a job with a delay of DELAY_MS. A more recent change than that is therefore
-    -- left to its own job, which runs later.
+    -- Do nothing if the start time changed less than DELAY_MS ago. That change has its own job, which runs later.
     if not change or change.done or change.changed_at + DELAY_MS > tx.now then return { done = true } end
     local orders, more = {}, nil
     if event and (event.starts_at or 0) > tx.now and event.attributes.cancelled ~= true then

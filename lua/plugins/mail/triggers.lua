@@ -25,7 +25,8 @@ local ATTEMPTS = 1000 -- With this many attempts, a failing mail is retried for 
 function M.enqueue(tx, order, kind, details)
     local data = details or {}
     data.kind, data.order, data.owner = kind, order.id, content.owner(order)
-    -- A job is not added if another job has the same `key`. `tx.index` makes the key specific to this transaction.
+    -- Only a mail without `details` gets a `key`, which prevents duplicate jobs. The key includes the log index, so a
+    -- later log entry can send the same mail again.
     tx:enqueue("send", data,
         { attempts = ATTEMPTS, key = not details and ("%s/%s/%d"):format(kind, order.id, tx.index) or nil })
 end
@@ -69,8 +70,8 @@ function M.reseat(tx, order)
     if is_booked_with_address(order) then send_tickets(tx, order, "changed") end
 end
 
---- The hook that mails the tickets when an order is given to another customer. Giving an order away erases its contact
---- details. The mail is therefore sent only if a new e-mail address has been set by the time the mail job runs.
+--- The hook that queues a mail with the tickets when an order is given to another customer. The hook does not check
+--- for an e-mail address, because the transfer has just erased the old one. The mail job looks for a new address later.
 function M.give(tx, order)
     if order.status == "booked" then send_tickets(tx, order, "received") end
 end
@@ -109,9 +110,9 @@ local function is_past(tx, order)
     return true
 end
 
---- Implements the command `mail-tickets`, which sends the order's tickets again by queueing a mail. `req.for_visitor`
---- means that a shop visitor asked for the mail. No mail is then queued if all events are past, or if a visitor has
---- recently asked for the same order.
+--- Implements the command `mail-tickets`, which queues another mail with the order's tickets. A request from a shop
+--- visitor (`req.for_visitor`) is ignored in two cases: all of the order's events are past, or a visitor has recently
+--- requested this mail.
 function M.resend(tx, req)
     local order = req.order
     if not is_booked_with_address(order) then

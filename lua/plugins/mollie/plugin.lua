@@ -23,7 +23,7 @@ local function each(ctx, path, visit)
     local query = "limit=250"
     while query do
         local page = request(ctx, "GET", path .. "?" .. query)
-        -- Mollie names the list in its response after the last segment of the path, such as "refunds".
+        -- In Mollie's response, the list's name is the last segment of the path, such as "refunds".
         local list_name = path:match "%a+$"
         for _, object in ipairs(page._embedded[list_name]) do
             if visit(object) == false then return end

@@ -13,7 +13,7 @@ local function named_price(tx, ask, place, regular)
     local named, bounds, currency = ask.answers.ticket_price, tx.plugin.settings, place.event.currency
     -- The buyer may not have entered a price yet, because the shop reserves the seats first and asks afterward.
     if not named then return regular end
-    -- The range is checked here, because a question's `min` and `max` cannot depend on the plugin's settings.
+    -- Check the price range here. The checkout form's own `min` and `max` cannot depend on the plugin's settings.
     if named < bounds.min or named > bounds.max then
         deny(("Please name a price from %s to %s."):format(
             money.format(bounds.min, currency), money.format(bounds.max, currency)))

@@ -43,15 +43,16 @@ local function same_places(order, event)
     return places
 end
 
---- Finds adjacent seats at `event` for an order that has `wheelchairs` wheelchair spaces. Returns one new place for
---- each of the order's seats. The search starts at the seat that has the same label as the order's first seat. Returns
+--- Finds adjacent seats at `event` for an order that has `wheelchairs` wheelchair spaces. Returns a list with a new
+--- seat for each ticket. The search starts at the seat that has the same label as the order's first seat. Returns
 --- nil if `event` has no such seat, or no group of adjacent free seats with that many wheelchair spaces.
 local function accessible_places(tx, order, event, wheelchairs)
     local start = event:seat(order.seats[1].label)
     -- `far` searches the whole seating chart, and `most = 1` asks for only the nearest block of adjacent seats.
     local block = start and tx:near(start, #order.seats, { wheelchairs = wheelchairs, far = true, most = 1 })[1]
     if not block then return nil end
-    -- Split the block into wheelchair spaces (true) and ordinary seats (false), so that each ticket keeps its kind.
+    -- Group the new seats into wheelchair spaces (true) and ordinary seats (false). Each ticket then gets the same
+    -- kind of seat as before.
     local by_access, places = { [true] = {}, [false] = {} }, {}
     for _, seat in ipairs(block) do table.insert(by_access[seat.accessible], seat) end
     for i, old in ipairs(order.seats) do
@@ -69,10 +70,11 @@ local function best_places(tx, order, event)
         types[i] = place.type or "" -- "" stands for no ticket type.
         if place.seat.accessible then wheelchairs = wheelchairs + 1 end
     end
+    -- An order with wheelchair spaces needs a separate search, which finds the same number of wheelchair spaces.
     if wheelchairs > 0 then return accessible_places(tx, order, event, wheelchairs) end
     local has_category = false
     for _, name in ipairs(event:categories()) do has_category = has_category or name == old[1].category end
-    -- `leaves` lists the seats that the order gives up.
+    -- Search only if the other event has the order's category. `leaves` lists the seats that the order gives up.
     local found = has_category and tx:best { event = event, count = #old, category = old[1].category, types = types,
         customer = order.customer, order = order, leaves = old }
     local places = {}
@@ -80,14 +82,14 @@ local function best_places(tx, order, event)
     return found and places or nil
 end
 
---- Finds seats or standing places for the order at another event, and returns them and their price. It tries the same
---- seats as in the order first, and then the best free seats. Returns nil if neither choice is available and allowed by
---- the venue's booking rules.
+--- Searches `event` for seats or standing tickets that the order can move to. Returns them and their price. The first
+--- choice is the same seats that the order has now, and the second choice is the best free seats. A choice must be
+--- available and must pass the venue's booking rules. Returns nil if both choices fail.
 local function find_places(tx, order, event)
-    -- Returns `places` and their price if the booking rules allow the order to exchange its seats for `places`.
-    -- `tx:judge` evaluates the rules without changing anything. `leaves` lists the seats that the order gives up.
+    -- Returns `places` and their price if the booking rules allow the order to move to those seats or standing tickets.
     local function if_allowed(places)
         if not places then return nil end
+        -- `tx:judge` evaluates the rules without changing anything. `leaves` lists the seats that the order gives up.
         local allowed, price = tx:judge { verb = "reseat", order = order, customer = order.customer, seats = places,
             leaves = order.seats, price = true }
         return allowed and places, price
@@ -132,19 +134,18 @@ function M.change(tx, req)
     if not places then words.reject(order, "DENIED", "no_date") end
     -- The calls below update `order` in place, so save the values that are needed afterward.
     local paid_before, refunded_before, answers = order.paid, order.refunded, order.ticket_answers
-    -- Add the fee for changing the date first, and change the seats afterward. If the new seats are cheaper, this
-    -- sequence deducts the fee from the refund.
+    -- Charge the fee before changing the seats. If the new seats are cheaper, the fee is then deducted from the refund.
     local fee = count * tx.plugin.settings.change_fee
     if fee > 0 then change_fees.charge(tx, order, fee) end
     local fee_counts_as_paid = order.paid > paid_before
     tx:reseat(order, places)
     if answers then tx:set_answers(order, nil, answers) end
-    -- If an order was paid outside Usher, a price difference is recorded as paid or refunded at once, on the assumption
-    -- that the money also moves outside Usher. No money would move in self-service, so reject the change in that case.
+    -- If the order was paid outside Usher, the calls above record the fee and the price difference as already paid or
+    -- refunded. No money has really moved, so reject the change.
     if fee_counts_as_paid or order.paid > paid_before or order.refunded > refunded_before then
         words.reject(order, "DENIED", "paid_elsewhere")
     end
-    local refund = paid_before - order.paid
+    local refund = paid_before - order.paid -- The amount that is now owed to the buyer. It has not been paid out yet.
     local key = "change_done"
     if order.balance > 0 then
         key = "change_balance"

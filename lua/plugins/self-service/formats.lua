@@ -67,9 +67,9 @@ function M.time(ms, event, with_weekday)
     end)
 end
 
---- Returns a list of groups for `places`, which lists seats and standing tickets. Seats that follow each other in the
---- list form one group if they are in the same row or at the same table. Such a group has the fields that
---- tickets.describe returns, plus the seats' `numbers`. Each item of standing tickets becomes a group with only `text`.
+--- Groups the seats and standing tickets in the list `places`. Consecutive seats form one group if they are in the same
+--- row or at the same table. Such a group has the fields that tickets.describe returns, plus the seats' `numbers`.
+--- A list entry for a standing area becomes a separate group, whose only field is `text`.
 local function group_places(places)
     local groups = {}
     for _, place in ipairs(places) do

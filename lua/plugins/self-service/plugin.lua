@@ -17,7 +17,8 @@ local function cancel(tx, req)
     local places, count, is_whole = terms.select(tx, order, "cancel", req.tickets)
     local paid_before = order.paid
     local fees = count * tx.plugin.settings.cancel_fee + (is_whole and change_fees.of(tx, order) or 0)
-    -- Without a list of places, `tx:finish` cancels the whole order. It lowers `order.paid` by the refund.
+    -- `tx:finish` cancels the tickets in `places`, or the whole order if that argument is nil. The call subtracts the
+    -- refund from `order.paid`.
     tx:finish(order, "cancelled", not is_whole and places or nil, { keep = fees, owed = true })
     local refund = paid_before - order.paid
     return { refund = refund, message = words.label(refund > 0 and "cancel_refunded" or "cancel_done",
@@ -43,7 +44,7 @@ local function pass(tx, req)
         and req.email:find '^[^%s%c@<>,;"]+@[^%s%c@<>,;".]+%.[^%s%c@<>,;"]*[^%s%c@<>,;".]$'
         and not req.email:find("..", 1, true)
     if not is_address or #req.name > 200 or req.name:find "%c" then words.reject(order, "BADARG", "bad_recipient") end
-    -- An order with open resale offers must stay with the seller, because their refunds go to this order.
+    -- The seller must keep an order that has open resale offers, because the money from a resale is refunded to it.
     if is_whole and resale.has_offers(tx, order) then words.reject(order, "CONFLICT", "offer_open") end
     local language = (order.contact or {}).language
     local part = is_whole and order or tx:split(order, places)

@@ -1,6 +1,6 @@
 --- Resells the seats of a sold-out event.
 ---
---- When a buyer (the seller) offers a ticket for resale, the ticket is cancelled. Its code becomes invalid, and the
+--- When a seller offers their ticket for resale, the ticket is cancelled. Its code becomes invalid, and the
 --- seat becomes available to customers on the waiting list. The venue keeps the seller's money until the offer ends.
 --- The seller is then either refunded, or gets the seat back in a new order that is paid with this money.
 ---
@@ -32,8 +32,8 @@ local function event_prefix(event) return ("offer/%s/"):format(url.encode(event.
 local function place_prefix(event, label) return ("%s%s/"):format(event_prefix(event), url.encode(label)) end
 
 --- Returns whether tickets for an event may be offered for resale. The event must be open and sold out, and have fewer
---- than OFFERS_PER_EVENT_MAX offers. An offer frees its seat, so the event counts as sold out as long as it has no more
---- free places than offers.
+--- than OFFERS_PER_EVENT_MAX offers. Each offer frees one seat. The event therefore counts as sold out if the number of
+--- available tickets does not exceed the number of offers.
 local function accepts_offers(tx, event)
     -- `event.counts` covers only numbered seats, so the loop adds the free places of the standing areas.
     local free, offered = event.counts.free, #tx:keys(event_prefix(event))
@@ -41,7 +41,7 @@ local function accepts_offers(tx, event)
     return event.status == "open" and free <= offered and offered < OFFERS_PER_EVENT_MAX
 end
 
---- Returns whether at least one of the order's events is sold out and accepts further resale offers.
+--- Returns whether at least one of the order's events is sold out and is below its limit on resale offers.
 ---@param tx Tx
 ---@param order Order
 ---@return boolean
@@ -74,7 +74,7 @@ end
 
 -- ---- Making an offer ----
 
---- Cancels one ticket for resale. The venue keeps the money instead of refunding it. Returns two amounts:
+--- Cancels one ticket so that it can be resold. The buyer gets no refund at this point. Returns two amounts:
 ---   1. the amount that an ordinary cancellation would have refunded
 ---   2. the ticket's price, including non-refundable charges
 --- Neither amount includes fees that the buyer paid for changing the date.
@@ -90,7 +90,7 @@ local function cancel_and_keep(tx, order, ticket)
         refund = paid_before - tx:finish(order, "cancelled", seats, { keep = fees }).paid
         deny "undone"
     end)
-    -- Now cancel the ticket for real, and withhold the whole refund.
+    -- Cancel the ticket. The venue keeps the amount `keep`, so the buyer gets no refund yet.
     tx:finish(order, "cancelled", seats, { keep = refund + fees, owed = true })
     local remaining_price = seats and order.price or 0
     return refund, math.max(refund, price_before - remaining_price)
@@ -118,8 +118,8 @@ function M.offer(tx, req)
             tx:enqueue("check-offer", { offer = key }, { at = math.min(ends_at, tx.now + CHECK_EVERY_MS) })
         end
     end
-    -- Removing tickets can cost the remaining tickets a discount, so that the seller owes money. Reject the request in
-    -- that case, because such tickets can only be offered together.
+    -- The remaining tickets can lose a discount when some tickets are removed. Reject the request if the seller would
+    -- then owe money. The seller must offer such tickets together.
     if order.balance > 0 then words.reject(order, "DENIED", "only_together") end
     tx:set("number", number)
     adjust_offer_count(tx, order.id, count)
@@ -134,19 +134,19 @@ local function refund_seller(tx, key, offer)
     delete_offer(tx, key, offer)
     local order = tx:order(offer.order)
     if order then
-        tx:waive(order, offer.amount) -- Turns the money that the venue has kept into a refund that is owed.
+        tx:waive(order, offer.amount) -- The venue now owes this amount to the seller as a refund.
     elseif offer.amount > 0 then
-        -- The seller's order has been deleted, so record the refund by order ID. That fails if staff have already
-        -- refunded the money. `tx:attempt` catches the error, which is then ignored.
+        -- The seller's order has been deleted, but `tx.refund` also accepts the ID of a deleted order. The call fails
+        -- if staff have already refunded the money. `tx:attempt` catches that error, and the error is ignored.
         tx:attempt(tx.refund, tx, offer.order, { amount = offer.amount, owed = true })
     end
 end
 
---- Calls `visit(key, offer)` for the resale offers of the seats or areas in `places`, at most once per ticket. It
---- visits the offers that the order `buyer_order_id` has booked. If that ID is nil, it visits the unbooked offers.
+--- Calls `visit(key, offer)` for the resale offers that were bought by the order `buyer_order_id`. If `buyer_order_id`
+--- is nil, visits the unsold offers instead. Only offers for the seats and standing areas in `places` are considered.
 local function each_offer(tx, places, buyer_order_id, visit)
     for _, place in ipairs(places) do
-        local left = place.count
+        local left = place.count -- A standing area can have many offers. Visit at most one for each ticket.
         for _, key in ipairs(place.event and tx:keys(place_prefix(place.event, place.label)) or {}) do
             if left == 0 then break end
             local offer = tx:get(key)
@@ -166,22 +166,22 @@ function M.paid(tx, order)
     each_offer(tx, order.seats, order.id, function(key, offer) refund_seller(tx, key, offer) end)
 end
 
---- The hook `booked`. For each newly booked ticket, it looks for the oldest resale offer of that seat or area that has
---- no buyer, and records the order as the offer's buyer. If the order is already paid, the sellers are refunded.
+--- The hook `booked`. For each newly booked ticket, it finds the oldest unsold resale offer for the same seat or area.
+--- It records the order as the offer's buyer. If the order is already paid, the sellers are refunded.
 ---@param tx Tx
 ---@param order Order
 function M.booked(tx, order)
     -- There is nothing to do if no resale offers exist, or if this booking returns an unsold ticket to its seller.
     if not tx:keys("offer/", nil, 1)[1] or tx:get "returning" == order.id then return end
-    each_offer(tx, order.seats, nil, function(key, offer)
+    each_offer(tx, order.seats, nil, function(key, offer) -- nil selects the offers that have no buyer.
         offer.buyer = order.id
         tx:set(key, offer)
     end)
     M.paid(tx, order)
 end
 
---- Handles the hooks `cancel` and `reseat`. If a buyer gives up resold seats (`gone`) before paying, this function puts
---- the seats on offer again.
+--- Handles the hooks `cancel` and `reseat`. `gone` lists the seats that were removed from `order`. If the order was
+--- buying such a seat through resale and had not paid yet, the seat is offered for resale again.
 ---@param tx Tx
 ---@param order Order
 ---@param gone Place[]
@@ -194,8 +194,8 @@ end
 
 -- ---- Ending an offer that found no buyer ----
 
---- Gives the seller back a ticket that was offered for resale but not sold. The new booking is paid with the seller's
---- original payment, which the venue has kept. Raises an error if the seat is not free.
+--- Books an unsold resale ticket for its seller again. The venue has kept the seller's original payment, and that money
+--- pays for the new order. Raises an error if the seat is not free.
 local function return_ticket(tx, key, offer, event)
     local seller_order = assert(tx:order(offer.order))
     local place = { event = event, type = offer.type, count = 1,
@@ -211,20 +211,21 @@ local function return_ticket(tx, key, offer, event)
     tx:amend(order, { price = offer.price })
     tx:confirm(order, { rules = false, unpaid = true })
     tx:set("returning", nil)
-    tx:waive(seller_order, offer.price, order) -- Pays the new order with the money kept from the old order.
+    -- The venue still has the seller's payment for this ticket. Move that money from `seller_order` to `order`.
+    tx:waive(seller_order, offer.price, order)
 end
 
 --- Returns whether a sale of the offered ticket is in progress. That is the case if another customer has a temporary
 --- hold on the seat, or has booked the seat and not paid yet. For a standing ticket, any hold in its area counts.
 local function is_undecided(offer, event)
-    if offer.buyer then return true end -- The ticket is booked but not paid.
+    if offer.buyer then return true end -- Another customer has booked the ticket, but has not paid yet.
     if offer.standing then return event:area(offer.label) ~= nil and event:area(offer.label).held > 0 end
     return event:seat(offer.label) ~= nil and event:seat(offer.label).status == "held"
 end
 
 --- Implements the command `check-offer`, which ends an expired resale offer. The seller gets the ticket back or, if
---- that is impossible, a refund. The offer stays open if it has not expired, or if another buyer may still pay. In that
---- case, `wait_ms` in the response says when to check again.
+--- that is impossible, a refund. The offer stays open if it has not expired, or if another buyer may still pay. If the
+--- offer stays open, `wait_ms` in the response says when to check again.
 ---@param tx Tx
 ---@return { open: boolean, wait_ms?: integer }
 function M.check(tx, req)
@@ -232,14 +233,15 @@ function M.check(tx, req)
     local offer = key:find "^offer/" and tx:get(key)
     if not offer then return { open = false } end
     local event = tx:event(offer.event)
-    -- If the event was removed or cancelled, or has started, the seller is refunded at once.
+    -- The offer can stay open only if the event exists, is not cancelled and has not started. Otherwise the seller is
+    -- refunded below.
     if event and event.attributes.cancelled ~= true and (event.starts_at or 0) > tx.now then
         local ends_at = math.min(offer.ends_at, terms.deadline(tx, event))
         if ends_at > tx.now then return { open = true, wait_ms = math.min(ends_at - tx.now, CHECK_EVERY_MS) } end
         -- The offer has expired. Try to return the ticket to the seller, which fails if the seat is taken.
         if not offer.buyer and tx:attempt(return_ticket, tx, key, offer, event) then return { open = false } end
         if is_undecided(offer, event) then
-            -- Without a buyer, the seat is only held. Holds are short, so the next check comes sooner.
+            -- If the offer has no buyer yet, a customer has the seat on hold. Holds are short, so check again sooner.
             return { open = true, wait_ms = offer.buyer and CHECK_EVERY_MS or RECHECK_MS }
         end
     end

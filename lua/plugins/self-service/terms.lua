@@ -55,8 +55,8 @@ function M.part_of(place, count)
     return { seat = place.seat, area = place.area, event = place.event, type = place.type, count = count }
 end
 
---- Returns the tickets that the buyer has chosen in a form. Rejects the request if the venue's terms do not allow the
---- action for them.
+--- Returns the tickets that the buyer has chosen in a form. Rejects the request if the venue's terms do not allow
+--- `action` for those tickets.
 ---@param tx Tx
 ---@param order Order
 ---@param action string
@@ -70,7 +70,7 @@ function M.select(tx, order, action, choice)
     local places, count, total = {}, 0, 0
     for _, entry in ipairs(list_places(tx, order)) do
         total = total + entry.place.count
-        -- A choice other than "all" selects a single ticket, even if several entries have the same value.
+        -- `choice` is "all" or one entry's ID (`entry.value`). An ID selects one ticket, from the first matching entry.
         local is_first_match = choice == entry.value and count == 0
         if choice == "all" or is_first_match then
             if entry.obstacle then words.reject(order, "DENIED", entry.obstacle) end

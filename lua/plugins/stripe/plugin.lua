@@ -173,8 +173,8 @@ local function is_signed(secret, req)
 end
 
 --- Returns the ID of the Checkout session or payment intent that a Stripe webhook request is about. Returns false if
---- the request's signature is invalid or no signing secret is set. The rest of the request is ignored, because its
---- format depends on the API version of the webhook endpoint.
+--- the request's signature is invalid or no signing secret is set. Only the ID is used, because the format of the
+--- other fields depends on Stripe's API version.
 local function webhook(ctx, req)
     if not ctx.secrets.webhook_secret or not is_signed(ctx.secrets.webhook_secret, req) then return false end
     local object = ((req.json or {}).data or {}).object or {}

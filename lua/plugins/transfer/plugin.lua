@@ -33,8 +33,8 @@ local function fetch(_, attempt)
 end
 
 --- Implements the command `transfer-received`, with which staff record a transfer from a bank statement. It finds the
---- payment attempt by the transfer's reference, ignoring case and spaces, and records the amount as paid. If the
---- transfer arrives after the deadline, the seats are still booked as long as they are free.
+--- payment attempt by the transfer's reference, ignoring case and spaces, and records the amount as paid. A
+--- transfer that arrives after the deadline books the seats only if they are still available.
 local function record_transfer(_, req)
     local attempt, message, code = usher.payment { (req.reference:upper():gsub("%s", "")), provider = "transfer" }
     if not attempt then return nil, message, code end
