@@ -7,8 +7,8 @@
 #include "base/limits.h"
 
 /* Returns the retry delay after `failures` consecutive failures: 1 s, 2 s, 4 s and so on, up to 10
- * minutes. The caller passes a random number in `random`. That number changes the delay by up to 25
- * % in either direction, so that retries do not all happen at once. */
+ * minutes. The random number `random` changes the delay by up to 25% in either direction, so that
+ * retries do not all happen at once. */
 static inline uint64_t backoff_ms(uint32_t failures, uint32_t random)
 {
     uint64_t ms = BACKOFF_MIN_MS;

@@ -43,8 +43,8 @@ const struct embed_file *embed_find_path(const char *path)
 }
 
 /* Returns the first built-in Lua file in a folder of the source tree, or NULL if there is none.
- * Sets *name_len to the length of the folder part of the file's name, including the slash. For the
- * `path` "lua/hooks", the folder part is "hooks/". */
+ * The names of built-in files omit the leading "lua/". Sets *name_len to the length of the folder
+ * prefix in those names. For example, the `path` "lua/hooks" has the prefix "hooks/". */
 const struct embed_file *embed_find_folder(const char *path, size_t *name_len)
 {
     size_t len = strip_lua_folder(&path);

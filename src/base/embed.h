@@ -22,12 +22,12 @@ extern const struct embed_rename embed_renames[];
 
 const struct embed_file *embed_find(const char *name); /* Returns NULL if there is no such file. */
 
-/* These functions find a built-in Lua file or folder by its path in the source tree, such as
- * "lua/hooks/mirror.lua", so that such paths also work with an installed binary. The result is NULL
- * if no built-in file matches. For a folder, the result is its first file, and the other files
- * follow it in embed_files. *name_len is set to the length of the prefix that their names share,
- * which is the folder's name and a slash. */
+/* Finds a built-in Lua file by its path in the source tree, such as "lua/hooks/mirror.lua". Returns
+ * NULL if there is no such file. */
 const struct embed_file *embed_find_path(const char *path);
+/* Finds a built-in Lua folder by its path in the source tree. Returns the folder's first file, or
+ * NULL. The folder's other files follow that file in embed_files. Sets *name_len to the length of
+ * the folder's name, including a final slash. */
 const struct embed_file *embed_find_folder(const char *path, size_t *name_len);
 
 /* Returns the current name of a renamed file, or `name` itself if it was not renamed. */

@@ -67,10 +67,9 @@ struct env_job {
 struct env_defer {
     void (*cb)(void *arg);
     void *arg;
-    /* If true, this callback may run last in the event loop iteration: after the other deferred
-     * callbacks, and after the iteration's network writes and jobs have been started. A callback
-     * that sends responses to clients, for example, then runs while disks and followers are already
-     * working. */
+    /* If true, this callback has the lowest priority. The event loop first runs the other deferred
+     * callbacks, and starts its network writes and background jobs. Disks and followers are then
+     * already working while this callback runs. */
     bool late;
     struct env_defer *next;
     bool pending;

@@ -22,15 +22,15 @@ static void translate(char *key, const char *from, const char *to)
 {
     for (size_t i = 0; i < GUEST_KEY_BYTES; i++) {
         if (key[i] == from[0] || key[i] == from[1]) {
-            /* The comparison gives the index into `to`: 0 or 1. */
-            key[i] = to[key[i] == from[1]];
+            key[i] = key[i] == from[1] ? to[1] : to[0];
         }
     }
 }
 
 /* Creates a guest key. A link that contains this key lets a browser act as the guest `customer`.
- * The key encodes two parts in base64url: the binary customer ID, and the first bytes of its HMAC
- * under `secret`. Returns false if `secret` is empty or the customer is not a guest. */
+ * The key encodes two parts in base64url: the binary customer ID, and a truncated HMAC of the
+ * customer ID. `secret` is the HMAC's key. Returns false if `secret` is empty or the customer is
+ * not a guest. */
 bool guest_key_sign(struct span secret, struct span customer, char key[GUEST_KEY_BYTES + 1])
 {
     unsigned char raw[ID_BYTES + SHA256_BYTES] = { 0 };
@@ -41,9 +41,8 @@ bool guest_key_sign(struct span secret, struct span customer, char key[GUEST_KEY
     /* Decode the hexadecimal digits after the prefix into `raw`, two per byte. A NUL needs its own
      * test, because strchr() would match the terminator of hex_digits. */
     for (size_t i = 0; i < GUEST_CUSTOMER_BYTES - PREFIX_BYTES; i++) {
-        const char *digit = customer.data[PREFIX_BYTES + i] != 0
-                                ? strchr(hex_digits, customer.data[PREFIX_BYTES + i])
-                                : NULL;
+        char c = customer.data[PREFIX_BYTES + i];
+        const char *digit = c != 0 ? strchr(hex_digits, c) : NULL;
         if (digit == NULL) {
             return false;
         }

@@ -29,8 +29,8 @@ static bool is_plain(unsigned char c) { return c >= 0x20 && c != '"' && c != '\\
 static bool is_plain_word(uint64_t word)
 {
     const uint64_t ones = 0x0101010101010101;
-    /* `ones * x` repeats the byte x eight times. Subtracting 0x20 sets the top bit of a byte below
-     * 0x20. `above_ascii` has the top bit set for a byte of 0x7f or more. */
+    /* `ones * x` repeats the byte x eight times. In `control`, a byte's top bit is set if the input
+     * byte is below 0x20. In `above_ascii`, the top bit is set if the byte is 0x7f or more. */
     uint64_t control = word - ones * 0x20, above_ascii = word | (word + ones);
     /* The XOR turns a matching byte into 0, and subtracting 1 then sets its top bit. */
     uint64_t quote = (word ^ ones * '"') - ones, backslash = (word ^ ones * '\\') - ones;

@@ -19,8 +19,8 @@
 #define KV_VALUE_BYTES_MAX      (64 * 1024)
 /* The maximum number of seats in one order, and thus the largest group that can book at once. */
 #define ORDER_SEATS_MAX         1000
-/* The maximum number of charges, such as fees, on one order. A venue has two or three, and an order
- * for several events has the charges of each event. */
+/* The maximum number of charges, such as fees, on one order. An event typically has two or three
+ * charges. An order for several events has the charges of each event. */
 #define ORDER_CHARGES_MAX       32
 #define CHARGE_TEXT_BYTES_MAX   60
 /* The maximum number of seats in a chart: ten times the largest stadium. */
@@ -56,8 +56,8 @@
  * BUSY. */
 #define QUEUE_REQUESTS_MAX      65536
 /* The maximum number of read requests that may wait for this node to reach a given log index. This
- * is enough for one read on every connection of a lagging follower, and still leaves space in the
- * request queue. */
+ * is enough for one read on every connection of a lagging follower. The limit is well below
+ * QUEUE_REQUESTS_MAX, so that these reads cannot fill the request queue. */
 #define INDEX_WAITS_MAX         16384
 /* The time limit for evaluating one batch of requests, so that slow policy rules cannot delay Raft
  * heartbeats. */
@@ -135,9 +135,9 @@
 /* The timeout of a name lookup. Resolvers give up on their own after 5 to 10 s. */
 #define LOOKUP_TIMEOUT_MS       5000
 
-/* The largest memory block that a script may allocate. A buffer that doubles in size as it grows
- * can still hold the largest request. The limit is also small enough that copying or comparing any
- * string takes only a few milliseconds. */
+/* The largest memory block that a script may allocate. The limit is high enough for a buffer that
+ * holds the largest request. It is low enough that copying or comparing any string takes only a few
+ * milliseconds. */
 #define SANDBOX_BLOCK_BYTES_MAX        (64u * 1024 * 1024)
 /* The CPU time limit of one script run, in case the instruction budget does not stop it. */
 #define SANDBOX_CPU_MS_MAX             5000
@@ -145,9 +145,9 @@
  * once. */
 #define SANDBOX_UNPACK_MAX             10000
 /* The CPU time limit of a client's transaction. All other requests wait while a transaction runs.
- * The limit is half the default election timeout, because followers that run an older version
- * cannot tell a busy leader from a dead one. Operators' commands, such as adding a chart of a
- * million seats, may use SANDBOX_CPU_MS_MAX instead. */
+ * The limit is half the default election timeout, so that a long transaction does not cause an
+ * election. Operators' commands, such as adding a chart of a million seats, have the higher limit
+ * SANDBOX_CPU_MS_MAX. */
 #define POLICY_CPU_MS_MAX              250
 /* The deepest nesting of Lua calls. Each level slows the garbage collector and the hook that
  * enforces the instruction budget. Reaching Lua's own limit of about 200,000 levels would take a
@@ -288,9 +288,9 @@
  * it. */
 #define PIPELINE_REQUESTS_MAX     4096
 #define PIPELINE_BYTES_MAX        (4 * 1024 * 1024)
-/* The maximum value of a user's `resends` setting, which is the time window in which an identical
- * request counts as a retry. Client libraries reconnect within seconds. With a longer window, the
- * identical request of a different customer could be mistaken for a retry. */
+/* The upper limit for the `resends` setting. That setting is the time during which an identical
+ * request counts as a retry. The limit is short, because two customers can send identical
+ * requests by chance. Client libraries need only seconds to reconnect and retry. */
 #define RESENDS_MS_MAX            60000
 /* The maximum number of requests between MULTI and EXEC. By default, some client libraries wrap a
  * whole import in one such block. */
@@ -347,9 +347,8 @@
 /* For this long after a successful login, the user has a separate counter of failed logins at that
  * IP address. Other people's failures from the same address then cannot lock the user out. */
 #define AUTH_KNOWN_MS             ((uint64_t)7 * 24 * 3600 * 1000)
-/* The maximum number of counters for failed logins, at 40 bytes each. There is one counter for each
- * IP address, and one for each pair of a user and an address from which that user has recently
- * logged in. */
+/* The maximum number of counters for failed logins. A counter takes 40 bytes. Failures are counted
+ * per IP address. A user who recently logged in from an address has a separate counter there. */
 #define AUTH_COUNTERS_MAX         16384
 
 /* ---- TLS (src/net/tls) ---- */
@@ -418,9 +417,9 @@
 #define HTTP_STREAMS_BYTES     ((size_t)2 * 1024 * 1024)
 #define HTTP_STREAMS_MS        1
 /* The defaults of `web.capacity.requests` and `web.capacity.lag_ms`. A node rejects new visitors
- * when this many requests are pending, or when its event loop runs this late. Guests who are
- * already buying must still be served, so even twice HTTP_PENDING_MAX stays well below
- * INDEX_WAITS_MAX and CONNECTIONS_MAX. */
+ * when this many requests are pending, or when its event loop lags by this much. The node still
+ * serves guests who are already buying, so the number of requests can grow further. Keep
+ * 2 * HTTP_PENDING_MAX well below INDEX_WAITS_MAX and CONNECTIONS_MAX. */
 #define HTTP_PENDING_MAX       4000
 #define HTTP_LAG_MS            250
 /* The page that an overloaded node shows to waiting visitors reloads itself after a random number

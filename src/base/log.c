@@ -75,9 +75,8 @@ void log_write(enum log_level level, const char *module, const char *fmt, ...)
         log_sink(log_sink_arg, level, module, text);
         return;
     }
-    /* `line` is initialized with the terminal codes that erase the console's prompt. `n` is the
-     * length of the line so far. If there is no prompt, `n` starts at 0, which discards those
-     * codes. */
+    /* `line` starts with the terminal codes that erase the console's prompt. The next text is
+     * written at offset `n`. If there is no prompt, that text overwrites the codes. */
     char line[1200] = "\r\33[K";
     bool erase_prompt = atomic_load(&terminal_has_prompt);
     size_t n = erase_prompt ? strlen(line) : 0;

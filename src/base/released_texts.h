@@ -9,9 +9,8 @@
 #define USHER_BASE_RELEASED_TEXTS_H
 
 /* The start of the error message for a reused request ID. A follower older than version 0.3.0
- * returns HTTP 422 instead of 409 only if the message starts with this exact text. The leader
- * therefore includes the text in its response to a forwarded request, in a field that current
- * followers do not show.
+ * needs this exact text to choose the correct HTTP status, 422. The leader therefore includes the
+ * text in its response to a forwarded request. Current followers do not show that field.
  *
  * A current follower searches for the text only if the leader is older than 0.3.0, because such a
  * leader sends no structured error details (command/answer_facts.h). */

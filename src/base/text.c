@@ -129,8 +129,8 @@ static bool is_name(struct span s, size_t max)
             i++;
             continue;
         }
-        /* An ASCII character that is not in the table is forbidden (n = 0). A non-ASCII character
-         * must be valid UTF-8 and printable. */
+        /* Any other ASCII character is forbidden. A non-ASCII character must be valid UTF-8 and
+         * printable. `n` is the character's length in bytes, or 0 to reject the character. */
         size_t n = p[i] < 0x80 ? 0 : utf8_decode(p + i, s.len - i, &cp);
         if (n == 0 || is_unprintable(cp)) {
             return false;
@@ -298,8 +298,8 @@ struct span text_next_address(struct span *text)
 {
     const char *end = text->data + text->len;
     for (const char *at; text->len > 0 && (at = memchr(text->data, '@', text->len)) != NULL;) {
-        /* Extend the range [from, to) around the '@'. Dots and apostrophes at its start, and dots
-         * at its end, are punctuation of the surrounding text. */
+        /* Extend the range [from, to) from the '@' to the whole email address. Leave out the
+         * surrounding punctuation: leading dots and apostrophes, and trailing dots. */
         const char *from = at, *to = at + 1;
         while (from > text->data && is_local_byte(from[-1])) {
             from--;

@@ -52,7 +52,7 @@ static bool guess_utf16(const struct buf *b, struct encoding *found)
     for (size_t i = 0; i < b->len; i++) {
         zeros[i % 2] += b->data[i] == 0;
     }
-    /* Valid UTF-8 in which at most 1 byte in 16 is zero counts as UTF-8 with stray NULs. */
+    /* The text is not UTF-16 if it is valid UTF-8 and at most 1 byte in 16 is zero. */
     if (zeros[0] + zeros[1] < b->len / 16 + 1 && text_is_utf8(buf_span(b))) {
         return false;
     }
@@ -189,9 +189,10 @@ static int convert_wide_text(struct buf *text, const struct encoding *en, struct
 }
 
 /* Converts a text file's contents in place to UTF-8 without a byte order mark. UTF-16 and UTF-32
- * are detected and converted. Other text that is not UTF-8 is an error with TEXT_REFUSE_LEGACY, and
- * is otherwise not converted. Binary data (data with control characters) is not converted and is
- * never an error. `name` is the file's name for error messages. */
+ * are detected and converted. Other encodings and binary data are not converted.
+ *
+ * If `legacy` is TEXT_REFUSE_LEGACY, text in another encoding is an error. Binary data is never an
+ * error. `name` is the file's name for error messages. */
 int text_decode(struct buf *text, const char *name, enum text_legacy legacy, struct error *e)
 {
     struct encoding en;

@@ -26,7 +26,7 @@ enum text_legacy {
  * of the first invalid byte and explains how to save the file as UTF-8. */
 int text_decode(struct buf *text, const char *name, enum text_legacy legacy, struct error *e);
 /* Reads all of `in` into the empty buffer `text`, decodes it, and closes `in` unless it is stdin.
- * `in` may be NULL because fopen() has just failed. The function then reports the error in errno.
+ * If `in` is NULL, the function assumes that fopen() failed, and builds its message from errno.
  *
  * Returns the errors of text_decode(), ERR_BADARG if reading fails, or ERR_TOOBIG if the file
  * exceeds REQUEST_BYTES_MAX. */

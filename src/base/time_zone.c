@@ -283,7 +283,7 @@ static struct cached_zone *cached_zone(const char *name)
  * until the lock is released. */
 static int find_zone(struct span name, struct tzif *out, struct error *e)
 {
-    /* If the zone is not cached yet, a copy of `wanted` becomes the head of the cache list. */
+    /* `wanted` holds the name to look up. On a cache miss, it also receives the loaded zone. */
     struct cached_zone wanted = { .next = cache.zones };
     int32_t fixed_s = 0;
     if (span_is(name, "UTC") || text_utc_offset(name, &fixed_s)) {
@@ -314,7 +314,7 @@ static int find_zone(struct span name, struct tzif *out, struct error *e)
             free(wanted.file.bytes);
             return error_set(e, ERR_NOMEM, "out of memory");
         }
-        *zone = wanted;
+        *zone = wanted; /* Add the zone to the front of the cache's list. */
         cache.zones = zone;
     } else if (recheck_is_due(&zone->file)) {
         (void)load_zone(zone, NULL); /* If reloading fails, the cached data stays in use. */

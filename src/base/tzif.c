@@ -136,8 +136,7 @@ static bool parse_rule(struct tzif *z)
     z->has_daylight = r.p < r.end;
     if (z->has_daylight) {
         skip_abbreviation(&r);
-        /* If the string gives no offset for daylight saving time, it is one hour ahead of standard
-         * time. */
+        /* By default, daylight saving time is one hour ahead of standard time. */
         z->daylight_s = peek(&r) == ',' ? z->standard_s + 3600 : -parse_clock(&r, 24);
         z->daylight_start = parse_change(&r);
         z->daylight_end = parse_change(&r);
@@ -182,8 +181,8 @@ static int32_t rule_offset(const struct tzif *z, int64_t utc_s)
 {
     int64_t estimated_year = 1970 + utc_s / MEAN_YEAR_S, latest_change = INT64_MIN;
     int32_t offset = z->standard_s;
-    /* Search several years. The estimate may be off by a year, the most recent change may be in the
-     * year before, and a year's rule can place a change just outside that year. */
+    /* Find the last daylight saving transition up to `utc_s`. Search several years, because
+     * `estimated_year` is inexact and the transition can belong to a neighboring year. */
     for (int64_t year = estimated_year - 3; z->has_daylight && year <= estimated_year + 1; year++) {
         int64_t start = change_time(&z->daylight_start, year) - z->standard_s;
         int64_t end = change_time(&z->daylight_end, year) - z->daylight_s;
@@ -301,8 +300,8 @@ int32_t tzif_offset(const struct tzif *z, int64_t utc_s)
             high = middle;
         }
     }
-    /* After the last transition, use the yearly rule if the zone has one. Also use rule_offset()
-     * for a zone that is only a fixed offset (type_count is 0). It then returns z->standard_s. */
+    /* After the last transition, use the yearly rule if the zone has one. A zone with only a fixed
+     * offset has a type_count of 0. For such a zone, rule_offset() returns z->standard_s. */
     if (passed == z->time_count && (z->rule.len > 0 || z->type_count == 0)) {
         return rule_offset(z, clamp_time(utc_s));
     }
@@ -318,8 +317,8 @@ int64_t tzif_utc(const struct tzif *z, int64_t local_s, bool *skipped)
     const int32_t rule_offsets[] = { z->standard_s, z->daylight_s };
     local_s = clamp_time(local_s);
     int64_t earliest = INT64_MAX; /* The earliest UTC time at which the clocks show local_s. */
-    /* The result in case the clocks skip local_s. As a first guess, use the offset that applied at
-     * the earliest UTC time that local_s could stand for. */
+    /* `after_gap` is the UTC time to return if local_s does not exist, as when daylight saving time
+     * begins. This initial value is an estimate, which the loop below can correct. */
     int64_t after_gap = local_s - tzif_offset(z, local_s - OFFSET_MAX_S);
     /* Try each offset in the file's table of local time types, and then the standard and daylight
      * saving offsets of the yearly rule. An offset fits if the zone really uses it at the resulting
@@ -330,8 +329,8 @@ int64_t tzif_utc(const struct tzif *z, int64_t local_s, bool *skipped)
         if (actual == tried && local_s - tried < earliest) {
             earliest = local_s - tried;
         } else if (actual > tried && tzif_offset(z, local_s - actual) == tried) {
-            /* The clocks skip local_s when they jump forward from the offset `tried` to the offset
-             * `actual`. */
+            /* The local time `local_s` does not exist. It falls into the gap that arises when the
+             * UTC offset changes from `tried` to `actual`. */
             after_gap = local_s - tried;
         }
     }
