@@ -51,7 +51,7 @@ struct cluster_member_change {
 /* Flags that a node reports about its plugins and the active policy (the Lua code that defines the
  * sales rules). Older versions set none of them. */
 
-/* Always set by versions that report the POLICY_ and PLUGIN_ flags. */
+/* The node supports the POLICY_ and PLUGIN_ flags. Older versions of Usher do not set this bit. */
 #define POLICY_KNOWN        1u
 #define POLICY_REFUSED      2u /* The active policy fails to load on the node. */
 /* The active policy fails to load and the node has no earlier one to fall back on, so it cannot
@@ -60,11 +60,12 @@ struct cluster_member_change {
 /* The policy's Lua code recently raised an error while it handled a request or an expiring
  * order. */
 #define POLICY_FAILED       8u
-#define PLUGIN_REFUSED      16u /* A plugin fails to load. Its name is in policy_place. */
+/* A plugin failed to load. cluster_vitals.policy_place holds the plugin's name. */
+#define PLUGIN_REFUSED      16u
 /* A plugin recently raised an error in a transaction. cluster_vitals.policy_place holds the
  * plugin's name. */
 #define PLUGIN_FAILED       32u
-#define PLUGIN_NOT_LOADED   256u /* The routes, jobs and timers of a plugin fail to load. */
+#define PLUGIN_NOT_LOADED   256u /* This node could not load a plugin's routes, jobs and timers. */
 /* A plugin declares a secret that is missing from the node's configuration (profile). */
 #define PLUGIN_LACKS_SECRET 512u
 #define PLUGIN_FAILING      1024u /* A route or a timer of a plugin has recently failed. */
@@ -144,9 +145,9 @@ struct cluster_options {
     /* The size of a log segment and the disk space to keep free (see struct journal_options). 0
      * selects the default. */
     uint64_t segment_bytes, reserve_bytes;
-    /* An optional callback that runs once a second. It fills in the fields of this node's status
-     * report that the cluster module does not know: the hashes of the configuration, executable
-     * and scripts, the file descriptor usage, the policy's status and the time zone version. */
+    /* An optional callback that runs once a second. It completes this node's status report with
+     * values from outside the cluster module: the hashes of the configuration, executable and
+     * scripts, the file descriptor usage, the policy's status and the time zone version. */
     void (*machine)(void *arg, struct cluster_vitals *v);
     void *machine_arg;
     /* Callbacks to the cluster's owner. They run on the event loop, never from inside a call into
@@ -159,9 +160,9 @@ struct cluster_options {
          * writes, and it is below its limit of uncommitted entries. */
         void (*ready)(void *arg);
         /* Called when an entry has committed and its changes are in the store. If `mine` is true,
-         * this node proposed the entry and may now respond to its requests. During the call,
-         * store_changes() lists what the entry changed. entry.data is NULL for an empty (barrier)
-         * entry. */
+         * this node proposed the entry and can now respond to the requests in the entry. During the
+         * call, store_changes() lists what the entry changed. entry.data is NULL for an empty
+         * (barrier) entry. */
         void (*committed)(void *arg, uint64_t index, uint64_t term, struct span entry, bool mine);
         /* Called when this node has undone its uncommitted batches from log index `first` onward.
          * Their outcome is unknown, because another leader may still commit them. */
@@ -278,7 +279,8 @@ struct cluster_status {
      * is "" in any other role. */
     const char *waiting;
     size_t waiting_cause_len; /* Length of the first part of `waiting`, which states the cause. */
-    /* The advice for the operator at the end of the text in `waiting`, or "" if there is none. */
+    /* The last part of `waiting`, which tells the operator what to do. It is "" if there is no such
+     * advice. */
     const char *waiting_hint;
     const struct cluster_member *members; /* Valid until the next call of cluster_status(). */
     size_t members_count;
@@ -366,8 +368,8 @@ struct cluster_change_state {
 };
 /* Starts a membership change or reports its progress. Call this on any node about ten times a
  * second until the stage is STAGE_DONE. The leader performs the change, and a new leader continues
- * it. If the caller stops polling for a few seconds, the change is cancelled, and a new node that
- * is not yet a voter is removed again. */
+ * it. If the caller stops polling for a few seconds, the change is cancelled. Cancelling removes
+ * the node that was being added, unless that node is already a voter. */
 void cluster_change_poll(struct cluster *c, const struct cluster_change *change,
                          struct cluster_change_state *out);
 

@@ -80,9 +80,8 @@ static bool has_fresh_clock(const struct cluster *c, const struct cluster_peer *
 }
 
 /* Sorts `offsets` in place and returns the median. Each offset is a node's wall clock minus the
- * local one. For an even count, the result is the middle value that is closer to 0. With two nodes,
- * the result is always the local node's own offset of 0, so a leader never considers its own clock
- * wrong. */
+ * local one. An even count has two middle values, and the one closer to 0 is returned. With two
+ * nodes, the result is therefore always 0, which is the local node's own offset. */
 static int64_t median_offset(int64_t *offsets, unsigned n)
 {
     qsort(offsets, n, sizeof *offsets, compare_offsets);

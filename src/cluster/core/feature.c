@@ -33,8 +33,8 @@ uint32_t feature_supported_level(const struct cluster *c)
     return c->o.feature_level != 0 ? c->o.feature_level : FEATURE_LEVEL;
 }
 
-/* Sets `e` to an error which says that some data needs feature level `needed`, but this binary
- * supports only `own`. `what` is the start of the message, such as "the stored state has". Returns
+/* Reports that some data needs feature level `needed`, but this binary supports only level `own`.
+ * The error message starts with "WHAT feature level N", where WHAT is the text `what`. Returns
  * ERR_CONFLICT. */
 static int binary_too_old(uint32_t needed, uint32_t own, const char *what, struct error *e)
 {

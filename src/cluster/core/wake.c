@@ -36,9 +36,8 @@ static void run_deferred_callbacks(struct cluster *c)
     }
 }
 
-/* Runs the cluster's work loop until nothing changes, so work that a callback creates is handled in
- * the same run. If the loop is already running, this only requests another pass. The call may free
- * the cluster. */
+/* Runs the cluster's work loop until no work is left. This includes new work from callbacks. If the
+ * loop is already running, the call only requests another pass. The call may free the cluster. */
 void cluster_wake(struct cluster *c)
 {
     struct core_state *state = c->core_state;
@@ -49,7 +48,7 @@ void cluster_wake(struct cluster *c)
     state->in_work_loop = true;
     do {
         c->run_again = false;
-        c->announce->work_pass(c);
+        c->announce->work_pass(c); /* Lets each submodule do its pending work. */
         run_deferred_callbacks(c);
     } while (c->run_again);
     state->in_work_loop = false;

@@ -69,12 +69,13 @@ static bool others_can_take_over(const struct cluster *c)
     uint64_t next_leader_id = transfer_choose_target(c);
     unsigned healthy = 0;
     bool next_is_healthy = false;
-    /* If this node's write of an entry has stalled, the followers must have stored that entry too.
-     * A follower that lacks the entry may have a stalled disk as well. */
+    /* If this node's disk has stalled while writing an entry, count only the followers that have
+     * stored that entry. The disks of the other followers might have stalled too. */
     if (disk_hangs(c) && appends_oldest(c) > up_to) {
         up_to = appends_oldest(c);
     }
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
+        /* peer_has_stored() also requires that the peer is a voter with a healthy disk. */
         if (peer_has_stored(c, p, up_to)) {
             healthy++;
             next_is_healthy = next_is_healthy || p->node_id == next_leader_id;

@@ -1,10 +1,11 @@
 /* Changes the cluster secret of a running node.
  *
- * A node authenticates with its first secret, and may also accept a second one. Two nodes can
- * connect in both directions if each accepts the other's first secret. A wrong secret could go
- * unnoticed until the next restart, because open connections keep working. New secrets are
- * therefore first checked against the fingerprints in the members' status reports. A member that is
- * not connected cannot be checked. */
+ * A node authenticates with its first secret, and can also accept a second secret. Two nodes can
+ * connect in both directions if each accepts the other's first secret.
+ *
+ * Open connections keep working after a change, so a wrong secret could go unnoticed until the next
+ * restart. To prevent that, each member reports fingerprints of its secrets, and a node checks its
+ * new secrets against those fingerprints. A disconnected member cannot be checked. */
 #include "cluster/core/core.h"
 #include "cluster/core/peers.h"
 #include "cluster/health/health.h"
@@ -29,8 +30,9 @@ void secrets_remember(struct cluster *c, struct span first, struct span second)
     c->health_state->vitals_sent_ms = 0;
 }
 
-/* Returns 0 if this node and the member `p` could still connect to each other after this node
- * switches to the secrets with the fingerprints `first` and `second`. */
+/* Returns 0 if this node and the member `p` could still connect after this node changes its cluster
+ * secrets. A node has up to two secrets. `first` and `second` are the fingerprints of the new
+ * ones. */
 static int check_member(const struct cluster *c, const struct cluster_peer *p, uint64_t first,
                         uint64_t second, struct error *e)
 {
@@ -50,9 +52,9 @@ static int check_member(const struct cluster *c, const struct cluster_peer *p, u
         error_hint(e, "try again in a second");
         return ERR_CONFLICT;
     }
-    /* Each node authenticates with its first secret, and accepts both its first and its second. The
-     * member must accept this node's new first secret, and this node must still accept the member's
-     * first secret. */
+    /* A node can have two secrets. It authenticates itself with the first, and accepts either one
+     * from other nodes. Check that this node and the peer `p` will still accept each other after
+     * this node's secrets have changed. */
     if (first_changes && first != reported->secret_id && first != reported->second_secret_id) {
         (void)error_set(e, ERR_CONFLICT, "%s does not accept the new first secret yet", p->address);
     } else if (reported->secret_id != first && reported->secret_id != second) {

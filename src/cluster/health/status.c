@@ -10,7 +10,8 @@
 #include "cluster/log/cluster_log.h"
 #include "cluster/members/members.h"
 
-/* Fills in the fields of a member that come from its connection and its status reports. */
+/* Fills `m` with a peer's connection state and latest status report. m->heard_ms and m->vitals_ms
+ * are ages, whereas the same fields of `p` are timestamps. */
 static void fill_from_peer(struct cluster *c, const struct cluster_peer *p,
                            struct cluster_member *m)
 {
@@ -41,7 +42,8 @@ static void fill_member(struct cluster *c, const struct raft_server *s, struct c
     raft_index match = 0;
     memset(m, 0, sizeof *m);
     m->self = s->id == c->raft.id;
-    /* `p` is NULL for this node itself, or if the peer could not be created. */
+    /* `p` is NULL for this node itself, or if the peer could not be created. In both cases, this
+     * node's own address is reported. */
     m->address = m->self || p == NULL ? c->o.address : p->address;
     m->node_id = s->id;
     m->voter = s->role == RAFT_VOTER;
@@ -54,7 +56,7 @@ static void fill_member(struct cluster *c, const struct raft_server *s, struct c
         m->vitals = c->health_state->vitals;
         m->vitals_ms = m->heard_ms = 0;
         m->clock_known = true;
-        m->digest_agrees = 1;
+        m->digest_agrees = 1; /* 1 means that the member's state hash equals this node's. */
     } else if (p != NULL) {
         fill_from_peer(c, p, m);
     }
@@ -94,8 +96,8 @@ void cluster_status(struct cluster *c, struct cluster_status *out)
     out->snapshot_index = c->log.snapshot_index;
     out->role = own_role(c);
     out->ready = cluster_is_leader(c) && c->ready;
-    /* Build out->waiting, the text that explains why this node cannot serve requests. The text is
-     * empty unless the node has no cluster yet or is quarantined. */
+    /* Build the text that explains why this node cannot serve requests. The text is empty unless
+     * the node has no cluster yet or is quarantined. */
     size_t hint_at = 0;
     buf_clear(&state->waiting);
     if (!has_cluster(c)) {

@@ -106,8 +106,8 @@ void vitals_tick(struct cluster *c)
                now_ms(c) - state->vitals_sent_ms >= c->report_interval_ms ||
                /* Report at once when this node starts or stops avoiding leadership (draining). */
                state->vitals.draining != cluster_draining(c);
-    /* A leader that has applied its whole log (c->ready) is always up to date. Record the time of
-     * that on every call, even if no report is due. */
+    /* If this node is the leader and has applied its whole log (c->ready), record that the node is
+     * up to date now. */
     if (cluster_is_leader(c) && c->ready) {
         caught_up_as_leader(c);
     }
@@ -116,11 +116,15 @@ void vitals_tick(struct cluster *c)
     }
     state->vitals_sent_ms = now_ms(c);
     fill_vitals(c, &state->vitals);
-    memcpy(words, &state->vitals, sizeof words);
+    memcpy(words, &state->vitals, sizeof words); /* The report is sent as 64-bit integers. */
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        /* Count the ping below as missed in advance. The peer's response resets the count to 0. The
+        /* Count each ping as missed until the peer responds, which resets the count to 0. The
          * count stops at MISSED_PINGS_MAX, and is always 0 for a peer that is not a member. */
-        p->missed_pings = p->member ? p->missed_pings + (p->missed_pings < MISSED_PINGS_MAX) : 0;
+        if (!p->member) {
+            p->missed_pings = 0;
+        } else if (p->missed_pings < MISSED_PINGS_MAX) {
+            p->missed_pings++;
+        }
         if (!p->member || !p->up) {
             continue;
         }

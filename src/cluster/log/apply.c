@@ -1,8 +1,8 @@
 /* Applies committed entries to the store. The work depends on the kind of entry:
  *
  * - A batch of transactions that this node proposed as the leader is already in the store. The
- *   cluster's owner is notified while the undo records still describe the changes, and then those
- *   records are dropped.
+ *   commit callback runs first, because it reads the batch's changes from the store's undo records.
+ *   Those records are then dropped.
  * - Any other batch is applied by entry_apply(), which first checks that the state checksum
  *   (digest) in the entry equals the store's.
  * - A configuration change is reported to libraft as committed.
@@ -20,8 +20,8 @@
  *
  * Invariants:
  * A1: applied <= commit, and the store holds exactly the applied entries plus the batches in own[].
- * A2: Another leader's entry is applied only if the store's digest equals the entry's or the
- *     majority's (see C5 in cluster.h).
+ * A2: Another leader's entry is applied only if the store's digest equals the digest in the entry,
+ *     or the digest on a majority of the nodes (see C5 in cluster.h).
  * A3: Another leader's entry is applied only while the store has no uncommitted changes (see P2 in
  *     propose.c). */
 #define LOG_MODULE "cluster"
@@ -97,8 +97,8 @@ static void apply_change(struct cluster *c, uint64_t index, const struct log_ent
     }
     buf_free(&old_conf);
     if (rv == 0 && !lists_self && log_cache_last(&c->log) == index) {
-        /* Only the newest log entry can mark this node as removed. An older configuration may be
-         * outdated, because a later entry may have added this node again. */
+        /* Treat this node as removed only if this configuration is the newest log entry. Otherwise
+         * a later entry might add this node again. */
         c->announce->removed(c);
     }
 }
@@ -163,16 +163,16 @@ static void salvage_entry(struct cluster *c, uint64_t index, const struct log_en
 static bool apply_replicated(struct cluster *c, uint64_t index, const struct log_entry *e)
 {
     struct log_state *state = c->log_state;
-    /* If an earlier attempt to apply this entry failed, wait until the other nodes' responses show
-     * whether the entry or this node's state is wrong. */
+    /* If this entry has already failed to apply, this node's state might be corrupt. Do not retry
+     * until a majority of the nodes has confirmed that they have the same state. */
     if (state->mismatch_index == index && !state->majority_agrees) {
         return false;
     }
     ASSERT(state->own_count == 0); /* The store has no uncommitted changes (invariant A3). */
     if (state->mismatch_index == index) {
-        /* An earlier attempt to apply this entry failed. A majority has the same state as this
-         * node, so the fault is in the entry. Apply only the transactions that the store
-         * accepts. */
+        /* An earlier attempt to apply this entry failed. This node's state is not the cause,
+         * because a majority of the nodes has the same state. The entry itself must be faulty, so
+         * apply only the transactions that the store accepts. */
         state->mismatch_index = 0;
         state->majority_agrees = false;
         salvage_entry(c, index, e);
@@ -230,7 +230,7 @@ static bool apply_one(struct cluster *c)
         notify_committed(c, index, &e, /*mine=*/!internal);
         store_group_commit(c->store);
     } else if (e.type == RAFT_COMMAND) {
-        /* The changes of this batch are not in the store yet. */
+        /* The store does not contain this log entry's changes yet, so apply them now. */
         was_applied = apply_replicated(c, index, &e);
         if (was_applied) {
             c->applied = index;
@@ -292,6 +292,7 @@ void apply_run(struct cluster *c)
         apply_slice(c);
     }
     if (c->applied >= c->commit) {
+        /* All committed entries are applied, so nothing is left to postpone. */
         apply_wait_reset(c);
     }
 }

@@ -30,8 +30,8 @@ static void on_due(void *cluster)
 }
 
 /* Returns true if committed entries should be applied now. A follower postpones applying until it
- * has finished its current disk write and acknowledged it to the leader. In that case, this
- * function returns false and schedules the end of the wait. */
+ * has finished its current disk write and acknowledged it to the leader. While the follower
+ * waits, this function returns false. */
 bool apply_is_due(struct cluster *c)
 {
     struct apply_wait *w = &c->log_state->wait;
@@ -41,16 +41,17 @@ bool apply_is_due(struct cluster *c)
     /* The log index at which the oldest unfinished disk write starts, or 0 if there is none. */
     uint64_t oldest_write = appends_oldest(c);
     if (w->state == APPLY_WAIT_NONE && oldest_write != 0) {
-        /* Start waiting for that write. The timer ends the wait early if the disk is slow. */
+        /* Wait for the oldest unfinished disk write. If the disk is slow, a timer ends the wait. */
         w->state = APPLY_WAIT_WRITE;
         w->write = oldest_write;
         c->env->ops->timer_start(w->timer, APPLY_WAIT_MS);
     } else if (w->state != APPLY_WAIT_WRITE || oldest_write != w->write) {
-        /* There is no write to wait for, or it has finished. Wait only until the end of this event
-         * loop iteration, when the acknowledgement is sent. */
+        /* The follower is not waiting for a disk write. Postpone applying until the end of this
+         * event loop iteration, so that any acknowledgement to the leader is sent first. */
         w->state = APPLY_WAIT_SEND;
         c->env->ops->defer(c->env, &w->iteration_end);
     }
+    /* If neither branch ran, the follower is still waiting for the same disk write. */
     return false;
 }
 
@@ -77,8 +78,8 @@ int apply_wait_open(struct cluster *c)
     return w->timer != NULL ? 0 : ERR_NOMEM;
 }
 
-/* Cancels a follower's delay before applying committed entries, and frees the timer for that delay
- * if it was created. */
+/* Cancels and frees the timer with which a follower postpones applying committed entries. Does
+ * nothing if the timer was never created. */
 void apply_wait_close(struct cluster *c)
 {
     struct apply_wait *w = &c->log_state->wait;

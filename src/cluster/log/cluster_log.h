@@ -8,8 +8,8 @@
 
 /* ---- Proposing entries as the leader (propose.c) --------------------------------------------- */
 
-/* Checks whether a new leader has applied its whole log and so may accept writes. Calls the `ready`
- * callback when a batch of transactions can be opened. */
+/* Lets a new leader accept writes once it has applied its whole log. Calls the `ready` callback
+ * when a batch of transactions can be opened. */
 void propose_run(struct cluster *c);
 /* Handles a change of the Raft role or term. The node stops accepting proposals, and undoes its
  * uncommitted batches if it was the leader (`led`). */
@@ -72,8 +72,8 @@ void transfer_run(struct cluster *c);
 uint64_t transfer_choose_target(const struct cluster *c);
 /* Returns true if no leadership transfer is in progress. */
 bool transfer_can_start(const struct cluster *c);
-/* Transfers leadership to a voter with a better clock. median_ms is the offset of the majority's
- * clock from this leader's. */
+/* Transfers leadership to a voter with a more accurate clock. `median_ms` is the time on which most
+ * nodes agree, minus this leader's time. */
 void transfer_for_bad_clock(struct cluster *c, int64_t median_ms);
 
 /* ---- Comparing digests and quarantining a diverged node (quarantine.c) ----------------------- */
@@ -105,8 +105,8 @@ void digest_on_response(struct cluster *c, struct cluster_peer *p, uint64_t inde
 
 /* ---- Write probes for the `health` command (write_probe.c) ----------------------------------- */
 
-/* Starts the write probe (a test commit) `id` on the leader, or reports its progress. The requester
- * polls until the stage is STAGE_DONE. */
+/* Starts a test commit on the leader, or reports the progress of one that has already started. `id`
+ * identifies the test commit. The requester polls until the stage is STAGE_DONE. */
 void write_probe_poll(struct cluster *c, uint64_t id, struct cluster_change_state *st);
 void write_probe_applied(struct cluster *c, uint64_t index);
 /* Discards all write probes (test commits), because their entries may be lost after a change of

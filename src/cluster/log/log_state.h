@@ -22,9 +22,9 @@ struct digest_mark {
 };
 
 struct write_probe {
-    /* `id` identifies the test commit, and is 0 if this struct is unused. `index` is the commit's
-     * log index, and began_ns is its monotonic start time. took_us is how long the commit took, or
-     * 0 while it is pending. */
+    /* A write probe commits a log entry to measure how long a commit takes. `id` identifies the
+     * probe, and is 0 if this struct is unused. `index` is the entry's log index. `began_ns` is the
+     * monotonic start time. `took_us` is the commit's duration, or 0 while it is pending. */
     uint64_t id, index, began_ns, took_us;
     uint64_t polled_ms;
     bool reported; /* The result has been returned to the requester. */
@@ -66,9 +66,9 @@ struct log_state {
      * state checksum (digest) in an entry differs from the checksum of its store. */
     uint64_t mismatch_index;
     uint64_t mismatch_digest, mismatch_requested_ms;
-    /* True if a majority of the nodes has the same state checksum as this node. The wrong checksum
-     * is then the one in the log entry at mismatch_index. That entry is applied anyway, but each
-     * transaction that the store rejects is skipped. */
+    /* True if the state checksum in the log entry at mismatch_index differs from this node's, but a
+     * majority of the nodes agrees with this node. This node then applies the entry anyway, and
+     * skips each transaction that the store rejects. */
     bool majority_agrees;
     char quarantine_text[ERROR_MESSAGE_BYTES];
 
@@ -99,8 +99,8 @@ void apply_wait_close(struct cluster *c);
  * applying until it has acknowledged its current log write. In that case, the cluster is woken when
  * the wait ends. */
 bool apply_is_due(struct cluster *c);
-/* Resets the state of apply_is_due(), so that a follower again waits for its current log write
- * before it applies further entries. Call this once all committed entries are applied. */
+/* Resets the state of apply_is_due(). Call this once all committed entries are applied. A follower
+ * will then acknowledge any running log write before it applies more entries. */
 void apply_wait_reset(struct cluster *c);
 
 #endif

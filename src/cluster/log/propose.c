@@ -95,9 +95,9 @@ void propose_state_changed(struct cluster *c, bool led)
 {
     struct log_state *state = c->log_state;
     c->ready = false;
-    state->ready_wanted = true;
+    state->ready_wanted = true; /* Call the `ready` callback once the node is ready again. */
     state->barrier_sent = false;
-    write_probe_reset(c);
+    write_probe_reset(c); /* Discard the pending test writes of the `health` command. */
     if (!led) {
         return;
     }
@@ -148,8 +148,8 @@ static int check_ready(struct cluster *c, struct error *e)
     return 0;
 }
 
-/* Returns false if the status reports show that fewer than a majority of the voters have disk
- * space. Returns true if no majority is connected, because disk space is not the problem then. */
+/* Returns whether a majority of the voters report free disk space. If fewer than a majority are
+ * connected, it skips this check and returns true. */
 static bool majority_has_space(const struct cluster *c)
 {
     /* `up` counts the connected voters, and with_space counts those that have disk space. This node
@@ -204,10 +204,10 @@ static int check_can_open(struct cluster *c, struct error *e)
     return 0;
 }
 
-/* Does the leader's recurring work. Marks a new leader as ready once it has applied its whole log,
- * including an entry of its own term. Transfers leadership if this node's clock differs from the
- * majority's. Otherwise, calls the `ready` callback if that is awaited and a batch of transactions
- * can be opened. */
+/* Does the leader's recurring work:
+ * - Sets c->ready once a new leader has applied its whole log, including an entry of its own term.
+ * - Transfers leadership and returns if this node's clock differs from the majority's.
+ * - Calls c->o.on.ready if cluster_batch_open() failed earlier and would succeed now. */
 void propose_run(struct cluster *c)
 {
     if (!cluster_is_leader(c)) {
@@ -273,8 +273,7 @@ uint64_t cluster_batch_digest(const struct cluster *c)
 }
 
 /* Validates an entry before it is proposed. The entry must carry the hash (digest) that the store
- * had before the open batch. Every other node would stop applying its log at an entry with a wrong
- * hash, so such an entry must never reach the log. */
+ * had when the current batch began. A wrong hash would make all followers stop applying the log. */
 static int check_entry(const struct cluster *c, const struct buf *entry, struct error *e)
 {
     struct reader r;
@@ -297,13 +296,13 @@ static int check_entry(const struct cluster *c, const struct buf *entry, struct 
 }
 
 /* Submits the open batch to Raft as a log entry, and takes ownership of `entry`. `internal` is true
- * if the cluster module itself created the batch, so no client waits for it. On failure, the
- * batch's changes to the store are undone. */
+ * for a batch that the cluster module itself created. No client waits for such a batch. On failure,
+ * the batch's changes to the store are undone. */
 static int propose_batch(struct cluster *c, struct buf *entry, bool internal, struct error *e)
 {
     struct log_state *state = c->log_state;
     ASSERT(state->batch);
-    state->batch = false;
+    state->batch = false; /* The batch is no longer open. */
     int rv = check_entry(c, entry, e);
     if (rv != 0) {
         buf_free(entry);
@@ -325,7 +324,7 @@ static int propose_batch(struct cluster *c, struct buf *entry, bool internal, st
         }
         return error_set(e, ERR_NOTLEADER, "this node is no longer the leader");
     }
-    /* The batch's changes stay in the store, and can still be undone until the entry commits. */
+    /* Finish the batch. Its changes stay applied, but can be undone until its log entry commits. */
     store_group_seal(c->store);
     digest_remember(c, state->batch_index, state->batch_digest);
     state->own[state->own_count].index = state->batch_index;
@@ -342,8 +341,8 @@ int cluster_batch_propose(struct cluster *c, struct buf *entry, struct error *e)
     return propose_batch(c, entry, /*internal=*/false, e);
 }
 
-/* Submits the open batch to Raft. The batch belongs to the cluster module itself, so no client
- * waits for a response. */
+/* Submits the current batch of changes to Raft, as the log entry `entry`. The cluster module made
+ * these changes itself, so no client waits for a response. */
 int propose_internal(struct cluster *c, struct buf *entry, struct error *e)
 {
     return propose_batch(c, entry, /*internal=*/true, e);
@@ -367,6 +366,7 @@ int log_state_open(struct cluster *c)
     if (c->log_state == NULL) {
         return ERR_NOMEM;
     }
+    /* Call the `ready` callback as soon as this node can accept its first batch of writes. */
     c->log_state->ready_wanted = true;
     return apply_wait_open(c);
 }

@@ -45,7 +45,9 @@ void digest_remember(struct cluster *c, uint64_t index, uint64_t digest)
 void digest_forget(struct cluster *c, uint64_t index)
 {
     struct digest_mark *m = &c->log_state->ring[index % DIGEST_RING];
-    m->index = m->index == index ? 0 : m->index;
+    if (m->index == index) {
+        m->index = 0; /* Mark this element of the ring buffer as unused. */
+    }
 }
 
 /* Returns true if this node remembers the digest (hash) of its state before the entry at `index`,

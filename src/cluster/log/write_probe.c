@@ -44,9 +44,9 @@ static struct write_probe *find_probe(struct cluster *c, uint64_t id)
     return NULL;
 }
 
-/* Returns a reusable slot in the array of test commits (write probes), or NULL if all are in use. A
- * slot is reusable if it is empty, if its result has been delivered, or if its requester is
- * gone. */
+/* Returns a reusable element of the array `probes`, or NULL if all are in use. A probe tests
+ * whether the cluster can commit a log entry. An element is reusable if it is empty, if its result
+ * has been reported, or if the requester has stopped polling for the result. */
 static struct write_probe *find_free_slot(struct cluster *c)
 {
     struct log_state *state = c->log_state;
@@ -63,12 +63,13 @@ static struct write_probe *find_free_slot(struct cluster *c)
 }
 
 /* Returns a write probe (a test commit) whose log entry has not committed yet, or NULL. A new probe
- * can share that entry, because the entry will commit after the new request arrived and so still
+ * can wait for that entry instead of writing its own. Any commit after the start of the new probe
  * proves that writes work. */
 static const struct write_probe *find_pending(const struct cluster *c)
 {
     const struct log_state *state = c->log_state;
     for (unsigned i = 0; i < PROBES_KEPT; i++) {
+        /* An unused element has the ID 0. `took_us` stays 0 until the log entry commits. */
         if (state->probes[i].id != 0 && state->probes[i].took_us == 0) {
             return &state->probes[i];
         }
@@ -106,11 +107,11 @@ void write_probe_poll(struct cluster *c, uint64_t id, struct cluster_change_stat
     p = p != NULL ? p : begin_probe(c, id);
     st->stage = STAGE_LOGGING;
     if (p == NULL) {
-        return; /* No slot is free, or no entry can be submitted now. The next poll retries. */
+        return; /* The test commit cannot start now. The next poll tries again. */
     }
     p->polled_ms = now_ms(c);
     if (p->took_us > 0) {
-        p->reported = true; /* The slot may now be reused. */
+        p->reported = true; /* A new test commit can now reuse `p`. */
         st->stage = STAGE_DONE;
         st->match = p->took_us;
         st->last = p->index;

@@ -209,10 +209,10 @@ static int start_raft_or_bootstrap(struct cluster *c, uint64_t term, uint64_t vo
         }
     }
     bool has_log = c->log.count > 0 || c->log.snapshot_index != 0;
-    /* A node with a cluster ID has joined that cluster, with one exception. A vote that is stored
-     * with term 0 is not a Raft vote. It records that the node has only promised to join a cluster
-     * that is still being created. */
-    bool joined = c->identity.cluster_id != 0 && (term > 0 || vote == 0);
+    /* A vote with term 0 is not a Raft vote. It means that the node has only promised to join a
+     * cluster that is still being created. */
+    bool only_promised = term == 0 && vote != 0;
+    bool joined = c->identity.cluster_id != 0 && !only_promised;
     int rv = 0;
     if (has_log || joined) {
         bootstrap_skip(c);
@@ -247,8 +247,8 @@ static void closed_after_error(void *arg)
     stop_finish(c);
 }
 
-/* Starts a cluster node from its data directory, and stores it in *out. The call blocks while it
- * loads. After an error, *out is NULL, and whatever was opened is closed on the event loop. */
+/* Starts a cluster node from its data directory, and sets *out to the node. Blocks until the data
+ * is loaded. After an error, *out is NULL, and the event loop later closes whatever was opened. */
 int cluster_start(struct env *env, const struct cluster_options *o, struct cluster **out,
                   struct error *e)
 {

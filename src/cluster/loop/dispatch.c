@@ -6,9 +6,9 @@
  * frames are accepted only from nodes with this cluster's ID. Bootstrap frames are accepted from
  * any peer.
  *
- * A node that has no cluster is rejected with an explanation if it has a member's address but a
- * different node ID. The number of strangers is limited, and silent ones are forgotten. Malformed
- * frames are dropped. */
+ * A node without a cluster might connect from a member's address but with a different node ID. Such
+ * a node is rejected with an explanation. The number of strangers is limited, and silent strangers
+ * are forgotten. Malformed frames are dropped. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/loop/loop_state.h"
@@ -57,10 +57,9 @@ static int on_admit(void *arg, const struct transport_peer *peer, struct error *
     }
     for (unsigned i = 0; i < c->raft.configuration.n; i++) {
         const struct raft_server *s = &c->raft.configuration.servers[i];
-        /* Check for a peer that has a member's address but a different node ID. Reject such a peer
-         * if its cluster ID is 0, which means that it has no cluster. Otherwise the peer has this
-         * cluster's ID and is admitted. It must have replaced the member in a configuration that
-         * this node has not received yet. */
+        /* Reject a peer that has a member's address, a different node ID and no cluster ID. If such
+         * a peer has this cluster's ID, admit it. That peer has replaced the member, and this node
+         * has not received the new Raft configuration yet. */
         if (strcmp(s->address, peer->address) == 0 && s->id != peer->node_id &&
             peer->cluster_id == 0) {
             return error_set(e, ERR_CONFLICT,
@@ -105,8 +104,10 @@ static void link_down(struct cluster *c, struct cluster_peer *p,
 {
     p->promised = false;
     /* If this node has no cluster yet, forget the peer's hello frame and wait for a new one. */
-    p->hello = has_cluster(c) && p->hello;
-    if (why != NULL && why->code == ERR_CONFLICT) {
+    if (!has_cluster(c)) {
+        p->hello = false;
+    }
+    if (why != NULL && why->code == ERR_CONFLICT) { /* The connection was rejected. */
         snprintf(p->rejection, sizeof p->rejection, "%s", why->message);
     }
     p->down_code = why != NULL ? why->code : ERR_IO;
@@ -167,15 +168,15 @@ static struct cluster_peer *find_sender(struct cluster *c, const struct transpor
     }
     if (!p->member) {
         /* Connect to the sender, because this node sends responses only on its own outgoing
-         * connections. Even a non-member may need a response: it may be a member that this node's
-         * outdated configuration lacks, and it may be asking for a vote. */
+         * connections. This node's list of members might be outdated, so the sender could be a new
+         * member that is asking for a vote. */
         transport_connect(c->transport, p->address);
     }
     *id_differs = p->member && p->node_id != from->node_id;
     if (*id_differs) {
-        /* The sender has a member's address but a different node ID. Accept it only if it has this
-         * cluster's ID. A sender without that ID is a node whose disk was erased, and on_admit()
-         * reports that error. */
+        /* The sender has a member's address but a different node ID. Accept the sender only if its
+         * cluster ID matches this node's. Otherwise the sender's disk was erased, and on_admit()
+         * reports the error. */
         return has_cluster(c) && from->cluster_id == c->identity.cluster_id ? p : NULL;
     }
     p->node_id = from->node_id;
@@ -183,7 +184,7 @@ static struct cluster_peer *find_sender(struct cluster *c, const struct transpor
     return p;
 }
 
-/* Routes a received frame by its channel, and drops it if the sender may not send it. */
+/* Routes a received frame by its channel. Drops the frame if the sender is not authorized. */
 static void on_frame(void *arg, const struct transport_peer *from, enum transport_channel ch,
                      const uint8_t *data, size_t len)
 {
@@ -194,7 +195,8 @@ static void on_frame(void *arg, const struct transport_peer *from, enum transpor
     if (p == NULL) {
         return;
     }
-    /* The sender has this cluster's ID but is not a member, so it may have been removed. */
+    /* A sender might have been removed if it has this cluster's ID but is not a member.
+     * `id_differs` means that the member at the sender's address has another node ID. */
     if (same_cluster && (id_differs || !p->member)) {
         removed_notify(c, p, from->node_id);
     }
@@ -213,8 +215,8 @@ static void on_frame(void *arg, const struct transport_peer *from, enum transpor
         }
         break;
     case CHANNEL_SERVICE:
-        /* A service frame suggests that the peer has waiting clients, so send it new log entries
-         * without delay for a while. */
+        /* This channel carries client requests, so the peer probably has waiting clients. For a
+         * while, send new log entries to the peer without delay. */
         pacing_on_clients(c, p);
         if (same_cluster && c->o.on.frame != NULL) {
             c->o.on.frame(c->o.arg, from, data, len);

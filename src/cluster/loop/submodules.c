@@ -16,8 +16,8 @@
  * processed its pending work, and may free the cluster. */
 static void on_work_done(struct cluster *c)
 {
-    stop_run(c);
-    stop_finish(c);
+    stop_run(c);    /* Continue the shutdown if the leadership transfer is over. */
+    stop_finish(c); /* Close the journal or free the cluster, if the earlier steps are done. */
 }
 
 /* Notifies the submodules of a new Raft role or term. `led` is true if this node was the leader

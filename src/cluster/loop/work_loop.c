@@ -106,7 +106,7 @@ static void on_tick(void *arg)
 int work_loop_open(struct cluster *c)
 {
     struct loop_state *state = c->loop_state;
-    state->reported_role = ROLE_FOUNDING;
+    state->reported_role = ROLE_FOUNDING; /* The initial value. No role has been reported yet. */
     state->tick_timer = c->env->ops->timer_new(c->env, on_tick, c);
     return state->tick_timer != NULL ? 0 : ERR_NOMEM;
 }

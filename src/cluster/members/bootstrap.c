@@ -99,10 +99,9 @@ static bool in_conf(const struct raft_configuration *conf, const struct cluster_
     return false;
 }
 
-/* Returns the cluster's initial Raft configuration in encoded form. Returns an empty span if the
- * peer is not listed in that configuration, or if this node no longer has it. The configuration
- * comes from log entry 1. If that entry has been compacted away, it comes from c->conf, until a
- * newer configuration is applied. */
+/* Returns the cluster's initial Raft configuration (log entry 1) in encoded form. Returns an empty
+ * span if the configuration does not list the peer `p`, or if this node no longer has the
+ * configuration. */
 static struct span initial_conf_for(const struct cluster *c, const struct cluster_peer *p)
 {
     const struct log_entry *e = log_cache_get(&c->log, 1);
@@ -110,7 +109,7 @@ static struct span initial_conf_for(const struct cluster *c, const struct cluste
     struct span none = { NULL, 0 }, initial = none;
     if (e != NULL && e->type == RAFT_CHANGE) {
         initial = span_make(e->data, e->len);
-    } else if (c->conf_index == 1) {
+    } else if (c->conf_index == 1) { /* Log entry 1 is gone, but c->conf still has its contents. */
         initial = span_make((const char *)c->conf.data, c->conf.len);
     }
     struct raft_buffer b = { (void *)(uintptr_t)initial.data, initial.len };
@@ -139,11 +138,11 @@ static void send_hello(struct cluster *c, struct cluster_peer *p, bool want_repl
     struct wire_hello h = { .want_reply = want_reply, .cluster_id = c->identity.cluster_id };
     struct span initial_conf = { NULL, 0 };
     if (has_cluster(c)) {
-        /* h.known stays HELLO_STRANGER (0) unless both this node and the peer are members. */
         h.state = HELLO_MEMBER;
+        /* Set h.known if both nodes are members. Its default is HELLO_STRANGER (0). */
         if (!is_removed(c) && in_conf(&c->raft.configuration, p)) {
-            /* A node in the initial configuration needs that configuration as its first log entry.
-             * Until a leader exists, it has no other way to get the entry. */
+            /* If the peer is one of the cluster's original members, send it log entry 1, the
+             * initial Raft configuration. Before the first election, no leader can send it. */
             initial_conf = initial_conf_for(c, p);
             h.known = initial_conf.len > 0 ? HELLO_CONFIG : HELLO_KNOWN;
         }
@@ -165,7 +164,7 @@ static void send_hello(struct cluster *c, struct cluster_peer *p, bool want_repl
     }
 }
 
-/* Makes send_hello() available to other files. */
+/* Sends a peer this node's bootstrap state. This is the public wrapper of send_hello(). */
 void bootstrap_send_hello(struct cluster *c, struct cluster_peer *p, bool want_reply)
 {
     send_hello(c, p, want_reply);
@@ -380,7 +379,8 @@ static void write_initial_config(struct cluster *c)
     } else {
         log_info("bootstrapping a cluster of %zu nodes", members);
     }
-    /* The other nodes get the configuration only after it is durable here (invariant F3). */
+    /* Store the configuration durably on this node before sending it to the other nodes (invariant
+     * F3 at the top of this file). */
     write_config(c, &bytes);
 }
 
@@ -411,8 +411,7 @@ static void founder_advance(struct cluster *c, bool send_requests)
         return;
     }
     size_t promised = count_eligible_peers(c, /*only_promised=*/true);
-    /* Create the cluster once every peer that can join has agreed to, provided that these peers and
-     * this node are enough for a cluster. */
+    /* Create the cluster if all eligible peers have promised to join and there are enough nodes. */
     if (promised == count_eligible_peers(c, /*only_promised=*/false) &&
         has_enough_nodes(c, promised)) {
         write_initial_config(c);
@@ -445,9 +444,9 @@ static void on_hello_from_member(struct cluster *c, struct cluster_peer *p,
      * This node joins when that frame arrives, so there is nothing to do here. */
 }
 
-/* Handles a peer's hello frame, which carries its bootstrap state and node list. It replies if the
- * peer asks for that. If this node has no cluster yet, it may then join the peer's cluster or
- * continue creating one. */
+/* Handles a hello frame, which carries a peer's bootstrap state and node list. Sends a reply if the
+ * peer requests one. If this node has no cluster yet, the frame can make this node join the peer's
+ * cluster or continue creating a new cluster. */
 void bootstrap_on_hello(struct cluster *c, struct cluster_peer *p, const struct wire_hello *h)
 {
     p->hello = true;
@@ -477,9 +476,9 @@ void bootstrap_on_hello(struct cluster *c, struct cluster_peer *p, const struct 
     }
 }
 
-/* Handles a request to join the cluster that the first listed node is creating. Unless this node
- * has already agreed to join a different cluster, it stores its agreement (a promise) durably and
- * sends a confirmation. */
+/* Handles an invitation to join a new cluster. The first node in the configured list of nodes sends
+ * this invitation. This node saves a promise to join on disk, and sends a confirmation. It does not
+ * accept if it has already promised to join a different cluster. */
 void bootstrap_on_promise_request(struct cluster *c, struct cluster_peer *p, uint64_t cluster_id)
 {
     struct members_state *state = c->members_state;
@@ -494,9 +493,9 @@ void bootstrap_on_promise_request(struct cluster *c, struct cluster_peer *p, uin
     }
     bool already_promised = state->bootstrap == BOOTSTRAP_PROMISED &&
                             state->founder_id == p->node_id && c->identity.cluster_id == cluster_id;
-    /* This node agrees to join by storing the sender's node ID and then the cluster ID. After a
-     * crash, one of the two may already be stored. A stored ID must match this request, because the
-     * agreement never changes (invariant F2). */
+    /* A node promises to join a cluster by storing the sender's node ID and then the cluster ID. It
+     * never changes that promise (invariant F2). An ID that was stored before a crash must
+     * therefore match this request. */
     bool may_promise = state->bootstrap == BOOTSTRAP_WAIT &&
                        (state->founder_id == 0 || state->founder_id == p->node_id) &&
                        (c->identity.cluster_id == 0 || c->identity.cluster_id == cluster_id);
@@ -509,8 +508,8 @@ void bootstrap_on_promise_request(struct cluster *c, struct cluster_peer *p, uin
         return;
     }
     if (may_promise) {
-        /* Store the agreement to join in two steps: first a vote in term 0 for the node that
-         * creates the cluster, and then the cluster ID. */
+        /* Record on disk that this node agrees to join. First store the ID of the node that creates
+         * the cluster, in the form of a Raft vote in term 0. Then store the cluster ID. */
         int rv = state->founder_id == 0
                      ? journal_set_vote_now(c->journal, /*term=*/0, p->node_id, &e)
                      : 0;
@@ -614,6 +613,6 @@ void bootstrap_begin(struct cluster *c, uint64_t term, uint64_t vote)
                                ? BOOTSTRAP_GATHER
                                : BOOTSTRAP_WAIT;
     }
-    /* If this is the only listed node, it can create the cluster immediately. */
+    /* If the configuration lists no other node, this call can create the cluster immediately. */
     founder_advance(c, /*send_requests=*/true);
 }

@@ -62,8 +62,8 @@ size_t bootstrap_describe_wait(struct cluster *c, struct buf *out)
         for (p = c->peers; p != NULL; p = p->next) {
             /* This node waits for each listed peer that cannot join yet. In BOOTSTRAP_ASK, it also
              * waits for each listed peer that has not agreed to join. */
-            if (p->listed && !(bootstrap_peer_is_eligible(c, p) &&
-                               (p->promised || c->members_state->bootstrap == BOOTSTRAP_GATHER))) {
+            bool must_still_agree = c->members_state->bootstrap == BOOTSTRAP_ASK && !p->promised;
+            if (p->listed && (!bootstrap_peer_is_eligible(c, p) || must_still_agree)) {
                 describe_missing_peer(c, p, out);
             }
         }

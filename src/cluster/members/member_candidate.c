@@ -1,10 +1,11 @@
 /* Checks whether a new node can join the cluster, before the leader logs the membership change.
  *
- * The add-node command polls the leader for its result. Meanwhile, the leader stays connected to
- * the new node and sends it hello frames. The handshake shows whether the node has a different
- * secret, belongs to another cluster, or is an existing member under another address. The node's
- * own hello frame shows whether it has an empty data directory, has agreed to join a cluster that
- * is being created, or is a member of a cluster.
+ * The add-node command polls the leader until the check has a result. Meanwhile, the leader stays
+ * connected to the new node, and the two exchange hello frames.
+ *
+ * The connection's handshake detects a wrong secret, a node of another cluster, or an existing
+ * member under another address. The new node's hello frame gives its state: empty, bootstrapping a
+ * new cluster, or already a member of a cluster.
  *
  * - If the node has not responded yet, the result is ERR_NOTREADY and the caller tries again. This
  *   lets an operator run add-node before starting the node.
@@ -12,7 +13,7 @@
  *   member keeps its log.
  * - Anything else is a final error that tells the operator what to do.
  *
- * The peer is forgotten some time after the last poll. */
+ * The leader discards its record of the new node some time after the last poll. */
 #define LOG_MODULE "member"
 
 #include "cluster/members/members_state.h"
@@ -24,8 +25,8 @@
 #include "base/released_texts.h"
 #include "cluster/members/members.h"
 
-/* A hello frame from a new node is used for this long. After that, the leader requests another
- * one. */
+/* The leader treats a new node's hello frame as up to date for this long. After that, the leader
+ * requests another hello frame. */
 #define FRESH_MS       3000
 #define HELLO_EVERY_MS 300
 
@@ -37,7 +38,8 @@ static void report_waiting(struct cluster_change_state *st, const char *text)
     st->hint[0] = 0;
 }
 
-/* Reports that the change is waiting for the new node, with a hint to start that node. */
+/* Reports that the membership change is waiting for the new node. The hint tells the operator to
+ * start that node. */
 static void report_not_started(struct cluster_change_state *st, const char *text)
 {
     report_waiting(st, text);
@@ -50,16 +52,15 @@ static bool is_fresh(const struct cluster *c, uint64_t at_ms)
     return at_ms != 0 && now_ms(c) - at_ms < FRESH_MS;
 }
 
-/* Explains in `st` why a node that knows the secret was rejected in the handshake. Returns
- * ERR_CONFLICT. */
+/* Explains in `st` why the handshake with a node failed although that node knows the cluster
+ * secret. Returns ERR_CONFLICT. */
 static int explain_rejected(struct cluster *c, const struct cluster_peer *p,
                             struct cluster_change_state *st)
 {
     const struct raft_server *member_with_id = member_by_id(c, p->rejected_id);
     /* First check whether the rejected node is this node or another member, reached under a
      * different address. */
-    if (p->rejected_id == c->raft.id ||
-        (member_with_id != NULL && member_with_id->id == p->rejected_id)) {
+    if (p->rejected_id == c->raft.id || member_with_id != NULL) {
         const char *name = p->rejected_id == c->raft.id ? c->o.address : member_with_id->address;
         change_fail(st, ERR_CONFLICT, "`nodes` lists the members",
                     "%s is the same node as %s, which is already a member; nothing was changed",
@@ -82,7 +83,7 @@ static int explain_rejected(struct cluster *c, const struct cluster_peer *p,
 }
 
 /* Explains in `st` why the new node is not connected. Returns ERR_NOTREADY if waiting may help, and
- * another error code if the change has failed. */
+ * another error code if the node cannot be added to the cluster. */
 static int explain_disconnected(struct cluster *c, const struct cluster_peer *p,
                                 struct cluster_change_state *st)
 {
@@ -98,6 +99,7 @@ static int explain_disconnected(struct cluster *c, const struct cluster_peer *p,
     if (p->down_code == ERR_CORRUPT) { /* The reply to the handshake was malformed. */
         report_waiting(st, "the server at that address is not an usher node");
     } else {
+        /* Report the last connection error (p->down), or else the text "no answer yet". */
         report_not_started(st, p->down_code != 0 ? p->down : RELEASED_NO_ANSWER " yet");
     }
     return ERR_NOTREADY;
@@ -179,13 +181,14 @@ int candidate_check_replaced(struct cluster *c, const struct raft_server *old, u
                     old->address);
         return ERR_CONFLICT;
     }
-    /* A node with a different ID is connected at that address. The handshake allows this if that
-     * node already has this cluster's ID, because it was a member before. */
+    /* Accept a different node that is already connected at the old member's address. Such a node
+     * passed the handshake because it is a former member and still has this cluster's ID. */
     if (p != NULL && p->up) {
         *node_id = p->link_id;
         return 0;
     }
-    /* Wait until a node with a new ID has attempted a handshake from the old member's address. */
+    /* Wait until a node with a new ID appears at the old member's address. The handshake with that
+     * node is rejected, and the rejected_* fields then hold the node's ID and address. */
     if (p == NULL || p->rejected_id == 0 || p->rejected_id == old->id ||
         strcmp(p->rejected_address, old->address) != 0) {
         report_not_started(st, RELEASED_NO_ANSWER " yet from a node with an empty data directory");

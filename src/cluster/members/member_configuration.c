@@ -136,7 +136,8 @@ static void report_change(struct cluster *c, uint64_t index, const struct raft_s
         .address = s->address, .change = change, .node_id = s->id, .index = index, .voters = voters
     };
     if (driver_had_entry_at_start(c, index)) {
-        /* Do not report the change again when its entry is replayed after a restart. */
+        /* The log entry is being replayed after a restart. Do not report the same membership change
+         * twice. */
         return;
     }
     if (strcmp(change, "removed") == 0) {

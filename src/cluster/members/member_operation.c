@@ -94,7 +94,7 @@ static void end_operation(struct cluster *c, struct member_op *op,
     op->kind = CHANGE_NONE;
     op->id = op->deadline_ms = op->node_id = op->old_id = 0;
     op->address[0] = op->old[0] = '\0';
-    memset(&op->now, 0, sizeof op->now); /* The result that was kept while undoing the change. */
+    memset(&op->now, 0, sizeof op->now); /* Clear the pending result of a failed change. */
     save_record(c, op);
 }
 
@@ -261,8 +261,9 @@ static void step_undo(struct cluster *c, struct member_op *op)
 static void step_replace(struct cluster *c, struct member_op *op)
 {
     bool remove_first = strcmp(op->address, op->old) == 0 && member_by_id(c, op->old_id) != NULL;
+    /* step_add() and step_remove() return true once their work is complete. */
     if (remove_first) {
-        (void)step_remove(c, op);
+        (void)step_remove(c, op); /* A later call adds the new node, once the old one is gone. */
     } else if (step_add(c, op) && step_remove(c, op)) {
         end_successfully(c, op);
     }
@@ -297,8 +298,8 @@ void cluster_drain(struct cluster *c, bool on)
 bool cluster_draining(const struct cluster *c) { return c->members_state->draining; }
 
 /* Starts a leadership transfer if this leader is draining (the operator has asked it not to lead)
- * and another voter can take over. Returns true if this node should give up leadership, even if a
- * transfer was already in progress. */
+ * and another voter can take over. Returns true if both conditions hold, whether or not a new
+ * transfer could start. */
 static bool transfer_if_draining(struct cluster *c)
 {
     uint64_t next = c->members_state->draining ? transfer_choose_target(c) : 0;
@@ -307,8 +308,8 @@ static bool transfer_if_draining(struct cluster *c)
     }
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         if (p->node_id == next && p->vitals.draining != 0) {
-            /* The operator has also asked the best successor not to lead, so this node stays the
-             * leader. */
+            /* The operator has asked both this node and the node `next` not to lead. A transfer
+             * would not help, so this node stays the leader. */
             return false;
         }
     }
@@ -335,7 +336,8 @@ void member_run(struct cluster *c)
     }
     if (c->applied < state->record_index || c->raft.configuration_uncommitted_index != 0 ||
         raft_transferee(&c->raft) != 0) {
-        return; /* Wait for the previous step to commit (invariants MR1 and MR2). */
+        /* Wait for the previous step to commit (invariants MR1 and MR2 at the top of this file). */
+        return;
     }
     state->due = false;
     if (transfer_if_draining(c)) {
@@ -343,7 +345,7 @@ void member_run(struct cluster *c)
     }
     member_load(c, &op);
     if (op.step == MEMBER_IDLE) {
-        drop_learners(c);
+        drop_learners(c); /* Clean up non-voting members that an earlier change left behind. */
     } else if (op.step == MEMBER_UNDOING) {
         step_undo(c, &op);
     } else if (op.kind == CHANGE_ADD) {
@@ -382,9 +384,11 @@ void member_progress(struct cluster *c, const struct member_op *op, struct clust
     } else if (op->kind == CHANGE_REMOVE || new_is_voter ||
                (op->kind == CHANGE_REPLACE && strcmp(op->address, op->old) == 0 &&
                 member_by_id(c, op->old_id) != NULL)) {
-        /* The next step is to remove the old member. This is the case for a plain removal, after
-         * the new node has become a voter, or if the new node needs the old member's address. If
-         * the old member is this leader, it must first transfer leadership (STAGE_HANDING). */
+        /* The next step is to remove the old member, in three cases:
+         * - The change is only a removal.
+         * - The new node has already become a voter.
+         * - The new node needs the old member's address.
+         * If the old member is this leader, it must first transfer leadership (STAGE_HANDING). */
         st->stage = op->old_id == c->raft.id ? STAGE_HANDING : STAGE_REMOVING;
     } else {
         st->stage = STAGE_LEARNING;

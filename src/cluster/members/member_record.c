@@ -86,7 +86,7 @@ static bool decode_record(struct span bytes, struct member_op *op)
     get_text(&r, op->address, sizeof op->address);
     op->old_id = reader_u64(&r);
     get_text(&r, op->old, sizeof op->old);
-    get_result(&r, &op->now); /* The result to record once a failed change has been undone. */
+    get_result(&r, &op->now); /* `now` is used only while a failed change is being undone. */
     uint8_t result_count = reader_u8(&r);
     for (unsigned i = 0; i < result_count && i < MEMBER_RESULTS_KEPT; i++) {
         get_result(&r, &op->results[i]);
@@ -119,7 +119,8 @@ const struct member_result *member_result_of(const struct member_op *op, uint64_
     return NULL;
 }
 
-/* Proposes a log entry that stores `op`, the running membership change and the recent results. */
+/* Proposes a log entry that stores `op`. `op` holds the running membership change and the results
+ * of recent changes. */
 int member_save(struct cluster *c, const struct member_op *op)
 {
     struct error e = { 0 };

@@ -52,10 +52,10 @@ void removed_notify(struct cluster *c, struct cluster_peer *p, uint64_t node_id)
     }
 }
 
-/* Returns true if this node should accept the stored notice that it was removed. The notice must
- * refer to a newer Raft configuration than any that this node knows, and must not be from an older
- * term. The notice is ignored if this node has no cluster, has halted, is already marked as removed
- * or is the leader. */
+/* A peer has reported that this node was removed from the cluster. Returns true if this node should
+ * accept that notice. The notice must refer to a newer Raft configuration than this node has, and
+ * must not be from an older term. The notice is ignored if this node has no cluster, has halted, is
+ * already marked as removed or is the leader. */
 static bool should_accept_notice(const struct cluster *c)
 {
     uint64_t newest_conf_index =
@@ -78,8 +78,9 @@ void removed_on_notice(struct cluster *c, struct cluster_peer *p, uint64_t conf_
     (void)snprintf(state->notice_sender, sizeof state->notice_sender, "%s", p->address);
 }
 
-/* Marks this node as removed if it has stored a valid removal notice from a peer. The notice stays
- * pending until no leader has contacted this node for half an election timeout. */
+/* Processes a peer's pending notice that this node was removed from the cluster. If the notice is
+ * valid, marks this node as removed. Does nothing if a leader has contacted this node within the
+ * last half of an election timeout. */
 void removed_tick(struct cluster *c)
 {
     struct members_state *state = c->members_state;

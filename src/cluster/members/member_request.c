@@ -43,8 +43,8 @@ struct change_request {
     uint64_t polled_ms, sent_ms, deadline_ms;
     /* Time of the leader's last response, or of the first poll if there has been none. */
     uint64_t response_ms;
-    /* True once a leader has reported that it proposed the change as a log entry. The entry may not
-     * have committed yet. */
+    /* True once a leader has reported that it proposed the change as a log entry. The entry might
+     * still be uncommitted. */
     bool logged;
     struct cluster_change_state state;
 };
@@ -58,7 +58,7 @@ static struct change_request *find_request(struct cluster *c, uint64_t id)
     return request;
 }
 
-/* Returns the request that tracks `change`, creating it on the first poll. Returns NULL if there
+/* Finds or creates the request that tracks the membership change `change`. Returns NULL if there
  * are too many requests or memory runs out. */
 static struct change_request *find_or_create_request(struct cluster *c,
                                                      const struct cluster_change *change)
@@ -84,7 +84,7 @@ static struct change_request *find_or_create_request(struct cluster *c,
                                             .address = span_of(request->address),
                                             .other = span_of(request->other) };
     request->deadline_ms = now + change->timeout_ms;
-    request->response_ms = now;
+    request->response_ms = now; /* Starts the timeout for the leader's response. */
     LIST_PUSH(&state->requests, request);
     return request;
 }
@@ -111,9 +111,9 @@ static void update_request_state(struct cluster *c, struct change_request *reque
     if (st->stage != STAGE_ASKING) {
         request->response_ms = now_ms(c);
     }
-    /* Remember that the leader has proposed the change as a log entry, which is true from
-     * STAGE_LOGGING on. Only the kinds before CHANGE_TRANSFER (add, remove and replace) are stored
-     * in the log. */
+    /* Remember whether the leader has proposed the change as a log entry. The leader does that in
+     * STAGE_LOGGING, but only when it adds, removes or replaces a node. Those three kinds of change
+     * come before CHANGE_TRANSFER in the enum. */
     request->logged =
         request->logged || (st->stage >= STAGE_LOGGING && request->change.kind < CHANGE_TRANSFER);
     request->state = *st;
@@ -181,7 +181,8 @@ static void fail_after_deadline(struct change_request *request)
                     "check with `nodes` which nodes are behind, then try again",
                     "leadership was not transferred in time");
     } else if (request->state.stage == STAGE_REACHING) {
-        /* The leader could not reach the new node. For a replacement, its address is `other`. */
+        /* The leader could not reach the new node. If the change replaces a node, the new node's
+         * address is in request->other. */
         change_fail(&request->state, ERR_NOTFOUND,
                     "check the address, start the node there (usher node --id N), and try again",
                     "%s was not reached in time (%s); nothing was changed",
@@ -224,9 +225,9 @@ static void check_deadlines(struct cluster *c, struct change_request *request)
     bool has_leader = leader_address(c)[0] != '\0';
     uint64_t silent_ms = now - request->response_ms;
     uint64_t silence_limit_ms = has_leader ? LEADER_SILENT_MS : LEADERLESS_MS;
-    /* If the change may be in the log (`logged`), the leader gets GRACE_MS beyond the deadline to
-     * report the result. A silent leader does not fail such a request before the deadline, because
-     * a new leader can continue the change. */
+    /* `logged` means that the change might already be in the log. The leader then gets an extra
+     * GRACE_MS to report the result. Such a request also waits until its deadline if the leader
+     * stops responding, because a new leader can continue the change. */
     if (now >= request->deadline_ms + (request->logged ? GRACE_MS : 0)) {
         fail_after_deadline(request);
     } else if (silent_ms >= silence_limit_ms && (!request->logged || now >= request->deadline_ms)) {
@@ -342,7 +343,7 @@ void member_on_state(struct cluster *c, struct cluster_peer *p, const struct wir
 }
 
 /* Runs periodically. Cancels and frees each membership change request whose caller has not polled
- * for GONE_MS. Also makes member_run() check the running change again. */
+ * for GONE_MS. Also tells member_run() to check the progress of the current membership change. */
 void member_tick(struct cluster *c)
 {
     uint64_t now = now_ms(c);
@@ -354,8 +355,8 @@ void member_tick(struct cluster *c)
         if (since_poll_ms < GONE_MS) {
             continue;
         }
-        /* No cancellation is needed if the change has ended or never reached the log. This node
-         * also stops trying to cancel once the caller has not polled for 2 * GONE_MS. */
+        /* The caller has stopped polling. Free the request if the membership change has ended or
+         * never reached the log, or after 2 * GONE_MS. Otherwise try to cancel the change. */
         bool can_free =
             request->state.stage == STAGE_DONE || !request->logged || since_poll_ms >= 2 * GONE_MS;
         if (!can_free && cluster_is_leader(c)) {

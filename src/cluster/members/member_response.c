@@ -84,7 +84,7 @@ static bool report_known_change(struct cluster *c, const struct member_op *op, u
         return false;
     }
     st->stage = STAGE_DONE;
-    /* r->failed holds the outcome, and MEMBER_DONE means success. */
+    /* Despite its name, r->failed is not a flag but a status code. MEMBER_DONE means success. */
     if (r->failed != MEMBER_DONE) {
         /* Any failure other than a cancellation, usually a timeout, is reported as ERR_LIMIT. */
         st->code = r->failed == MEMBER_CANCELED ? ERR_CANCELED : ERR_LIMIT;
@@ -302,7 +302,7 @@ static void begin_operation(struct cluster *c, struct member_op *op,
                             const struct wire_change *request, struct cluster_change_state *st)
 {
     char command[COMMAND_BYTES];
-    st->stage = STAGE_LOGGING;
+    st->stage = STAGE_LOGGING; /* `st` is the progress that is reported to the client. */
     st->text[0] = '\0';
     op->kind = request->kind;
     op->step = MEMBER_RUNNING;
@@ -310,7 +310,8 @@ static void begin_operation(struct cluster *c, struct member_op *op,
     op->deadline_ms = member_time(c) + request->timeout_ms;
     memset(&op->now, 0, sizeof op->now); /* The change has no result yet. */
     if (member_save(c, op) != 0) {
-        st->stage = STAGE_REACHING; /* Nothing was proposed. The next poll tries again. */
+        /* Nothing was proposed. Go back one stage, so that the client's next poll tries again. */
+        st->stage = STAGE_REACHING;
         return;
     }
     format_command(op, command, sizeof command);
@@ -323,8 +324,7 @@ static void report_other_change(const struct member_op *op, struct cluster_chang
 {
     char command[COMMAND_BYTES];
     format_command(op, command, sizeof command);
-    /* This is not a failure. change_fail() is called with code 0 just to format st->text, and the
-     * next line overrides the stage that it sets. */
+    /* Use change_fail() only to format st->text. The error code is 0, because nothing failed. */
     change_fail(st, 0, "", "%s is in progress", command);
     st->stage = STAGE_WAITING;
 }
@@ -335,7 +335,7 @@ static void cancel_operation(struct cluster *c, struct member_op *op, uint64_t i
 {
     if (op->step == MEMBER_RUNNING && op->id == id) {
         op->step = MEMBER_UNDOING;
-        /* Prepare the result that is reported once the change has been reverted. */
+        /* op->now holds the result to report after the change has been reverted. */
         op->now = (struct member_result){ .id = id, .failed = MEMBER_CANCELED };
         (void)snprintf(op->now.text, sizeof op->now.text, "canceled");
         (void)member_save(c, op);     /* If this fails, the requester repeats its cancellation. */
@@ -356,10 +356,9 @@ static int check_change(struct cluster *c, const struct wire_change *request, co
     }
 }
 
-/* Handles `request` on the leader, and reports its progress in `st`. The request starts, polls or
- * cancels a membership change, or asks for a leadership transfer or a test commit (probe). The
- * request is ignored, and the stage is STAGE_ASKING, if this node cannot act as the leader right
- * now. The requester then polls again. */
+/* Handles a request for a membership change, a leadership transfer or a test commit. Stores the
+ * request's progress in `st`. If this node cannot act as the leader now, the function only sets
+ * st->stage to STAGE_ASKING. The requester then sends the request again. */
 void member_respond(struct cluster *c, const struct wire_change *request,
                     struct cluster_change_state *st)
 {
@@ -372,6 +371,7 @@ void member_respond(struct cluster *c, const struct wire_change *request,
     }
     (void)snprintf(address, sizeof address, "%.*s", (int)request->address.len,
                    request->address.data);
+    /* If the request replaces a node, `other` is the address of the new node. */
     (void)snprintf(other, sizeof other, "%.*s", (int)request->other.len, request->other.data);
     member_load(c, &op);
     if (request->cancel) {

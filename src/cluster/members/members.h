@@ -122,9 +122,9 @@ unsigned conf_reachable(const struct cluster *c, uint64_t without_id);
  * libraft role such as RAFT_VOTER, or CONF_ROLE_REMOVED to remove the node. Returns false if the
  * configuration cannot be proposed right now. */
 bool conf_submit(struct cluster *c, uint64_t node_id, const char *address, int role);
-/* Logs the differences between two encoded Raft configurations, and reports them to the code that
- * created the cluster. It also notifies each node that was removed. `index` is the index of the log
- * entry that made the change. */
+/* Logs each membership change between two encoded Raft configurations, and passes it to the
+ * callback c->o.on.member. Also notifies each node that was removed. `index` is the index of the
+ * log entry that made the change. */
 void conf_report_changes(struct cluster *c, uint64_t index, struct span before, struct span after);
 
 /* ---- Notifying removed nodes (member_removed.c) ---------------------------------------------- */

@@ -22,18 +22,17 @@ void cluster_still_busy(struct cluster *c)
     }
     struct driver_state *state = c->driver_state;
     uint64_t now = now_ms(c);
-    /* The time of the last WIRE_LEADING frame or the last heartbeat, whichever is later. libraft
-     * sends heartbeats when it gets a timeout event. */
+    /* Find out when this node last contacted the followers. `busy_sent_ms` is when this function
+     * last sent its WIRE_LEADING frames. `leader_timeout_ms` is when libraft last got a timeout
+     * event, which makes it send heartbeats. */
     uint64_t last_sent = state->busy_sent_ms > state->leader_timeout_ms ? state->busy_sent_ms
                                                                         : state->leader_timeout_ms;
     if (now - last_sent < c->heartbeat_ms) {
         return;
     }
     state->busy_sent_ms = now;
-    /* libraft makes a leader step down if no majority responds within an election timeout.
-     * Followers do not respond to WIRE_LEADING frames. Move the start of the election timer
-     * forward, so that the time for which the event loop was blocked does not count toward the
-     * timeout. */
+    /* Extend the election timeout by the time for which the event loop was blocked. Otherwise
+     * libraft could make this leader step down, because no follower has responded in that time. */
     uint64_t timer_start = c->raft.election_timer_start + (now - last_sent);
     c->raft.election_timer_start = timer_start < now ? timer_start : now;
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {

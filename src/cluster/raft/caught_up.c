@@ -17,8 +17,8 @@ void caught_up_on_commit(struct cluster *c, uint64_t term, uint64_t commit)
     state->leader_commit_term = term;
     state->leader_commit_index = commit;
     /* One announcement is tracked at a time: the commit index goal_index, which arrived at goal_ms.
-     * Once this node has applied that index, its state is up to date as of goal_ms. The new
-     * announcement is then tracked instead. Only the leader of the current term counts. */
+     * Once this node has applied goal_index, its state is up to date as of goal_ms, and `commit`
+     * becomes the next goal. Only the leader of the current term can set a goal. */
     if (term == raft_current_term(&c->raft) && c->applied >= state->goal_index) {
         state->current_ms = state->goal_ms;
         state->goal_index = commit;
@@ -27,10 +27,9 @@ void caught_up_on_commit(struct cluster *c, uint64_t term, uint64_t commit)
     caught_up_recheck(c);
 }
 
-/* Sets required_index, if it is not known yet. After startup, this node must apply the log up to
- * that index before it may serve local reads. The value is the commit index that the leader has
- * announced. It is accepted only once the local log has an entry of the current term at that
- * index. */
+/* Sets required_index to the leader's commit index, once the local log has an entry of the current
+ * term at that index. Does nothing if required_index is already known. After startup, this node
+ * serves no local reads until it has applied the log up to required_index. */
 void caught_up_recheck(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;
@@ -46,13 +45,14 @@ void caught_up_recheck(struct cluster *c)
 void caught_up_as_leader(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;
-    /* A node must apply the log up to required_index before it serves local reads. If no earlier
-     * leader has set that index, the entries that are already applied are enough. */
+    /* A node must apply the log up to required_index before it serves local reads. If that index is
+     * still unknown, use the last applied index, because this leader is up to date. */
     if (!state->knows_required_index) {
         state->knows_required_index = true;
         state->required_index = c->applied;
     }
-    /* Record for caught_up_age_ms() that this node has applied every committed entry as of now. */
+    /* goal_index is the commit index at the time goal_ms. This node has already applied that index,
+     * so current_ms, the last time at which it was known to be up to date, is now. */
     state->goal_index = c->applied;
     state->current_ms = state->goal_ms = now_ms(c);
 }
@@ -66,12 +66,12 @@ uint64_t caught_up_age_ms(const struct cluster *c)
 {
     const struct driver_state *state = c->driver_state;
     /* At time goal_ms, the leader announced the commit index goal_index. If this node has applied
-     * that index, it was up to date at goal_ms. Otherwise it was last known to be up to date at the
-     * earlier time current_ms. */
+     * that index, it was up to date at goal_ms. Otherwise use current_ms, which is the last time at
+     * which this node is known to have been up to date. */
     uint64_t up_to_date_ms = c->applied >= state->goal_index ? state->goal_ms : state->current_ms;
-    /* A leader whose event loop is blocked still signals that it leads (WIRE_LEADING), but
-     * announces no commit index. If this node has applied the last announced commit index, it
-     * counts as up to date at the time of its last contact with the leader. */
+    /* If this node has applied the last announced commit index, assume that it was up to date when
+     * it last heard from the leader. This matters while the leader's event loop is blocked. The
+     * leader then sends WIRE_LEADING frames, which contain no commit index. */
     if (c->applied >= state->leader_commit_index && state->leader_contact_ms > up_to_date_ms) {
         up_to_date_ms = state->leader_contact_ms;
     }

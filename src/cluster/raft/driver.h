@@ -75,8 +75,8 @@ void appends_invalidate(struct cluster *c);
 #define PACE_MS      10
 /* The leader delays entries for slower followers in order to send them in batches. It sends a batch
  * early if no new entry has arrived for this many milliseconds. If the fastest follower fails, a
- * commit has to wait for such a batch. That wait takes PACE_LULL_MS, or up to PACE_MS under
- * continuous load. */
+ * commit needs a slower follower, and so has to wait for the next batch. That wait takes
+ * PACE_LULL_MS, or up to PACE_MS under continuous load. */
 #define PACE_LULL_MS 3
 
 /* Creates the timer that sends delayed Raft messages. Returns 0 or ERR_NOMEM. */
@@ -91,8 +91,8 @@ void pacing_flush(struct cluster *c);
 /* Records that a follower has stored the log up to `index`. Call this before libraft sees the
  * follower's response. */
 void pacing_on_stored(struct cluster *c, struct cluster_peer *p, uint64_t index);
-/* Turns off the batching delay for follower `p` for a while. Call this when clients of that
- * follower are waiting for new entries to be applied there. */
+/* Makes the leader temporarily send new log entries to follower `p` at once, instead of batching
+ * them. Call this when the follower's clients are waiting for new entries. */
 void pacing_on_clients(struct cluster *c, struct cluster_peer *p);
 
 /* ---- Whether this node has caught up since startup (caught_up.c) ----------------------------- */
@@ -100,8 +100,8 @@ void pacing_on_clients(struct cluster *c, struct cluster_peer *p);
 /* Records that the leader of `term` has announced the commit index `commit`. */
 void caught_up_on_commit(struct cluster *c, uint64_t term, uint64_t commit);
 /* Tries to determine how far this node must apply the log before it may serve reads from its own
- * store. The target is the commit index that the leader last announced. That index is accepted only
- * once this node's log has an entry of the current term there. */
+ * store. The target is the commit index that the leader last announced. The target is accepted only
+ * if this node's log entry at that index has the current term. */
 void caught_up_recheck(struct cluster *c);
 /* Marks this node as caught up because it is the leader and has applied its whole log. */
 void caught_up_as_leader(struct cluster *c);

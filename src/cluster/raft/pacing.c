@@ -23,8 +23,8 @@
 #include "cluster/core/core.h"
 #include "cluster/raft/raft_state.h"
 
-/* The entries that are delayed for a follower are sent once they reach one of these limits, because
- * they are then worth a message and a disk write of their own. */
+/* The leader can delay log entries to send them to a follower in one batch. The leader sends the
+ * batch as soon as the batch reaches one of these limits. */
 #define HELD_BYTES_MAX   ((size_t)128 * 1024)
 #define HELD_ENTRIES_MAX 64
 /* After a follower forwards a request, the leader sends new entries to that follower without delay
@@ -92,9 +92,9 @@ static size_t entries_bytes(const struct cluster *c, const struct raft_append_en
     return bytes;
 }
 
-/* Adds the entries of `message` to those that are delayed for follower `p`, so that all are sent as
- * one message. The new entries must directly follow the delayed ones, be sent in the same term, and
- * be within the size limits. Otherwise the delayed entries are sent first. */
+/* Holds back the entries of `message`, so that follower `p` later gets several entries in one
+ * message. The new entries extend the range of held entries if they directly follow that range, are
+ * sent in the same term, and fit the size limits. Otherwise the held entries are sent first. */
 static void hold_entries(struct cluster *c, struct cluster_peer *p,
                          const struct raft_append_entries *message)
 {
@@ -113,19 +113,20 @@ static void hold_entries(struct cluster *c, struct cluster_peer *p,
 
 /* Returns true if the entries that are held back for this follower should be sent now. That is the
  * case if the delay is over, the follower has waiting clients, a size limit is reached, or a commit
- * needs this follower. The delay ends 1 ms before PACE_MS, so that the entries usually go out
- * together with a new entry and the timer does not have to fire. */
+ * needs this follower. */
 static bool is_due(const struct cluster *c, const struct cluster_peer *p)
 {
     uint64_t now = now_ms(c);
-    /* Until clients_until_ms, the follower has clients that are waiting for the entries. */
+    /* The delay counts as over 1 ms early. Under load, a new entry then triggers the send before
+     * the timer has to fire. Until clients_until_ms, the follower has waiting clients. */
     return now >= p->pace.sent_ms + PACE_MS - 1 || now < p->pace.clients_until_ms ||
            p->pace.held_bytes >= HELD_BYTES_MAX || p->pace.held.n_entries >= HELD_ENTRIES_MAX ||
            is_needed_for_commit(c, p);
 }
 
-/* Sets the timer to the earliest time at which the delayed entries of any follower must be sent.
- * Stops the timer if no entries are delayed. */
+/* Sets the timer that sends delayed log entries to the followers. The timer fires at the earliest
+ * follower's deadline, or after PACE_LULL_MS if that is sooner. Stops the timer if no entries are
+ * delayed. */
 static void arm_timer(struct cluster *c)
 {
     uint64_t at = UINT64_MAX, now = now_ms(c);
@@ -154,9 +155,9 @@ void pacing_flush(struct cluster *c)
 
 static void on_timer(void *cluster) { pacing_flush(cluster); }
 
-/* Sends one of libraft's messages. Log entries for a follower that is not needed for a commit may
- * be delayed, so that they are sent as one larger message. `stale` is true if `m` is the response
- * to a message from an older term. */
+/* Sends one of libraft's messages. If the leader can commit without a follower, that follower's
+ * log entries can be delayed and then sent as one larger message. `stale` is true if `m` is the
+ * response to a message from an older term. */
 void pacing_send(struct cluster *c, struct raft_message *m, bool stale)
 {
     struct cluster_peer *p = cluster_is_leader(c) ? peer_find(c, m->server_address) : NULL;
@@ -179,9 +180,9 @@ void pacing_send(struct cluster *c, struct raft_message *m, bool stale)
     }
 }
 
-/* Handles a follower's report that it has stored the log up to `index`. If that is progress, the
- * follower gets the next value of a counter. Among followers at the same index, the one with the
- * lowest value got there first. */
+/* Handles a follower's report that it has stored the log up to `index`. `progress_rank` records the
+ * order in which followers advance. If two followers are at the same index, the one with the lower
+ * rank got there first. */
 void pacing_on_stored(struct cluster *c, struct cluster_peer *p, uint64_t index)
 {
     if (index > match_index(c, p)) {

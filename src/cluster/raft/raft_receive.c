@@ -8,7 +8,7 @@
  * Invariants:
  * R1: An AppendEntries is split so that each configuration change starts a message (C3 in
  *     cluster.h, workaround 1). If one part is rejected, the rest is dropped.
- * R2: While a snapshot is being sent to a follower, its rejections reach libraft with the fields
+ * R2: While a follower is receiving a snapshot, that follower's rejections reach libraft with
  *     `rejected` and `last_log_index` set to 0 (workaround 3).
  * R3: A term far above this node's never reaches libraft (workaround 11).
  * R4: Entries from before the start of the in-memory log never reach libraft. libraft no longer
@@ -71,7 +71,8 @@ static void skip_compacted_entries(struct cluster *c, struct raft_append_entries
     uint64_t skip = last_committed - a->prev_log_index;
     if (skip >= a->n_entries) {
         if (a->n_entries > 0) {
-            /* All entries are skipped. `batch` is the one allocation that holds their data. */
+            /* This node has already committed all entries in the message, so free them. Their data
+             * is in a single allocation, `batch`. */
             raft_free(a->entries[0].batch);
             raft_free(a->entries);
             a->entries = NULL;
@@ -110,19 +111,19 @@ static bool should_ignore_rejection(const struct cluster *c, const struct cluste
 
 /* Adjusts a follower's response to an AppendEntries message before libraft sees it.
  *
- * A rejection is turned into a response that acknowledges nothing if it is outdated, or if a
- * snapshot is being sent to the follower (invariants R2 and R6).
+ * An outdated rejection is replaced by a response that acknowledges nothing. The same happens to
+ * any rejection while a snapshot is being sent to the follower (invariants R2 and R6).
  *
  * p->install_index is the index of the snapshot that libraft expects the follower to install, or 0.
- * If it is still set after the transfer has ended, the next rejection is changed to refer to that
- * index. This makes libraft stop waiting for the snapshot (invariant R7). */
+ * If that index is still set after the snapshot transfer, the next rejection is changed to refer to
+ * that index. This makes libraft stop waiting for the snapshot (invariant R7). */
 static void adjust_result(const struct cluster *c, struct cluster_peer *p, uint64_t follower_id,
                           struct raft_append_entries_result *r)
 {
     if (r->rejected == 0) { /* The follower accepted the message. */
         if (r->last_log_index >= p->install_index) {
-            /* The follower's log reaches the index of any pending snapshot, so stop waiting for
-             * it. */
+            /* Stop waiting for the follower to install a snapshot. The follower already has all
+             * entries that the snapshot covers. */
             p->install_index = 0;
         }
     } else if (should_ignore_rejection(c, p, follower_id, r->rejected)) {
@@ -237,9 +238,10 @@ static int deliver_message(struct cluster *c, struct raft_message *m)
     struct raft_event event = { .type = RAFT_RECEIVE };
     event.receive.message = m;
     bool vote_request = m->type == RAFT_REQUEST_VOTE;
+    /* If this node is a learner (RAFT_STANDBY), make it a voter. The role is restored below. */
     bool learner = vote_request && swap_own_role(c, RAFT_STANDBY, RAFT_VOTER);
-    /* `founder` is true if this node is one of the cluster's original members and its log is still
-     * empty. It then votes with a temporary configuration, which is removed below. */
+    /* `founder` is true if this node is an original member of the cluster and has an empty log.
+     * Such a node needs a temporary Raft configuration in order to vote. */
     bool founder = vote_request && use_temporary_conf(c, m);
     bool append_pending = vote_request && appends_oldest(c) != 0;
     if ((learner || founder || append_pending) && c->raft.state == RAFT_FOLLOWER &&

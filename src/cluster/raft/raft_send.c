@@ -16,13 +16,13 @@
 #include "cluster/core/peers.h"
 #include "cluster/wire/raft_message.h"
 
-/* Sends each queued Raft message whose term and vote have reached the disk. o->needs is the number
- * of vote writes that must be durable first. A halted or quarantined node drops the messages
- * instead. */
+/* Sends each queued Raft message whose term and vote have reached the disk. A halted or quarantined
+ * node drops the messages instead. */
 static void outbox_flush(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;
     struct outbound *o;
+    /* o->needs is the number of vote writes that must be durable before the message is sent. */
     while ((o = state->outbox.first) != NULL && o->needs <= state->votes_durable) {
         QUEUE_POP(&state->outbox, next);
         if (!is_halted(c) && !is_quarantined(c)) {
@@ -99,9 +99,9 @@ static bool fill_entries(struct cluster *c, struct raft_append_entries *a)
     return true;
 }
 
-/* Corrects last_log_index in an outgoing AppendEntries result. If the result responds to a message
- * from an older term (`stale` is true), libraft leaves the field uninitialized, so it is set to 0.
- * In a rejection, the field must be below the rejected index, but libraft may set it higher. */
+/* Corrects last_log_index in an outgoing AppendEntries result. libraft gets it wrong in two cases:
+ * - If the request is from an older term (`stale` is true), the field is uninitialized.
+ * - In a rejection, the field must be below the rejected index, but is sometimes too high. */
 static void fix_last_log_index(struct raft_append_entries_result *r, bool stale)
 {
     if (stale) {
@@ -130,8 +130,8 @@ void send_message(struct cluster *c, struct raft_message *m, bool stale)
 {
     struct driver_state *state = c->driver_state;
     if (m->server_id == c->raft.id) {
-        /* Drop a message that is addressed to this node. It is libraft's response to the vote
-         * request with which raft_timer.c makes a sole voter start a new term. */
+        /* Drop a message that is addressed to this node. libraft creates such a message when it
+         * responds to the fake vote request from vote_for_self_in_new_term(). */
         return;
     }
     if (m->type == RAFT_INSTALL_SNAPSHOT) {
@@ -150,7 +150,8 @@ void send_message(struct cluster *c, struct raft_message *m, bool stale)
     }
     if (m->type == RAFT_APPEND_ENTRIES_RESULT) {
         fix_last_log_index(&m->append_entries_result, stale);
-        /* Tell raft_receive.c about a rejection, so that it drops the rest of a split message. */
+        /* raft_receive.c can pass one AppendEntries message to libraft in several parts. If libraft
+         * rejects a part, this flag makes raft_receive.c drop the remaining parts. */
         state->step_rejected = state->step_rejected || m->append_entries_result.rejected > 0;
     }
     if (m->type == RAFT_REQUEST_VOTE_RESULT) {

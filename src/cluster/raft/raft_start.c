@@ -184,9 +184,9 @@ void driver_state_close(struct cluster *c)
         buf_free(&o->frame);
         mem_free(o);
     }
-    notice_close(c); /* The timer that notifies followers of commits. */
-    pacing_close(c); /* The timer that sends delayed Raft messages. */
-    timer_close(c);  /* The timer for elections and heartbeats. */
+    notice_close(c); /* Frees the timer that notifies followers of commits. */
+    pacing_close(c); /* Frees the timer that sends delayed Raft messages. */
+    timer_close(c);  /* Frees the timer for elections and heartbeats. */
     if (state->opened) {
         raft_close(&c->raft, NULL);
     }

@@ -75,8 +75,8 @@ struct driver_state {
     bool notice_timer_on;
 
     /* caught_up.c */
-    /* This node must apply required_index before it serves local reads. That index is known once a
-     * leader has announced a commit index from its own term. */
+    /* This node serves local reads only after it has applied the log up to required_index. The node
+     * learns that index when a leader announces a commit index from the leader's own term. */
     bool knows_required_index;
     uint64_t required_index;
     /* The latest commit index that a leader announced, and that leader's term. */

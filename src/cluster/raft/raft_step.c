@@ -43,7 +43,7 @@
  * INFLIGHT_BYTES_MAX. */
 #define INFLIGHT_MIN       8
 
-/* Sets how many unacknowledged entries libraft may have sent to a follower. The limit is derived
+/* Sets libraft's limit on the number of unacknowledged entries per follower. The limit is derived
  * from the average entry size. */
 static void limit_inflight(struct cluster *c)
 {
@@ -87,9 +87,9 @@ static int run_step(struct cluster *c, struct raft_event *event)
     memset(&update, 0, sizeof update);
     event->time = now_ms(c);
     event->capacity = 0; /* libraft's own check for free disk space is not used. */
-    bool stale = event_is_stale(c, event);
+    bool stale = event_is_stale(c, event); /* True for a message from an earlier term's leader. */
     limit_inflight(c);
-    /* Sending a rejection of an AppendEntries message during this step sets this flag. */
+    /* Clear the flag. It is set again if this step rejects an AppendEntries message. */
     state->step_rejected = false;
     int rv = raft_step(&c->raft, event, &update);
     if (rv != 0) {
@@ -113,7 +113,7 @@ static int run_step(struct cluster *c, struct raft_event *event)
      *
      * A role change must be handled before c->commit advances. A deposed leader uses c->commit to
      * decide which of its own entries were committed. The new leader may have replaced those
-     * entries, so its commit index would give the wrong answer. */
+     * entries, so the new commit index would give the wrong answer. */
     if (c->raft.state != state->state_seen || c->raft.current_term != state->term_seen) {
         state_changed(c);
     }
@@ -153,8 +153,8 @@ void driver_must_step(struct cluster *c, struct raft_event *event, const char *w
     driver_check(c, driver_step(c, event), what);
 }
 
-/* Submits one entry to the Raft log. Returns 0 and takes ownership of `payload`, which holds
- * `data`, or returns a libraft error code. */
+/* Submits one entry to the Raft log. `data` points into `payload`. Returns 0 or a libraft error
+ * code. On success, this function takes ownership of `payload`. */
 int driver_submit(struct cluster *c, uint8_t type, struct log_payload *payload, const void *data,
                   size_t len)
 {

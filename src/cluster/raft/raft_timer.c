@@ -54,7 +54,8 @@ static void vote_for_self_in_new_term(struct cluster *c)
     m.request_vote.candidate_id = c->raft.id;
     m.request_vote.last_log_index = log_cache_last(&c->log);
     m.request_vote.last_log_term = log_cache_term(&c->log, log_cache_last(&c->log));
-    m.request_vote.disrupt_leader = true; /* Vote even if a leader is still known. */
+    /* Make libraft grant the vote even if this node still knows a leader. */
+    m.request_vote.disrupt_leader = true;
     struct raft_event event = { .type = RAFT_RECEIVE };
     event.receive.message = &m;
     driver_must_step(c, &event, "own vote");
@@ -96,11 +97,12 @@ static void on_timer(void *arg)
         return;
     }
     if (c->raft.state == RAFT_LEADER) {
-        state->leader_timeout_ms = now; /* timeout_at() spaces the next timeout from this one. */
+        /* The leader's next timeout must be at least one heartbeat interval after this time. */
+        state->leader_timeout_ms = now;
     }
-    /* If this follower is the only voter, the timeout makes it the leader. libraft would not start
-     * a new term for that, so start one first. This step is skipped while a log write is pending or
-     * a snapshot is being installed. */
+    /* If this follower is the only voter, the timeout makes it the leader. Start a new term first,
+     * because libraft would keep the old term. Skip this step while a log write is pending or a
+     * snapshot is being installed. */
     if (raft_state(&c->raft) == RAFT_FOLLOWER && is_sole_voter(c) && appends_oldest(c) == 0 &&
         !c->installing) {
         vote_for_self_in_new_term(c);

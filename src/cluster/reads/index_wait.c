@@ -29,7 +29,7 @@ static const struct heap_rules by_index = { sizeof(struct index_wait), has_lower
 static void push_wait(struct index_waits *h, struct index_wait w)
 {
     h->count++;
-    /* Put the wait into the new last slot, and restore the heap order. */
+    /* Put `w` at the end of the array, and restore the heap order. */
     heap_put(&by_index, NULL, h->wait, h->count, h->count - 1, &w);
 }
 
@@ -54,8 +54,8 @@ void index_waits_run(struct cluster *c)
     }
 }
 
-/* Fails each request that is still waiting for a log index to be applied when its deadline has
- * passed. The error is ERR_UNKNOWN. */
+/* Checks the requests that are waiting for a log index to be applied. Each request that is past its
+ * deadline fails with ERR_UNKNOWN. */
 void index_waits_expire(struct cluster *c, uint64_t now)
 {
     struct index_waits *h = &c->reads_state->waits;

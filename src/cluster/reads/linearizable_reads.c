@@ -76,8 +76,8 @@ void reads_on_round(struct cluster *c, struct cluster_peer *p, uint64_t term, ui
     peer_send(c, p, &b);
 }
 
-/* Records that a peer has confirmed this node's leadership in the given round of linearizable
- * reads. */
+/* Records that a peer has confirmed this node's leadership. For linearizable reads, the leader
+ * sends numbered requests for confirmation. `round` is the number that the peer sent back. */
 void reads_on_echo(struct cluster *c, struct cluster_peer *p, uint64_t term, uint64_t round)
 {
     if (cluster_is_leader(c) && term == c->raft.current_term && round <= c->reads_state->round &&
@@ -109,8 +109,8 @@ static void reads_fail(struct cluster *c, int status)
     }
 }
 
-/* Marks the pending reads for which this node's leadership has been confirmed since they arrived,
- * either by responses from a majority or by the commit of a newer entry. */
+/* Marks a pending read as confirmed if this node has proved its leadership after the read arrived.
+ * The proof is either a response from a majority or the commit of a newer log entry. */
 static void mark_confirmed_reads(struct cluster *c)
 {
     struct reads_state *state = c->reads_state;
@@ -121,8 +121,8 @@ static void mark_confirmed_reads(struct cluster *c)
     }
     bool committed_in_term = log_cache_term(&c->log, c->commit) == c->raft.current_term;
     for (struct pending_read *w = state->reads.first; w != NULL; w = w->next) {
-        /* A read is confirmed by a successful round that started after the read arrived. It is also
-         * confirmed if the leader has since appended and committed an entry of its own term. */
+        /* w->round is the first round that starts after the read arrived. w->last_index was the
+         * last log index when the read arrived. */
         if ((confirmed && w->round <= state->round) ||
             (committed_in_term && c->commit > w->last_index)) {
             w->confirmed = true;
@@ -165,8 +165,8 @@ void reads_run(struct cluster *c)
     }
 }
 
-/* Fails the reads that have timed out, and repeats unanswered requests to confirm this node's
- * leadership. Also checks the timeouts of read index requests and cluster_wait_index() calls. */
+/* Checks the timeouts of reads, read index requests and cluster_wait_index() calls. If this node
+ * is still waiting for its followers to confirm its leadership, it asks them again. */
 void reads_tick(struct cluster *c)
 {
     struct reads_state *state = c->reads_state;

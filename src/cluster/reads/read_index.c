@@ -120,7 +120,7 @@ static void request_from_leader(struct index_request *request)
     }
 }
 
-/* Requests from the leader the log index that a linearizable read must wait for. `cb` is called
+/* Queries the leader for the log index that a linearizable read must wait for. `cb` is called
  * later from the event loop, once this node has applied that index or the request has failed. */
 void cluster_read_index(struct cluster *c, cluster_index_cb cb, void *arg)
 {
@@ -145,6 +145,7 @@ void read_index_tick(struct cluster *c)
          request = next) {
         next = request->next;
         if (request->waiting) {
+            /* A callback continues this request after a leadership check or an applied entry. */
             continue;
         }
         if (now >= request->deadline_ms) {

@@ -10,8 +10,8 @@
 
 /* ---- Names ---- */
 
-/* Formats the file name NUMBER-CLUSTER-INDEX-TIME, followed by .usher for a full backup (f->base)
- * or .log for a log file. */
+/* Formats the name of an archive file as NUMBER-CLUSTER-INDEX-TIME plus an extension. The extension
+ * is .usher for a full backup, and .log for a log file. */
 void archive_name(const struct archive_file *f, char out[ARCHIVE_NAME_BYTES])
 {
     (void)snprintf(out, ARCHIVE_NAME_BYTES,

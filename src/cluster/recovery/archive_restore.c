@@ -90,14 +90,14 @@ void archive_free(struct archive *a)
 
 struct archive_replay {
     struct store *store;
-    /* Its index and term are those of the last entry that was applied to `store`. */
+    /* Holds the index and term of the last log entry that was applied to `store`. */
     struct backup_head *head;
     struct restore_point until;
     bool passed; /* An entry beyond `until` was found. */
 };
 
-/* Applies an archived log entry to the store that is being restored. The entry is skipped if it is
- * not the next one, or if it is after the restore point. */
+/* Applies an archived log entry to the store that is being restored. Skips an entry that does not
+ * directly follow the last applied entry. Also skips all entries after the restore point. */
 static int apply_entry(void *arg, const struct archive_entry *entry, struct error *e)
 {
     struct archive_replay *replay = arg;
@@ -110,6 +110,7 @@ static int apply_entry(void *arg, const struct archive_entry *entry, struct erro
     int rc = entry->data.len > 0
                  ? entry_open(&r, entry->data.data, entry->data.len, &entry_header, e)
                  : 0;
+    /* Once an entry is after the restore point, `passed` makes all further calls return early. */
     replay->passed = rc == 0 && (entry->index > replay->until.index ||
                                  entry_header.time_ms > replay->until.time_ms);
     if (rc != 0 || replay->passed) {
@@ -138,13 +139,13 @@ static int apply_entry(void *arg, const struct archive_entry *entry, struct erro
 static bool may_continue(const struct archive *a, size_t i, const struct backup_head *head)
 {
     const struct archive_file *f = &a->list.files[i], *end = a->list.files + a->list.count;
-    /* `base` marks a full backup. `index` is the first entry of a log file, but the last entry of a
-     * backup. */
+    /* f->base is true for a full backup. For a log file, f->index is the index of the first entry.
+     * For a backup, it is the index of the last entry. */
     if (f->base || f->cluster_id != head->cluster_id || f->index > head->index + 1) {
         return false;
     }
-    /* A backup includes the entries of all earlier files in its folder (invariant AR3 in
-     * archiver.c). So if a later backup ends at or before head->index, then `f` does too. */
+    /* Skip `f` if a later backup in the same folder ends at or before head->index. That backup
+     * includes all entries of `f` (invariant AR3 in archiver.c), so `f` has no newer entries. */
     for (const struct archive_file *later = f + 1; later < end && later->folder == f->folder;
          later++) {
         if (later->base && later->cluster_id == f->cluster_id && later->index <= head->index) {
@@ -154,12 +155,13 @@ static bool may_continue(const struct archive *a, size_t i, const struct backup_
     return true;
 }
 
-/* Applies the archive's log files to p->store until the restore point p->until is reached or no
- * file has the next entry. If an unreadable file might contain the missing entry, the read error is
- * stored in `problem`. */
+/* Applies the archived log entries to p->store, up to the restore point p->until. Stops early if an
+ * entry is missing. If an unreadable file might contain that entry, the read error is stored in
+ * `problem`. */
 static void apply_logs(const struct archive *a, struct archive_replay *p, struct error *problem)
 {
     bool *was_read = memset(mem_must_alloc(a->list.count), 0, a->list.count);
+    /* apply_entry() sets p->passed when it sees an entry that is later than the restore point. */
     while (!p->passed && p->head->index < p->until.index) {
         /* Among the unread files that may contain the next entry, choose the one whose first entry
          * has the highest index. That file has the fewest entries to skip. */
@@ -177,8 +179,8 @@ static void apply_logs(const struct archive *a, struct archive_replay *p, struct
         struct error e = { 0 };
         uint64_t index_before = p->head->index;
         int rc = archive_read_log(a->env, best, a->keys, apply_entry, p, &e);
-        /* If this file supplied an entry, its result replaces any earlier error. Otherwise keep the
-         * first error. */
+        /* If an entry from this file was applied, earlier errors no longer matter, so overwrite
+         * *problem. Otherwise keep the first error. */
         if (p->head->index > index_before || (rc != 0 && problem->code == 0)) {
             *problem = e;
         }
@@ -281,8 +283,8 @@ static bool is_after(const struct backup_head *head, struct restore_point until)
 }
 
 /* Loads the newest readable full backup (base) that is not later than `until`. A `cluster_id` of 0
- * accepts any cluster. If a backup is unreadable, older ones of the same cluster are tried. If all
- * fail, it returns the first error. */
+ * accepts any cluster. If a backup is unreadable, the function tries older backups of the same
+ * cluster. Returns the first error if no backup can be read. */
 static int load_base(const struct archive *a, uint64_t cluster_id, struct restore_point until,
                      struct restore_result *result, struct store **store, struct error *e)
 {
@@ -292,9 +294,10 @@ static int load_base(const struct archive *a, uint64_t cluster_id, struct restor
     for (const struct archive_file *f;
          *store == NULL && (f = newest_base(a, cluster_id, until, tried)) != NULL;) {
         tried[f - a->list.files] = true;
-        cluster_id = f->cluster_id;
+        cluster_id = f->cluster_id; /* From now on, try only backups of this cluster. */
         archive_path(f, path);
         error_clear(e);
+        /* Discard the backup if it is unreadable, or if its header shows that it is too new. */
         if (restore_load(a->env, path, a->keys, result, store, e) != 0 ||
             is_after(&result->head, until)) {
             if (first_error.code == 0) {
@@ -347,17 +350,17 @@ int archive_load(struct archive *a, const char *file, struct restore_point until
     return rc != 0 ? rc : store_check(*store, e);
 }
 
-/* Loads the newest state that the archive has for the cluster restored->cluster_id. Loading
- * normally starts from the archive's newest usable backup. If that backup is missing or older than
- * restored->index, loading starts from the backup `file`, unless `file` is NULL. */
+/* Loads a cluster's newest state from the archive. restored->cluster_id selects the cluster.
+ * Loading normally starts from the archive's newest usable backup. The optional backup `file` is
+ * used instead if the archive's backup is missing or older than log index restored->index. */
 int archive_load_newest(struct archive *a, const char *file, const struct backup_head *restored,
                         struct restore_result *result, struct store **store, struct error *e)
 {
     const struct restore_point end = { .index = UINT64_MAX, .time_ms = UINT64_MAX };
     int rc = load_base(a, restored->cluster_id, end, result, store, e);
     if (file != NULL && (rc != 0 || result->head.index < restored->index)) {
-        /* The archive has no usable backup that reaches restored->index, and it may also lack log
-         * entries before that index. Start from the backup `file`. */
+        /* The archive's own backup is unusable, or is older than restored->index. Load the
+         * caller's backup `file` instead. */
         store_free(*store);
         *store = NULL;
         rc = restore_load(a->env, file, a->keys, result, store, e);

@@ -14,7 +14,8 @@ struct restore_point {
 
 struct archive;
 
-/* Lists the files in `dir` and in its direct subfolders. `keys` must outlive the archive. */
+/* Opens a backup archive, which consists of the files in `dir` and in its direct subfolders. `keys`
+ * lists the decryption keys, and must stay valid until archive_free(). */
 int archive_open(struct env *env, const char *dir, const char *const *keys, struct archive **out,
                  struct error *e);
 void archive_free(struct archive *a); /* `a` may be NULL. */

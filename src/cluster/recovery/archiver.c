@@ -49,13 +49,12 @@ struct entry_queue {
     uint64_t first, bytes;
 };
 
-/* The result of scanning this node's archive folder. If the folder has no base (full backup), or
- * its newest base is from another cluster, only the file sequence number is set. The other fields
- * are then 0. */
+/* The result of scanning this node's archive folder. A "base" is a full backup. All fields except
+ * `number` are 0 if the folder has no full backup, or if the newest one is from another cluster. */
 struct scan_result {
     uint64_t number;              /* The highest sequence number of a file in the folder. */
     uint64_t base_index, base_ms; /* The newest base. */
-    /* Index of the last entry in the newest full backup or in the log files that follow it. */
+    /* The last log index that the newest full backup and its subsequent log files cover. */
     uint64_t last;
 };
 
@@ -133,9 +132,9 @@ static int scan_log(struct archiver *a, const struct archive_file *f)
     return rc;
 }
 
-/* Deletes the archive files that are older than the retention period requires. The newest full
- * backup from before that period is kept, and all files that precede that backup are deleted
- * (invariant AR3). `list` is ordered from oldest to newest. */
+/* Deletes expired archive files. It finds the last full backup that was made before the retention
+ * period began, and deletes all files older than that backup (invariant AR3). `list` is ordered
+ * from oldest to newest. */
 static int remove_expired(struct archiver *a, const struct archive_list *list)
 {
     char path[ARCHIVE_PATH_BYTES];
@@ -173,8 +172,8 @@ static void remove_partial(void *arg, const char *name)
  * backup, and the index of the last archived entry. */
 static int find_end(struct archiver *a, const struct archive_list *list)
 {
-    /* The position in `list` just after the newest full backup. The loop leaves it at 0 if there is
-     * no backup. */
+    /* Search backward for the newest full backup, which is a file with `base` set. `after_base`
+     * becomes the position just after that file, or 0 if there is no backup. */
     size_t after_base = list->count;
     int rc = 0;
     while (after_base > 0 && !list->files[after_base - 1].base) {
@@ -184,12 +183,14 @@ static int find_end(struct archiver *a, const struct archive_list *list)
     if (after_base == 0 || list->files[after_base - 1].cluster_id != a->cluster_id) {
         return 0;
     }
-    a->found.last = a->found.base_index = list->files[after_base - 1].index;
-    a->found.base_ms = list->files[after_base - 1].time_ms;
+    const struct archive_file *backup = &list->files[after_base - 1];
+    a->found.last = a->found.base_index = backup->index;
+    a->found.base_ms = backup->time_ms;
+    /* If this cluster's log files follow the backup, the last entry is in the newest of them. */
     if (after_base < list->count && list->files[list->count - 1].cluster_id == a->cluster_id) {
         const struct archive_file *newest = &list->files[list->count - 1];
-        /* newest->index is the first entry of the newest log file. The archive has no gaps
-         * (invariant AR2), so every entry with a lower index is archived. */
+        /* The newest log file starts at entry newest->index. All earlier entries are archived,
+         * because the archive has no gaps (invariant AR2). Advance found.last past them. */
         a->found.last = newest->index > a->found.last ? newest->index - 1 : a->found.last;
         rc = scan_log(a, newest);
     }
@@ -321,7 +322,8 @@ static void clear_failure(struct archiver *a)
     }
 }
 
-/* Marks the archiver as busy with a scan, a backup or a log write, and records the start time. */
+/* Marks the archiver as busy with a scan, a backup or a log write. Records the start time and the
+ * ID of the cluster that is being archived. */
 static void begin_activity(struct archiver *a)
 {
     a->busy = true;
@@ -341,8 +343,8 @@ static void start_job(struct archiver *a, void (*run)(struct env_job *),
     a->c->env->ops->job(a->c->env, &a->job);
 }
 
-/* Finishes a scan or a log write on the event loop. It then runs the cluster's work loop, which may
- * free the archiver. */
+/* Runs on the event loop after a background job (a scan or a log write) has ended. Also runs the
+ * cluster's work loop, which might free the archiver. */
 static void end_job(struct archiver *a)
 {
     a->busy = false;
@@ -361,9 +363,9 @@ static void on_scanned(struct env_job *job)
 {
     struct archiver *a = job->arg;
     if (a->status == 0) {
-        /* The scan may find more entries than this archiver has recorded as synced. After a failed
-         * sync, such entries may exist only in the page cache, so they do not count as archived.
-         * The scan is trusted, however, if the newest full backup ends after a->archived. */
+        /* a->archived is the last log entry that is known to be on disk. Advance it to the last
+         * entry that the scan found only if a full backup ends after a->archived. Otherwise the
+         * later entries may be left over from a failed sync, and exist only in the page cache. */
         bool may_be_unsynced = a->archived >= a->found.base_index && a->archived < a->found.last;
         a->archived = may_be_unsynced ? a->archived : a->found.last;
         a->scanned = true;
@@ -393,8 +395,8 @@ static void on_written(struct env_job *job)
     uint64_t last = a->writing.first + a->writing.count - 1;
     if (a->status == 0) {
         a->archived = last > a->archived ? last : a->archived;
-        /* The archive is now complete as of the time when the write began. That is not certain if
-         * the queue was full, because some applied entries may not have fit. */
+        /* `current_ms` is the time up to which the archive is complete. Advance it to the start of
+         * this write, unless the queue was full. A full queue might have left out some entries. */
         a->current_ms = a->writing.bytes < QUEUE_BYTES_MAX ? a->began_ms : a->current_ms;
         a->due_ms = a->began_ms + WRITE_INTERVAL_MS;
         clear_failure(a);
@@ -459,8 +461,8 @@ static void start_base(struct archiver *a)
                  ", so the archive continues from a new backup",
                  a->archived);
     }
-    /* If entries left the Raft log before they were archived (has_gap), skip them. The backup
-     * covers everything applied so far, so only later entries need to be collected. */
+    /* `has_gap` means that entries left the Raft log before they were archived. Skip them, because
+     * the backup that starts below covers all entries applied so far. */
     a->collected = a->has_gap ? a->c->applied : a->collected;
     a->has_gap = false;
     begin_activity(a);
@@ -513,29 +515,29 @@ void archiver_run(struct cluster *c)
     }
     collect(a);
     uint64_t now = now_ms(c);
+    /* current_ms is the last time at which the archive had every applied entry. */
     a->current_ms = a->archived >= c->applied ? now : a->current_ms;
     if (a->busy || now < a->due_ms) {
         return;
     }
-    /* A full backup must include every archived entry (invariant AR3), but a restarted node may not
-     * have applied all of them again yet. */
+    /* A "base" is a full backup. It must include every archived entry (invariant AR3), so a
+     * restarted node must first apply all of those entries again. */
     bool may_start_base = c->applied >= a->archived && !is_transferring_to_stop(c);
     if (!a->scanned) {
         start_job(a, run_scan, on_scanned);
     } else if (may_start_base &&
                (a->has_gap ? a->queue.count == 0 : now >= a->base_retry_ms && is_base_due(a))) {
-        /* With has_gap set, the archive cannot continue without a full backup, which starts as soon
-         * as the queue is empty. Otherwise this is the periodic backup, which must wait until
-         * base_retry_ms if the previous one failed. */
+        /* If the archive has a gap, start a full backup as soon as the queue is empty. Otherwise
+         * start one when it is due, but after a failed backup wait until base_retry_ms. */
         start_base(a);
     } else if (a->queue.count > 0) {
         start_write(a);
     }
 }
 
-/* Starts writing the remaining queued entries to the archive during a shutdown. If the folder must
- * be scanned first, this starts the scan instead. A scan, backup or write that is running calls
- * this function again when it ends. */
+/* Starts writing the queued log entries to the archive during a shutdown. If the archive folder has
+ * not been scanned yet, starts that scan instead. Does nothing while the archiver is busy with a
+ * job. The archiver calls this function again after each job. */
 void archiver_stop(struct cluster *c)
 {
     struct archiver *a = c->archiver;
@@ -580,7 +582,9 @@ void cluster_archive_status(const struct cluster *c, struct archive_status *out)
     if (a != NULL) {
         out->folder = a->folder;
         out->index = a->archived;
+        /* current_ms is the time at which the archive was last up to date. */
         out->lag_ms = a->archived >= c->applied ? 0 : now_ms(c) - a->current_ms;
+        /* If archiving works, report the error of the last full backup, if any. */
         out->error = a->failure.code != 0 ? a->failure.message : a->base_failure.message;
     }
 }

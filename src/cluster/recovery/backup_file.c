@@ -33,8 +33,8 @@ struct backup_file {
     struct env_file *file;
     struct buf piece;
     uint64_t at;
-    /* How many backups to keep among those whose names differ from this one's only in digits, or 0
-     * to keep all. */
+    /* How many backups of this series to keep, or 0 to keep all. Backups belong to the same series
+     * if their file names differ only in digits. */
     unsigned keep;
     bool last;
     int status;
@@ -90,9 +90,8 @@ struct siblings {
     unsigned count;
 };
 
-/* Counts the directory entry `other` as a backup of the same series if its name differs from the
- * new backup's name only in digits. Among the names that are counted, the alphabetically first one
- * is stored as the oldest backup. */
+/* Increments the number of backups if the file name `other` differs from the new backup's name only
+ * in digits. Also remembers the oldest backup, which is the matching name that sorts first. */
 static void count_sibling(void *arg, const char *other)
 {
     struct siblings *s = arg;
@@ -118,6 +117,7 @@ static void remove_oldest(const struct backup_file *f)
     struct env *env = f->c->env;
     struct error e;
     char path[sizeof f->path];
+    /* If f->keep is 0, all backups are kept. The loop ends at the first error. */
     for (bool keep_removing = f->keep > 0; keep_removing;) {
         struct siblings s = { .name = strrchr(f->path, '/') + 1 };
         error_clear(&e);
@@ -228,7 +228,7 @@ static void on_piece(void *arg, int status, const struct error *e, struct buf *b
             end_backup(f, status, &f->error);
             return;
         }
-        /* Otherwise start the job anyway. It sees f->status and removes the partial file. */
+        /* A partial file exists. The job started below sees the error and removes that file. */
     }
     /* The callback f->name chooses the file name once the first piece has provided the header. */
     if (f->name != NULL && f->at == 0) {

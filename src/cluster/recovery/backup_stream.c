@@ -9,10 +9,10 @@
  * A backup holds the committed state at one index. It omits the Raft configuration, because a
  * restored cluster gets a new one.
  *
- * A backup fails with NOQUORUM if no leader confirms the read index, and with the error of the
- * write if no snapshot can be written. A damaged snapshot is rewritten (SN4 in
- * snapshot/snapshot_take.c). The backup then uses the new one if it has not delivered any bytes
- * yet, and fails with CORRUPT otherwise.
+ * A backup fails with NOQUORUM if no leader confirms the read index. If writing a snapshot fails,
+ * the backup fails with the same error. A damaged snapshot is rewritten (SN4 in
+ * snapshot/snapshot_take.c). If the backup has not delivered any bytes yet, it switches to the
+ * rewritten snapshot. Otherwise it fails with CORRUPT.
  *
  * Invariants:
  * B1: The snapshot's index is at least the read index.
@@ -229,7 +229,7 @@ static bool restart_with_new_snapshot(struct cluster_backup *b)
     return true;
 }
 
-/* Runs when the background job has finished, and passes the piece that it read to the backup's
+/* Runs after the background job has read a piece of the backup. Passes that piece to the backup's
  * callback. If the job failed, the backup restarts with a new snapshot or ends with the error.
  * Nothing is delivered if the backup was freed while the job ran. */
 static void on_job_done(struct env_job *job)
@@ -344,6 +344,7 @@ static void on_index(void *arg, int status, uint64_t index)
  * date. `status` is the result of check_local(). If it is an error, the backup fails. */
 static void begin_local(void *arg, int status)
 {
+    /* The backup must include the last log entry that this node has applied. */
     on_index(arg, status, ((struct cluster_backup *)arg)->c->applied);
 }
 
@@ -355,7 +356,7 @@ static int check_local(const struct cluster *c, struct error *e)
     if (is_serving(c)) {
         return 0; /* The node may be behind, but everything that it has applied was committed. */
     }
-    return cluster_local_ready(c, e);
+    return cluster_local_ready(c, e); /* This call always fails here, and puts the reason in `e`. */
 }
 
 /* Creates a backup stream, or returns NULL if memory runs out. If `local` is true, the backup holds
@@ -371,8 +372,8 @@ struct cluster_backup *cluster_backup_new(struct cluster *c, bool local)
 }
 
 /* Requests the next piece of a backup, which is passed to `cb`. The first call also determines the
- * log index that the backup must include (state BACKUP_PROVING). A local backup uses this node's
- * applied index. Any other backup gets the index from the leader. */
+ * log index that the backup must include. A local backup uses this node's applied index. Any other
+ * backup gets the index from the leader. */
 void cluster_backup_next(struct cluster_backup *b, cluster_backup_cb cb, void *arg)
 {
     ASSERT(!b->busy && b->cb == NULL && (b->state == BACKUP_NEW || b->state == BACKUP_READING));

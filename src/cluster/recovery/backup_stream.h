@@ -23,7 +23,7 @@ typedef void (*cluster_backup_cb)(void *arg, int status, const struct error *e, 
 struct cluster_backup *cluster_backup_new(struct cluster *c, bool local);
 /* Requests the next piece of the backup. Wait for `cb` before calling this again. */
 void cluster_backup_next(struct cluster_backup *b, cluster_backup_cb cb, void *arg);
-/* Returns the backup's header, which is valid after the first piece. */
+/* Returns the backup's header. It is valid once cluster_backup_next() has delivered some data. */
 const struct backup_head *cluster_backup_head(const struct cluster_backup *b);
 /* Returns the number of bytes delivered so far. */
 uint64_t cluster_backup_bytes(const struct cluster_backup *b);

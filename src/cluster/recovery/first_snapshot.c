@@ -1,8 +1,7 @@
 /* Writes the first snapshot of a restored or recovered cluster.
  *
- * The snapshot's log index is derived from the wall clock. Restoring the same backup twice
- * therefore gives two different indexes, which adding a fixed amount to the backup's index would
- * not. */
+ * The snapshot's log index is derived from the wall clock, so that two restores of the same backup
+ * get different indexes. */
 #include "cluster/recovery/first_snapshot.h"
 
 #include <raft.h>
@@ -17,8 +16,8 @@
  * library lua-cjson prints at most 14 digits exactly. */
 #define INDICES_PER_MS  50
 #define EPOCH_MS        UINT64_C(1704067200000) /* 2024-01-01 00:00 UTC. */
-/* A restored cluster's first log index normally comes from the clock. If that value is not above
- * the old cluster's last known index, the first index is the last known index plus this gap. */
+/* A restored cluster's first log index is normally computed from the current time. If the result is
+ * too low, the first index is the old cluster's last known index plus this gap. */
 #define FALLBACK_GAP    (UINT64_C(1) << 32)
 /* Limit on the first log index of a restored cluster. The store keeps indices in 48 bits, and the
  * new cluster needs room to grow. */
@@ -31,8 +30,8 @@ static int choose_index(struct env *env, uint64_t old_last_index, uint64_t *inde
 {
     uint64_t now = env->ops->wall_ms(env);
     uint64_t by_clock = now > EPOCH_MS ? (now - EPOCH_MS) * INDICES_PER_MS : 0;
-    /* If the index from the clock is not above the old cluster's last index, continue FALLBACK_GAP
-     * above that last index instead. */
+    /* `by_clock` is a log index that is computed from the current time. Use it only if it is higher
+     * than the old cluster's last index. */
     *index = by_clock > old_last_index ? by_clock : old_last_index + FALLBACK_GAP;
     if (by_clock > FIRST_INDEX_MAX) {
         error_set(e, ERR_CONFLICT, "this machine's clock is too far in the future");
@@ -94,8 +93,8 @@ int first_snapshot_write(struct env *env, struct journal *j, const struct first_
     int rc = choose_index(env, o->last_index, index, e);
     rc = rc != 0 ? rc : encode_metadata(o, *index, &meta, e);
     if (rc == 0) {
-        /* Set the store's log index to the new index, which is the one that reads must report. This
-         * is done by committing an entry without transactions. */
+        /* Commit an empty entry to set the store's log index to *index. Responses to read requests
+         * report the store's log index. */
         store_group_begin(o->store, store_time_ms(o->store), *index);
         store_group_seal(o->store);
         store_group_commit(o->store);

@@ -159,7 +159,7 @@ int frame_file_open(struct frame_file *f, enum frame_file_kind kind, const char 
         get_u64(data + CHECKSUM_AT) != hash64(data, CHECKSUM_AT)) {
         return error_set(e, ERR_CORRUPT, "the header is damaged");
     }
-    /* The version field has 4 bytes. */
+    /* The version field has only 4 bytes, so the cast discards the other 4 bytes that are read. */
     if ((uint32_t)get_u64(data + VERSION_AT) != VERSION) {
         error_set(e, ERR_BADARG, "this version of usher does not support the file's format");
         error_hint(e, "use the version of usher that wrote it, or a newer one");
@@ -188,8 +188,8 @@ static bool has_frame_header(const struct frame_file *f, size_t at, uint64_t num
 
 /* Returns true if there is a valid frame header anywhere after the invalid frame at f->at. The file
  * is then damaged, and not just cut short (invariant FF2). A header's checksum depends on the
- * frame's number, which is unknown because the damage may cover several frames. Each offset is
- * therefore tried with the next LATER_FRAMES_MAX numbers. */
+ * frame's number, which is unknown because the damage may cover several frames. At each offset, the
+ * function therefore tries the next LATER_FRAMES_MAX frame numbers. */
 static bool has_later_frame(const struct frame_file *f)
 {
     for (size_t at = f->at + 1; at + FRAME_HEADER_BYTES <= f->len; at++) {

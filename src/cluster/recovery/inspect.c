@@ -59,7 +59,9 @@ static int load_snapshot(struct journal_inspection *in, const struct inspected_s
     uint8_t *piece = mem_alloc(SNAPSHOT_CHUNK_BYTES);
     struct span conf;
     uint64_t conf_index;
-    size_t got = 1; /* Size of the last piece read. It is 0 at the end of the file. */
+    /* The size of the last piece read, or 0 at the end of the file. It starts at 1 so that the read
+     * loop is entered. */
+    size_t got = 1;
     int rc = loader == NULL || piece == NULL ? error_set(e, ERR_NOMEM, "out of memory")
                                              : journal_inspect_snapshot(in, s, &r, &meta, e);
     if (rc == 0) {
@@ -142,7 +144,7 @@ static int compare_snapshot(struct journal_inspection *in, const struct cluster_
     return rc;
 }
 
-/* Loads the state at which the replay of the log starts into out->store. This is an empty store if
+/* Sets out->store to the starting state for replaying the log. That state is an empty store if
  * the log starts at entry 1, or if there is a log but no snapshot. Otherwise it is the oldest
  * intact snapshot for which the log still has all later entries. out->store stays NULL if there is
  * no such snapshot. Sets *next to the position in in->snapshots of the first snapshot that is newer
@@ -182,7 +184,8 @@ int cluster_inspect(struct journal_inspection *in, struct cluster_inspection *ou
     bool replaying = rc == 0 && out->store != NULL;
     for (size_t i = 0; i < found->entries_count && replaying && rc == 0; i++) {
         uint64_t index = found->first_index + i;
-        /* Skip the entries that the starting snapshot already includes. */
+        /* Apply the entry, unless the starting snapshot already includes it. replay_entry() returns
+         * false for an invalid entry, which ends the replay. */
         replaying = index <= out->index || replay_entry(in, out, index, &found->entries[i]);
         /* Advance past the snapshots up to this index. If one was taken at exactly this index and
          * its file is intact (`whole`), compare it with the replayed state. */

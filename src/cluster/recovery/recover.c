@@ -28,7 +28,7 @@
 
 /* ---- Inspecting ------------------------------------------------------------------------------ */
 
-/* Gets the index and term of the last entry, from the log or else from the snapshot. */
+/* Gets the index and term at which the log or the snapshot ends, whichever ends later. */
 static void last_log_position(const struct journal_recovery *rec, uint64_t *index, uint64_t *term)
 {
     *index = rec->snapshot_index;
@@ -42,8 +42,8 @@ static void last_log_position(const struct journal_recovery *rec, uint64_t *inde
     }
 }
 
-/* Lists the members of the last Raft configuration in `out`. Fails if this node is not one of
- * them. */
+/* Fills `out` with the members of the last Raft configuration. Fails if this node is not a
+ * member. */
 static int read_members(const struct cluster_inspection *state, struct recover_facts *out,
                         struct error *e)
 {
@@ -144,7 +144,8 @@ struct recover_write {
     void *arg;
 };
 
-/* Frees the recovery and calls its completion callback once the journal has closed. */
+/* Runs when the journal has closed. Frees the struct recover_write in `arg`, and calls its `done`
+ * callback. */
 static void on_closed(void *arg)
 {
     struct recover_write *w = arg;
@@ -208,8 +209,8 @@ static int write_all(struct env *env, struct recover_write *w, const struct reco
 }
 
 /* Rewrites the data directory that `facts` describes into a new one-node cluster. Sets *pending to
- * true if work continues on the event loop, which can also happen after an error. In that case,
- * `done` is called once `result` is complete. */
+ * true if work continues on the event loop. If *pending is true, `done` is called once `result` is
+ * complete, even if this function returns an error. */
 int recover_write(struct env *env, const char *dir, const struct recover_facts *facts,
                   struct recover_result *result, void (*done)(void *arg), void *arg, bool *pending,
                   struct error *e)

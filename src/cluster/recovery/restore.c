@@ -75,9 +75,9 @@ static int check_backup(const char *file, struct store *s, struct restore_result
     return store_check(s, e);
 }
 
-/* If the backup `file` is encrypted, reads it into `plain` and decrypts it in place with one of the
- * decryption keys in `keys`. If `keys` is NULL, the checksums are verified but nothing is
- * decrypted. If the file is not encrypted, plain->data is left NULL. */
+/* Reads the encrypted backup `file` into `plain`, and decrypts it with one of the `keys`. If `keys`
+ * is NULL, only reads the file and verifies its checksums. If the file turns out not to be
+ * encrypted, plain->data is left NULL. */
 static int decrypt_backup(struct env *env, const char *file, const char *const *keys,
                           struct buf *plain, struct error *e)
 {
@@ -90,8 +90,7 @@ static int decrypt_backup(struct env *env, const char *file, const char *const *
     }
     rc = read_whole_file(env, file, SIZE_MAX, plain, e);
     rc = rc != 0 ? rc : frame_file_decrypt_backup(plain, keys, e);
-    /* ERR_BADARG means a missing key or an unsupported format. The message does not name the file
-     * yet. */
+    /* Add the file name to an error about a missing key or an unsupported format. */
     if (rc == ERR_BADARG) {
         error_prefix(e, "%s", file);
     }
@@ -114,7 +113,7 @@ int restore_load(struct env *env, const char *file, const char *const *keys,
         rc = backup_open(env, file, result->encrypted ? &contents : NULL, &r, &result->head, e);
         rc = rc != 0 ? rc : load_store(r, store, e);
     }
-    /* Add the file's name and advice to a corruption error, unless the error already has a hint. */
+    /* If a corruption error has no hint yet, add one and put the file name in the message. */
     if (rc == ERR_CORRUPT && e->hint[0] == '\0') {
         error_prefix(e, "%s", file);
         error_hint(e, "use another copy of the file, or an older backup; nothing was changed");
@@ -332,11 +331,14 @@ int restore_write(struct env *env, struct store *store, const char *dir, const c
 static int sync_parent(struct restore *restore, struct error *e)
 {
     const char *slash = strrchr(restore->dir, '/');
-    const char *name = slash == NULL ? "." : restore->dir;
-    /* The parent's path is the text before the last slash. The exceptions are "." (no slash) and
-     * "/" (the last slash is the first character), which both have length 1. */
-    size_t len = slash == NULL || slash == restore->dir ? 1 : (size_t)(slash - restore->dir);
-    char *parent = mem_strndup(name, len);
+    char *parent;
+    if (slash == NULL) {
+        parent = mem_strndup(".", 1);
+    } else if (slash == restore->dir) {
+        parent = mem_strndup("/", 1);
+    } else {
+        parent = mem_strndup(restore->dir, (size_t)(slash - restore->dir));
+    }
     int rc = parent == NULL ? error_set(e, ERR_NOMEM, "out of memory")
                             : restore->env->ops->sync_dir(restore->env, parent, e);
     mem_free(parent);

@@ -25,17 +25,20 @@ struct restore_result {
 /* A restore in progress, from restore_write() until restore_finish() or restore_abandon(). */
 struct restore;
 
-/* Loads and verifies a backup file. The caller must free *store, even after an error. If the file
- * is encrypted and `keys` is NULL, only its checksums are verified, and *store is not set. */
+/* Loads a backup file into a new store, *store, and verifies it. If the file is encrypted and
+ * `keys` is NULL, only its checksums are verified, and *store stays unchanged. The caller must free
+ * any new store, even after an error. */
 int restore_load(struct env *env, const char *file, const char *const *keys,
                  struct restore_result *result, struct store **store, struct error *e);
 /* Returns ERR_CONFLICT unless `dir` is empty or absent. */
 int restore_check_directory(struct env *env, const char *dir, struct error *e);
 /* Pauses the job queues in `store`, and writes the new data directory under the temporary name
- * DIR.restoring. restore_finish() later renames it to `dir`. `result` must come from loading
- * `store`. The call blocks. If *out has been set on return, the caller must run the event loop
- * until `closed` is called. The caller must then call restore_finish() if this function returned 0,
- * or restore_abandon() otherwise. */
+ * DIR.restoring. restore_finish() later renames it to `dir`. `result` must have been filled in
+ * when `store` was loaded, as restore_load() does. The call blocks.
+ *
+ * If this function sets *out, the caller must run the event loop until `closed` is called. The
+ * caller must then call restore_finish() if this function returned 0, or restore_abandon()
+ * otherwise. */
 int restore_write(struct env *env, struct store *store, const char *dir, const char *address,
                   struct restore_result *result, struct restore **out, void (*closed)(void *arg),
                   void *arg, struct error *e);

@@ -48,7 +48,7 @@ struct snapshot_id replay_window_find(const struct cluster *c, uint64_t index);
 /* ---- Removing erased data from the log and the snapshots (log_purge.c) ----------------------- */
 
 /* Returns true if a snapshot should start now so that cluster_purge() can delete old log entries.
- * That is the case once all entries that it will delete have been applied. */
+ * The snapshot must wait until this node has applied all of those entries. */
 bool purge_wants_snapshot(const struct cluster *c);
 
 /* ---- Sending snapshots to followers that are too far behind (snapshot_send.c) ---------------- */

@@ -26,7 +26,7 @@ static void on_deleted(void *arg, int status)
     struct cluster *c = arg;
     struct log_purge *p = &c->snapshot_state->purge;
     p->waiting = false;
-    /* After a failure, go back to the step that starts the deletion. */
+    /* After a failure, repeat the step PURGE_SNAPSHOT, which ends by deleting the old files. */
     p->step = status == 0 ? PURGE_DONE : PURGE_SNAPSHOT;
     p->retry_ms = status == 0 ? 0 : now_ms(c) + RETRY_MS;
 }
@@ -40,8 +40,8 @@ static bool is_compacted(const struct cluster *c)
     return c->log.snapshot_index >= boundary && c->log.first >= boundary;
 }
 
-/* Returns true if a purge is waiting for a snapshot, and the entries that the snapshot must cover
- * (up to p->boundary) have been applied. */
+/* Returns true if a purge needs a snapshot now. The log entries up to p->boundary must have been
+ * applied first. No snapshot is needed if the log is already compacted up to that index. */
 bool purge_wants_snapshot(const struct cluster *c)
 {
     const struct log_purge *p = &c->snapshot_state->purge;
@@ -59,13 +59,14 @@ bool cluster_purge(struct cluster *c, uint64_t index)
     if (p->waiting || !raft_is_running(c) || c->installing || c->applied < index) {
         return false;
     }
-    /* Restart the purge if `index` has changed. Also restart it if a truncation has removed the
-     * entry at p->boundary. The purge waits for a snapshot that covers that entry, and the log of
-     * an idle cluster might never grow to that index again. */
+    /* Restart the purge if `index` has changed, or if the log was truncated below p->boundary. The
+     * purge needs a snapshot that reaches p->boundary. After a truncation, an idle cluster might
+     * never produce such a snapshot. */
     if (index != p->index || log_cache_last(&c->log) < p->boundary) {
         *p = (struct log_purge){ .step = PURGE_NEW_SEGMENT, .index = index };
     }
     if (p->step == PURGE_NEW_SEGMENT) {
+        /* Start a new log segment. p->boundary is the last log index in the old segments. */
         p->boundary = log_cache_last(&c->log);
         p->waiting = true;
         journal_new_segment(c->journal, on_new_segment, c);

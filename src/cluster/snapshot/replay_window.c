@@ -22,8 +22,8 @@ uint64_t cluster_replay_bytes(const struct cluster *c)
     if (c->o.replay_bytes != 0) {
         return c->o.replay_bytes;
     }
-    /* Log compaction leaves snapshot_bytes / 8 bytes of old entries in place anyway. If the
-     * operator has set snapshot_bytes, keep no more than that. */
+    /* If the operator has set snapshot_bytes, use an eighth of that value. Log compaction keeps
+     * that many bytes of old entries anyway. */
     return c->o.snapshot_bytes != 0 ? c->o.snapshot_bytes / 8 : DEFAULT_BYTES;
 }
 
@@ -66,7 +66,7 @@ static bool precedes_window(const struct cluster *c, uint64_t index)
             return head.time_ms + c->o.replay_window_ms < c->env->ops->wall_ms(c->env);
         }
     }
-    return true; /* The in-memory log has no request up to `index`. */
+    return true; /* The search found no entry with a timestamp in the in-memory log. */
 }
 
 /* Orders snapshots by ascending log index, for qsort(). */
@@ -102,8 +102,8 @@ static void choose_snapshots(struct cluster *c, struct snapshot_id *ids, size_t 
                 continue;
             }
             if (precedes_window(c, ids[i].index)) {
-                /* Every request that must stay replayable comes after this snapshot. Drop the older
-                 * snapshots that were chosen so far. */
+                /* This snapshot is old enough for every replay, so no older snapshot is needed.
+                 * Empty the list of snapshots to keep. */
                 state->older_count = 0;
             }
             if (state->older_count < JOURNAL_OLDER_SNAPSHOTS) {
@@ -132,8 +132,7 @@ void replay_window_open(struct cluster *c, const struct journal_recovery *rec)
 void replay_window_advance(struct cluster *c, uint64_t index)
 {
     struct snapshot_state *state = c->snapshot_state;
-    /* List the candidates. ids[0] is the newest existing snapshot, and the rest are the older
-     * snapshots that have been kept so far. */
+    /* List the existing snapshots. ids[0] is the newest, and the older snapshots follow. */
     struct snapshot_id ids[JOURNAL_OLDER_SNAPSHOTS + 1] = { { c->log.snapshot_index,
                                                               c->log.snapshot_term } };
     for (size_t i = 0; i < state->older_count; i++) {

@@ -153,9 +153,9 @@ static void pass_snapshot_to_raft(struct cluster *c, struct snapshot_receiving *
     m.server_id = r->node_id;
     m.server_address = r->address;
     m.install_snapshot.version = 0;
-    m.install_snapshot.term = r->raft_term;
+    m.install_snapshot.term = r->raft_term; /* The sender's current term. */
     m.install_snapshot.last_index = r->index;
-    m.install_snapshot.last_term = r->term;
+    m.install_snapshot.last_term = r->term; /* The term of the snapshot's last log entry. */
     int rv =
         snapshot_meta_get(span_make((char *)r->meta.data, r->meta.len), &conf_index, &conf, NULL);
     struct raft_buffer encoded_conf = { (void *)(uintptr_t)conf.data, conf.len };
@@ -171,7 +171,7 @@ static void pass_snapshot_to_raft(struct cluster *c, struct snapshot_receiving *
     event.receive.message = &m;
     driver_must_step(c, &event, "snapshot");
     if (c->installing) {
-        r->loaded = NULL; /* libraft accepted the snapshot, and on_restarted() will install it. */
+        r->loaded = NULL; /* libraft accepted the snapshot, so `r` no longer owns this store. */
     } else {
         c->snapshot_state->install_store = NULL; /* libraft ignored the snapshot. */
     }
@@ -213,12 +213,14 @@ static void on_restarted(void *arg, int status)
         event.persisted_snapshot.metadata = state->install_meta;
         event.persisted_snapshot.last = true;
         memset(&state->install_meta, 0, sizeof state->install_meta);
+        /* Switch to the received store. */
         store_free(c->store);
         c->store = state->install_store;
         state->install_store = NULL;
         c->applied = index;
         mismatch_end(c);
         c->installing = false;
+        /* Report the installed snapshot to libraft, and then to the rest of the node. */
         driver_must_step(c, &event, "snapshot persisted");
         caught_up_recheck(c);
         peers_sync(c);
@@ -238,7 +240,7 @@ void snapshot_install(struct cluster *c, struct raft_snapshot_metadata *meta)
 {
     struct snapshot_state *state = c->snapshot_state;
     ASSERT(state->install_store != NULL && !c->installing && batches_in_flight(c) == 0);
-    /* A local snapshot in progress would read the store that is being replaced. */
+    /* Stop writing this node's own snapshot, if any, because the store is about to be replaced. */
     snapshot_abandon(c);
     c->installing = true;
     state->install_meta = *meta;
@@ -260,10 +262,12 @@ void snapshot_install(struct cluster *c, struct raft_snapshot_metadata *meta)
 
 static void process_next_chunk(struct snapshot_receiving *r);
 
-/* Runs each time a chunk of an incoming snapshot has been written to the file or parsed into the
- * new store. Once both steps are done, this function acknowledges the chunk and starts the next
- * one. After the last chunk, it finishes the file instead. If a step has failed, the transfer
- * fails. An aborted transfer is only freed. */
+/* Each chunk of an incoming snapshot is written to a file and parsed into the new store. This
+ * function runs after each of these two steps. Once both steps are done, it does one of these:
+ * - If the transfer was aborted, it frees the transfer.
+ * - If a step failed, it fails the transfer.
+ * - After the last chunk, it finishes the file.
+ * - Otherwise it acknowledges the chunk and processes the next chunk. */
 static void on_step_done(struct snapshot_receiving *r)
 {
     struct cluster *c = r->c;
@@ -373,7 +377,7 @@ static void process_next_chunk(struct snapshot_receiving *r)
         return;
     }
     r->writing = true;
-    r->c->jobs++; /* A shutdown waits for the write. start_feed() counts the loader's job. */
+    r->c->jobs++; /* Make a shutdown wait for the snapshot write that starts below. */
     start_feed(r);
     journal_snapshot_write(r->writer, &chunk.bytes, on_written, r);
 }

@@ -20,7 +20,7 @@ struct snapshot_state {
     /* Index of a snapshot whose file is unreadable, or 0. It is ignored once a newer snapshot
      * exists. */
     uint64_t damaged_index;
-    uint64_t rewrite_retry_ms; /* Earliest time to rewrite the unreadable snapshot. */
+    uint64_t rewrite_retry_ms; /* Earliest time to rewrite a snapshot whose file is damaged. */
     uint64_t auto_retry_ms;    /* Earliest time for an automatic snapshot after a failed one. */
 
     /* replay_window.c */

@@ -36,9 +36,9 @@
 /* Bytes of the store that are encoded per event loop iteration. This takes well under a
  * millisecond. */
 #define SLICE_BYTES        (128 * 1024)
-/* Log compaction keeps at least about this many bytes of the entries that the new snapshot covers.
- * These entries let a follower catch up from the log after a short outage. This minimum does not
- * apply if the option snapshot_bytes is set. */
+/* The approximate minimum size of the old log entries that are kept after a snapshot. These entries
+ * let a follower catch up from the log after a short outage. This minimum does not apply if the
+ * option snapshot_bytes is set. */
 #define TRAILING_BYTES_MIN (1024 * 1024)
 #define TRIGGER_BYTES      (64ull * 1024 * 1024)
 /* The delay between attempts to write a snapshot, after a failure or to replace a damaged file.
@@ -102,11 +102,12 @@ static uint64_t last_index_to_drop(const struct cluster *c, uint64_t index)
 {
     /* For lagging followers, keep about an eighth of the log size that triggers a snapshot. */
     uint64_t bytes_to_keep = trigger_bytes(c) / 8, bytes = 0;
-    /* The loop below moves first_kept back until the kept entries exceed bytes_to_keep. */
     uint64_t first_kept = index;
+    /* The minimum applies only if the snapshot threshold is not configured. */
     if (bytes_to_keep < TRAILING_BYTES_MIN && c->o.snapshot_bytes == 0) {
         bytes_to_keep = TRAILING_BYTES_MIN;
     }
+    /* Move first_kept back until the kept entries exceed bytes_to_keep. */
     while (first_kept > c->log.first) {
         const struct log_entry *e = log_cache_get(&c->log, first_kept);
         bytes += e->len;
@@ -121,8 +122,9 @@ static uint64_t last_index_to_drop(const struct cluster *c, uint64_t index)
     uint64_t drop = state->older_count > 0 && state->older[0].index < first_kept
                         ? state->older[0].index
                         : first_kept - 1;
-    /* A purge deletes erased data from the disk. It must remove all entries up to purge.boundary,
-     * even if followers or replays could use them. The boundary is 0 if no purge has set it. */
+    /* The `purge` command must remove all log entries up to purge.boundary, even if followers or
+     * replays could use them. The boundary is 0 if there was no purge. Entry `index` is always
+     * kept. */
     uint64_t last_purged = state->purge.boundary < index ? state->purge.boundary : index - 1;
     return drop > last_purged ? drop : last_purged;
 }
@@ -136,7 +138,8 @@ static void compact_log(struct cluster *c, struct snapshot_taking *s)
     if (snapshot_is_damaged(c) && s->index == state->damaged_index) {
         state->damaged_index = 0;
         log_info("snapshot of entry %llu rewritten", (unsigned long long)s->index);
-        /* libraft and the log cache were told about this snapshot when it was first written. */
+        /* This snapshot only replaces a damaged copy. libraft and the log cache already know its
+         * index. */
         return;
     }
     if (s->index < c->log.snapshot_index || log_cache_get(&c->log, s->index) == NULL ||
@@ -173,8 +176,8 @@ static void compact_log(struct cluster *c, struct snapshot_taking *s)
 /* Schedules another attempt at a failed snapshot. The attempt is due RETRY_MS from now. */
 static void schedule_retry(struct cluster *c, const struct snapshot_taking *s)
 {
-    /* begin_snapshot() set bytes_since_snapshot() to 0. Add the old value back, so that a snapshot
-     * is still due. */
+    /* Undo begin_snapshot()'s reset of bytes_since_snapshot(), so that a snapshot is still due.
+     * Lowering `bytes_before` raises bytes_since_snapshot(). */
     c->snapshot_state->bytes_before -= s->log_bytes;
     c->snapshot_state->auto_retry_ms = now_ms(c) + RETRY_MS;
 }
@@ -254,7 +257,7 @@ static void finish_file(struct snapshot_taking *s)
     store_snapshot_end(s->snap);
     s->snap = NULL;
     s->writer = NULL;
-    s->writing = true;
+    s->writing = true; /* Stays true until the journal calls on_finished(). */
     s->c->jobs++;
     /* The journal takes ownership of the writer `w`. */
     journal_snapshot_finish(w, on_finished, s);
@@ -380,8 +383,8 @@ void snapshot_run(struct cluster *c)
     struct snapshot_state *state = c->snapshot_state;
     uint64_t log_bytes_limit = trigger_bytes(c);
     if (snapshot_send_active(c)) {
-        /* Allow a longer log, to postpone the next compaction. The follower that is receiving a
-         * snapshot will next need the entries that follow that snapshot (invariant SN3). */
+        /* A follower is receiving a snapshot, and will then need the later log entries. Allow a
+         * longer log, so that compaction does not delete those entries yet (invariant SN3). */
         log_bytes_limit *= 4;
     }
     bool rewrite_due = snapshot_is_damaged(c) && now_ms(c) >= state->rewrite_retry_ms;
