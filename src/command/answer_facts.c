@@ -86,8 +86,9 @@ static const char *find_after_prefix(struct span hint, const char *prefix)
     return NULL;
 }
 
-/* If an error's `hint` suggests seats after the prefix for `kind`, as in "possible: G2", appends
- * those seats to `fields` as a JSON array member and returns true. */
+/* Extracts the suggested seats from an error hint such as "possible: G2". Appends them to `fields`
+ * as a JSON key and array. `kind` selects the prefix to look for, such as "possible: ". Returns
+ * false if the hint lacks that prefix. */
 bool offer_put_from_hint(struct buf *fields, enum offer_kind kind, struct span hint)
 {
     const char *p = find_after_prefix(hint, offers[kind].form);
@@ -97,7 +98,7 @@ bool offer_put_from_hint(struct buf *fields, enum offer_kind kind, struct span h
     const char *end = hint.data + hint.len;
     json_put_key(fields, offers[kind].field);
     buf_put_u8(fields, '[');
-    /* The seats are separated by spaces. The list ends at a semicolon or with the hint. */
+    /* Read space-separated seat labels up to a semicolon or the end of the text. */
     while (p < end && *p != ';') {
         const char *word = p;
         while (p < end && *p != ';' && *p != ' ') {

@@ -11,7 +11,7 @@
 
 /* The tags of the metadata that accompanies a response. Each item is encoded as a tag byte followed
  * by a value: a varint if the tag is even, and a byte string if it is odd. Readers skip unknown
- * tags. Nodes exchange these numbers, so they never change. */
+ * tags. The tag values must never change, because nodes send them to each other. */
 enum answer_fact {
     FACT_INDEX_BYTES = 2,
     FACT_NEXT = 3,
@@ -68,21 +68,21 @@ static inline void facts_put_text(struct buf *facts, enum answer_fact tag, struc
     buf_put(facts, text.data, text.len);
 }
 
-/* Records in `facts` the length of the `,"index":N}` that ends a JSON response of `json_len` bytes.
- * N is `index`. Records nothing if the index is the response's only member. */
+/* Stores in `facts` the length of a JSON response's suffix `,"index":N}`, where N is `index`.
+ * `json_len` is the length of the whole response. Stores nothing if "index" is the only member. */
 void facts_put_index_member(struct buf *facts, size_t json_len, uint64_t index);
 
 /* Decodes the tagged values (enum answer_fact) that accompany a response. If the bytes are
  * malformed, it returns the values that precede the damage. */
 struct answer_facts facts_read(struct span encoded);
 
-/* An error can suggest other seats in its fields `free_nearby` and `possible`. Users' policies and
- * scripts set these fields by writing a hint in the documented form "free nearby: C3 C4" or
- * "possible: G2". */
+/* An error can suggest other seats in its fields `free_nearby` and `possible`. To set these fields,
+ * a policy or script gives the error a hint such as "free nearby: C3 C4" or "possible: G2". */
 enum offer_kind { OFFER_FREE_NEARBY, OFFER_POSSIBLE, OFFER_KINDS };
 const char *offer_field_name(enum offer_kind kind);
-/* If an error's `hint` suggests seats after the prefix for `kind`, as in "possible: G2", appends
- * those seats to `fields` as a JSON array member and returns true. */
+/* Extracts the suggested seats from an error hint such as "possible: G2". `kind` selects the prefix
+ * to look for. Appends the seats to `fields` as a JSON member that holds an array. Returns false if
+ * the hint does not contain the prefix. */
 bool offer_put_from_hint(struct buf *fields, enum offer_kind kind, struct span hint);
 
 #endif

@@ -277,9 +277,9 @@ bool guest_may_pass(const struct guest_def *guest, struct span name)
     return false;
 }
 
-/* Returns true if `since` is an Usher version in which commands had no `guest` declaration (struct
- * guest_def) yet. A stored policy may contain a copy of a built-in command from such a version.
- * That copy inherits the `guest` declaration of the current built-in command. */
+/* Returns true if a policy's copy of a built-in command inherits the original's `guest` declaration
+ * (struct guest_def). `since` is the Usher version that introduced the command. Versions before
+ * 0.3.0 had no `guest` declarations, so copies from those versions lack one. */
 bool guest_declaration_is_inherited(const char *since)
 {
     return strcmp(since, "0.1.0") == 0 || strcmp(since, "0.2.0") == 0;

@@ -56,15 +56,15 @@ struct arg_def {
     /* The text that stands for the value in the usage line, such as "ADDRESS". If it is NULL, the
      * text is derived from the argument's type or name. */
     char *meta;
-    /* The name of a command that runs instead of this one if the request has this option, or NULL.
-     * Built-in commands use it to run a variant on a single node, without writing the request to
-     * the replicated log. */
+    /* The name of another command, or NULL. A request that has this option runs the named command
+     * instead. Built-in commands use this field to run a variant on a single node, without writing
+     * the request to the replicated log. */
     char *runs;
     int type;       /* enum arg_type */
     char **choices; /* For ARG_ONE_OF, a NULL-terminated list. */
     /* The argument may repeat. Allowed for options and for the last positional argument. */
     bool many;
-    bool pairs;   /* The seats are FROM TO pairs, so a seat may appear twice. */
+    bool pairs;   /* The values are pairs (old seat, new seat), so a seat can appear twice. */
     bool or_text; /* For ARG_JSON, also accept text that does not look like JSON. */
     bool optional;
     bool secret;    /* The value is masked wherever requests are shown (command_secret.h). */
@@ -83,7 +83,7 @@ struct guest_def {
     char *order;       /* The argument that names an order. That order must belong to the guest. */
     char *contact;     /* The argument that receives the guest's validated contact details. */
     int access;        /* The access level that the guest has for this command. */
-    bool held;         /* The guest's order must still be an unconfirmed hold. */
+    bool held;         /* If true, a guest can use the command only on an unconfirmed order. */
     bool reserves;     /* The requested seats count toward the limits for the guest's IP address. */
     bool books;        /* The command completes a sale. */
     bool waiting_list; /* The command joins or leaves a waiting list. */
@@ -147,9 +147,9 @@ void registry_remove_kind(struct registry *r, int kind);
 /* Returns the command with this name, alias or qualified name ("usher:NAME"), ignoring case, or
  * NULL. */
 const struct command_def *registry_find(const struct registry *r, struct span name);
-/* Returns the command with this name or alias if it is a user's command or a built-in command from
- * version 0.1.0, and otherwise NULL. Only those commands always keep their name when another
- * command is defined with the same name. */
+/* Looks up a command by name or alias. Returns the command only if it has the highest priority in
+ * name conflicts, and otherwise NULL. User-defined commands have that priority. So do the built-in
+ * commands that already existed in version 0.1.0. */
 const struct command_def *registry_owner(const struct registry *r, struct span name);
 /* Returns a counter that increases whenever the definitions change. */
 uint64_t registry_changes(const struct registry *r);

@@ -333,12 +333,12 @@ static void check_guest(lua_State *L, const struct command_def *def)
     const struct guest_def *guest = def->guest;
     for (char **name = guest->args; *name != NULL; name++) {
         const struct arg_def *arg = find_arg(def, *name);
-        /* Every read accepts --min-index without declaring it. */
+        /* A read-only command accepts --min-index without declaring that option. */
         if (arg == NULL && (def->read == READ_NONE || strcmp(*name, "min-index") != 0)) {
             luaL_error(L, "guest: the command has no argument '%s'", *name);
         }
-        /* The shop verifies ownership only for the argument that guest.order names. Reject any
-         * other order argument, because a guest could use it to pass another buyer's order. */
+        /* If the command has its own URL in the shop (`route`), allow no order argument except
+         * guest.order. The shop checks only for that argument that the guest owns the order. */
         if (arg != NULL && arg->type == ARG_ORDER && guest->route != NULL &&
             arg != find_arg(def, guest->order)) {
             luaL_error(L, "guest: '%s' could be any buyer's order; add order = \"%s\"", *name,
@@ -359,8 +359,8 @@ static void check_guest(lua_State *L, const struct command_def *def)
         luaL_error(L, "guest: the command needs access '%s', but guests have '%s'",
                    access_name(def->access), access_name(guest->access));
     }
-    /* With `shared`, all guests get the same response. The command must therefore be a read that
-     * does not depend on the guest's customer ID, order or --code option. */
+    /* If guest->shared is true, all guests get the same response. The command must then be
+     * read-only, and must not depend on the guest's customer ID, order or --code option. */
     if (guest->shared && (def->read == READ_NONE || guest->customer != NULL ||
                           guest->order != NULL || guest_may_pass(guest, span_of("code")))) {
         luaL_error(L, "guest: 'shared' needs a read without 'customer', 'order' or a code");
@@ -436,8 +436,8 @@ static void check_guest_form(lua_State *L, int guest, const struct command_def *
         def->guest->has_form = true;
         static const char *const functions[] = { "show", "details" };
         for (size_t i = 0; i < sizeof functions / sizeof functions[0]; i++) {
-            type = lua_getfield(L, form, functions[i]);
-            if (type != LUA_TNIL && type != LUA_TFUNCTION) {
+            int field_type = lua_getfield(L, form, functions[i]);
+            if (field_type != LUA_TNIL && field_type != LUA_TFUNCTION) {
                 luaL_error(L, "guest.form: '%s' must be a function", functions[i]);
             }
         }
@@ -494,10 +494,10 @@ static void read_guest(lua_State *L, int t, struct command_def *def)
         return; /* Not reached. */
     }
     if (lua_getfield(L, t, "args") == LUA_TNIL) {
-        lua_newtable(L); /* guest->args is never NULL, so use an empty list. */
+        lua_newtable(L); /* A missing `args` field defaults to an empty list. */
     }
     text_list(L, lua_gettop(L), &guest->args, "guest.args");
-    lua_settop(L, t); /* Pop the list, and the nil if there was no list. */
+    lua_settop(L, t); /* Pop everything above the table at index `t`. */
     read_guest_route(L, t, def);
     guest->customer = text_member(L, t, "customer");
     guest->order = text_member(L, t, "order");
@@ -510,6 +510,7 @@ static void read_guest(lua_State *L, int t, struct command_def *def)
     guest->shared = flag_member(L, t, "shared");
     list_member(L, t, "statuses", &guest->statuses);
     list_member(L, t, "public_fields", &guest->public_fields);
+    /* READ_NONE means that the command is not read-only. */
     if (guest->access > ACCESS_CLIENT && def->read == READ_NONE) {
         luaL_error(L, "guest: only a read can give guests more than 'client' access");
     }
@@ -660,6 +661,7 @@ static int read_protected(lua_State *L)
     }
     def->access = enum_member(L, 1, "access", access_parse, ACCESS_CLIENT);
     def->staff_role = enum_member(L, 1, "staff_role", staff_role_parse, STAFF_UNSET);
+    /* Anyone can run a public command, so it cannot require more than the lowest staff role. */
     if (def->access == ACCESS_PUBLIC && def->staff_role > STAFF_DOOR) {
         return luaL_error(L, "'staff_role' cannot restrict a command with access 'public'");
     }
@@ -688,6 +690,7 @@ static int read_protected(lua_State *L)
     }
     shrink_args(def);
     command_mark_secrets(def);
+    /* A command delegates if one of its options makes another command run instead. */
     for (size_t i = 0; i < def->args_count; i++) {
         def->delegates = def->delegates || def->args[i].runs != NULL;
     }

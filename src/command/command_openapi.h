@@ -11,8 +11,8 @@
  * streams. Otherwise it uses 3.1. */
 void command_openapi_input(const struct registry *r, const char *server, bool streams,
                            struct buf *input);
-/* Appends the OpenAPI document for `input` to `out`. It uses its own Lua state, so any thread may
- * call it. Returns 0, ERR_NOMEM or ERR_INTERNAL. */
+/* Builds the OpenAPI document from `input`, and appends the document to `out`. Any thread can call
+ * this function, because it uses its own Lua state. Returns 0, ERR_NOMEM or ERR_INTERNAL. */
 int command_openapi_build(struct span input, struct buf *out, struct error *e);
 
 #endif

@@ -58,7 +58,8 @@ static void shorten_usage(struct buf *usage, const char *name)
     if (usage->len <= room) {
         return;
     }
-    /* Search backward for the last " [" at which a cut leaves room for the reference to help. */
+    /* Truncate the usage text just before a " [", and append " ... (see `help NAME`)". Use the last
+     * " [" for which the result fits. */
     for (size_t end = room; end > 0; end--) {
         bool starts_option = usage->data[end - 1] == ' ' && usage->data[end] == '[';
         if (starts_option && end + strlen(help_prefix) + strlen(name) + strlen("`)") <= room) {
@@ -413,10 +414,10 @@ static int finish_values(struct parse *p)
 {
     struct call *c = p->call;
     const struct arg_def *a = p->positional;
-    /* Fail if `a`, the next positional argument, is required and has no value. A repeating argument
-     * remains the next one even after it has received values. */
-    if (a != p->end && !a->option && !a->optional && a->dflt == NULL &&
-        !(a->many && was_given(c, a))) {
+    /* `a` is the next positional argument. It has no value yet, unless it is a repeating argument
+     * (`many`). */
+    bool is_required = a != p->end && !a->option && !a->optional && a->dflt == NULL;
+    if (is_required && !(a->many && was_given(c, a))) {
         return missing_argument(p);
     }
     for (; a != p->end; a++) {
@@ -519,11 +520,12 @@ static int unknown_command(const struct registry *r, struct span name, struct er
 static int reserve_memory(struct parse *p, size_t bytes)
 {
     struct call *c = p->call;
+    /* Allow one value for each word of the request, plus one for each declared argument. */
     p->values_cap = p->argc + p->def->args_count;
     /* The arena holds the final values, followed by temporary space for the options. */
     size_t arena_values = p->values_cap + p->argc;
-    /* The canonical name may be longer than the alias in the request. The 32 bytes cover its length
-     * prefix and the count of arguments. */
+    /* Add space for the command's full name, because the request may use a shorter alias. The extra
+     * 32 bytes hold the name's length and the number of arguments. */
     size_t argv_bytes = bytes + strlen(p->def->name) + 32;
     if (!buf_reserve(&c->arena, arena_values * sizeof(struct call_value)) ||
         !buf_reserve(&c->argv, argv_bytes)) {
@@ -533,7 +535,7 @@ static int reserve_memory(struct parse *p, size_t bytes)
     c->arena.len = arena_values * sizeof(struct call_value);
     c->values = (struct call_value *)(void *)c->arena.data;
     p->options = c->values + p->values_cap;
-    c->argv.len = 2; /* Leave space for put_count(). */
+    c->argv.len = 2; /* put_count() later writes the number of arguments into these two bytes. */
     /* If the client wrote "usher:NAME" and plain NAME means another command, keep the prefix. */
     put_word(p, c->shadowed ? p->argv[0] : span_of(p->def->name));
     return 0;
@@ -568,7 +570,7 @@ static const struct command_def *find_delegate(const struct registry *r,
 static void call_clear(struct call *c)
 {
     struct buf arena = c->arena, argv = c->argv;
-    /* Drop the call's reference to its definition. The cast only removes `const`. */
+    /* Release the reference to the command definition. The cast only removes `const`. */
     command_def_free((struct command_def *)(uintptr_t)c->def);
     buf_clear(&arena);
     buf_clear(&argv);

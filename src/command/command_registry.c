@@ -1,7 +1,6 @@
 /* The registry of commands. It has an array of definitions sorted by name, and a small
- * open-addressing hash table from each name and alias to its definition. Definitions only change
- * when a node starts, a policy is deployed or scripts are reloaded, so every change rebuilds the
- * table.
+ * open-addressing hash table from each name and alias to its definition. Every change rebuilds
+ * the table. Changes are rare: they happen at startup, and when a policy or scripts are loaded.
  *
  * If several definitions have the same name, the one with the highest priority (enum rank) is
  * visible. The others are kept, hidden, at the end of the array, and reappear when the name is free
@@ -26,9 +25,11 @@ struct registry_slot {
 /* The priority of a command when several have the same name. The first rank listed wins: that
  * command is visible, and the others are hidden. */
 enum rank {
-    RANK_OWNER, /* A user-defined command, or a built-in command from version 0.1.0. */
-    /* A built-in command from version 0.2.0, or a policy's copy of a built-in command that was
-     * added after version 0.1.0. */
+    /* The highest priority. It applies to user-defined commands, and to the built-in commands that
+     * Usher 0.1.0 already had. */
+    RANK_OWNER,
+    /* The second-highest priority. It applies to the built-in commands that Usher 0.2.0 added. It
+     * also applies to a policy's copy of any built-in command that is newer than Usher 0.1.0. */
     RANK_YIELDS,
     RANK_PLUGIN,
     RANK_NEWEST, /* A built-in command from version 0.3.0 or later. */
@@ -59,7 +60,8 @@ struct registry {
  * version, the user has overridden that command deliberately. A clash with a later built-in command
  * may be a coincidence, because the user may have chosen the name first. */
 #define FIRST_RELEASE          "0.1.0"
-/* The last version without plugins. A plugin can hide only built-in commands newer than this. */
+/* The last version without plugins. A plugin's command can take over the name of a built-in command
+ * only if that built-in command was added after this version. */
 #define RELEASE_BEFORE_PLUGINS "0.2.0"
 
 static void free_entry(struct registered *entry)
@@ -113,17 +115,16 @@ static const struct command_def *find_visible(const struct registry *r, struct s
     return NULL;
 }
 
-/* Returns whether `def` is a built-in command that was added after the first release. A definition
- * counts as built-in if it has a `since` version and does not belong to a plugin. */
+/* Returns whether `def` is a built-in command that was added after the first release. Every
+ * built-in command has the field `since`, which names the release that added the command. */
 static bool is_later_builtin(const struct command_def *def)
 {
     return def->plugin == NULL && def->since != NULL && strcmp(def->since, FIRST_RELEASE) != 0;
 }
 
 /* Returns the command that runs when a client calls usher:NAME, or NULL if no built-in command has
- * that name. Normally this is the built-in command, even if a user's command has the same name. The
- * exception is a built-in command from version 0.1.0 that the user has replaced. That override is
- * deliberate, so the user's command is returned. */
+ * that name. If a user's command has replaced a built-in command from version 0.1.0, returns the
+ * user's command. For a newer built-in command, always returns the built-in command. */
 static const struct command_def *find_builtin(const struct registry *r, struct span name)
 {
     for (size_t i = 0; i < r->count; i++) {
@@ -134,6 +135,7 @@ static const struct command_def *find_builtin(const struct registry *r, struct s
         /* A definition is built-in if it has a `since` version and does not belong to a plugin. */
         if (original->plugin == NULL && original->since != NULL &&
             text_ieq(span_of(original->name), name)) {
+            /* is_later_builtin() is true for a command that was added after version 0.1.0. */
             return is_later_builtin(original) ? original : entry->def;
         }
     }
@@ -167,9 +169,9 @@ static size_t position_replaced_by(const struct registry *r, const struct comman
     return r->count;
 }
 
-/* Returns the command with this name or alias if it is user-defined or is a built-in command from
- * version 0.1.0. Otherwise returns NULL. Such commands (RANK_OWNER) always keep their name when
- * another command is registered with the same name. */
+/* Returns the command with this name or alias if the command has RANK_OWNER, and otherwise NULL. No
+ * other command can take the name of such a command. RANK_OWNER is for user-defined commands, and
+ * for the built-in commands that already existed in version 0.1.0. */
 const struct command_def *registry_owner(const struct registry *r, struct span name)
 {
     const struct command_def *def = find_visible(r, name);
@@ -238,8 +240,8 @@ static void show_unless_taken(struct registry *r, struct registered *entry)
     }
 }
 
-/* Fills the empty hash table with the commands in order of rank, so that a contested name goes to
- * the command with the highest priority. Then sorts the definitions. */
+/* Adds the commands to the empty hash table in order of rank, and then sorts the definitions. If
+ * two commands have the same name, the one that is added first wins, and the other is hidden. */
 static void slots_fill(struct registry *r)
 {
     r->visible_count = 0;
@@ -297,20 +299,22 @@ static int check_names(const struct registry *r, const struct command_def *def, 
 /* Returns the priority of `def` among the commands with the same name. `replaced` is the registered
  * command that `def` replaces, or NULL.
  *
- * A stored policy may contain copies of built-in commands. A copy of a command from version 0.1.0
- * gets RANK_OWNER, and a copy of a later command gets RANK_YIELDS. */
+ * From highest to lowest, the priorities are RANK_OWNER, RANK_YIELDS, RANK_PLUGIN and RANK_NEWEST.
+ * A policy may contain its own copy of a built-in command. The copy gets RANK_OWNER if the command
+ * existed in version 0.1.0, and RANK_YIELDS if the command is newer. */
 static enum rank rank_of(const struct command_def *def, const struct registered *replaced)
 {
     if (def->plugin != NULL) {
         return RANK_PLUGIN;
     }
-    if (is_later_builtin(def)) {
-        /* If `def` replaces a command, then `def` is not the built-in command itself, but a stored
-         * policy's copy of that command. */
+    if (is_later_builtin(def)) { /* The command was added after version 0.1.0. */
+        /* A policy can contain a copy of a built-in command. `def` is such a copy if it replaces a
+         * registered command. A copy never gets RANK_NEWEST. */
         bool newest = replaced == NULL && strcmp(def->since, RELEASE_BEFORE_PLUGINS) != 0;
         return newest ? RANK_NEWEST : RANK_YIELDS;
     }
-    /* A definition without `since` counts as a copy if it replaces a command and has no aliases. */
+    /* Assume that `def` is a policy's copy of a built-in command if it has no `since` version,
+     * replaces an existing command, and has no aliases. */
     bool copy = def->since == NULL && replaced != NULL && count_names(def) == 1;
     return copy && replaced->rank != RANK_OWNER ? RANK_YIELDS : RANK_OWNER;
 }
@@ -324,8 +328,8 @@ static enum rank rank_of(const struct command_def *def, const struct registered 
  *   checks that restrict what staff users may do. */
 static void inherit_staff_role(struct command_def *def, const struct command_def *built_in)
 {
-    /* guest_declaration_is_inherited() serves as a version check here. It returns true if the
-     * built-in command was introduced before version 0.3.0. */
+    /* Treat `def` as a copy of the built-in command if `def` has a `since` version, or if the
+     * built-in command is older than version 0.3.0. The call below tests the second condition. */
     bool is_same_command = def->since != NULL || guest_declaration_is_inherited(built_in->since);
     if (is_same_command && def->plugin == NULL && def->staff_role == STAFF_UNSET &&
         def->access == built_in->access && def->access != ACCESS_ADMIN) {
@@ -337,9 +341,9 @@ static void inherit_staff_role(struct command_def *def, const struct command_def
  * memory runs out.
  *
  * If `old` is a built-in command, its definition is kept in entry->replaced. Otherwise its
- * definition is freed. The new command may inherit the built-in command's staff role. If the new
- * command declares no response type, it inherits the type from `old`, so that the OpenAPI document
- * still describes the response. */
+ * definition is freed. In some cases the new command inherits the built-in command's staff role. If
+ * the new command declares no response type, it inherits the type from `old`, so that the OpenAPI
+ * document still describes the response. */
 static bool prepare_replacement(struct registered *entry, const struct registered *old)
 {
     const char *response = old->def->response;
@@ -349,8 +353,9 @@ static bool prepare_replacement(struct registered *entry, const struct registere
             return false;
         }
     }
-    /* Keep the original built-in definition in entry->replaced. It is old->replaced if `old` was
-     * itself a replacement. Otherwise it is old->def, if that has a `since` version. */
+    /* Keep the original built-in definition in entry->replaced. If `old` already replaced a
+     * built-in definition, take that one over. Otherwise keep old->def, but only if it is marked as
+     * built-in by a `since` version. */
     entry->replaced = old->replaced;
     if (entry->replaced == NULL && old->def->since != NULL) {
         entry->replaced = old->def;
@@ -390,8 +395,8 @@ int registry_add(struct registry *r, struct command_def *def, struct error *e)
     size_t at = position_replaced_by(r, def);
     bool replaces = at < r->count;
     struct registered entry = { .def = def, .rank = rank_of(def, replaces ? &r->defs[at] : NULL) };
-    /* Name conflicts are errors only for RANK_OWNER. A command of a lower rank is accepted, and
-     * stays hidden while another command has its name. */
+    /* Check for name conflicts only if the command has the highest priority, RANK_OWNER. Any other
+     * command is accepted, but is hidden while a higher-priority command has the same name. */
     rc = entry.rank != RANK_OWNER ? 0 : check_names(r, def, e);
     if (rc != 0) {
         return rc;

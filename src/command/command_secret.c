@@ -111,7 +111,8 @@ static bool next_positional_is_secret(struct masker *m)
         return false;
     }
     const struct arg_def *a = &m->def->args[m->positional];
-    /* Advance to the next argument, unless this one repeats and so receives all further values. */
+    /* Advance to the next argument. A repeatable argument takes all remaining values, so do not
+     * advance past it. */
     m->positional += !a->many;
     return a->secret;
 }

@@ -247,8 +247,8 @@ static int check_seat(struct call_value *v, struct error *e)
     if (text_is_label(v->text)) {
         struct span s = v->text;
         size_t at;
-        /* A range such as A1..A8 also passes text_is_label(). Text with fewer than two dots cannot
-         * be a range, so it is a single label and needs no parsing. */
+        /* The text could still be a range, such as A1..A8. A range has at least two dots, so text
+         * with fewer dots is a single label and needs no parsing. */
         v->plain = !find_byte(s, '.', &at) || !find_byte(tail_from(s, at + 1), '.', &at);
         if (v->plain) {
             return 0;
@@ -344,6 +344,7 @@ static bool is_plain(struct span text)
 /* Validates a JSON argument. If def->or_text is set, plain UTF-8 text is accepted too. */
 static int check_json(const struct arg_def *def, struct call_value *v, struct error *e)
 {
+    /* Plain text is valid UTF-8 that does not start with '{', '[' or '@'. */
     if (def->or_text && is_plain(v->text)) {
         return 0;
     }

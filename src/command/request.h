@@ -1,9 +1,8 @@
-/* Defines a request, which consists of arguments, a user, a deadline and a callback, and its
- * response.
+/* Defines requests and responses. A request has arguments, a user, a deadline and a callback.
  *
  * The network servers, scripts (usher.call) and the simulator create requests, and the service
- * executes them. Scripts may not include the service's headers, so they call it through struct
- * request_sink. */
+ * executes them. The script module must not include the service's headers, so it submits requests
+ * through struct request_sink. */
 #ifndef USHER_COMMAND_REQUEST_H
 #define USHER_COMMAND_REQUEST_H
 
@@ -27,8 +26,8 @@ struct policy_user {
      * - `web.guests.share`: the limit, in millionths of the event's capacity.
      * - `web.guests.seats`: the lowest value that the limit can have, in seats. */
     const char *guest_share;
-    /* The user's staff role (enum staff_role), which is never STAFF_NONE. If the user has a staff
-     * role, `access` is ACCESS_PUBLIC. */
+    /* The user's staff role (enum staff_role), or STAFF_UNSET if the user has none. If the user has
+     * a staff role, `access` is ACCESS_PUBLIC. */
     int staff_role;
 };
 /* The user name under which all guests' requests are logged. */
@@ -102,8 +101,8 @@ struct request_sink {
     void (*submit)(struct service *s, struct request *r);
     /* Cancels a submitted request. After this call, the request's `cb` is never called. */
     void (*cancel)(struct service *s, struct request *r);
-    /* Completes the request `r` by sending its response. A script calls this after it has run a
-     * node command that it received from the service. */
+    /* Sends the response to the request `r`. The script runtime calls this function when a node
+     * command has finished. */
     void (*answer)(struct service *s, struct request *r, int code, const struct error *e,
                    struct span json);
     /* Sends output of a running node command to its client. Returns false if the client is too slow
