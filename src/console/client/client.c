@@ -104,8 +104,8 @@ static bool is_picture(struct span bytes)
 }
 
 /* Reads a file into `out`, for use as a command's argument. If `legacy` is TEXT_REFUSE_LEGACY, the
- * caller needs UTF-8 text. A spreadsheet or a picture is binary, so in that case it is encoded as a
- * base64 `data:` URL. */
+ * result must be UTF-8 text, so the function encodes a binary spreadsheet or picture as a base64
+ * `data:` URL. */
 int client_read_file(FILE *in, const char *name, enum text_legacy legacy, struct buf *out,
                      struct error *e)
 {
@@ -167,8 +167,7 @@ void client_next_address(struct client *c) { c->at = (c->at + 1) % c->count; }
 static redisContext *open_connection(const char *host, unsigned port)
 {
     struct timeval limit = { CONNECT_MS / 1000, 0 };
-    /* For "localhost", this is "127.0.0.1", to try if the name cannot be resolved. Otherwise
-     * NULL. */
+    /* If connecting to "localhost" fails, try "127.0.0.1". Other hosts have no fallback (NULL). */
     const char *fallback_host = address_fallback(host);
     redisContext *redis = redisConnectWithTimeout(host, (int)port, limit);
     if (redis != NULL && redis->err != 0 && fallback_host != NULL) {
@@ -510,8 +509,8 @@ size_t client_request_args(size_t argc, const struct span *argv, const char *id,
     for (size_t i = 0; i < argc; i++) {
         (*texts)[total] = argv[i].data;
         (*lens)[total++] = argv[i].len;
-        /* Insert `--request ID` directly after the command name. At the end, it could follow a `--`
-         * argument, and would then not be parsed as an option. */
+        /* Insert `--request ID` directly after the command name. A later position could follow a
+         * `--` argument, which ends the options. */
         if (i == 0 && !has_id) {
             (*texts)[total] = "--request";
             (*lens)[total++] = strlen("--request");

@@ -70,9 +70,9 @@ int client_session(struct client *c, struct error *e);
 unsigned client_sessions(const struct client *c);
 /* Runs one console line, and returns the status that the node reports for it (0 for success). A Lua
  * error may fill `traceback`. If the connection is lost, the line is resent to another node with
- * the same request ID. A command then takes effect at most once. Lua code is not safe to repeat, so
- * it fails with ERR_UNKNOWN. Returns -1 and sets `e` if no node is reachable or the user stops
- * waiting. */
+ * the same request ID. A resent command takes effect at most once. The node rejects resent Lua code
+ * with ERR_UNKNOWN, because Lua code is not safe to repeat. Returns -1 and sets `e` if no node is
+ * reachable or the user stops waiting. */
 int client_line(struct client *c, struct span line, const struct client_hooks *hooks,
                 struct error *e, struct buf *traceback);
 struct client_script;
@@ -94,8 +94,8 @@ bool client_poll(struct client *c, bool ask);
 /* Returns the latest prompt data, a JSON object with node, role, profile and address. It is empty
  * until the first reply arrives. */
 struct span client_prompt(const struct client *c);
-/* Returns how many milliseconds ago client_poll() asked the node for its status, or 0 if the node
- * has already replied. */
+/* Returns how long the client has been waiting for the node's status, which the console's prompt
+ * shows. Returns 0 if the node has already replied. */
 uint64_t client_prompt_wait_ms(const struct client *c);
 /* Runs the command named `word`, such as `commands`, on the current node, and appends the response
  * to `json`. The command gets no arguments. The call has a short timeout and is not retried. */

@@ -1,13 +1,14 @@
 /* The streaming half of the client. It runs console lines, scripts and node commands that send
- * output while they run. It also fetches prompt data between statements.
+ * output while they run. Between statements, it fetches the data for the console's prompt.
  *
  * Replies arrive in the order of the requests. Three kinds may be pending: a reply to USHER.PROMPT
  * (c->prompts), late output of requests that timed out (c->stale_streams), and the reply that the
  * caller waits for, which is always the last.
  *
  * Invariants:
- *   1 A statement is resent only with the `again` flag and its original request ID. The node then
- *     applies a resent command at most once. It rejects resent Lua code, which could run twice.
+ *   1 A resent statement always has the `again` flag and its original request ID. If the statement
+ *     is a command, the node applies it at most once. If it is Lua code, the node rejects it,
+ *     because the code could otherwise run twice.
  *   2 Every wait ends after the third interrupt, whatever the node does.
  *   3 A cluster command that gets no response is resent to another node, marked as `again`. */
 #include <errno.h>
@@ -97,16 +98,19 @@ static bool is_last_reply(const redisReply *r)
  * earlier request that timed out. Returns false for any other reply. */
 static bool consume_background_reply(struct client *c, const redisReply *r)
 {
-    /* Only the reply to USHER.PROMPT is a plain string. Streamed output comes as arrays. */
+    /* c->prompts counts the USHER.PROMPT requests that have no reply yet. Only their replies are
+     * plain strings. Streamed output comes as arrays. */
     if (c->prompts > 0 && r->type == REDIS_REPLY_STRING) {
         c->prompts--;
         buf_clear(&c->prompt);
         buf_put(&c->prompt, r->str, r->len);
     } else if (c->stale_streams > 0) {
-        /* Discard the output of a request that timed out. Its last reply ends that stream. */
+        /* Discard this reply, because it belongs to a request that timed out. `stale_streams`
+         * counts such requests until their last reply arrives. */
         c->stale_streams -= is_last_reply(r) ? 1 : 0;
     } else if (c->prompts > 0) {
-        c->prompts--; /* The prompt request failed, so the old prompt is kept. */
+        /* The reply is an error for USHER.PROMPT. Count that request as no longer pending. */
+        c->prompts--;
     } else {
         return false;
     }
@@ -220,7 +224,7 @@ static redisReply *next_reply(struct client *c, struct wait *w, struct error *e)
  * respond in time, the next attempt uses the next address. */
 static int open_session(struct client *c, uint64_t wait_ms, struct error *e)
 {
-    (void)client_poll(c, false);
+    (void)client_poll(c, false); /* Detects a lost connection. */
     int code = c->redis != NULL ? 0 : client_connect_any(c, e);
     if (code != 0 || c->session) {
         return code;
@@ -236,7 +240,7 @@ static int open_session(struct client *c, uint64_t wait_ms, struct error *e)
     code = r->type == REDIS_REPLY_ERROR ? client_parse_error(r->str, r->len, e) : 0;
     freeReplyObject(r);
     c->session = code == 0;
-    c->sessions += code == 0 ? 1 : 0;
+    c->sessions += code == 0 ? 1 : 0; /* The number of sessions opened so far. */
     return code;
 }
 
@@ -378,6 +382,7 @@ int client_line(struct client *c, struct span line, const struct client_hooks *h
                 }
                 return status;
             }
+            /* No result arrived. After a connection error, retry on the next node. */
             sent = true;
             if (!client_is_connection_error(e->code) || user_interrupted(hooks)) {
                 return -1;
@@ -385,8 +390,8 @@ int client_line(struct client *c, struct span line, const struct client_hooks *h
             client_next_address(c);
             report_retry(c, hooks, e);
         } else if (!sent || !client_is_connection_error(e->code) || user_interrupted(hooks)) {
-            /* No session could be opened, so give up. The one case that is retried is a connection
-             * error while resending the line, provided that the user has not pressed Ctrl-C. */
+            /* No session could be opened. Give up if the line has not been sent yet, if the error
+             * is not a connection error, or if the user has pressed Ctrl-C. */
             return -1;
         }
         if (client_now_ms() + CLIENT_RETRY_MS >= deadline) {
@@ -448,7 +453,8 @@ static int read_response(struct client *c, const struct client_hooks *hooks, boo
     while (true) {
         redisReply *r = next_reply(c, &w, e);
         if (r == NULL) {
-            /* Treat a timeout as a lost connection, so that another node is tried. */
+            /* ERR_UNKNOWN means a timeout. Treat the timeout as a lost connection, so that another
+             * node is tried. */
             if (e->code == ERR_UNKNOWN) {
                 e->code = ERR_IO;
                 client_disconnect(c);
@@ -459,12 +465,13 @@ static int read_response(struct client *c, const struct client_hooks *hooks, boo
         if (r->type == REDIS_REPLY_ERROR) {
             code = client_parse_error(r->str, r->len, e);
         } else if (r->type == REDIS_REPLY_ARRAY && store_resume_args(c, &w, r)) {
+            /* A streaming command has sent the arguments for resuming it on another node. */
             *is_node_command = true;
         } else if (r->type == REDIS_REPLY_ARRAY) {
             *is_node_command = *is_node_command || span_is(reply_text(r, 0), NODE_COMMAND);
-            /* A command that runs only on this node may be silent for any length of time, so remove
-             * the timeout. The exception is a streaming command (c->resume is set), for which the
-             * node sends messages periodically. */
+            /* Remove the timeout for a node command, which can be silent for any length of time.
+             * A streaming command (c->resume is set) keeps the timeout, because the node sends
+             * messages periodically. */
             if (*is_node_command && c->resume.len == 0) {
                 w.silence_ms = 0;
                 w.deadline_ms = 0;
@@ -503,8 +510,8 @@ static size_t resume_args(const struct buf *from, const char ***texts, size_t **
 {
     struct span left = buf_span(from);
     size_t total = 1;
-    /* There cannot be more lines than bytes, so these arrays are large enough for all lines and for
-     * USHER.CALL. */
+    /* The arrays need one element for the command name USHER.CALL, and one for each line. The
+     * number of bytes is an upper bound on the number of lines. */
     *texts = mem_must_alloc((left.len + 2) * sizeof **texts);
     *lens = mem_must_alloc((left.len + 2) * sizeof **lens);
     (*texts)[0] = "USHER.CALL";
@@ -536,7 +543,8 @@ static int resume_once(struct client *c, const struct client_hooks *hooks, struc
     buf_init(&c->resume);
     int code = send_args(c, total, texts, lens, e);
     code = code == 0 ? read_response(c, hooks, &is_node_command, json, e) : code;
-    if (c->resume.len == 0) { /* No new "resume" message arrived, so keep the saved arguments. */
+    /* If the node sent no new arguments for resuming the stream, keep the previous ones. */
+    if (c->resume.len == 0) {
         buf_free(&c->resume);
         c->resume = saved;
     } else {
@@ -565,8 +573,8 @@ static int resume_live_command(struct client *c, const struct client_hooks *hook
         if (!client_is_connection_error(code) && !client_should_retry(code, started)) {
             return code;
         }
-        /* A healthy node sends a "resume" message every CLIENT_LIVE_SILENCE_MS / 3. An attempt that
-         * lasted longer counts as having worked for a while, so restart the timeout. */
+        /* Restart the timeout if the stream worked for a while before it failed. The threshold is
+         * the interval at which a healthy node sends "resume" messages. */
         if (client_now_ms() - tried > CLIENT_LIVE_SILENCE_MS / 3) {
             started = client_now_ms();
         }
@@ -575,8 +583,8 @@ static int resume_live_command(struct client *c, const struct client_hooks *hook
 }
 
 /* Switches to another node to continue a streaming command, such as `watch`, that the user typed in
- * the console. The command then runs outside a session, so Ctrl-C cancels it by closing the
- * connection. Returns 0, or -1 on an error. */
+ * the console. Ctrl-C cancels the resumed command by closing the connection. Returns 0, or -1 on an
+ * error. */
 static int resume_console_line(struct client *c, const struct client_hooks *hooks, struct error *e)
 {
     struct client_hooks closing_hooks = *hooks;
@@ -602,11 +610,11 @@ int client_stream(struct client *c, size_t argc, const struct span *argv,
     size_t *lens;
     client_make_id(id);
     size_t total = client_request_args(argc, argv, id, &texts, &lens);
-    /* Make room at index 0 for USHER.CALL or USHER.AGAIN. */
+    /* Free index 0 for USHER.CALL or USHER.AGAIN. Both arrays have a spare element for this. */
     memmove(texts + 1, texts, total * sizeof *texts);
     memmove(lens + 1, lens, total * sizeof *lens);
     bool may_have_run = false, is_node_command = false;
-    char reported[ERROR_MESSAGE_BYTES] = "";
+    char reported[ERROR_MESSAGE_BYTES] = ""; /* The last reason for retrying that the user saw. */
     uint64_t started = client_now_ms(), deadline = started + c->timeout_ms;
     int code;
     buf_clear(&c->resume);
@@ -688,7 +696,8 @@ bool client_poll(struct client *c, bool ask)
             }
         }
     }
-    /* Request the status only if no other reply is pending. */
+    /* Request the status only if no reply is pending. `prompts` counts the unanswered status
+     * requests, and `stale_streams` counts the requests that timed out. */
     if (c->redis != NULL && ask && c->prompts == 0 && c->stale_streams == 0) {
         c->prompt_ms = client_now_ms();
         c->prompts = send_command(c, "USHER.PROMPT", &e) == 0 ? 1 : 0;
@@ -746,8 +755,8 @@ int client_complete(struct client *c, struct span line, struct buf *json, struct
     return code;
 }
 
-/* Runs the command `word` without arguments, with a short timeout and no retry, and appends its
- * response to `json`. */
+/* Fetches the node's command definitions and appends them to `json`. `word` names the command that
+ * returns them, such as "commands". The request has a short timeout and is not retried. */
 int client_definitions(struct client *c, struct span word, struct buf *json, struct error *e)
 {
     struct wait w = { .deadline_ms = client_now_ms() + QUICK_REPLY_MS };

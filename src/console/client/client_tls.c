@@ -78,7 +78,7 @@ int client_tls_trust_file(const char *path, struct error *e)
 static int trust_cluster_ca(char *const *secrets, struct error *e)
 {
     SSL_CTX *context;
-    /* An empty list is an error. Checking an empty secret produces the standard message for it. */
+    /* If the list is empty, report the same error as for an empty secret. */
     int code = secrets[0] == NULL ? authority_check_secret(SPAN_EMPTY, e) : 0;
     code = code != 0 ? code : context_new(&context, e);
     if (code != 0) {
@@ -101,8 +101,8 @@ static int trust_cluster_ca(char *const *secrets, struct error *e)
     return code;
 }
 
-/* Trusts the CA of a profile that uses TLS, unless a CA is already set. If `always` is true,
- * addresses without a scheme use TLS too. */
+/* Makes the client trust the CA from `config`, unless a CA is already set. If `always` is true,
+ * addresses without a scheme use TLS too. Does nothing if `config` does not enable TLS. */
 int client_tls_profile(const struct config *config, bool always, struct error *e)
 {
     const struct config_tls *tls = &config->tls;
@@ -147,6 +147,7 @@ static int trust_default(struct error *e)
     if (code != 0 || trust.context != NULL) {
         return code;
     }
+    /* No CA has been set up in trust.context, so use the system's CAs. */
     code = context_new(&trust.context, e);
     if (code == 0) {
         (void)SSL_CTX_set_default_verify_paths(trust.context);
@@ -260,9 +261,9 @@ static void *run_relay(void *arg)
         r->net_events = 0;
         bool sent = relay_to_node(r), received = !r->finished && relay_from_node(r);
         if (!sent && !received && !r->finished) {
-            /* Neither direction made progress, so block in poll(). Watch the client's socket for
-             * writing if bytes for the client are pending (`down`). Watch it for reading if no
-             * bytes for the node are pending (`up`). */
+            /* Neither direction made progress, so block in poll(). p[0] is the node's socket, and
+             * p[1] is the client's. r->down buffers bytes for the client, and r->up buffers bytes
+             * for the node. Wait for input from the client only if r->up is empty. */
             bool has_output = r->down.at < r->down.len;
             struct pollfd p[2] = { { r->net, r->net_events, 0 },
                                    { r->local, (short)(has_output ? POLLOUT : 0), 0 } };
@@ -300,7 +301,7 @@ static void stop_relays(void)
     }
     while (relays.first != NULL &&
            pthread_cond_timedwait(&relays.ended, &relays.lock, &until) == 0) {
-        /* Wait until the last relay has left the list, or until the timeout. */
+        /* Wait until all relay threads have finished, or until the timeout. */
     }
     (void)pthread_mutex_unlock(&relays.lock);
 }
@@ -334,7 +335,8 @@ static bool start_relay(struct relay *r)
 /* Makes the handshake verify that the certificate names `host`. Returns false on failure. */
 static bool expect_host(SSL *ssl, const char *host)
 {
-    /* An IP address is matched as an address. A host name is also sent to the server (SNI). */
+    /* Require the certificate to list `host`, which is an IP address or a host name. Only a host
+     * name is also sent to the server (SNI). */
     struct in6_addr ip;
     if (inet_pton(AF_INET, host, &ip) == 1 || inet_pton(AF_INET6, host, &ip) == 1) {
         return X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host) == 1;

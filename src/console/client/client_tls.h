@@ -17,7 +17,7 @@
 int client_tls_trust_file(const char *path, struct error *e);
 /* Applies the TLS settings of `config`, a profile loaded from config.lua. Does nothing if the
  * profile has TLS off. A CA file that was set earlier takes precedence over the profile's CA. If
- * `always` is true, TLS is also used for addresses that have no scheme such as `rediss://`. */
+ * `always` is true, an address without a URL scheme uses TLS too. */
 int client_tls_profile(const struct config *config, bool always, struct error *e);
 /* Sets the profile whose CA is trusted if a node turns out to use TLS. The profile is not loaded
  * before the first TLS handshake. `file` and `profile` may be NULL for the defaults, and must stay
@@ -29,9 +29,9 @@ void client_tls_defer_profile(const char *file, const char *profile);
  * address without a scheme. `redis://` never uses TLS. */
 const char *client_tls_address(const char *address, bool *tls);
 /* Performs the TLS handshake on a connected socket, blocking for a few seconds at most. On success,
- * *out is a plain-text socket that a background thread relays to the node. It always takes
- * ownership of `fd`. Returns ERR_NOAUTH if the certificate is not valid for `host`, and
- * ERR_UNREACHABLE if the node does not use TLS or the handshake times out. */
+ * *out is a plain-text socket that a background thread relays to the node. This function takes
+ * ownership of `fd`, even on failure. Returns ERR_NOAUTH if the certificate is not valid for
+ * `host`, and ERR_UNREACHABLE if the node does not use TLS or the handshake times out. */
 int client_tls_wrap(int fd, const char *host, const char *address, int *out, struct error *e);
 
 #endif

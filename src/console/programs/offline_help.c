@@ -134,7 +134,8 @@ static int call_helper(lua_State *L)
     if (luaL_loadbufferx(L, file->text, file->len, "=" HELPER, "t") != LUA_OK) {
         return lua_error(L);
     }
-    lua_call(L, 0, 1);
+    lua_call(L, 0, 1); /* Run the file, which returns its module table. */
+    /* Call module[c->function](source, text, answer). */
     lua_getfield(L, -1, c->function);
     push_source(L, c);
     lua_pushstring(L, c->text);

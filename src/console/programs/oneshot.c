@@ -24,8 +24,8 @@
 struct arguments {
     struct buf *texts;
     struct span *spans;
-    /* `count` is the number of entries in `texts`. The field `given` is the number of entries in
-     * `spans` that are sent: `count`, or count - 1 if --yes was removed. */
+    /* `count` is the number of command-line arguments. `given` is the number of arguments to send
+     * to the node, which is one less if --yes was removed. */
     size_t count, given;
 };
 
@@ -53,7 +53,7 @@ static int arguments_read(struct arguments *a, int argc, char **argv, enum text_
         if (code != 0) {
             return code;
         }
-        a->given++;
+        a->given++; /* The number of arguments to send. */
         a->spans[i] = span_make(text->data != NULL ? (const char *)text->data : "", text->len);
     }
     return 0;
@@ -184,20 +184,24 @@ static int list_add_pages(struct render *render, struct client *client,
      * that line has the option --after, its value (a cursor) is stored in `after`. */
     while (code == 0 && !has_limit(argc, argv) && marker.len > 0 &&
            call_line_help_with_json(render, "list_rest", &marker, 1, &line, &after)) {
-        /* With a cursor, repeat the original command from there. Without one, run `line`. */
+        /* To get the next page, repeat the original command with the cursor `after`. If there is no
+         * cursor, run the command line in `line` instead. */
         size_t count = after.len > 0 ? next_page_args(argc, argv, buf_span(&after), words)
                                      : split_args(buf_span(&line), words, words_cap);
         buf_clear(&page);
         code = client_stream(client, count, words, hooks, &page, e);
         bool got_list = code == 0 && page.len >= 2 && page.data[0] == '[';
         if (got_list) {
-            /* Replace the marker and the closing bracket with the page, minus its opening
-             * bracket. */
+            /* Join the two JSON lists. Cut `json` off before its last element, {"more":true,...}.
+             * Then append `page` without its opening bracket. */
             json->len = (size_t)(marker.data - (char *)json->data);
             /* If the new page is "[]", no element follows, so remove the trailing comma. */
-            json->len -= page.len == 2 && json->data[json->len - 1] == ',';
+            if (page.len == 2 && json->data[json->len - 1] == ',') {
+                json->len--;
+            }
             buf_put(json, page.data + 1, page.len - 1);
         }
+        /* Find the next marker. Only the new page, now at the end of `json`, is searched. */
         marker = got_list ? find_marker(json, buf_span(&page)) : SPAN_EMPTY;
     }
     mem_free(words);
@@ -291,8 +295,8 @@ static int confirm_command(struct render *render, struct client *client,
     int code = 0;
     put_args_json(args, args->count, &words);
     struct span text = buf_span(&words);
-    /* The Lua function confirm_words() returns the question to ask. If --yes is given, it returns
-     * the position of that option instead. */
+    /* The Lua function confirm_words() returns the question to ask. If the arguments include --yes,
+     * there is no question, and `yes_position` receives the position of --yes. */
     bool needs_confirmation =
         call_line_help_with_json(render, "confirm_words", &text, 1, &question, &yes_position);
     /* The Lua function before_words() says how to confirm the command: "none" (do not prompt),
@@ -303,7 +307,8 @@ static int confirm_command(struct render *render, struct client *client,
     /* The 1-based position of --yes in the arguments, or 0 if it is absent. */
     size_t yes_index = yes_position.len > 1 ? (size_t)atoi((char *)yes_position.data) : 0;
     if (yes_index > 1 && yes_index <= args->count) {
-        /* Remove --yes from the arguments that are sent. */
+        /* Remove --yes, which always comes after the command's name at position 1. args->given is
+         * the number of arguments to send. */
         memmove(args->spans + yes_index - 1, args->spans + yes_index,
                 (args->count - yes_index) * sizeof *args->spans);
         args->given--;
@@ -333,8 +338,9 @@ static int take_backup(struct client *client, const struct arguments *args, stru
     if (handler_installed) {
         interrupt_release();
     }
-    (void)fprintf(stderr, "%.*s%s", (int)note.len, note.len > 0 ? (char *)note.data : "",
-                  note.len > 0 ? "\n" : "");
+    if (note.len > 0) {
+        (void)fprintf(stderr, "%.*s\n", (int)note.len, (char *)note.data);
+    }
     buf_free(&note);
     return code;
 }
@@ -451,8 +457,8 @@ static int read_script(const char *path, struct buf *out, struct error *e)
     return code;
 }
 
-/* Reads a script's arguments, and converts Windows line endings in @FILE texts to "\n". A script
- * may accept any encoding, so a file in a legacy code page causes only a warning. */
+/* Reads a script's arguments, and converts Windows line endings in @FILE texts to "\n". A file in
+ * a legacy code page causes only a warning, because some scripts can handle such files. */
 static int script_arguments(struct arguments *a, int argc, char **argv, struct error *e)
 {
     int code = arguments_read(a, argc, argv, TEXT_KEEP_LEGACY, e);

@@ -88,19 +88,21 @@ int options_move_after_command(int argc, char **argv)
         "--user", "--at", "--config", "--file", "-w", "--ca", NULL
     };
     int moved = 0;
-    /* Count the words that the leading options occupy. An option takes 1 word as --NAME=VALUE, and
-     * 2 if its value is separate. argv[1 + moved] is the next word to examine. If that word is not
-     * one of `names`, option_len stays 0 and the loop ends. */
-    for (int option_len = 1; option_len > 0; moved += option_len) {
-        option_len = 0;
+    int option_len;
+    /* Count the words that the leading options occupy. argv[1 + moved] is the next word to examine.
+     * An option occupies 1 word as --NAME=VALUE, and 2 words as --NAME VALUE. */
+    do {
+        option_len = 0; /* Stays 0 if the word is not one of `names`. */
         for (const char *const *name = names; *name != NULL && 1 + moved < argc; name++) {
             const char *value;
             if (is_option(argv[1 + moved], *name, &value)) {
                 option_len = value != NULL ? 1 : 2;
             }
         }
-    }
-    /* No word is left to be the command name. That is an error only if there were options. */
+        moved += option_len;
+    } while (option_len > 0);
+    /* Handle a command line without a command name. An empty command line is valid, but options
+     * without a command are an error. */
     if (1 + moved >= argc) {
         return moved == 0 ? 0 : -1;
     }

@@ -140,7 +140,7 @@ static bool run_console_line(struct console *c, struct span *line, struct buf *a
         } else if (span_is(verb, "format")) {
             set_format(c, argument);
             done = true;
-        } else if (span_is(verb, "formats")) { /* `set output` without a valid format. */
+        } else if (span_is(verb, "formats")) { /* The user typed an invalid `set output` line. */
             (void)fputs("BADARG the output format is missing or unknown; use set output table, "
                         "json, lua or csv\n",
                         stderr);
@@ -164,8 +164,8 @@ static bool run_console_line(struct console *c, struct span *line, struct buf *a
 static void report_interrupt(struct console *c, const char *why)
 {
     struct buf text = BUF_INIT;
-    /* Without `why`, ask line_help.lua for a message that is specific to this statement. If there
-     * is none, print "interrupted". */
+    /* The message is `why` if that is not NULL. Otherwise line_help.lua can supply a message for
+     * this statement. The default is "interrupted". */
     if (why != NULL || !call_line_help(c->render, "interrupted", &c->running, 1, &text, NULL)) {
         buf_put_str(&text, why != NULL ? why : "interrupted");
     }
@@ -183,7 +183,7 @@ static void report_result(struct console *c, int status, const struct error *e,
     }
     /* After Ctrl-C, report the interruption instead of the error, unless the connection failed.
      * ERR_CANCELED with a status of -1 means that the client gave up waiting for the node. In that
-     * case, print e->message instead of the usual text. */
+     * case, e->message replaces the default message about the interruption. */
     if (interrupt_count() > 0 && e->code != ERR_IO && e->code != ERR_UNREACHABLE) {
         report_interrupt(c, e->code == ERR_CANCELED && status == -1 ? e->message : NULL);
         return;
@@ -260,9 +260,9 @@ static void hint_to_use_shell(struct console *c, struct error *e)
     struct buf hint = BUF_INIT;
     struct error ignored;
     error_clear(&ignored);
-    /* The first call to misplaced() avoids fetching the command definitions for most lines. The
-     * second call uses those definitions, and returns no hint if the cluster has a command with
-     * that name. */
+    /* misplaced() is called twice. The first call only checks whether there might be a hint. If so,
+     * load_commands() fetches the cluster's commands. The second call then returns the hint, unless
+     * the statement's first word is one of those commands. */
     if ((e->code == ERR_BADARG || e->code == ERR_NOTFOUND) &&
         call_line_help(c->render, "misplaced", &c->running, 1, NULL, NULL) &&
         load_commands(c, &ignored) &&
@@ -425,17 +425,19 @@ static int replace_values(struct console *c, struct span *line, struct buf *stor
                           struct error *e)
 {
     struct buf query = BUF_INIT, values = BUF_INIT, problem = BUF_INIT;
-    /* The arguments of the Lua function with_values(): the values (filled in below), the line, and
-     * whether the line was typed at a terminal. values_query() takes only the last two. */
-    struct span args[] = { SPAN_EMPTY, *line, span_of(c->typed ? "typed" : "") };
+    struct span typed = span_of(c->typed ? "typed" : ""); /* Was the line typed at a terminal? */
+    struct span query_args[] = { *line, typed };
     int code = 0;
     /* The replacement has three steps. First, values_query() in line_help.lua builds Lua code that
      * prints the values of the `$` arguments as JSON. Next, the node runs that code. Finally,
      * with_values() inserts the printed values into the line. */
-    if (memmem(line->data, line->len, " $", 2) != NULL && load_commands(c, e) &&
-        call_line_help(c->render, "values_query", args + 1, 2, &query, NULL) &&
-        (code = console_query(c, buf_span(&query), &values, e)) == 0) {
-        args[0] = buf_span(&values);
+    bool has_query = memmem(line->data, line->len, " $", 2) != NULL && load_commands(c, e) &&
+                     call_line_help(c->render, "values_query", query_args, 2, &query, NULL);
+    if (has_query) {
+        code = console_query(c, buf_span(&query), &values, e);
+    }
+    if (has_query && code == 0) {
+        struct span args[] = { buf_span(&values), query_args[0], typed };
         if (call_line_help_with_json(c->render, "with_values", args, 3, storage, &problem)) {
             *line = buf_span(storage);
         } else {
@@ -486,15 +488,16 @@ static void run_line(struct console *c, struct span line)
     run_statement(c);
 }
 
-/* If the line has `> FILE`, opens the file and redirects the output to it. The line without `>
- * FILE` is then stored in `rest`, and *line points there. The file is not truncated yet, so its old
+/* If the line has `> FILE`, opens the file and redirects the output to it. The remainder of the
+ * line is then stored in `rest`, and *line points there. The file is not truncated yet, so its old
  * contents survive if the statement fails without output. */
 static int begin_redirection(struct console *c, struct span *line, struct buf *rest,
                              struct error *e)
 {
     struct buf path = BUF_INIT;
     int code = 0;
-    /* The command definitions are needed to tell a redirection from a Lua comparison. */
+    /* Load the command definitions. " > " is a redirection if the line runs a command, but is a
+     * comparison if the line is Lua code. */
     if (memmem(line->data, line->len, " > ", 3) != NULL) {
         (void)load_commands(c, e);
     }
@@ -558,8 +561,8 @@ void console_feed(struct console *c, struct span line)
     bool failed_earlier = c->failed, timed = c->timing && !console_is_blank(line);
     double start_ms = monotonic_ms();
     error_clear(&e);
-    /* Overwrite c->failed, so that it shows whether this line fails. Earlier failures are added
-     * back at the end. Look for `> FILE` only on the first line of a statement. */
+    /* If this line starts a statement, handle its `> FILE` redirection. Until the end of this
+     * function, c->failed refers only to this line. */
     c->failed =
         c->statement.len == 0 && line.len > 0 && begin_redirection(c, &line, &rest, &e) != 0;
     if (c->failed) {

@@ -23,10 +23,11 @@ static bool errors_ignored;
 void output_open(void)
 {
     for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
-        /* If `fd` is closed, it is the lowest free descriptor, so open() reuses it. */
+        /* open() returns the lowest free descriptor. All descriptors below `fd` are open by now, so
+         * open() returns `fd` if `fd` is closed. */
         if (fcntl(fd, F_GETFD) < 0) {
-            /* Only standard error gets a writable /dev/null. If standard output was closed, writes
-             * to it must keep failing, so that the lost output is reported. */
+            /* Open /dev/null read-only, except for standard error. Writes to a closed standard
+             * output then still fail, so the program can report the lost output. */
             (void)open("/dev/null", fd == STDERR_FILENO ? O_WRONLY : O_RDONLY);
         }
     }

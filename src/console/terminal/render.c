@@ -297,7 +297,7 @@ static void print_job(struct render *r, const struct render_job *job, const char
         end = "\n"; /* Formatting failed, so the raw JSON is printed. */
     }
     end_progress(r);
-    /* `end` is empty for a streamed message, and such messages are not paged. */
+    /* Do not use the pager for a streamed message. The terminator `end` is "" for such messages. */
     bool may_page = r->paged && r->tty && end[0] != 0;
     bool shown_by_pager = may_page && pager_show(r->out, text, r->color);
     if (!shown_by_pager) {
@@ -462,13 +462,14 @@ struct line_help_call {
 
 /* Calls a function of line_help.lua. Argument 1 is a struct line_help_call, which holds the
  * function's name and arguments. The first two values that the function returns are appended as
- * text to the struct's `results` buffers. Run line_help_protected() under lua_pcall(). */
+ * text to the struct's `results` buffers. The caller must use lua_pcall(). */
 static int line_help_protected(lua_State *L)
 {
     struct line_help_call *a = lua_touserdata(L, 1);
     lua_getfield(L, LUA_REGISTRYINDEX, "console.line_help");
     lua_getfield(L, -1, a->function);
     for (size_t i = 0; i < a->count; i++) {
+        /* All arguments are strings, except that the first one is JSON if a->json is set. */
         if (i > 0 || !a->json) {
             lua_pushlstring(L, a->args[i].data, a->args[i].len);
         } else if (a->args[0].len == 0) { /* Empty JSON is passed as nil. */

@@ -64,8 +64,7 @@ static void put_bulk(struct buf *out, const char *text, size_t len)
     buf_put(out, "\r\n", 2);
 }
 
-/* Appends a command as a RESP array of bulk strings. json_put_int() just writes a decimal
- * number. */
+/* Appends a command as a RESP array of bulk strings. */
 static void put_resp_array(struct buf *out, const struct span *words, size_t count)
 {
     buf_put_u8(out, '*');
@@ -129,11 +128,11 @@ static void put_request(struct bench_load *b, struct bench_connection *c, uint64
         words[count] = b->verb[count];
     }
     /* The arguments are the event "bench-RUN-1" and, for a booking, a customer such as "u7" and a
-     * seat such as "R1-8". */
+     * seat such as "R1-8". put_number() writes a character and a number, and returns the end. */
     char *run_end = stpcpy(stpcpy(event, "bench-"), b->run);
     char *event_end = put_number(run_end, '-', seat_index / BENCH_SEATS_PER_EVENT + 1);
     words[count++] = span_between(event, event_end);
-    if (b->mode != BENCH_SEATS) {
+    if (b->mode != BENCH_SEATS) { /* All other modes book or hold a seat. */
         char *row_end = put_number(seat, 'R', seat_in_event / BENCH_SEATS_PER_ROW + 1);
         char *customer_end = put_number(customer, 'u', request_number);
         words[count++] = span_between(customer, customer_end);
@@ -298,8 +297,8 @@ static int poll_once(struct bench_load *b)
             return -1;
         }
     }
-    /* Give up if no connection was ready for a second and the run's time limit has passed by more
-     * than RESPONSE_TIMEOUT_NS. */
+    /* Give up if epoll_wait() timed out and the benchmark should have ended more than
+     * RESPONSE_TIMEOUT_NS ago. */
     return n == 0 && bench_now_ns() > b->end_ns + RESPONSE_TIMEOUT_NS ? -1 : 0;
 }
 
@@ -319,7 +318,7 @@ int bench_load_run(struct bench_load *b, struct error *e)
     /* During the run, `end_ns` is the time limit. Afterwards, it is the time when the run ended. */
     b->end_ns = b->begin_ns + b->seconds * 1000000000u;
     uint64_t next_progress_ns = b->begin_ns + 1000000000u;
-    int broken = 0;
+    int broken = 0; /* Becomes nonzero if a connection fails or the responses time out. */
     for (size_t i = 0; broken == 0 && i < b->clients; i++) {
         fill_pipeline(b, &b->connections[i]);
         broken = flush_out(b->poll_fd, &b->connections[i]);

@@ -49,7 +49,8 @@ static void read_fields(struct measured_node *n, const char *text)
         at += *at == '\n'; /* Skip the previous line's newline. */
         f->cpu_ns_or_count = 0;
         /* A line is either "NAME:ns=NUMBER,KEY=NUMBER" or "NAME:NUMBER". KEY is `cpu_ns` or
-         * `count`, and `%*` skips it. Other lines are ignored. */
+         * `count`, and `%*` skips it. In both forms, the first NUMBER is stored in f->ns. Other
+         * lines are ignored. */
         if (sscanf(at, "%23[a-z_]:ns=%lf,%*[a-z_]=%lf", f->name, &f->ns, &f->cpu_ns_or_count) ==
                 3 ||
             sscanf(at, "%23[a-z_]:%lf", f->name, &f->ns) == 2) {
@@ -112,7 +113,7 @@ int bench_stages_begin(struct client *client, const struct client_options *o,
     for (size_t i = 0; code == 0 && i < s->count; i++) {
         code = client_dial(s->nodes[i].address, o->user, o->password, &s->nodes[i].redis, e);
         if (code == 0) {
-            code = fetch_stages(&s->nodes[i], e);
+            code = fetch_stages(&s->nodes[i], e); /* Fetching the counters resets them. */
         }
     }
     if (code != 0) {
@@ -176,7 +177,7 @@ static bool is_stage(const struct measured_field *f)
 /* Returns the average duration of a wait, in microseconds. */
 static double wait_us(const struct measured_field *f)
 {
-    /* For a wait, `cpu_ns_or_count` is the number of times that it occurred. */
+    /* Here, `ns` is the total waiting time and `cpu_ns_or_count` is the number of waits. */
     return f->cpu_ns_or_count > 0 ? f->ns / f->cpu_ns_or_count / 1e3 : 0;
 }
 
@@ -216,7 +217,8 @@ void bench_stages_print(const struct bench_stages *s, uint64_t requests, FILE *o
 }
 
 /* Appends a JSON array with one object per node. Each object has the node's idle fraction, its time
- * per request in each processing stage, and the average duration of each wait. */
+ * per request in each processing stage, and the average time that a request waits for evaluation,
+ * for the commit and for the disk. */
 void bench_stages_json(const struct bench_stages *s, uint64_t requests, struct buf *out)
 {
     /* Dividing a total in nanoseconds by this gives microseconds per request. */

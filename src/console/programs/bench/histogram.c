@@ -87,7 +87,7 @@ void histogram_print(const struct histogram *h, FILE *out)
 }
 
 /* Appends a JSON list with a pair [upper bound in microseconds, number of samples] for each
- * non-empty row of buckets. */
+ * row that has samples. A row is a group of HISTOGRAM_STEPS consecutive buckets. */
 void histogram_json(const struct histogram *h, struct buf *out)
 {
     buf_put_u8(out, '[');

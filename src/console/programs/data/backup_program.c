@@ -440,14 +440,17 @@ bool backup_line(struct client *c, struct span line, const volatile sig_atomic_t
         while (at < line.len && (line.data[at] == ' ' || line.data[at] == '\t')) {
             at++;
         }
-        /* The word's opening quote, which is skipped, or NUL if the word is not quoted. */
-        char quote = at < line.len && (line.data[at] == '"' || line.data[at] == '\'')
-                         ? line.data[at++]
-                         : '\0';
+        char quote = '\0'; /* The word's opening quote, or NUL if the word is not quoted. */
+        if (at < line.len && (line.data[at] == '"' || line.data[at] == '\'')) {
+            quote = line.data[at++];
+        }
         size_t word_start = at;
-        while (at < line.len && (quote != '\0' ? line.data[at] != quote
-                                               : line.data[at] != ' ' && line.data[at] != '\t')) {
-            at++;
+        for (; at < line.len; at++) {
+            char ch = line.data[at];
+            bool ends_word = quote != '\0' ? ch == quote : (ch == ' ' || ch == '\t');
+            if (ends_word) {
+                break;
+            }
         }
         if (at > word_start) {
             words[count++] = span_make(line.data + word_start, at - word_start);

@@ -6,13 +6,13 @@
  * nodes. ADDR is this node's address. It appears twice because the old member and its replacement
  * have the same address.
  *
- * The old files may have lost acknowledged entries, so the old node ID must never vote again. The
- * new ID replaces it only through a membership change that a majority of the old configuration
- * commits. Without that majority, nothing changes and the node waits.
+ * The old node ID must never vote again. Its files might lack entries that it has acknowledged, so
+ * its vote could elect a leader without those entries. A membership change replaces the old ID with
+ * the new ID. A majority of the old members must commit that change. Until then, the node waits.
  *
- * If `replace-node` fails, the error is printed and the command is retried for a few minutes while
- * the node runs. After that, the command is printed for the operator to run manually, and the node
- * can be started without --rebuild.
+ * If `replace-node` fails, the thread prints the error and retries for a few minutes. It then
+ * prints the command for the operator to run manually. Later starts of the node do not need
+ * --rebuild.
  *
  * Invariants:
  *   1 Nothing is deleted.
@@ -159,7 +159,8 @@ static void put_shell_word(struct buf *out, const char *word)
     buf_put(out, "'", quote_len);
     for (const char *c = word; *c != 0; c++) {
         buf_put_u8(out, (uint8_t)*c);
-        buf_put_str(out, *c == '\'' ? "\\''" : ""); /* Inside quotes, ' is written as '\''. */
+        /* After a single quote, append \'' to complete the shell's escape sequence '\''. */
+        buf_put_str(out, *c == '\'' ? "\\''" : "");
     }
     buf_put(out, "'", quote_len);
 }
@@ -239,8 +240,8 @@ static char *copy_text(const char *text)
     return text != NULL ? mem_must_strndup(text, strlen(text)) : NULL;
 }
 
-/* Starts a background thread that runs `replace-node` on the other nodes, so that the emptied node
- * becomes a member again. */
+/* Makes this node rejoin the cluster after it has started with an empty data directory. A
+ * background thread sends the command `replace-node` to the other nodes. */
 void rebuild_join(const struct rebuild_options *o)
 {
     pthread_t thread;
@@ -248,7 +249,8 @@ void rebuild_join(const struct rebuild_options *o)
     struct join *j = mem_must_alloc(sizeof *j);
     for (size_t i = 0; o->nodes[i] != NULL; i++) {
         if (strcmp(o->nodes[i], o->address) != 0) {
-            size_t comma_len = others.len > 0 ? 1 : 0; /* No comma before the first address. */
+            /* Join the addresses with commas. For the first address, the comma's length is 0. */
+            size_t comma_len = others.len > 0 ? 1 : 0;
             buf_put(&others, ",", comma_len);
             buf_put(&others, o->nodes[i], strlen(o->nodes[i]));
         }

@@ -251,7 +251,7 @@ static void print_consequences(const struct recovery *r)
     /* Count the voters whose data directories were given. If they are a majority, at least one of
      * them has every acknowledged entry. */
     for (unsigned i = 0; i < f->members_count; i++) {
-        /* This stays false for a non-voter, because the loop below is skipped. */
+        /* True if member `i` is a voter and its data directory was given. */
         bool has_directory = false;
         for (size_t k = 0; k < r->count && f->members[i].voter; k++) {
             has_directory = has_directory || r->facts[k].node_id == f->members[i].node_id;
@@ -299,7 +299,8 @@ static int confirm_recovery(const struct recovery *r, struct error *e)
     return 0;
 }
 
-/* Makes the first directory's node the only member of a new cluster, and prints the next steps. */
+/* Rewrites the first data directory on the command line, so that its node becomes the only member
+ * of a new cluster. Then prints the next steps for the operator. */
 static int rewrite_membership(struct recovery *r, struct error *e)
 {
     struct recover_result result;

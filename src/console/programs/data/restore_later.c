@@ -34,8 +34,8 @@ static void put_seats(const struct comparison *c, const struct order *o)
     for (uint32_t i = 0; i < o->places_count; ticket += o->places[i++].count) {
         const struct place *p = &o->places[i];
         const struct event *ev = store_event_number(c->newest, p->event);
-        /* `ev` is NULL if the event has been removed. The event's ID and the seat's label then come
-         * from `row`, a copy that the order keeps for each affected ticket. */
+        /* `ev` is NULL if the event has been removed. In that case, the order has saved the event's
+         * ID and the seat's label for each ticket. Read these saved values into `row`. */
         struct span saved = order_ticket_row(removed, ticket);
         struct order_row row;
         (void)order_row_next(ORDER_REMOVED_PLACES, &saved, &row);
@@ -69,7 +69,7 @@ static bool put_order(void *arg, const struct order *o)
     const struct order *before = store_order(c->restored, order_id(o));
     struct order_row contact;
     /* o->index is the log index of the order's last change. */
-    if (o->index <= c->index) { /* The restored state already includes that change. */
+    if (o->index <= c->index) { /* The order has not changed since the restore point. */
         return true;
     }
     begin_item(c->out);

@@ -71,8 +71,9 @@ static bool parse_point(struct span text, struct restore_point *out)
     return span_is(text, "end");
 }
 
-/* Appends to `json` the archived changes that happened after the restore point. An error while
- * reading them does not fail the restore. It is reported in the JSON field `incomplete`. */
+/* Appends to `json` the archived changes that happened after the restore point. Also raises
+ * result->last_index to the archive's last index. If reading the archive fails, the restore
+ * continues, and the JSON field `incomplete` holds the error message. */
 static void put_later(struct buf *json, struct archive *archive, const char *file,
                       struct restore_result *result, const struct store *restored)
 {

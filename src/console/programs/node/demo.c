@@ -71,7 +71,8 @@ static bool claim_ports(struct demo *d)
     size_t text_len = n < TEXT_BYTES_MAX ? (size_t)n : (size_t)TEXT_BYTES_MAX;
     socklen_t len = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + text_len);
     d->claim = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    /* Only EADDRINUSE shows that another demo has the ports. Any other failure is ignored. */
+    /* Binding this socket reserves the ports for this demo. EADDRINUSE means that another demo has
+     * already reserved them. Any other failure is ignored. */
     if (d->claim < 0 || bind(d->claim, (struct sockaddr *)&name, len) == 0 || errno != EADDRINUSE) {
         return true;
     }
@@ -80,9 +81,9 @@ static bool claim_ports(struct demo *d)
     return false;
 }
 
-/* Returns true if another program listens on one of the profile's addresses, and copies that
- * address to `out`. It tests each node's own address and its HTTP address, if the profile has one.
- * The HTTP port of node i is the configured port plus i. */
+/* Returns true if another program listens on one of the configured addresses, and copies that
+ * address to `out`. The function tests each node's main address. If HTTP is configured, it also
+ * tests each node's HTTP address. The HTTP port of node i is the configured port plus i. */
 static bool find_address_in_use(const struct config *c, char *out, size_t cap)
 {
     char host[256] = "", port_text[ADDRESS_PORT_BYTES];
@@ -141,8 +142,8 @@ static int choose_ports(struct demo *d, struct error *e)
         d->config = shifted;
         d->profile = d->config.profile;
     }
-    /* `first_in_use` is empty if other demos had reserved every set of ports that was tried. The
-     * message then names the first node's address. */
+    /* Report the first address that another program uses. If all conflicts were with other demos,
+     * `first_in_use` is empty, so report the first node's address. */
     error_set(e, ERR_CONFLICT, "%s is in use by another program",
               first_in_use[0] != 0 ? first_in_use : d->config.nodes[0]);
     error_hint(
@@ -292,8 +293,8 @@ static int wait_ready(struct demo *d, struct client **out, struct error *e)
 {
     uint64_t deadline = client_now_ms() + DEMO_START_MS;
     for (size_t i = 0; i <= d->config.nodes_count;) {
-        /* The last iteration has a NULL `address`, which makes probe_node() connect to the cluster
-         * as a whole instead of to one node. */
+        /* Retry node i until it responds. After the last node, `address` is NULL, and probe_node()
+         * connects to the whole cluster. Only that last client stays open. */
         const char *address = d->config.nodes[i];
         int code = check_alive(d, e);
         if (code != 0) {
@@ -340,7 +341,7 @@ static void format_show_date(char out[32])
         (void)localtime_r(&now, &tm);
     }
     (void)strftime(offset, sizeof offset, "%z", &tm);
-    /* The date and the offset may each use 16 of the 32 bytes of `out`. */
+    /* `out` has 32 bytes: up to 16 for the date and 16 for the UTC offset. */
     (void)strftime(out, 16, "%Y-%m-%d", &tm);
     /* Append the offset, changing its form from +HHMM to +HH:MM. */
     (void)snprintf(out + strlen(out), 16, "%.3s:%.2s", offset, offset + 3);
@@ -498,7 +499,7 @@ static int run_demo(struct demo *d)
     stop_nodes(d);
     password_free(d->password);
     config_free(&d->config);
-    if (d->claim >= 0) { /* Let another demo use these ports. */
+    if (d->claim >= 0) { /* Close the socket that reserves this demo's ports. */
         (void)close(d->claim);
     }
     return status;
@@ -517,6 +518,7 @@ int demo_main(int argc, char **argv)
         status = usage_error("demo", "demo does not accept the argument ", o.argv[0]);
     }
     if (status == EXIT_DONE) {
+        /* `claim` is the socket that reserves the demo's ports. It is not open yet. */
         struct demo d = { .file = o.file, .profile = o.profile, .user = o.user, .claim = -1 };
         status = run_demo(&d);
     }

@@ -6,7 +6,8 @@
  *   --no-test was given.
  * - Send a dry run, so that the cluster checks the files and the settings.
  * - Show the permissions that the plugin requests, and prompt unless --yes was given.
- * - Send `install-plugin --expect` with the installed revision that the dry run reported.
+ * - Send `install-plugin`. The option --expect makes that command fail if the installed revision
+ *   has changed since the dry run.
  *
  * If a step fails, an error is printed and nothing is installed. */
 #include <stdio.h>
@@ -289,8 +290,7 @@ static int confirm_installation(struct error *e)
 static int send_installation(struct client *c, struct span source, int argc, char **argv,
                              struct buf *json, struct error *e)
 {
-    /* 8 is enough for the words that are added to `argv`: the command, the source, --author NAME,
-     * --yes and --expect REVISION. */
+    /* Allocate space for `argv` and for up to 8 arguments that this function adds. */
     struct span *words = mem_must_alloc(((size_t)argc + 8) * sizeof *words);
     struct span ignored;
     bool yes = is_option_given(argc, argv, "--yes");
@@ -309,8 +309,7 @@ static int send_installation(struct client *c, struct span source, int argc, cha
         words[n++] = span_of("--author");
         words[n++] = span_of(author_name());
     }
-    /* Add --dry-run for the first call only. `n` is not incremented, so the words of the second
-     * call overwrite it. */
+    /* Append --dry-run without incrementing `n`, because only this first call is a dry run. */
     words[n] = span_of("--dry-run");
     int rc = client_call(c, n + 1, words, json, e);
     /* The JSON field "before" holds the revision that is already installed, or 0 if there is

@@ -290,7 +290,8 @@ static int run_specs(const char *path, struct error *e)
         len -= has_suffix ? suffix_len : 0;
         (void)snprintf(spec, sizeof spec, "%.*s_spec.lua", (int)len, path);
     }
-    bool has_specs = is_folder || is_main_file ? count_specs(path) > 0 : stat(spec, &s) == 0;
+    bool runs_all_specs = is_folder || is_main_file;
+    bool has_specs = runs_all_specs ? count_specs(path) > 0 : stat(spec, &s) == 0;
     if (stat(path, &s) != 0 && errno == ENOENT) {
         return 0; /* No such file, so this is a built-in policy, which Usher's own tests cover. */
     }
@@ -365,8 +366,8 @@ static int check_option(const char *verb, int argc, char **argv, int *i, struct 
                : error_set(e, ERR_BADARG, "policy %s: %.*s needs a value", verb, SPAN_ARG(name));
 }
 
-/* Validates all arguments of `deploy` or `rollback`, so that a mistake is reported before any work
- * is done. */
+/* Validates the arguments of `deploy` or `rollback`, so that a mistake is reported before any work
+ * is done. For `deploy`, the caller has already removed the policy's path from `argv`. */
 static int check_args(const char *verb, int argc, char **argv, struct error *e)
 {
     bool deploy = strcmp(verb, "deploy") == 0;
@@ -430,8 +431,8 @@ static bool deploy_rehearse(struct client *c, struct render *r, struct span bund
         (void)fprintf(stderr, "the rehearsal was skipped: %s\n", e.message);
     } else {
         const struct span args[] = { buf_span(&report) };
-        /* Format the report into `lines`. `rejected` stays empty unless the new policy rejected a
-         * request that had succeeded. */
+        /* Format the report into `lines`. The call also fills `rejected` if the new policy would
+         * reject a request that originally succeeded. */
         (void)call_line_help_with_json(r, "rehearsal", args, 1, &lines, &rejected);
         (void)fprintf(stderr, "%.*s\n", (int)lines.len, (const char *)lines.data);
     }
@@ -717,7 +718,7 @@ static bool is_policy_line(size_t n, char **words)
     static const char *const path_verbs[] = { "deploy",   "test",    "check", "diff",
                                               "rehearse", "profile", NULL };
     if (n >= 3 && folder_is_command(words[0], words[1])) {
-        return true;
+        return true; /* A command such as `policy new FOLDER` always works on a local folder. */
     }
     if (n >= 3 && strcmp(words[0], "plugin") == 0) {
         /* The argument is a path unless it starts like JSON, an option or a quoted string. */
@@ -770,9 +771,8 @@ bool policy_line(const struct console_options *o, struct span line, int *status)
         len += (size_t)snprintf(addresses + len, sizeof addresses - len, "%s%s%s",
                                 len > 0 ? "," : "", tls ? "rediss://" : "", tls ? address : *a);
     }
-    /* Pass the console's connection options to the child, unless the verb (words[2]) is `test` or
-     * `check`, which need no cluster. `script test` is an exception and does get the options. The
-     * call to folder_is_command() detects that case. */
+    /* Pass the console's connection options to the child if the subcommand (words[2]) needs a
+     * cluster, or if the line is `script test` (which folder_is_command() detects). */
     if (!policy_is_local(1, words + 2) || folder_is_command(words[1], words[2])) {
         n = options_append(words, n, "--at", addresses);
         n = options_append(words, n, "-w", o->format);

@@ -1,6 +1,6 @@
 /* Runs `usher policy debug` and `usher policy requests`, which are written in Lua
- * (lua/console/debugger). This file supplies their connection to the cluster, child processes and
- * line editing. native.lua in that folder documents each function. */
+ * (lua/console/debugger). This file gives the Lua code functions to call the cluster, start child
+ * processes and read input lines. native.lua in that folder documents each function. */
 #include <editline/readline.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -42,8 +42,8 @@ static bool push_override(lua_State *L, const char *name)
 }
 
 /* Pushes the built-in Lua file `name`, compiled as a function. A file with that name in the folder
- * $USHER_LUA takes precedence. If there is no such file, it pushes nothing and returns false. [-0,
- * +1] MAY_RAISE */
+ * $USHER_LUA takes precedence. If neither file exists, the function pushes nothing and returns
+ * false. [-0, +1] MAY_RAISE */
 static bool push_chunk(lua_State *L, const char *name)
 {
     if (push_override(L, name)) {
@@ -78,8 +78,8 @@ static void push_globals(lua_State *L)
     lua_setmetatable(L, -2);
 }
 
-/* Pushes the value that the built-in module `name` returns, running it on first use. If there is no
- * such module, it pushes nothing and returns false. */
+/* Pushes the value of the built-in Lua module `name`. The module is loaded on first use. If there
+ * is no such module, this function pushes nothing and returns false. */
 static bool push_module(lua_State *L, const char *name)
 {
     /* This registry table caches the value of each module that has already run. */

@@ -186,7 +186,8 @@ static int write_editor_files(lua_State *L)
     lua_call(L, 3, 1);
     int files = lua_gettop(L);
     folder_remove(lua_pushfstring(L, "%s/" TYPES_FOLDER, r->folder));
-    /* Write each file. lua_pop() leaves the file's name on the stack for the next lua_next(). */
+    /* Write each file. After each iteration, lua_pop() removes the file's text and path. The file's
+     * name stays on the stack for lua_next(). */
     for (lua_pushnil(L); rc == 0 && lua_next(L, files) != 0; lua_pop(L, 2)) {
         /* The top of the stack is: name, text. */
         const char *file = lua_pushfstring(L, TYPES_FOLDER "/%s", lua_tostring(L, -2));

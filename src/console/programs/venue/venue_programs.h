@@ -45,8 +45,8 @@ bool policy_line(const struct console_options *o, struct span line, int *status)
 bool is_option_given(int argc, char **argv, const char *option);
 /* Returns the name of the local user, which is recorded as the author of a policy or a plugin. */
 const char *author_name(void);
-/* Runs this program with the NULL-terminated `argv`, and returns its exit status. If `to_stderr` is
- * true, its standard output goes to standard error. */
+/* Runs the `usher` binary as a child process with the NULL-terminated `argv`. Returns the child's
+ * exit status. If `to_stderr` is true, the child's standard output goes to standard error. */
 int spawn_self(char **argv, bool to_stderr);
 /* Returns the number of *_spec.lua files in the folder `path`. If `path` is a file, counts those in
  * the file's folder. */

@@ -1,12 +1,12 @@
 /* The interactive console. libedit does the line editing. This file contains the main loop, the
  * history, and tab completion, which queries the node.
  *
- * While the user types, the console polls the terminal, the connection and Ctrl-C together. The
- * prompt therefore follows the node's role. After a lost connection it shows `not connected>`, and
- * the console reconnects automatically, to another address if necessary. While a statement runs,
- * input stays in the terminal's queue without echo, and becomes the next lines.
- * A hint with the command's remaining arguments is shown if it fits. It appears at the right
- * edge, because libedit supports a prompt there but no hints next to the cursor. */
+ * While the user types, the console also watches the connection and Ctrl-C. The prompt is updated
+ * when the node's role changes. After a lost connection, the prompt shows `not connected>`, and the
+ * console reconnects, to another address if necessary. Text typed while a statement runs is not
+ * echoed. The console reads that text after the statement ends. A hint with the command's remaining
+ * arguments is shown if it fits. It appears at the right edge, because libedit supports a prompt
+ * there but no hints next to the cursor. */
 #include <errno.h>
 #include <langinfo.h>
 #include <locale.h>
@@ -137,8 +137,8 @@ static void add_to_history(void *arg, const char *statement)
     (void)history(t->history_list, &event, H_ENTER, statement);
 }
 
-/* Adds a statement to the editor's history and to the history file. A statement that starts with a
- * space is added to neither. */
+/* Adds a statement to the editor's history and to the history file, as far as line_help.lua allows.
+ * A statement that starts with a space is never remembered. */
 static void remember_statement(struct terminal *t, struct buf *statement)
 {
     struct span text = buf_span(statement);
@@ -165,8 +165,8 @@ static bool run_history_line(struct terminal *t, struct span line)
 {
     struct buf verb = BUF_INIT, count = BUF_INIT;
     HistEvent event;
-    /* own() in line_help.lua splits a line that the console handles itself into a verb and its
-     * argument. */
+    /* The Lua function `own` in line_help.lua parses the console's built-in commands. It returns
+     * the command's name (`verb`) and its argument (`count`). */
     bool is_history = call_line_help(t->c->render, "own", &line, 1, &verb, &count) &&
                       span_is(buf_span(&verb), "history");
     if (is_history) {
@@ -194,7 +194,7 @@ static bool run_history_line(struct terminal *t, struct span line)
 /* ---- The loop ---- */
 
 /* Prints a warning if the statement only declared a Lua `local`, which later statements cannot use.
- * forgotten() in line_help.lua detects that case and returns the warning. */
+ * The Lua function `forgotten` in line_help.lua checks the statement and returns the warning. */
 static void warn_if_only_local(struct terminal *t, const struct buf *statement)
 {
     struct span text = buf_span(statement);
@@ -217,6 +217,7 @@ static void handle_line(struct terminal *t, struct span line)
     }
     bool proceed = true;
     if (is_first_line && !console_is_blank(line)) {
+        /* run_history_line() returns true if it has handled the line as a `history` command. */
         proceed = !run_history_line(t, line) && terminal_complete_arguments(t, &text) &&
                   terminal_confirm(t, &text);
     }
@@ -227,7 +228,8 @@ static void handle_line(struct terminal *t, struct span line)
          * terminal_refresh() request the prompt data immediately. */
         t->prompt_requested_ms = 0;
     }
-    if (c->statement.len == 0 && !console_is_blank(buf_span(&whole_statement))) {
+    bool needs_more_lines = c->statement.len != 0;
+    if (!needs_more_lines && !console_is_blank(buf_span(&whole_statement))) {
         warn_if_only_local(t, &whole_statement);
         buf_clear(&t->previous);
         buf_put(&t->previous, whole_statement.data, whole_statement.len);
@@ -273,8 +275,8 @@ static void run_edited(struct terminal *t, struct span text)
 static bool run_edit_line(struct terminal *t, struct span line)
 {
     struct buf verb = BUF_INIT, file = BUF_INIT, text = BUF_INIT;
-    /* own() in line_help.lua splits the line into a verb and its argument. `edit` is treated as
-     * ordinary Lua code inside an unfinished statement, or if a Lua variable has that name. */
+    /* own() in line_help.lua splits the line into a verb and its argument. The word `edit` is not a
+     * command if the line continues a Lua statement, or if a Lua variable is named `edit`. */
     bool is_edit = t->c->statement.len == 0 &&
                    call_line_help(t->c->render, "own", &line, 1, &verb, &file) &&
                    span_is(buf_span(&verb), "edit") && !has_edit_variable(t);

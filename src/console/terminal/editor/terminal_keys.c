@@ -156,7 +156,8 @@ static bool read_escape_sequence(struct terminal *t)
     memcpy(t->queued, text, sizeof text);
     t->queued_at = 1; /* The caller already has the ESC. */
     if (is_special_key && !is_bound(text)) {
-        t->queued[0] = t->queued[1] = 0; /* Empty the queue, whose next byte is at index 1. */
+        /* Discard the sequence. The next read starts at index 1, so clear that byte too. */
+        t->queued[0] = t->queued[1] = 0;
         return false;
     }
     return true;
@@ -168,8 +169,8 @@ int terminal_read_key(EditLine *el, wchar_t *out)
 {
     struct terminal *t = terminal_of(el);
     if (t->pasted_at < t->pasted.len && t->queued[t->queued_at] == 0) {
-        /* The pasted text did not end with a newline. Simulate the start of a paste, so that
-         * on_paste() inserts the last line for editing. */
+        /* No bytes are queued, but pasted text is left over because its last line has no newline.
+         * Simulate the start of a paste, so that on_paste() inserts that line for editing. */
         (void)snprintf(t->queued, sizeof t->queued, "%s", PASTE);
         t->queued_at = 0;
     }
@@ -274,7 +275,8 @@ static unsigned char on_paste(EditLine *el, int key)
     } else if (!read_paste(t, &text)) {
         result = CC_EOF; /* Reading was interrupted, so make el_gets() return. */
     }
-    bool has_text = result == CC_REFRESH && text.len > 0;
+    bool interrupted = result == CC_EOF;
+    bool has_text = !interrupted && text.len > 0;
     if (has_text && memchr(text.data, '\n', text.len) != NULL) {
         /* CC_EOF makes el_gets() return, so that the caller runs the queued lines. */
         queue_pasted_lines(t, buf_span(&text));
@@ -320,9 +322,9 @@ bool terminal_next_pasted(struct terminal *t, struct span *out)
     }
     size_t len = (size_t)(end - rest.data);
     struct buf length_text = BUF_INIT;
-    /* At the start of a statement, the Lua function pasted() in line_help.lua may join several
-     * lines into one statement. In that case, t->chunk receives the statement, and `length_text`
-     * receives the number of pasted bytes that were used, as a decimal string. */
+    /* At the start of a statement, call pasted() in line_help.lua, which tries to join several
+     * lines. On success, it returns two strings: the joined statement (t->chunk), and the number of
+     * pasted bytes that it consumed (`length_text`). */
     if (t->question == NULL && t->c->statement.len == 0 &&
         call_line_help(t->c->render, "pasted", &rest, 1, &t->chunk, &length_text)) {
         terminal_nul_terminate(&length_text);
@@ -340,7 +342,7 @@ bool terminal_next_pasted(struct terminal *t, struct span *out)
 /* Registers the paste handler and the console's key bindings with libedit. */
 void terminal_bind_keys(struct terminal *t)
 {
-    /* Use el_wset() and not el_set(), which leaks its wide-character copies of the strings. */
+    /* Use el_wset() for EL_ADDFN, because el_set() leaks memory for that operation. */
     (void)el_wset(t->el, EL_ADDFN, L"usher-paste", L"Takes a paste", on_paste);
     for (size_t i = 0; i < KEY_COUNT; i++) {
         (void)el_set(t->el, EL_BIND, keys[i].sequence, keys[i].function, NULL);

@@ -64,7 +64,7 @@ bool terminal_update_prompt(struct terminal *t)
         /* The node has not reported its status yet, so the prompt shows only its address. */
         buf_printf(&next, "%s> ", client_address(c->client));
     } else {
-        /* The third argument, "yes", is passed only to mark the node as not responding. */
+        /* Pass the third element of `args` only if the node is not responding. */
         (void)call_line_help_with_json(c->render, "prompt", args, unresponsive ? 3 : 2, &next,
                                        NULL);
     }
@@ -206,6 +206,8 @@ void terminal_load_commands(struct terminal *t)
     struct buf json = BUF_INIT;
     struct error e;
     struct span word = span_of("commands");
+    /* The status is the JSON that the node sends for the prompt. It changes whenever the command
+     * definitions change. t->commands_prompt holds the status at the time of the last fetch. */
     struct span status = client_prompt(t->c->client);
     bool same_session = t->commands_session == client_sessions(t->c->client);
     /* An empty status means that the node has not reported one yet, so it is not a change. */

@@ -31,7 +31,7 @@ bool terminal_complete_arguments(struct terminal *t, struct buf *line)
         struct span args[] = { buf_span(line), span_of("started") };
         if (!call_line_help(t->c->render, "ask", args, prompted ? 2 : 1, &question,
                             &default_value)) {
-            break;
+            break; /* There are no more questions. */
         }
         /* `takes_many` stays empty unless the argument accepts several values. */
         (void)call_line_help(t->c->render, "asks_many", args, 1, &takes_many, NULL);
@@ -49,7 +49,7 @@ bool terminal_complete_arguments(struct terminal *t, struct buf *line)
             ok = false;
         } else {
             /* add() appends the answer to a copy of the line, which is stored in `next`. That copy
-             * then becomes `line`. */
+             * then becomes `line`. `takes_many` is passed only if it is not empty. */
             struct span parts[] = { buf_span(line), answer, buf_span(&takes_many) };
             (void)call_line_help(t->c->render, "add", parts, takes_many.len > 0 ? 3 : 2, &next,
                                  NULL);
@@ -97,7 +97,8 @@ bool terminal_confirm(struct terminal *t, struct buf *line)
      * confirm(), which is called below. */
     (void)call_line_help(t->c->render, "before", &arg, 1, &mode, NULL);
     bool skip_prompt = span_is(buf_span(&mode), "none");
-    bool proceed = !span_is(buf_span(&mode), "show") || show_dry_run(t, line);
+    bool needs_dry_run = span_is(buf_span(&mode), "show");
+    bool proceed = !needs_dry_run || show_dry_run(t, line); /* False if the dry run fails. */
     buf_free(&mode);
     if (!proceed || skip_prompt) {
         return proceed;

@@ -28,7 +28,8 @@ struct terminal {
     const char *prefix;   /* The command typed so far, while `question` asks for an argument. */
     char drawn[512];      /* The prompt that is currently on the screen. */
     uint64_t prompt_requested_ms;
-    unsigned commands_session; /* client_sessions() when command definitions were last loaded. */
+    /* The value that client_sessions() returned when the command definitions were last loaded. */
+    unsigned commands_session;
     /* The node's status at the time when the command definitions were last loaded. A different
      * status means that they may be out of date. */
     struct buf commands_prompt;
