@@ -65,9 +65,8 @@ static char **find_addresses(const struct program_options *o, struct error *e)
     return list;
 }
 
-/* Returns whether the selected configuration profile can be loaded. On a server, loading often
- * fails for a client, because the profile needs a secret that is set only in the environment of the
- * nodes. */
+/* Returns whether the selected configuration profile can be loaded. Loading can fail even for a
+ * valid profile, because the profile can need a secret that only the nodes' environment has. */
 static bool profile_loads(const struct program_options *o)
 {
     struct config config;
@@ -111,8 +110,8 @@ static int run_script(const struct console_options *co, int argc, char **argv)
     if (argc == 0) {
         return usage_error("run", "run needs a script", "");
     }
-    /* Reject a first argument that looks like an option. A lone "-" is allowed, and so is any
-     * script name that came directly after a leading `--` (dashes_at is then 0). */
+    /* Reject a script name that looks like an option, unless `--` preceded the name (dashes_at is
+     * 0). A lone "-" is not an option. */
     if (dashes_at > 0 && argv[0][0] == '-' && argv[0][1] != 0) {
         return usage_error("run", "run has no option ", argv[0]);
     }
@@ -122,7 +121,8 @@ static int run_script(const struct console_options *co, int argc, char **argv)
 /* Runs a command that needs no cluster, such as `plugin new`. `argv` starts with its name. */
 static int run_local(int argc, char **argv)
 {
-    /* folder_main() handles commands such as `script new`. The others are `plugin` subcommands. */
+    /* folder_main() handles commands such as `script new`. Every other command that gets here is a
+     * subcommand of `plugin`. */
     return folder_is_command(argv[0], argv[1]) ? folder_main(argv[0], argc - 1, argv + 1)
                                                : plugin_main(NULL, argc - 1, argv + 1);
 }
@@ -344,9 +344,9 @@ static int run_program(struct program_options *o, const char *word, int argc, ch
     if (strcmp(word, "check") == 0) {
         return check_main(o->format, o->argc, o->argv);
     }
-    /* A user-defined command in the cluster takes precedence over the local subcommands below.
-     * There are two exceptions: `usher policy` is always the built-in subcommand, and the prefix
-     * "usher:" selects the built-in subcommand for any name. */
+    /* The next three `if` blocks handle subcommands that can run without a cluster. A user-defined
+     * command of the same name takes precedence, except over `usher policy`. The prefix "usher:"
+     * forces the built-in subcommand. `name` is `word` without that prefix. */
     size_t qualifier_len = strlen(COMMAND_QUALIFIER);
     const char *name =
         strncmp(word, COMMAND_QUALIFIER, qualifier_len) == 0 ? word + qualifier_len : word;
