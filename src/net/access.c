@@ -247,7 +247,9 @@ int access_add(struct access *a, const char *name, const char *password, int lev
         return error_set(e, ERR_BADARG, "user %s is defined twice", name);
     }
     int code = add_account(a, name, password, level, roles, e);
-    a->count += code == 0;
+    if (code == 0) {
+        a->count++;
+    }
     return code;
 }
 
@@ -408,9 +410,9 @@ void access_attempt_begin(const struct access *a, struct span name, struct acces
     }
 }
 
-/* Hashes the password for each candidate account, and sets t->matched to the one that matches. If
- * the user has fewer than t->hashes candidates, the remaining ones are NULL. An overlong password
- * matches nothing. This blocks, so it runs on a background thread. */
+/* Checks the password against each account in t->candidates, and sets t->matched to the account
+ * that matches. The list is padded with NULL to the length t->hashes. An overlong password matches
+ * nothing. This function blocks, so it runs on a background thread. */
 void access_attempt_run(struct access_attempt *t, struct span password)
 {
     static const unsigned char any_salt[16];
@@ -429,8 +431,8 @@ void access_attempt_run(struct access_attempt *t, struct span password)
 }
 
 /* Completes a background password check. On success, caches the password's HMAC and fills `user`.
- * Returns ACCESS_SLOW if a reload has removed or changed the account, so that the check must be
- * repeated. */
+ * Returns ACCESS_SLOW if a configuration reload has removed or changed the account. The caller must
+ * then repeat the check. */
 enum access_result access_attempt_end(const struct access *a, const struct access_attempt *t,
                                       struct span password, struct policy_user *user)
 {

@@ -41,8 +41,8 @@ void access_free(struct access *a);
  * ERR_BADARG for a malformed hash, an empty password or a duplicate name. */
 int access_add(struct access *a, const char *name, const char *password, int level,
                const char *const *roles, struct error *e);
-/* Gives an existing user another password, with the same rights. Returns the errors of
- * access_add(). */
+/* Adds an additional password to an existing user. The user has the same rights with each password.
+ * Returns ERR_BADARG for a malformed hash or an empty password. */
 int access_add_password(struct access *a, const char *name, const char *password, struct error *e);
 /* Creates an empty set of accounts, to be filled and then passed to access_replace(). The new set
  * uses the same HMAC key as `a`, so that their password digests can be compared. Returns NULL if
@@ -76,8 +76,8 @@ enum access_result { ACCESS_DENIED, ACCESS_GRANTED, ACCESS_SLOW };
 enum access_result access_check(const struct access *a, struct span name, struct span password,
                                 struct policy_user *user);
 
-/* A check of a password against PBKDF2 hashes. It does not read the list of accounts, so a reload
- * may happen while it runs. */
+/* The state of one check of a password against PBKDF2 hashes. The check does not read the list of
+ * accounts, so it is safe to reload the accounts during the check. */
 struct access_attempt {
     struct account *candidates[SECRETS_MAX], *matched;
     /* `hashes` is the number of hashes that a failed password check computes. It is the same for

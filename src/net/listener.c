@@ -102,7 +102,8 @@ static void on_readable(uv_poll_t *h, int status, int events)
         return;
     }
     if (n <= 0) { /* The socket has failed, or the client has closed its side. */
-        listener_finish_detection(conn, SNIFF_MORE); /* Closes the connection. */
+        /* SNIFF_MORE here means that no protocol was detected, so the connection is closed. */
+        listener_finish_detection(conn, SNIFF_MORE);
         return;
     }
     enum sniff protocol = sniff(bytes, (size_t)n, &need);
@@ -166,8 +167,8 @@ static struct http_peer peer_of(const struct sockaddr_storage *a)
 static bool evict_pending_if_needed(struct listener *l, bool low_on_fds)
 {
     const struct pending_conn *oldest = l->pending.first;
-    /* If all pending connections have only just arrived, they may belong to real customers who are
-     * about to send a request. In that case, or if none is pending, try to free a descriptor by
+    /* Avoid closing a pending connection that has just arrived, because its client is probably
+     * about to send a request. If no older connection is pending, try to free a file descriptor by
      * closing an established HTTP connection. */
     if (low_on_fds && l->pending_count < SILENT_MAX && l->http != NULL &&
         (oldest == NULL || uv_now(l->o.loop) < oldest->since_ms + JUST_ARRIVED_MS) &&
@@ -179,7 +180,7 @@ static bool evict_pending_if_needed(struct listener *l, bool low_on_fds)
     }
     if (low_on_fds || l->pending_count >= SILENT_MAX) {
         if (l->pending.first == NULL) {
-            /* The pending list is empty, so close a TLS connection that is still being set up. */
+            /* There is no pending connection to close. Close an unfinished TLS connection. */
             return l->o.tls != NULL && tls_drop_oldest(l->o.tls);
         }
         listener_finish_detection(l->pending.first, SNIFF_MORE); /* Closes the connection. */
@@ -257,15 +258,14 @@ static void enable_keepalive(int fd)
 }
 
 /* Starts protocol detection for a new connection, or rejects the connection. Returns false if the
- * caller should stop accepting until the next event loop iteration. That happens when another
- * connection was closed to free a descriptor, because libuv releases the descriptor later. */
+ * caller should stop accepting connections until the next event loop iteration. */
 static bool accept_one(struct listener *l, int fd, const struct sockaddr_storage *from, bool web)
 {
     static const char local_only[] =
         "this node accepts only local connections; add `users` and a `secret` to its profile";
     size_t reserved = 0, free_fds = listener_count_free_fds(fd, &reserved);
-    /* `reserved` descriptors are kept from clients. This connection may come from another node, so
-     * it may use the first half of that reserve. */
+    /* `reserved` is the number of descriptors that clients cannot use. This connection might come
+     * from another node, so allow it to use half of that reserve. */
     bool low_on_fds = free_fds < reserved / 2;
     if (l->o.loopback_only && !listener_is_loopback(from)) {
         /* Warn at most once every 10 seconds. */
@@ -282,6 +282,8 @@ static bool accept_one(struct listener *l, int fd, const struct sockaddr_storage
     }
     enable_keepalive(fd);
     start_protocol_detection(l, fd, web, peer_of(from));
+    /* If descriptors are low, another connection was closed above. The caller must then pause,
+     * because libuv releases that connection's descriptor later. */
     return !low_on_fds;
 }
 
@@ -378,8 +380,8 @@ static int resolve_host(const char *host, const char *port, struct addrinfo **li
 static bool resolves_only_to_loopback(const char *host, const struct addrinfo *list)
 {
     struct in6_addr literal;
-    /* Return false for a numeric address and for localhost. address_fallback() recognizes
-     * localhost: it returns NULL for other names. */
+    /* Return false for a numeric address and for localhost. address_fallback() returns a non-NULL
+     * value only for localhost. */
     if (inet_pton(AF_INET, host, &literal) == 1 || inet_pton(AF_INET6, host, &literal) == 1 ||
         address_fallback(host) != NULL) {
         return false;

@@ -162,8 +162,8 @@ size_t listener_count_free_fds(int fd, size_t *reserved)
     return fd_limit > (size_t)lowest_unused ? fd_limit - (size_t)lowest_unused : 0;
 }
 
-/* Returns true if enough file descriptors are left for another client. To free a descriptor, it may
- * close an HTTP connection or the oldest connection whose protocol is still unknown. */
+/* Returns true if enough file descriptors are left for another client. If descriptors are scarce,
+ * tries to close an HTTP connection or the oldest connection whose protocol is still unknown. */
 static bool has_fd_for_client(struct listener *l, const struct new_client *client)
 {
     /* listener_count_free_fds() needs some open descriptor to duplicate. A TLS client's descriptor
@@ -181,7 +181,8 @@ static bool has_fd_for_client(struct listener *l, const struct new_client *clien
         return false;
     }
     if (free_fds < reserved && l->pending.first != NULL) {
-        listener_finish_detection(l->pending.first, SNIFF_MORE); /* Closes the connection. */
+        /* SNIFF_MORE means that no protocol was detected, so this call closes the connection. */
+        listener_finish_detection(l->pending.first, SNIFF_MORE);
     }
     return true;
 }

@@ -190,9 +190,9 @@ int outgoing_attach(struct outgoing *o, struct cluster *cluster, struct error *e
     return o->o.config->webhooks_count > 0 ? webhooks_new(&wo, &o->webhooks, e) : 0;
 }
 
-/* Does one step of removing erased personal data from the stored webhook messages. `index` is the
- * log entry that requested the removal. Returns true when the removal is complete, or if there are
- * no webhooks. */
+/* Runs the next step of a purge, which deletes the personal data of erased customers from the
+ * stored webhook messages. `index` is the log entry that requested the purge. Returns true if the
+ * purge is complete or there are no webhooks. */
 bool outgoing_purge(struct outgoing *o, uint64_t index)
 {
     return o->webhooks == NULL || webhooks_purge(o->webhooks, index);

@@ -44,8 +44,9 @@ size_t http_connections(const struct http *h);
  * tries to close a connection with http_evict(). `descriptors` is the maximum number of connections
  * for which the process has file descriptors. */
 bool http_make_room(struct http *h, size_t descriptors);
-/* Closes one connection to make room. The first choice is an idle connection, then a shop guest's
- * event stream, and then the connection of a slow client. Returns false if there is none. */
+/* Closes one connection, so that the server can accept a new one. It prefers an idle connection,
+ * then a shop guest's event stream, and then a slow client. Returns false if there is no such
+ * connection. */
 bool http_evict(struct http *h);
 /* Applies new limits for shop guests after a reload, and closes each streamed response whose user
  * account was removed or changed. Returns the number of closed streams. */

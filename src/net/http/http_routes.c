@@ -96,7 +96,7 @@ static void on_report_result(struct http_exchange *x, const struct answer *a)
         response_add_header(x, "Content-Disposition", "attachment");
         respond(x, 200, "text/csv; charset=utf-8", scan.text);
     } else {
-        /* The result is always a JSON string, so scanning it can only have run out of memory. */
+        /* The result is always a valid JSON string. The scan fails only if memory runs out. */
         respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");
     }
     json_scan_free(&scan);

@@ -13,8 +13,8 @@
 /* Returns the number of open HTTP connections. */
 size_t http_connections(const struct http *h) { return h->count; }
 
-/* Runs periodically. Checks every connection for timeouts, and frees the prefetched pages of
- * paginated lists that have expired. */
+/* Runs periodically. Checks every connection for timeouts, and removes expired pages from the cache
+ * for paginated lists. */
 static void on_sweep(void *arg)
 {
     struct http *h = arg;
@@ -116,8 +116,8 @@ int http_new(const struct http_options *o, struct http **out, struct error *e)
     return 0;
 }
 
-/* Returns true if the connection is streaming a response to a user whose account a configuration
- * reload has removed or changed. */
+/* Returns true if the connection is streaming a response to a user whose account was removed or
+ * changed by a configuration reload. */
 static bool has_retired_stream(const struct http_conn *c)
 {
     for (const struct http_exchange *x = c->pipeline.first; x != NULL; x = x->next) {

@@ -59,7 +59,7 @@ static void stop_receiving(struct mail_submission *m)
 /* ---- On the submission's thread ---- */
 
 /* Keeps a duplicate of a socket that libcurl has opened, for stop_receiving(). Fails the connection
- * attempt if that is impossible, or if the message has been aborted. */
+ * attempt if the socket cannot be duplicated, or if the message has been aborted. */
 static int keep_socket(void *arg, curl_socket_t socket, curlsocktype purpose)
 {
     struct mail_submission *m = arg;
@@ -93,8 +93,8 @@ static int is_aborted(void *arg, curl_off_t download_total, curl_off_t downloade
     return atomic_load(&m->aborted);
 }
 
-/* Keeps the relay's first error reply, such as "550 unknown user", which libcurl does not report.
- */
+/* libcurl calls this for each reply line from the SMTP server. It saves the first error reply, such
+ * as "550 unknown user", because libcurl's own error message omits that text. */
 static size_t keep_error_reply(char *line, size_t size, size_t count, void *arg)
 {
     struct mail_submission *m = arg;
@@ -104,7 +104,7 @@ static size_t keep_error_reply(char *line, size_t size, size_t count, void *arg)
         while (len < size * count && len < sizeof m->reason - 1 && line[len] >= ' ') {
             len++;
         }
-        memcpy(m->reason, line, len);
+        memcpy(m->reason, line, len); /* The buffer is zeroed, so the text ends with a NUL. */
     }
     return size * count;
 }

@@ -40,7 +40,7 @@ bool guest_read(struct span secret, struct span token, struct guest *out)
     }
     memcpy(out->token, token.data, token.len);
     out->token[GUEST_TOKEN_DIGITS] = 0;
-    /* Both forms have the same length. A value that is not hexadecimal must be a signed key. */
+    /* A hexadecimal value is a random token. Any other value must be a signed key. */
     bool is_hex = strspn(out->token, "0123456789abcdef") >= GUEST_TOKEN_DIGITS;
     if (!is_hex) {
         return guest_key_verify(secret, token, out->customer);

@@ -108,6 +108,7 @@ static int64_t cut_number(struct span *label)
  * differ in more than their numbers and positions. */
 static int64_t step_between(struct chart_seat a, struct chart_seat b)
 {
+    /* cut_number() removes the number from the end of a label and returns it, or returns -1. */
     int64_t from = cut_number(&a.label), to = cut_number(&b.label);
     bool alike = from >= 0 && to >= 0 && span_eq(a.label, b.label) && a.category == b.category &&
                  a.table == b.table && a.flags == b.flags;
@@ -200,7 +201,7 @@ void layout_json_put(struct buf *out, const struct chart *c, struct span levels,
             put_seats(out, c, row, width);
         }
         if (compact && chart_has_xy(c)) {
-            put_moves(out, c, row, width);
+            put_moves(out, c, row, width); /* Each seat's offset from the previous seat. */
         }
         buf_put_u8(out, '}');
     }

@@ -29,8 +29,8 @@ const struct page_bundle *page_bundle_find(struct span name, struct span languag
     return NULL;
 }
 
-/* A list_dir() callback. Sets *overridden if the entry `name` is one of the two folders whose files
- * are bundled. */
+/* A list_dir() callback for the user's folder of page files. Sets *overridden if `name` is "shop"
+ * or "shared". Files in those subfolders can override files in the built-in bundles. */
 static void note_override(void *overridden, const char *name)
 {
     if (strcmp(name, "shop") == 0 || strcmp(name, "shared") == 0) {
@@ -38,8 +38,8 @@ static void note_override(void *overridden, const char *name)
     }
 }
 
-/* Returns true if the user's `folder` may override a built-in file that is part of a bundle. That
- * is also assumed if the folder exists but cannot be listed. */
+/* Returns true if the user's `folder` has a "shop" or "shared" entry, whose files can override the
+ * bundled page files. Also returns true if the folder exists but cannot be listed. */
 bool page_bundles_overridden(struct env *env, const char *folder)
 {
     struct error e;
@@ -52,13 +52,14 @@ bool page_bundles_overridden(struct env *env, const char *folder)
  * hyphens, underscores and dots, and may not start with a dot. */
 static bool is_safe_path(struct span name)
 {
-    char previous = '/';
+    char previous = '/'; /* The first character starts a segment, as if it followed a slash. */
     for (size_t i = 0; i < name.len; i++) {
         /* Setting the bit 0x20 converts a letter to lower case. */
         char c = name.data[i], low = (char)(c | 0x20);
         bool word = (low >= 'a' && low <= 'z') || (c >= '0' && c <= '9') || c == '_' || c == '-';
         /* A dot or a slash is allowed too, but not at the start of a segment. */
-        if (!word && (previous == '/' || (c != '.' && c != '/'))) {
+        bool is_allowed_punctuation = previous != '/' && (c == '.' || c == '/');
+        if (!word && !is_allowed_punctuation) {
             return false;
         }
         previous = c;

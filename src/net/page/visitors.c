@@ -150,9 +150,9 @@ static void *grow(void *items, unsigned *cap, size_t item_bytes)
     return grown;
 }
 
-/* Returns the quota counters for an address, and creates them if needed. Marks the entry as the
- * most recently used. If the table is full, a new entry replaces the least recently used one.
- * Returns NULL if out of memory, in which case nothing is counted or limited. */
+/* Finds or creates the table entry with the quota counters for the network that contains `address`.
+ * Marks the entry as the most recently used. If the table is full, a new entry replaces the least
+ * recently used one. Returns NULL if out of memory, in which case nothing is counted or limited. */
 static struct guest_network *find_or_add(struct visitors *v, const uint8_t address[16])
 {
     struct guest_network *entry = find(v, address);
@@ -167,9 +167,10 @@ static struct guest_network *find_or_add(struct visitors *v, const uint8_t addre
     entry = mem_zalloc(sizeof *entry);
     if (entry != NULL) {
         network_of(address, entry->address);
-        struct guest_network **chain = bucket_of(v, entry->address);
-        entry->chain = *chain;
-        *chain = entry;
+        /* Insert the entry at the front of its hash bucket's list. */
+        struct guest_network **bucket = bucket_of(v, entry->address);
+        entry->chain = *bucket;
+        *bucket = entry;
         DEQUE_APPEND(&v->by_use, entry);
         v->count++;
     }
@@ -248,6 +249,7 @@ void visitors_count(struct visitors *v, const uint8_t address[16], int quota, un
 unsigned visitors_count_code(struct visitors *v, const uint8_t address[16], struct span code,
                              uint64_t now_ms)
 {
+    /* quota_used() sets `frees_ms` to the time at which the address's count next decreases. */
     uint64_t frees_ms, hash = hash64(code.data, code.len);
     struct guest_network *entry = find_or_add(v, address);
     /* `entry` is NULL if memory ran out. `count` is then 0, and the code is not recorded. */
@@ -300,6 +302,7 @@ void visitors_set_hold(struct visitors *v, const uint8_t address[16], struct spa
         }
         slot = h->seats == 0 || h->ends_ms <= now_ms ? h : slot;
     }
+    /* If a new hold found no slot, enlarge the array, unless it has reached the quota of holds. */
     if (slot == NULL && seats > 0 && entry != NULL && entry->holds_cap < v->limits[QUOTA_HOLDS]) {
         unsigned used = entry->holds_cap;
         struct counted_hold *holds = grow(entry->holds, &entry->holds_cap, sizeof *holds);
@@ -343,9 +346,9 @@ void visitors_put_limits(const struct visitors *v, int from, int to, struct buf 
     }
 }
 
-/* Appends the value of the RateLimit header for the quotas `from` to `to`, inclusive. The parameter
- * r is the amount that the address has left, and t is the number of seconds until its usage next
- * decreases. */
+/* Appends the value of the RateLimit header for an IP address. The value has one item for each
+ * quota number in the range [from, to]. In an item, "r=" gives the remaining quota, and "t=" gives
+ * the seconds until more quota becomes available. */
 void visitors_put_remaining(struct visitors *v, const uint8_t address[16], int from, int to,
                             uint64_t now_ms, struct buf *out)
 {

@@ -29,8 +29,8 @@ struct visitors *visitors_new(const uint64_t limits[QUOTAS_COUNT]);
 void visitors_set_limits(struct visitors *v, const uint64_t limits[QUOTAS_COUNT]);
 void visitors_free(struct visitors *v);
 
-/* Computes a keyed hash of the network that `address` is counted under. It is the same on every
- * node that has the same `secret`. Returns false if `secret` is empty. */
+/* Computes a keyed hash of an IPv4 address, or of the /64 prefix of an IPv6 address. All nodes with
+ * the same `secret` compute the same hash. Returns false if `secret` is empty or hashing fails. */
 bool visitors_hash_network(struct span secret, const uint8_t address[16], uint64_t *out);
 
 /* Returns 0 if the address may use `count` more units of the quota now. Otherwise returns the
@@ -41,10 +41,9 @@ unsigned visitors_wait_seconds(struct visitors *v, const uint8_t address[16], in
 /* Adds `count` to a quota that has a time window (QUOTA_CHANGES or QUOTA_BOOKED). */
 void visitors_count(struct visitors *v, const uint8_t address[16], int quota, unsigned count,
                     uint64_t now_ms);
-/* Counts a code, such as a discount code, toward QUOTA_CODES, unless the address has already tried
- * that code. Returns 0 if the code may be tried, and otherwise the seconds to wait. Both successful
- * and failed requests count. A successful response can also be used to test a guessed code, because
- * the price or the seat that it offers shows whether the code was valid. */
+/* Records that an IP address has tried a discount or presale code. Each distinct code counts once
+ * toward QUOTA_CODES. Returns 0 if the attempt is allowed, and otherwise the seconds to wait.
+ * Successful requests count too, because their responses also reveal whether a code is valid. */
 unsigned visitors_count_code(struct visitors *v, const uint8_t address[16], struct span code,
                              uint64_t now_ms);
 void visitors_count_stream(struct visitors *v, const uint8_t address[16], bool opened);
@@ -53,9 +52,9 @@ void visitors_count_stream(struct visitors *v, const uint8_t address[16], bool o
 void visitors_set_hold(struct visitors *v, const uint8_t address[16], struct span order,
                        unsigned seats, uint64_t ends_ms, uint64_t now_ms);
 /* visitors_put_limits() appends the value of the HTTP header RateLimit-Policy, and
- * visitors_put_remaining() appends the value of RateLimit
- * (draft-ietf-httpapi-ratelimit-headers-12). Both include the quotas (enum visitor_quota) from
- * `from` to `to`, inclusive. */
+ * visitors_put_remaining() appends the value of the header RateLimit. Both functions include the
+ * quotas (enum visitor_quota) from `from` to `to`, inclusive. The headers are specified in
+ * draft-ietf-httpapi-ratelimit-headers-12. */
 void visitors_put_limits(const struct visitors *v, int from, int to, struct buf *out);
 void visitors_put_remaining(struct visitors *v, const uint8_t address[16], int from, int to,
                             uint64_t now_ms, struct buf *out);

@@ -81,8 +81,8 @@ size_t resp_conn_unsent(const struct resp_conn *c) { return queued_in_stream(c) 
  * changes. */
 static void update_unsent_total(struct resp_conn *c)
 {
-    /* The total covers only clients that are behind with reading. A connection therefore adds
-     * nothing to it unless its stream still has unsent bytes from an earlier write. */
+    /* Count this connection's unsent bytes only if its client reads slowly, which means that an
+     * earlier write has not finished yet. */
     size_t unsent = c->writing && !c->closing ? resp_conn_unsent(c) : 0;
     c->server->unsent += unsent - c->counted_unsent;
     c->counted_unsent = unsent;
@@ -94,7 +94,9 @@ void resp_conn_kill(struct resp_conn *c)
     if (c->closing) {
         return;
     }
-    if (!c->eof) { /* Otherwise on_ended() has already recorded the pending writes. */
+    /* Remember the pending write requests, in case the client resends them. After the end of the
+     * input, on_ended() has already done so. */
+    if (!c->eof) {
         resends_record_lost(c);
     }
     c->closing = true;
@@ -108,7 +110,8 @@ void resp_conn_kill(struct resp_conn *c)
     if (c->stream != NULL) {
         c->stream_ops->stream_close(c->stream);
     }
-    /* Free the requests later, because this function may be running inside a request's callback. */
+    /* Schedule on_flush(), which drops the requests of a closing connection. They cannot be freed
+     * now, because this function may be running inside a request's callback. */
     c->server->o.env->ops->defer(c->server->o.env, &c->flush);
 }
 
@@ -139,8 +142,8 @@ void resp_conn_schedule_flush(struct resp_conn *c)
  * responses that the client has not read yet, such as the error for the request it is sending. A
  * request that was not read was never started, so the client can safely retry it on another node.
  *
- * resp_drain() has no timeout. A client may neither read nor close, and a statement may never
- * finish, so the caller must set a deadline and then call resp_close().
+ * resp_drain() has no timeout. An unresponsive client or an endless statement could delay it
+ * forever, so the caller must set a deadline and then call resp_close().
  *
  * Invariant: the callback of resp_drain() is called once, when no connection is left. */
 
@@ -163,7 +166,7 @@ static bool start_lingering(struct resp_conn *c)
 static void begin_drain(struct resp_conn *c, const char *why)
 {
     if (c->closing || c->linger_ms != 0) {
-        return;
+        return; /* Closing has already begun. `linger_ms` is set once the server has sent a FIN. */
     }
     push_free(c);
     resp_conn_set_reading(c, false);
@@ -269,13 +272,13 @@ static void write_out(struct resp_conn *c)
     if (c->writing) {
         /* Add 1 so that the time is never 0, which would mean that no output is waiting. */
         c->stalled_ms = uv_now(c->server->o.loop) + 1;
-        /* The pub/sub messages that were in c->out are now waiting in the stream. */
+        /* The pub/sub output has moved from c->out to the stream, so count it as being sent. */
         c->pushed_sending = c->pushed_out;
     }
     c->pushed_out = 0;
 }
 
-/* Schedules the next write after the stream has sent everything. */
+/* Called when the stream has sent all of its output. Schedules the next write. */
 static void on_drained(void *arg)
 {
     struct resp_conn *c = arg;
@@ -307,6 +310,7 @@ static void on_flush(void *arg)
     if (c->closing) {
         return;
     }
+    /* Resume any EXEC or BATCH, console statement or backup download that is in progress. */
     parts_run(c);
     console_pump(c);
     backup_pump(c);
@@ -319,8 +323,8 @@ static void on_flush(void *arg)
     /* No more requests will come if the connection is ending, or if the client has closed its side
      * and the parser is not paused. A paused parser may still hold requests. */
     bool no_more_requests = c->ending || (c->eof && resp_conn_can_parse(c));
-    /* Once every response has been sent, close gracefully, or immediately if the client has already
-     * closed its side. */
+    /* Close the connection once every response has been sent. start_lingering() begins a graceful
+     * close. It returns false if the client has already closed its side, so no wait is needed. */
     if (!c->closing && no_more_requests && c->pending == 0 && is_output_empty(c) &&
         !start_lingering(c)) {
         resp_conn_kill(c);
@@ -344,12 +348,12 @@ void resp_conn_set_reading(struct resp_conn *c, bool on)
 static void on_ended(void *arg)
 {
     struct resp_conn *c = arg;
-    /* The server has already sent its FIN, so both sides are now closed. */
+    /* If `linger_ms` is set, the server has already sent its FIN. Both sides are now closed. */
     if (c->linger_ms != 0) {
         resp_conn_kill(c);
         return;
     }
-    resends_record_lost(c);
+    resends_record_lost(c); /* Remember the pending writes, in case the client sends them again. */
     c->eof = true;
     resp_conn_set_reading(c, false);
     if (c->subs != NULL || c->session != NULL || console_is_streaming(c)) {
@@ -363,7 +367,7 @@ static void on_ended(void *arg)
 static void on_data(void *arg, const uint8_t *bytes, size_t len)
 {
     struct resp_conn *c = arg;
-    /* After the server has sent its FIN, input is discarded and only postpones the close. */
+    /* If the server has already sent its FIN, discard the input and restart the close timeout. */
     if (c->linger_ms != 0) {
         c->linger_ms = uv_now(c->server->o.loop) + CLIENT_LINGER_MS;
         return;
@@ -434,6 +438,7 @@ size_t resp_connections(const struct resp *r) { return r->count; }
 static bool is_stalled(struct resp_conn *c, uint64_t now)
 {
     size_t unsent = queued_in_stream(c);
+    /* c->stalled_ms is when the timeout started. c->stalled_bytes is the earlier `unsent`. */
     if (c->stalled_ms != 0 && unsent < c->stalled_bytes) {
         c->stalled_bytes = unsent;
         /* Restart the timeout. Adding 1 avoids the value 0, which means that no output is
@@ -461,8 +466,8 @@ static bool has_timed_out(struct resp_conn *c, uint64_t now)
            (c->linger_ms != 0 && now >= c->linger_ms);
 }
 
-/* Returns true if this node has lost contact with the cluster. Returns false for a node that is
- * still starting, because its subscribers get all changes once it catches up. */
+/* Returns true if this node has lost contact with the cluster. A node that is still starting does
+ * not count as having lost contact. */
 static bool is_partitioned(const struct resp *r)
 {
     struct cluster *c = service_cluster(r->o.service);

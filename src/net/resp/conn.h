@@ -105,11 +105,13 @@ struct resend_state {
     /* The time within which a repeated write counts as a resend (the user's `resends` setting), or
      * 0 if the user has no such setting. */
     uint64_t window_ms;
-    /* Hashes of the writes that may be resends: those that arrived before the connection's first
-     * write completed. */
+    /* Hashes of the write commands that arrived before any write on this connection had completed.
+     * These commands might be retries from a client that has just reconnected. */
     uint64_t *writes;
     size_t count, cap;
-    bool write_completed; /* True once a write has completed. Later writes cannot be resends. */
+    /* True once a write command has completed on this connection. From then on, the node treats
+     * every write command on the connection as new, and never as a client's retry. */
+    bool write_completed;
 };
 
 #define LOST_WRITES 64
@@ -141,8 +143,9 @@ struct resp_conn {
     struct resp_request *next_part; /* The next command of an EXEC or BATCH to run. */
     size_t parts_running; /* The number of commands of an EXEC or BATCH that are running. */
     bool parts_write;     /* True if the running commands of an EXEC or BATCH are writes. */
-    /* The array header of an EXEC or BATCH response is not sent before its first element. While the
-     * output buffer holds only such a header, this is the header's length. Otherwise it is 0. */
+    /* The response to EXEC or BATCH is an array. The array's header waits in the output buffer
+     * until the first element is ready. This field is the header's length while the buffer holds
+     * nothing else, and otherwise 0. */
     size_t lone_header_len;
     struct multi multi;
 

@@ -206,9 +206,8 @@ static enum parsed begin_arg(struct resp_conn *c, struct input *in)
     if (rc != PARSED) {
         return rc == PARSE_BAD ? protocol_error(c, problem) : rc;
     }
-    /* A length above Redis's limit, LENGTH_MAX, closes the connection. The error message states
-     * Usher's lower limit instead. That limit is checked below, and exceeding it rejects only the
-     * request. */
+    /* Close the connection if the length exceeds LENGTH_MAX, which is the maximum in Redis. The
+     * message quotes Usher's own, smaller maximum, which is checked further below. */
     if (length < 0 || length > LENGTH_MAX) {
         return protocol_error(c, "an argument must have 0 to 16777216 bytes");
     }
@@ -300,7 +299,7 @@ bool parse_line(struct resp_request *req, const char *p, const char *end)
             p++;
         }
         buf_put(&req->arg_bytes, uncopied, (size_t)(p - uncopied));
-        /* Skip the closing quote, and fail if it is missing. */
+        /* A quoted argument must end before the line does. `p++` skips its closing quote. */
         if (quote != 0 && p++ == end) {
             return false;
         }
@@ -348,7 +347,7 @@ static enum parsed read_line(struct resp_conn *c, struct input *in)
 static enum parsed parse_step(struct resp_conn *c, struct input *in)
 {
     struct resp_input *r = &c->in;
-    if (r->building == NULL && !r->skipping) {
+    if (r->building == NULL && !r->skipping) { /* The parser is between two requests. */
         if (in->p == in->end) {
             return PARSE_MORE;
         }

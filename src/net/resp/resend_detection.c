@@ -2,7 +2,7 @@
  * a request ID, a resent write would book twice, because a node cannot know whether the client
  * received the first response.
  *
- * If the user has `resends` in the profile, each write gets a generated ID (see
+ * If the user's account has the setting `resends`, each write gets a generated ID (see
  * service/requests/resend.h). The ID tells the leader whether the write may be a resend. A write
  * may be a resend if it arrives on a new connection before any write on that connection has
  * completed. A library sends all its resends right after it reconnects. Once a write has completed,
@@ -51,7 +51,8 @@ static void add_request_id(struct resp_request *req, const char *id)
     size_t insert_at = options_end(req), tail_count = req->argc - insert_at;
     if (request_add_arg(req, span_of("--request")) && request_add_arg(req, span_of(id))) {
         request_resolve_args(req);
-        /* The two new arguments were appended. Move them in front of `--` and what follows it. */
+        /* "--request" and the ID are now the last two arguments. Move them to `insert_at`, where
+         * the options end. */
         struct span option[2] = { req->argv[insert_at + tail_count],
                                   req->argv[insert_at + tail_count + 1] };
         memmove(req->argv + insert_at + 2, req->argv + insert_at, tail_count * sizeof *req->argv);
@@ -70,7 +71,8 @@ static bool is_write(const struct resp_conn *c, const struct resp_request *req, 
 }
 
 /* Adds a write's hash to the connection's list of possible resends. Returns the number of writes
- * with that hash, including this one. If memory runs out, the write is counted but not added. */
+ * with that hash, including this one. If memory runs out, the list stays unchanged, but the return
+ * value is the same. */
 static unsigned count_identical(struct resend_state *r, uint64_t hash)
 {
     unsigned n = 1;
@@ -124,9 +126,9 @@ void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t nam
      * the connection is recent and none of its writes has completed yet. */
     bool may_be_resend =
         !r->write_completed && now <= c->accepted_ms + (r->window_ms != 0 ? r->window_ms : LOST_MS);
-    /* window_ms is 0 for a user without the `resends` setting. Such a user gets at most a warning.
-     * No warning is possible if this write cannot be a resend, or if no connection was ever lost
-     * with a write pending. */
+    /* Only writes without a request ID are checked. If the user has no `resends` setting (window_ms
+     * is 0), the check only warns about resends. Skip that check if this write cannot be a resend,
+     * or if no connection was lost during a write. */
     if ((r->window_ms == 0 && (!may_be_resend || c->server->lost.count == 0)) ||
         !is_write(c, req, name_index) || has_request_id(req)) {
         return;
@@ -138,8 +140,8 @@ void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t nam
         return;
     }
     char id_text[RESEND_ID_BYTES];
-    /* `back` is N if this write may repeat the Nth most recent identical write, and 0 if it is
-     * certainly new. */
+    /* `back` is 0 if this write is certainly new. A value N above 0 means that this write might be
+     * a retry of the Nth most recent identical write. */
     struct resend id = { .window_ms = r->window_ms,
                          .back = may_be_resend ? count_identical(r, hash) : 0,
                          .name = hash64(c->name.data, c->name.len),
@@ -148,16 +150,16 @@ void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t nam
     add_request_id(req, id_text);
 }
 
-/* Remembers the writes without a request ID that were pending when the client disconnected, so that
- * a resend can be reported. */
+/* Remembers the pending writes of a client that has disconnected, so that a resend can be reported.
+ * A write that has a request ID is skipped. */
 void resends_record_lost(struct resp_conn *c)
 {
     struct lost_writes *l = &c->server->lost;
     for (const struct resp_request *req = c->requests.first; req != NULL; req = req->next) {
         /* Select the writes that the service has not finished. The service sets `impl` only while
          * it is processing a request. */
-        if (req->state == REQUEST_SERVICE && req->request.impl != NULL && is_write(c, req, 0) &&
-            !has_request_id(req)) {
+        if (req->state == REQUEST_SERVICE && req->request.impl != NULL &&
+            is_write(c, req, /*name_index=*/0) && !has_request_id(req)) {
             /* `list` is a ring buffer. When it is full, the oldest entry is overwritten. */
             l->list[l->count % LOST_WRITES].hash = hash64(req->arg_bytes.data, req->arg_bytes.len);
             l->list[l->count++ % LOST_WRITES].at_ms = uv_now(c->server->o.loop);

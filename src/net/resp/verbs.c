@@ -239,8 +239,8 @@ static void on_response(struct request *r, const struct answer *a)
     struct resp_request *req = r->arg;
     struct buf *b = resp_output(req);
     if (req->write) {
-        /* From now on, writes on this connection are treated as new, and never as repeats of writes
-         * that the client sent before it reconnected. */
+        /* A client resends its unfinished writes right after it reconnects. Once one write has
+         * completed, later writes on this connection therefore count as new. */
         req->conn->resends.write_completed = true;
     }
     if (a->code == 0) {

@@ -12,8 +12,8 @@ enum verb_flags {
     VERB_IMMEDIATE = 2,  /* Between MULTI and EXEC, this command runs instead of being queued. */
     VERB_SUBSCRIBED = 4, /* Allowed on a RESP2 connection that has subscriptions. */
     VERB_YIELDS = 8,     /* A user-defined command with the same name takes precedence. */
-    /* The RESP server handles this command itself only if the first argument has the form
-     * `event:ID`. Otherwise the service runs its own command of the same name. */
+    /* The RESP server handles a command with this flag only if the first argument has the form
+     * `event:ID`. Otherwise the request goes to the regular Usher command of the same name. */
     VERB_EVENTS = 16,
 };
 

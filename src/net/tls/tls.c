@@ -145,7 +145,8 @@ static void renewal_done(struct env_job *job)
         log_error("keeping the old certificate, valid until %s: %s", format_date(t->expires_s, day),
                   r->e.message);
     }
-    /* After a change of the secret, the new CA issues all later certificates. */
+    /* r->authority is a new certificate authority, derived from a changed cluster secret. Use it
+     * for all later certificates. */
     if (r->authority != NULL) {
         authority_free(t->authority);
         t->authority = r->authority;

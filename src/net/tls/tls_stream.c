@@ -219,7 +219,7 @@ static void encrypt_pending(struct tls_stream *s)
         (void)buf_reserve(&s->encrypted, len + (len / RECORD_BYTES + 1) * RECORD_OVERHEAD);
         ERR_clear_error();
         if (SSL_write_ex(s->ssl, s->plaintext.data + s->plaintext_at, len, &done) != 1) {
-            if (can_retry(s)) {
+            if (can_retry(s)) { /* After a fatal error, can_retry() closes the stream. */
                 send_encrypted(s);
             }
             return;
@@ -343,15 +343,13 @@ static size_t read_record(struct tls_stream *s)
     if (SSL_read_ex(s->ssl, s->tls->record, sizeof s->tls->record, &len) == 1) {
         return len;
     }
-    /* There are two cases. Any result other than SSL_ERROR_ZERO_RETURN is an error or a need for
-     * more I/O. SSL_ERROR_ZERO_RETURN means that the client has sent close_notify. An open stream
-     * reports close_notify once through its `ended` callback. A stream that is not open or has no
-     * such callback is closed. */
+    /* SSL_ERROR_ZERO_RETURN means that the client has ended its input with close_notify. */
     if (SSL_get_error(s->ssl, 0) != SSL_ERROR_ZERO_RETURN) {
         (void)can_retry(s); /* Closes the stream unless OpenSSL just needs more I/O. */
     } else if (s->phase != STREAM_OPEN || s->events.ended == NULL) {
-        close_inner(s, 0);
+        close_inner(s, 0); /* The end of the input cannot be reported, so close the stream. */
     } else if (!s->ended) {
+        /* Report the end of the input only once. */
         s->ended = true;
         s->events.ended(s->arg);
     }
@@ -404,7 +402,8 @@ static void deliver_buffered(void *arg)
 /* Decrypts the client's first bytes and passes them to the protocol detection callback. */
 static void detect_protocol(struct tls_stream *s)
 {
-    size_t len = 1; /* The length of the last record. Any positive value starts the loop. */
+    /* The length of the TLS record that was just read. It starts at 1 only to enter the loop. */
+    size_t len = 1;
     while (len > 0 && s->phase == STREAM_DETECTING && !s->closing) {
         len = read_record(s);
         buf_put(&s->early, s->tls->record, len);
@@ -480,7 +479,8 @@ static void run_handshakes(void *arg)
     const struct env_ops *ops = t->inner->ops;
     uint64_t start_ns = ops->mono_ns(t->inner);
     t->backing_off = false;
-    while (t->handshakes.first != NULL && !t->backing_off) {
+    bool out_of_time = false;
+    while (t->handshakes.first != NULL && !out_of_time) {
         struct tls_stream *s = t->handshakes.first;
         QUEUE_POP(&t->handshakes, handshake_next);
         s->handshake_queued = false;
@@ -489,10 +489,9 @@ static void run_handshakes(void *arg)
             /* Resume reading, which queue_handshake() paused. */
             ops->stream_pause(s->inner, false);
         }
-        /* End the loop if the time is used up. */
-        t->backing_off = ops->mono_ns(t->inner) - start_ns >= TLS_SHAKE_NS;
+        out_of_time = ops->mono_ns(t->inner) - start_ns >= TLS_SHAKE_NS;
     }
-    /* If the time ran out with handshakes left, continue after a short delay. */
+    /* If handshakes are still queued, process them after a short delay. */
     t->backing_off = t->handshakes.first != NULL;
     if (t->backing_off) {
         ops->timer_start(t->backoff, HANDSHAKE_BACKOFF_MS);
@@ -533,7 +532,8 @@ static void on_data(void *arg, const uint8_t *bytes, size_t len)
     } else if (s->phase == STREAM_DETECTING) {
         process_input(s, bytes, len, detect_protocol);
     } else if (s->early.len > 0) {
-        /* deliver_buffered() is already scheduled and will process these bytes. */
+        /* Earlier plaintext is still waiting in s->early, so queue the new bytes. The scheduled
+         * call of deliver_buffered() processes both buffers. */
         buf_put(&s->unread, bytes, len);
     } else {
         process_input(s, bytes, len, deliver_plaintext);
@@ -560,12 +560,11 @@ static void on_drained(void *arg)
 static void on_ended(void *arg)
 {
     struct tls_stream *s = arg;
-    if (s->ssl == NULL && s->events.ended != NULL) {
+    if (s->ssl == NULL && s->events.ended != NULL) { /* s->ssl is NULL on an unencrypted stream. */
         s->events.ended(s->arg);
     } else if (!s->ended) {
-        /* The client has not sent close_notify, which would have set s->ended. For an open TLS
-         * stream, this means that the input was truncated, which is an error. Any other stream is
-         * closed normally. */
+        /* The input ended without a TLS close_notify message. That is an error if the TLS
+         * connection is open. A stream that is unencrypted or not open is closed normally. */
         close_inner(s, s->ssl == NULL || s->phase != STREAM_OPEN ? 0 : ERR_IO);
     }
 }
@@ -577,8 +576,9 @@ static void on_closed(void *arg, int status)
     struct tls_stream *s = arg;
     if (!s->closing) {
         s->closing = true;
-        /* A TLS stream that closes without the client's close_notify was truncated. */
-        s->status = status == 0 && s->ssl != NULL && !s->ended ? ERR_IO : status;
+        /* A TLS stream is truncated if the client has not sent close_notify (s->ended). */
+        bool truncated = status == 0 && s->ssl != NULL && !s->ended;
+        s->status = truncated ? ERR_IO : status;
         ops_of(s)->undefer(s->tls->inner, &s->deliver_buffered);
         leave_waiting_lists(s);
     }
@@ -656,8 +656,8 @@ void tls_accept(struct tls *t, struct env_stream *inner, struct tls_origin from,
     t->inner->ops->stream_start(inner, &inner_events, s);
 }
 
-/* Sends an error text to a TLS client whose protocol was just detected, and closes the sending
- * side. Further input is discarded. */
+/* Rejects a new client after the TLS handshake. Encrypts and sends the error message `plaintext`,
+ * and closes the sending side of the stream. Further input is discarded. */
 void tls_reject(struct env_stream *stream, const char *plaintext)
 {
     struct tls_stream *s = tls_stream_of(stream);

@@ -1,5 +1,5 @@
-/* Writes the backlog, the files of undelivered webhook messages. New records collect in the memory
- * buffer `tail`. Worker jobs, one at a time, append them to the newest file.
+/* Writes undelivered webhook messages to files (the backlog). New records are buffered in `tail`.
+ * A worker job then appends them to the newest file. Only one job runs at a time.
  *
  * If a write fails, its messages are lost, and the next successful write records the gap. The same
  * happens if the disk is so slow that `tail` exceeds its limit. Bookings never wait for the
@@ -8,8 +8,8 @@
  * Invariants:
  * - `kept` is a log index. For every log entry up to `kept`, the files either contain its messages
  *   or record that they were lost.
- * - `reached` is the index of the last processed log entry. Of the messages that belong to the
- *   entries `tail_from` + 1 through `reached`, `tail` holds either all or none. */
+ * - `reached` is the index of the last processed log entry. `tail` holds either no messages, or
+ *   all messages of the entries `tail_from` + 1 through `reached`. */
 #define LOG_MODULE "webhooks"
 #include "net/webhooks/backlog.h"
 
@@ -23,7 +23,7 @@
 #include "base/text.h"
 #include "net/webhooks/backlog_files.h"
 
-#define NO_TIME         0 /* The time in a progress (REACH) record that carries no time. */
+#define NO_TIME         0 /* Marks a progress record (RECORD_REACH) as having no timestamp. */
 #define REMOVED_AT_ONCE 16
 #define FILES_MAX       ((size_t)(BACKLOG_BYTES_MAX / BACKLOG_FILE_BYTES) + 2)
 
@@ -49,8 +49,8 @@ struct backlog_writer {
     uint64_t tail_from, kept, batch_reached;
     /* For each kind of message, how many were added to the backlog before the records in `tail`. */
     uint64_t tail_totals[MESSAGE_KINDS];
-    /* The log index in the last progress record (RECORD_REACH) that was appended to `tail` by
-     * backlog_finish_entry() or backlog_tick(). */
+    /* The log index in the last RECORD_REACH that backlog_finish_entry() or backlog_tick() appended
+     * to `tail`. Such a record states that the backlog has all messages up to that index. */
     uint64_t last_reach_index;
     uint64_t oldest, next_id; /* The lowest file ID that may exist, and the next file's ID. */
     /* The file that the running job appends to, with its size before that write. */
@@ -88,14 +88,14 @@ static int sync_full_file(struct backlog *b)
 }
 
 /* Appends the batch of records to the current backlog file, and syncs the file if w->sync is set.
- * After a failed write, the file is truncated to its previous length. If the previous file still
- * needs a sync (w->full_id), that sync comes first. If the directory needs a sync, it is synced
- * after the current file. */
+ * After a failed write, the file is truncated to its previous length. If the directory needs a
+ * sync, it is synced after the file. */
 static int write_batch(struct backlog *b)
 {
     struct backlog_writer *w = b->writer;
     const struct env_ops *ops = b->env->ops;
     struct env_file *f = NULL;
+    /* A nonzero w->full_id means that the previous file is full and still needs a sync. */
     int code = w->full_id != 0 ? sync_full_file(b) : 0;
     code = code != 0 ? code : open_file(b, w->file.id, &f);
     if (code != 0) {
@@ -148,29 +148,30 @@ static void log_write_state(struct backlog_writer *w)
     w->failing = w->code != 0;
 }
 
-/* Records the outcome of a write, notifies the readers of new records and starts the next write. */
+/* Records the outcome of a write, and starts the next write. If the write added records, the
+ * backlog's readers are notified. */
 static void job_done(struct env_job *job)
 {
     struct backlog *b = job->arg;
     struct backlog_writer *w = b->writer;
     bool wrote = w->batch.len > 0;
     w->busy = false;
-    w->full_id = 0;
-    w->oldest = w->remove_end;
+    w->full_id = 0;            /* The job was responsible for syncing the previous, full file. */
+    w->oldest = w->remove_end; /* The job was also responsible for deleting the older files. */
     log_write_state(w);
     if (w->code == 0) {
         if (wrote) {
             /* The file that the job wrote to is still the last one in the list. No file is added
              * while a job runs, and the newest file is never dropped. */
             newest(b)->bytes = w->file.bytes + w->head_len + w->batch.len;
-            w->kept = w->batch_reached;
+            w->kept = w->batch_reached; /* All messages up to this log index have been written. */
         }
         /* After a sync, neither the file nor the directory needs another one. A write without a
          * sync leaves the file unsynced. */
         w->unsynced = !w->sync && (wrote || w->unsynced);
         w->dir_needs_sync = w->dir_needs_sync && !w->sync;
     } else if (wrote) {
-        w->lost = true;
+        w->lost = true; /* The write failed, so the next write must record a gap. */
     }
     /* Empty the buffer. Its memory is freed if it has grown beyond a quarter of the file size
      * limit. */
@@ -178,8 +179,8 @@ static void job_done(struct env_job *job)
     if (wrote && w->code == 0) {
         b->grown(b->arg);
     }
-    if (w->tail.len > 0 && w->code == 0) {
-        next_job(b, false);
+    if (w->tail.len > 0 && w->code == 0) { /* More records are waiting to be written. */
+        next_job(b, /*sync=*/false);
     }
 }
 
@@ -197,16 +198,16 @@ static void drop_oldest(struct backlog *b)
 static void choose_file(struct backlog *b)
 {
     struct backlog_writer *w = b->writer;
-    /* `from` and `unknown` are log indices. The batch holds the messages of the entries after
-     * `from`. The messages of the entries `unknown` + 1 through `from` are lost, so the two indices
-     * are equal if nothing was lost. */
+    /* The batch holds the messages of the log entries after index `from`. The header marks the
+     * messages of the entries `unknown` + 1 through `from` as lost. If nothing was lost, `unknown`
+     * equals `from`. */
     struct backlog_file head = { .from = w->tail_from,
                                  .unknown = w->lost ? w->kept : w->tail_from };
     memcpy(head.totals, w->tail_totals, sizeof head.totals);
     bool needs_new_file = b->count == 0 || b->closed || newest(b)->bytes >= BACKLOG_FILE_BYTES;
     w->head_len = 0;
     if (needs_new_file) {
-        /* If the previous file has unsynced data, the job must sync that file first. */
+        /* `full_id` is the file that must be synced before the new file is written, or 0. */
         w->full_id = w->unsynced && b->count > 0 ? newest(b)->id : 0;
         w->dir_needs_sync = true;
         if (b->count == FILES_MAX) {
@@ -243,9 +244,10 @@ static void next_job(struct backlog *b, bool sync)
         choose_file(b);
         w->batch = w->tail;
         w->tail = empty;
-        /* This write records any earlier loss of messages. If it fails, job_done() sets `lost`
-         * again. */
+        /* If messages were lost earlier, the job marks the gap in the file. If the job fails,
+         * job_done() sets `lost` again. */
         w->lost = false;
+        /* The job's records end at the log index b->reached, and the new `tail` starts there. */
         w->batch_reached = b->reached;
         w->tail_from = b->reached;
         memcpy(w->tail_totals, b->totals, sizeof b->totals);
@@ -253,9 +255,9 @@ static void next_job(struct backlog *b, bool sync)
         w->file = *newest(b);
     }
     w->sync = sync && b->count > 0;
-    /* The job deletes the files that were dropped from b->files, at most REMOVED_AT_ONCE of them.
-     * Their IDs run from w->oldest to w->remove_end - 1. It deletes nothing while a purge is
-     * rewriting files to remove personal data. */
+    /* Choose the old files that the background job will delete: the IDs from w->oldest to
+     * w->remove_end - 1. These files are no longer in b->files. Choose at most REMOVED_AT_ONCE
+     * files, and none while a purge is rewriting files to remove personal data. */
     w->remove_end = b->count > 0 && !b->purging ? b->files[0].id : w->oldest;
     if (w->remove_end > w->oldest + REMOVED_AT_ONCE) {
         w->remove_end = w->oldest + REMOVED_AT_ONCE;
@@ -282,10 +284,8 @@ void backlog_put(struct backlog *b, const struct change_message *m)
     struct backlog_writer *w = b->writer;
     if (!w->overflowing) {
         if (!w->mid_entry) {
-            /* Before a log entry's first message, add a progress (REACH) record with the time of
-             * the entry's messages. The time cannot go in the MESSAGE records, because older
-             * versions of Usher would read the extra bytes as part of the message. They ignore
-             * extra bytes in a REACH record. */
+            /* This is the log entry's first message. Store the entry's time in a separate record.
+             * Older versions of Usher would misread a message record that included the time. */
             record_put_reach(&w->tail, b->reached, m->time_ms);
         }
         record_put_message(&w->tail, m);
@@ -306,8 +306,8 @@ void backlog_finish_entry(struct backlog *b, uint64_t index)
     if (!has_records) {
         return;
     }
-    /* If the buffer of unwritten records has overflowed, discard it. The next write records that
-     * its messages were lost. */
+    /* If the buffer of unwritten records (`tail`) has overflowed, discard the buffer and restart it
+     * after entry `index`. Setting `lost` makes the next disk write mark the gap. */
     if (w->overflowing) {
         buf_free(&w->tail);
         w->overflowing = false;
@@ -315,9 +315,10 @@ void backlog_finish_entry(struct backlog *b, uint64_t index)
         w->tail_from = index;
         memcpy(w->tail_totals, b->totals, sizeof b->totals);
     }
+    /* Append a progress record, which states that all messages up to `index` are complete. */
     record_put_reach(&w->tail, index, NO_TIME);
     w->last_reach_index = index;
-    next_job(b, false);
+    next_job(b, /*sync=*/false);
 }
 
 /* Advances the backlog to log entry `index`, and records that the messages of the skipped entries
@@ -327,11 +328,11 @@ void backlog_skip(struct backlog *b, uint64_t index)
     if (index <= b->reached) {
         return;
     }
-    /* This header record marks the messages of the entries `unknown` + 1 through `from` as lost. */
+    /* Write a record that marks the gap: the log entries after b->reached, up to `index`. */
     struct backlog_file gap = { .from = index, .unknown = b->reached };
     memcpy(gap.totals, b->totals, sizeof gap.totals);
     record_put_head(&b->writer->tail, &gap);
-    /* backlog_finish_entry() starts a write only if `mid_entry` is set. */
+    /* Set `mid_entry`, because backlog_finish_entry() would otherwise not start a disk write. */
     b->writer->mid_entry = true;
     backlog_finish_entry(b, index);
 }
@@ -340,7 +341,8 @@ void backlog_skip(struct backlog *b, uint64_t index)
  * is always kept. */
 void backlog_drop(struct backlog *b, uint64_t index)
 {
-    /* files[1].from is the last log index that the oldest file, files[0], covers. */
+    /* Each file covers the log entries after its index `from`. The oldest file, files[0], therefore
+     * ends at files[1].from. */
     while (b->count > 1 && b->files[1].from <= index) {
         drop_oldest(b);
     }
@@ -372,14 +374,14 @@ bool backlog_freeze(struct backlog *b, uint64_t index, uint64_t *first, uint64_t
         if (b->reached < index || (w->tail.len > 0 && w->tail_from < index)) {
             return false;
         }
-        /* `purging` stops the deletion of files, and `closed` makes the next write start a new
-         * file. */
+        /* The purge will rewrite the existing files. `purging` keeps the writer from deleting those
+         * files meanwhile. `closed` makes the next write start a new file. */
         b->purging = b->closed = true;
         *end = w->next_id;
     }
     *first = w->oldest;
-    /* The files may be rewritten if no job is running. They may also be rewritten if the running
-     * job deletes nothing and writes to a file whose ID is at least *end. */
+    /* Return true if the caller can safely rewrite the files with IDs below *end. Either no job
+     * is running, or the running job deletes no files and writes only to a newer file. */
     return !w->busy || (w->remove_end == w->oldest && w->file.id >= *end);
 }
 
@@ -410,8 +412,8 @@ static int by_id(const void *a, const void *b)
 }
 
 /* Builds the list of backlog files from `ids`, an array of int64_t file IDs. Also restores the last
- * processed log index (b->reached) and the message counts (b->totals) from the files. If a file's
- * first record, its header, is damaged, the file is skipped and its messages count as lost. */
+ * processed log index (b->reached) and the message counts (b->totals) from the files. A file with a
+ * damaged header is skipped, and its messages are lost. */
 static int read_files(struct backlog *b, struct buf *ids, struct error *e)
 {
     struct backlog_writer *w = b->writer;
@@ -463,8 +465,8 @@ static int open_files(struct backlog *b, uint64_t applied, struct error *e)
         return code;
     }
     bool no_files = b->count == 0;
-    /* A new backlog starts at the applied entry. Nothing is waiting to be written yet, so all of
-     * the writer's log indices start at b->reached. */
+    /* A new backlog starts at the last applied log entry. The writer has no pending data yet, so
+     * its log indices all equal the backlog's current index, b->reached. */
     b->reached = no_files ? applied : b->reached;
     w->kept = w->last_reach_index = w->tail_from = b->reached;
     /* The previous process may have been killed before it synced the newest file and the directory,

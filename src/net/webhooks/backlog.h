@@ -31,8 +31,8 @@ void backlog_free(struct backlog *b);
 bool backlog_needs_entry(const struct backlog *b, uint64_t index);
 void backlog_put(struct backlog *b, const struct change_message *m);
 void backlog_finish_entry(struct backlog *b, uint64_t index);
-/* Skips ahead to log entry `index`. If the backlog has not processed all log entries up to `index`,
- * it records the messages of the unprocessed entries as lost. */
+/* Advances the backlog to log entry `index`. The messages of any skipped log entries are recorded
+ * as lost. */
 void backlog_skip(struct backlog *b, uint64_t index);
 /* Removes the files that hold only messages up to log entry `index`. All receivers must have
  * accepted those messages. */

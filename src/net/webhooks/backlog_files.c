@@ -43,9 +43,9 @@ void record_rehash(char *record, size_t len)
     end_record(&view, 0);
 }
 
-/* Appends the header record of a webhook backlog file. The messages that follow belong to the log
- * entries after f->from. If f->unknown is lower than f->from, the messages between these two log
- * indices were lost. */
+/* Appends the header record of a webhook backlog file. The header has two log indexes, f->from and
+ * f->unknown. The file holds the messages of the log entries after f->from. If f->unknown is lower
+ * than f->from, the messages between the two indexes were lost. */
 void record_put_head(struct buf *b, const struct backlog_file *f)
 {
     size_t at = begin_record(b, RECORD_HEAD);
@@ -87,6 +87,8 @@ static bool read_fields(struct reader *r, struct backlog_entry *out)
 {
     out->record = reader_u8(r);
     if (out->record == RECORD_HEAD) {
+        /* This is a header record. The messages that follow belong to log entries after `from`. If
+         * `unknown` is less than `from`, the messages between these two log indexes were lost. */
         out->from = reader_varint(r);
         out->unknown = reader_varint(r);
         for (int i = 0; i < MESSAGE_KINDS; i++) {
@@ -102,7 +104,7 @@ static bool read_fields(struct reader *r, struct backlog_entry *out)
         out->message.kind = reader_u8(r);
         out->message.body = span_make((const char *)r->p, reader_left(r));
     } else if (reader_left(r) > 0) {
-        /* A progress (REACH) record may end with the timestamp of the messages that follow it. */
+        /* The last field of a RECORD_REACH is optional. It is the time of the next messages. */
         out->message.time_ms = reader_varint(r);
     }
     return !r->failed && (out->record == RECORD_REACH ||
@@ -119,10 +121,9 @@ size_t record_read(struct span bytes, struct backlog_entry *out)
     uint32_t len = reader_u32(&r);
     uint64_t hash = reader_u64(&r);
     if (r.failed || len > reader_left(&r)) {
-        /* The record is incomplete, so set out->wanted to the number of bytes needed. If that
-         * exceeds the maximum record size, the record is damaged, and out->wanted becomes 0. */
-        out->wanted = RECORD_HEAD_BYTES + (size_t)(r.failed ? 0 : len);
-        out->wanted = out->wanted <= BACKLOG_RECORD_BYTES_MAX ? out->wanted : 0;
+        /* The record is incomplete. If it claims to exceed the maximum size, it is damaged. */
+        size_t needed = RECORD_HEAD_BYTES + (size_t)(r.failed ? 0 : len);
+        out->wanted = needed <= BACKLOG_RECORD_BYTES_MAX ? needed : 0;
         return 0;
     }
     r.end = r.p + len; /* Limit the reader to this record. */
@@ -207,11 +208,15 @@ int backlog_file_read(struct env *env, const char *dir, struct backlog_file *f, 
     if (code == 0 && bytes == NULL) {
         code = error_set(e, ERR_NOMEM, "out of memory");
     }
-    code = code != 0 ? code : ops->file_read(file, 0, bytes, len, &got, e);
-    code = code != 0 ? code : read_head(span_make(bytes, got), f, path, &head_len, e);
+    if (code == 0) {
+        code = ops->file_read(file, 0, bytes, len, &got, e);
+    }
+    if (code == 0) {
+        code = read_head(span_make(bytes, got), f, path, &head_len, e);
+    }
     if (code == 0 && whole) {
         read_rest(span_make(bytes, got), head_len, f, reached, totals);
-        /* read_rest() has set f->bytes to the length of the complete records. */
+        /* Truncate the file after its last complete record, which ends at offset f->bytes. */
         code = f->bytes < got ? backlog_file_cut(env, file, f->bytes, e) : 0;
     }
     mem_free(bytes);

@@ -12,10 +12,10 @@
 #include "net/webhooks/change_messages.h"
 
 enum backlog_record {
-    /* A header record, which starts a file or marks a gap of lost messages. It holds:
+    /* A header record, which starts a file or shows that messages were lost. It holds:
      * - `from`, a log index. The messages that follow belong to the log entries after `from`.
-     * - `unknown`, the log index at which a gap starts. If it is lower than `from`, the messages of
-     *   the log entries between the two are lost. Otherwise there is no gap.
+     * - `unknown`, another log index. If `unknown` < `from`, the messages of the log entries
+     *   between these two indexes are lost. Otherwise nothing is lost.
      * - The number of earlier messages of each kind. */
     RECORD_HEAD = 1,
     /* A webhook message: its log index, its position within that log entry, its event, its kind and
@@ -42,7 +42,8 @@ struct backlog_entry {
     size_t wanted;
     uint64_t from, unknown;
     uint64_t totals[MESSAGE_KINDS];
-    /* The decoded message. For a progress (REACH) record, only `index` and `time_ms` are set. */
+    /* The decoded message. A record that only marks progress in the log sets just `index` and
+     * `time_ms`. */
     struct change_message message;
 };
 
@@ -74,10 +75,10 @@ struct backlog {
 };
 
 /* Makes the writer stop using the files that hold the messages up to log entry `index`, so that the
- * caller can remove erased personal data from those files. Sets b->purging.
+ * caller can remove personal data from those files. Sets b->purging.
  *
- * Returns true once the files with IDs from *first to *end - 1 may be rewritten. Until then, call
- * this function again with the same `first` and `end`, and leave their values unchanged. */
+ * Sets *first and *end to the range of those files' IDs, where *end is exclusive. Returns true once
+ * the caller can rewrite the files. Until then, call it again without changing *first or *end. */
 bool backlog_freeze(struct backlog *b, uint64_t index, uint64_t *first, uint64_t *end);
 /* Recalculates the checksum of a record whose `len` bytes were changed in place. */
 void record_rehash(char *record, size_t len);

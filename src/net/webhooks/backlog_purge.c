@@ -98,12 +98,11 @@ static void job_done(struct env_job *job)
     if (p->code != 0) {
         log_warn("cannot purge the webhook backlog: %s", p->error.message);
         p->retry_ms = p->backlog->env->ops->mono_ms(p->backlog->env) + RETRY_MS;
-        p->step = FILES_FREEZE;
+        p->step = FILES_FREEZE; /* Go back to the first step. */
     } else if (job->run == run_write) {
-        p->id++;
+        p->id++; /* Go to the next file. */
     }
-    /* The purge has either failed (its step was just reset to FILES_FREEZE) or finished. Clearing
-     * `purging` allows old backlog files to be deleted again. */
+    /* If the purge has failed or finished, allow old backlog files to be deleted again. */
     if (p->step == FILES_FREEZE || p->step == FILES_DONE) {
         p->backlog->purging = false;
         buf_free(&p->bytes);
@@ -160,11 +159,10 @@ bool backlog_purge_step(struct backlog_purge *p, const struct store *s, uint64_t
     if (index != p->index) {
         p->index = index;
         p->step = FILES_FREEZE;
-        p->backlog->purging = false;
+        p->backlog->purging = false; /* backlog_freeze() sets it again. */
     }
-    /* The first step waits until new messages are no longer appended to the existing files.
-     * backlog_freeze() then returns true, and the files to purge have the IDs from `id` to `end` -
-     * 1. */
+    /* The first step waits until the writer has stopped appending to the existing files.
+     * backlog_freeze() then returns true. The files to purge have the IDs [p->id, p->end). */
     if (p->step == FILES_FREEZE && backlog_freeze(p->backlog, index, &p->id, &p->end)) {
         p->step = FILE_READ;
     } else if (p->step == FILE_READ) {
@@ -175,8 +173,8 @@ bool backlog_purge_step(struct backlog_purge *p, const struct store *s, uint64_t
         p->step = p->id < p->end ? FILE_REDACT : FILES_DONE;
         start_job(p, p->id < p->end ? run_read : run_finish);
     } else if (p->step == FILE_REDACT && redact_slice(p, s)) {
-        /* The whole file is redacted. If it changed, write it back, after which job_done() advances
-         * `id` to the next file. */
+        /* Redaction of this file has finished. If the contents changed, write them back.
+         * job_done() then advances p->id to the next file. */
         p->step = FILE_READ;
         if (p->changed) {
             start_job(p, run_write);

@@ -61,7 +61,7 @@ static void begin_file(struct backlog_cursor *p, const struct backlog_file *f, b
     memcpy(p->totals, f->totals, sizeof p->totals);
 }
 
-/* Moves the cursor to the first file with unread data and returns it. Returns NULL at the end. */
+/* Moves the cursor to the first file with unread data. Returns that file, or NULL at the end. */
 static const struct backlog_file *seek_unread(const struct backlog *b, struct backlog_cursor *p)
 {
     if (b->count == 0) {
@@ -69,8 +69,9 @@ static const struct backlog_file *seek_unread(const struct backlog *b, struct ba
     }
     size_t i = find_file(b, p);
     if (!p->begun || b->files[i].id != p->file) {
-        /* The cursor skips records if the file that it was reading has been deleted. A new cursor
-         * skips records if even the oldest file starts after the cursor's log index. */
+        /* `jumped` means that the cursor has missed records. If the cursor has already begun
+         * reading, then its file has been deleted. A new cursor has missed records if the oldest
+         * file starts after the cursor's log index. */
         bool jumped = p->begun || b->files[i].from > p->index;
         begin_file(p, &b->files[i], jumped);
     }
@@ -83,11 +84,11 @@ static const struct backlog_file *seek_unread(const struct backlog *b, struct ba
 /* Returns the number of messages after the cursor `p` whose kind is in the bit mask `kinds`. */
 uint64_t backlog_count(const struct backlog *b, const struct backlog_cursor *p, unsigned kinds)
 {
-    /* `before` holds the number of messages of each kind that precede the cursor. A cursor that has
-     * not begun reading has no such counts, so use the counts at the start of its file. */
+    /* `before` holds the number of messages of each kind that precede the cursor. */
     const uint64_t *before = p->begun ? p->totals : NULL;
     uint64_t count = 0;
     if (before == NULL && b->count > 0) {
+        /* The cursor has not begun reading, so use the counts at the start of its file. */
         before = b->files[find_file(b, p)].totals;
     }
     for (int i = 0; i < MESSAGE_KINDS && before != NULL; i++) {
@@ -104,8 +105,8 @@ uint64_t backlog_count(const struct backlog *b, const struct backlog_cursor *p, 
 static void handle_head(struct backlog_reading *r, const struct backlog_entry *entry)
 {
     struct backlog_cursor *p = r->cursor;
-    /* There is a gap if the reader has skipped records. There is also one if the writer lost the
-     * messages between the log indices entry->unknown and entry->from. */
+    /* Messages are missing if the reader has skipped records or the writer has lost messages. A
+     * loss is recorded as a range of log indices: it starts at `unknown` and ends at `from`. */
     bool gap = p->jumped || entry->unknown < entry->from;
     memcpy(p->totals, entry->totals, sizeof p->totals);
     p->jumped = false;
@@ -121,18 +122,19 @@ static void handle_head(struct backlog_reading *r, const struct backlog_entry *e
  * already passed is skipped. */
 static void deliver_if_after_cursor(struct backlog_reading *r, const struct change_message *m)
 {
-    struct backlog_cursor *p = r->cursor;
-    p->totals[m->kind]++; /* The totals count every stored message, even a skipped one. */
-    if (m->index < p->index || (m->index == p->index && m->number < p->number)) {
+    struct backlog_cursor *cursor = r->cursor;
+    cursor->totals[m->kind]++; /* The totals count every stored message, even a skipped one. */
+    if (m->index < cursor->index || (m->index == cursor->index && m->number < cursor->number)) {
         return;
     }
-    p->index = m->index;
-    p->number = m->number + 1;
+    cursor->index = m->index;
+    cursor->number = m->number + 1;
     r->on->message(r->arg, m, false); /* `false`: this is a message, not a gap. */
 }
 
 /* Processes one backlog record: a header, a message or a progress record. A progress record gives
- * the time of the following messages, and moves the cursor past its log entry. */
+ * the time of the following messages. It also names a log entry, and the cursor moves past that
+ * entry. */
 static void handle_record(struct backlog_reading *r, const struct backlog_entry *entry)
 {
     struct backlog_cursor *p = r->cursor;
@@ -172,8 +174,8 @@ static void decode_chunk(struct backlog_reading *r)
         p->at = r->at + at;
         handle_record(r, &entry);
     }
-    /* entry.wanted is now the full size of an incomplete record, or 0 for a damaged record. If the
-     * chunk was too small for its first record, the next read must cover that size. */
+    /* entry.wanted is now the full size of an incomplete record, or 0 for a damaged record. If not
+     * even the first record fit (`at` is 0), the next read must be large enough for that record. */
     p->wanted = at == 0 ? entry.wanted : 0;
     bool is_shorter = at == 0 && r->got < r->len; /* The file has shrunk. */
     bool is_damaged = at < r->got && entry.wanted == 0;

@@ -26,7 +26,7 @@ struct backlog_cursor {
 void backlog_cursor_init(struct backlog_cursor *p, uint64_t index);
 /* Returns the index of the newest log entry whose messages have all been read. */
 uint64_t backlog_cursor_index(const struct backlog_cursor *p);
-/* Returns the number of messages after the cursor whose kind is in the bit mask `kinds`. */
+/* Counts the messages after the cursor. The bit mask `kinds` selects the message kinds to count. */
 uint64_t backlog_count(const struct backlog *b, const struct backlog_cursor *p, unsigned kinds);
 
 struct backlog_handlers {

@@ -1,10 +1,10 @@
 /* Builds webhook messages from a committed log entry. store_order_changes() calls back once for
- * each seat of an order that changed, and passes the order as it was after the change. Consecutive
+ * each changed seat, and passes the seat's order as it was after the change. Consecutive
  * callbacks for the same version of an order become one message.
  *
  * A leader's store may already contain the changes of a few later, uncommitted log entries. A
  * message still shows each order as it was at the committed entry. Event IDs and seat labels,
- * however, come from the store's current state. Other live updates to clients do the same. */
+ * however, come from the store's current state. */
 #include "net/webhooks/change_messages.h"
 
 #include <string.h>
@@ -106,9 +106,9 @@ static bool is_wanted(const struct message_builder *t, int kind)
 
 /* ---- Orders ---------------------------------------------------------------------------------- */
 
-/* Records the ID of a hold that the waiting list has offered to a customer. `payload` is the JSON
- * of the `wait` notification that the waiting list writes to the log for each offer
- * (lua/engine/waiting_list.lua). */
+/* Appends the top-level member "order" of the JSON `payload` to t->offers. `payload` is a `wait`
+ * notification from the waiting list (lua/engine/waiting_list.lua). Its member "order" is the ID of
+ * the hold that was offered to a customer. */
 static void add_offer(struct message_builder *t, struct span payload)
 {
     struct json_scan s;
@@ -188,10 +188,13 @@ static void flush_order_message(struct message_builder *t)
 {
     const struct order *o = t->change.order;
     t->change.order = NULL;
-    /* Find the type of the state change that produced this version of the order. ACT_STEP marks an
-     * intermediate step, which gets no message. If the same transaction went on to change the
-     * order's metadata, price or fields, `o` is replaced by a copy with those changes. */
-    int effect = o != NULL ? acts_find_cause(&t->acts, t->change.same_seats, &o) : ACT_STEP;
+    if (o == NULL) {
+        return;
+    }
+    /* Find out which kind of state change produced this version of the order. The result ACT_STEP
+     * means that no message is needed. If the transaction later changed the order's metadata, price
+     * or fields, the call also points `o` to a copy with those changes. */
+    int effect = acts_find_cause(&t->acts, t->change.same_seats, &o);
     if (effect == ACT_STEP) {
         return;
     }
@@ -279,10 +282,10 @@ static void emit_ledger_entry(struct message_builder *t, uint32_t serial)
 
 /* ---- Events ---------------------------------------------------------------------------------- */
 
-/* Emits an event.changed message for an event that was created, changed or removed. Each message is
- * tagged with its event's numeric ID, which determines the delivery order. A removed event has no
- * such ID, so its message is tagged with 0. That tag makes the message wait until all earlier
- * messages have been delivered. */
+/* Emits an event.changed message for an event that was created, changed or removed. The message is
+ * tagged with the event's number, and messages with the same tag are delivered in order. A removed
+ * event has no number, so its message gets the tag 0. A message with the tag 0 waits until all
+ * earlier messages have been delivered. */
 static void emit_event(struct message_builder *t, struct span id)
 {
     const struct event *ev = store_event(t->store, id);
@@ -373,6 +376,7 @@ bool change_messages(struct store *s, uint64_t index, struct span entry, unsigne
     t.time_ms = head.time_ms;
     t.ledger_first = ledger_committing(s, &t.ledger_count);
     for (uint32_t i = 0; i < head.transactions && entry_next(&r, &tx, &e) == 0; i++) {
+        /* Emit the messages for changed events, and collect the data for the other messages. */
         read_effects(&t, tx.effects, &scratch);
     }
     store_order_changes(s, on_change, &t);

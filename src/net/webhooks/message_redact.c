@@ -94,10 +94,10 @@ static bool is_anonymous(struct span customer)
     return customer.len > len && memcmp(customer.data, FORGOTTEN_PREFIX, len) == 0;
 }
 
-/* Removes erased personal data from `body`, the JSON of a webhook message from log entry `index`.
- * Data is overwritten if it was erased at or after that entry. If `purging` is true, data is also
- * overwritten if the order is gone or no longer has personal data. Returns whether the body
- * changed. */
+/* Removes personal data from `body`, the JSON of a webhook message from log entry `index`. It
+ * removes the data that was erased from the store at or after that entry. If `purging` is true, it
+ * also removes the data of an order that is gone or no longer has personal data. Returns whether
+ * the body changed. */
 bool message_redact(const struct store *s, uint64_t index, char *body, size_t len, bool purging)
 {
     char id[ID_BYTES_MAX + 1], customer[ID_BYTES_MAX + 1];
@@ -118,11 +118,13 @@ bool message_redact(const struct store *s, uint64_t index, char *body, size_t le
                          is_erased(s, "order", span_of(id), index) ||
                          has_erased_address(s, span_of(customer), index) ||
                          (purging && o != NULL && is_anonymous(order_customer(o)));
-    /* The metadata, contact details and answers are removed whenever the customer ID is. They are
-     * also removed if the message contains an erased email address, or if a purge finds that the
-     * order is gone or has no personal data left. */
-    if (!hide_customer && !has_erased_address(s, data, index) &&
-        !(purging && (o == NULL || !has_personal_data(s, o)))) {
+    /* The metadata, contact details and answers are removed in three cases:
+     * - The customer ID must be overwritten.
+     * - The message contains an erased email address.
+     * - A purge finds that the order is gone or has no personal data left. */
+    bool hide_details = hide_customer || has_erased_address(s, data, index) ||
+                        (purging && (o == NULL || !has_personal_data(s, o)));
+    if (!hide_details) {
         return false;
     }
     unsigned changes = replace_value(body, data, "metadata", span_of("null"));

@@ -19,7 +19,8 @@
  *   never causes a webhook message of its own. */
 struct order_act {
     uint32_t transaction;
-    /* An enum effect_kind, or ACT_STEP for an intermediate change that needs no webhook message. */
+    /* The kind of state change (enum effect_kind). The special value ACT_STEP marks the first step
+     * of a seat exchange, which needs no webhook message. */
     uint8_t effect;
     struct span order, metadata, patch;
     uint64_t booked_ms;
@@ -27,7 +28,7 @@ struct order_act {
     bool has_metadata, has_price, belongs;
 };
 
-/* Decodes the next recorded effect on an order. Returns false at the end of the list. */
+/* Decodes the next recorded change to an order into `out`. Returns false at the end of the list. */
 static bool next_act(struct reader *r, struct order_act *out)
 {
     if (reader_left(r) == 0) {
@@ -42,6 +43,7 @@ static bool next_act(struct reader *r, struct order_act *out)
         out->metadata = reader_bytes(r);
         out->has_price = reader_u8(r) != 0;
         out->price = reader_svarint(r);
+        /* `belongs` is true if the same transaction has already changed this order. */
         out->belongs = reader_u8(r) != 0;
     } else if (out->effect == EFFECT_ORDER_FIELDS) {
         out->patch = reader_bytes(r);
@@ -52,8 +54,8 @@ static bool next_act(struct reader *r, struct order_act *out)
 
 /* ---- Writing --------------------------------------------------------------------------------- */
 
-/* Starts a new transaction of the log entry. Later calls of acts_put() record the state changes of
- * that transaction. */
+/* Moves on to the next transaction in the current log entry. Later calls of acts_put() record the
+ * state changes of that transaction. */
 void acts_begin(struct order_acts *a)
 {
     a->transaction++;
@@ -68,8 +70,8 @@ static void put_act(struct order_acts *a, int effect, struct span order)
     buf_put_span(&a->list, order);
 }
 
-/* Records a change of an order's metadata or price, and whether an earlier effect in the same
- * transaction has already changed that order. */
+/* Appends a change of an order's metadata or price to the list of order changes in `a`. Also
+ * records whether the same transaction has already changed that order. */
 static void put_amendment(struct order_acts *a, const struct effect *f)
 {
     struct reader r;
@@ -77,8 +79,8 @@ static void put_amendment(struct order_acts *a, const struct effect *f)
     bool already_changed = false;
     reader_init(&r, a->list.data + a->begin, a->list.len - a->begin);
     while (!already_changed && next_act(&r, &earlier)) {
-        /* EFFECT_ORDER_FIELDS does not count, because it causes no webhook message that could
-         * include this change. */
+        /* Ignore an earlier EFFECT_ORDER_FIELDS. That kind of change causes no webhook message that
+         * could report the order's new metadata or price. */
         already_changed = earlier.effect != EFFECT_ORDER_FIELDS && span_eq(earlier.order, f->id);
     }
     put_act(a, EFFECT_AMEND, f->id);
@@ -133,7 +135,7 @@ void acts_put(struct order_acts *a, const struct effect *f)
 static const struct order *apply_act(struct order_acts *a, const struct order *o,
                                      const struct order_act *act)
 {
-    /* Use the buffer that does not hold `o` itself. */
+    /* a->amended has two buffers. If `o` is an earlier copy in one of them, use the other one. */
     struct buf *b = &a->amended[(const void *)o == a->amended[0].data ? 1 : 0];
     struct span metadata = act->has_metadata ? act->metadata : order_metadata(o);
     buf_clear(b);
@@ -156,10 +158,9 @@ static const struct order *apply_act(struct order_acts *a, const struct order *o
     return copy;
 }
 
-/* Applies the amendments that `transaction` went on to make to the order `o`, and returns the
- * resulting order. An amendment is a change of metadata, price or fields. `r` reads the recorded
- * effects that follow the one that produced `o`. The function stops at the first effect that
- * changes this order in any other way. */
+/* Reads the remaining state changes of `transaction` from `r`, and applies those that change the
+ * metadata, price or fields of the order `o`. Stops at the first other kind of change to this
+ * order. Returns the updated order. */
 static const struct order *amend(struct order_acts *a, const struct order *o, struct reader r,
                                  uint32_t transaction)
 {
@@ -179,8 +180,8 @@ static const struct order *amend(struct order_acts *a, const struct order *o, st
 /* Finds the recorded effect (state change) that produced *o, which is one version of an order. Pass
  * `same_seats` as true if this version has the same seats as the previous version.
  *
- * Returns the effect's kind, or 0 if no effect matches. Returns ACT_STEP if this version needs no
- * webhook message of its own.
+ * Returns 0 if no effect matches. Returns ACT_STEP if an earlier webhook message already includes
+ * the effect. Otherwise returns the effect's kind.
  *
  * If the same transaction then changed the order's metadata, price or fields, *o is replaced by a
  * copy that includes those changes. */
@@ -188,19 +189,20 @@ int acts_find_cause(struct order_acts *a, bool same_seats, const struct order **
 {
     struct reader r;
     struct order_act act;
+    /* Each `act` is one recorded effect. Continue at a->taken, the offset after the last match. */
     reader_init(&r, a->list.data + a->taken, a->list.len - a->taken);
     while (next_act(&r, &act)) {
         bool changes_seats = act.effect != EFFECT_AMEND && act.effect != EFFECT_GIVE;
-        /* Look for the next effect on this order that could have produced this version. If the
-         * seats differ from the previous version, only an effect that changes seats qualifies. */
+        /* Look for the state change that produced the order version *o. If the order's seats have
+         * changed, skip the kinds of state change that cannot change seats. */
         if (act.effect != EFFECT_ORDER_FIELDS && (changes_seats || same_seats) &&
             span_eq(act.order, order_id(*o))) {
             a->taken = a->list.len - reader_left(&r);
-            /* If act.belongs is true, this effect only amends an order that the same transaction
-             * changed earlier. The message for that earlier change already includes the
-             * amendment. */
-            *o = act.belongs ? *o : amend(a, *o, r, act.transaction);
-            return act.belongs ? ACT_STEP : act.effect;
+            /* Some effects only amend an order that the same transaction changed earlier. The
+             * message for the earlier change already includes such an amendment. */
+            bool is_already_reported = act.belongs;
+            *o = is_already_reported ? *o : amend(a, *o, r, act.transaction);
+            return is_already_reported ? ACT_STEP : act.effect;
         }
     }
     return 0;

@@ -22,10 +22,10 @@ struct order_acts {
 /* Starts recording the state changes of the next transaction. */
 void acts_begin(struct order_acts *a);
 void acts_put(struct order_acts *a, const struct effect *f);
-/* Finds the recorded effect (state change) that turned an order into the version *o, and returns
- * its enum effect_kind. Pass `same_seats` as true if that version has the same seats as the
- * previous one. Returns 0 if no recorded effect matches, and ACT_STEP if the version is an
- * intermediate step that needs no webhook message.
+/* Finds the recorded state change that produced *o, a new version of an order. Returns the change's
+ * enum effect_kind, or 0 if no change matches. Returns ACT_STEP if *o is an intermediate version
+ * that needs no webhook message. `same_seats` is true if *o has the same seats as the previous
+ * version.
  *
  * If the same transaction then changed the order's metadata, price or fields, *o is replaced by a
  * copy with those changes. The copy is valid until the next call. */

@@ -67,7 +67,8 @@ static uint64_t now_of(const struct webhook *w) { return w->o.env->ops->mono_ms(
  * dropped, and w->lost records its log index so that it is read from the backlog again. */
 static void add_post(struct webhook *w, const struct change_message *m, uint32_t number)
 {
-    /* After one message was dropped, drop the later ones too, to preserve their order. */
+    /* If an earlier message was dropped, drop this one too. Both are read from the backlog again
+     * later, in their original order. */
     struct webhook_post *p = w->lost == 0 ? mem_alloc(sizeof *p + m->body.len) : NULL;
     if (p == NULL) {
         w->lost = w->lost != 0 ? w->lost : m->index;
@@ -91,7 +92,7 @@ static void remove_post(struct webhook *w, struct webhook_post *p)
     QUEUE_REMOVE(&w->window, p, next);
     w->count--;
     w->bytes -= p->len;
-    w->in_flight -= p->sending;
+    w->in_flight -= p->sending; /* Subtracts 1 if the message is being sent. */
     mem_free(p);
 }
 
@@ -106,7 +107,8 @@ static void on_message(void *arg, const struct change_message *m, bool missed)
         struct buf body = BUF_INIT;
         const struct store *store = cluster_store(w->o.cluster);
         struct change_message notice = { .index = m->index, .time_ms = store_time_ms(store) };
-        /* No notice is needed if no event has changed since the cursor's position. */
+        /* Notify the receiver that messages were lost, but only if an event has changed since the
+         * cursor's log index. */
         if (message_put_missed(&body, store, backlog_cursor_index(&w->cursor), m->index)) {
             notice.body = buf_span(&body);
             add_post(w, &notice, MISSED);
@@ -124,8 +126,9 @@ static void on_read(void *arg)
     struct webhook *w = arg;
     w->reading = NULL;
     if (w->lost != 0) {
-        /* The oldest undelivered message is the first one in the queue, or the dropped one if the
-         * queue is empty. Subtract 1, because webhook_begin() starts after the given log index. */
+        /* Restart at the first queued message (w->window.first). If the queue is empty, restart at
+         * the dropped message, whose log index is w->lost. Subtract 1, because webhook_begin()
+         * starts after the given log index. */
         webhook_begin(w, w->window.first != NULL ? w->window.first->index - 1 : w->lost - 1);
     } else {
         resume_sending(w);
@@ -175,7 +178,8 @@ static void record_failure(struct webhook *w, struct webhook_post *p, uint64_t r
     p->due_ms = now + (message_delay > requested_ms ? message_delay : requested_ms);
     w->failed++; /* The total number of failures. */
     w->fails++;  /* The number of consecutive failures. */
-    /* The backoff for the whole webhook takes its first step at failure number FAILS_MAX. */
+    /* Pause all messages after FAILS_MAX consecutive failures. Further failures lengthen the
+     * pause. */
     uint64_t pause = w->fails >= FAILS_MAX ? retry_delay_ms(w, w->fails - FAILS_MAX + 1) : 0;
     uint64_t until = now + (pause > requested_ms ? pause : requested_ms);
     /* Never shorten the pause, because a parallel request may have received a longer
@@ -258,7 +262,8 @@ static int call_receiver(struct webhook *w, struct webhook_post *p, struct error
                                     .headers = headers,
                                     .body = body,
                                     .has_body = true,
-                                    /* Resending is safe: webhook-id identifies duplicates. */
+                                    /* Resending is safe, because the receiver can detect a
+                                     * duplicate by its webhook-id header. */
                                     .deduplicated = true,
                                     .own = true, /* Exempt from the scripts' request limit. */
                                     .cb = on_reply,
@@ -272,9 +277,8 @@ static int call_receiver(struct webhook *w, struct webhook_post *p, struct error
 static void post(struct webhook *w, struct webhook_post *p)
 {
     struct error e;
-    /* Remove any personal data that has been erased since the message was built. `false` means that
-     * this is not a purge of the backlog files. */
-    (void)message_redact(cluster_store(w->o.cluster), p->index, p->body, p->len, false);
+    /* Remove any personal data that has been erased since the message was built. */
+    (void)message_redact(cluster_store(w->o.cluster), p->index, p->body, p->len, /*purging=*/false);
     if (call_receiver(w, p, &e) == 0) {
         p->sending = true;
         w->in_flight++;
@@ -303,10 +307,10 @@ static bool is_blocked(const struct webhook *w, const struct webhook_post *p)
 static uint64_t send_due(struct webhook *w, uint64_t now)
 {
     uint64_t next = UINT64_MAX;
-    /* After a failure, only one request is open at a time. */
+    /* After a failure, send only one HTTP request at a time. */
     size_t max_parallel = w->fails > 0 ? 1 : WEBHOOK_CALLS_MAX;
-    /* While the webhook is paused, the next attempt is at the end of the pause. No timer is needed
-     * if the queue is empty, or if a request is open, because its response resumes sending. */
+    /* If the webhook is paused, try again when the pause ends. An empty queue needs no timer. A
+     * request in flight also needs no timer, because sending resumes when the response arrives. */
     if (w->pause_ms > now) {
         return w->window.first != NULL && w->in_flight == 0 ? w->pause_ms : UINT64_MAX;
     }
@@ -323,7 +327,8 @@ static uint64_t send_due(struct webhook *w, uint64_t now)
             next = p->due_ms;
         }
     }
-    return next > w->pause_ms ? next : w->pause_ms; /* Not before the end of a pause. */
+    /* If sending is paused, the next attempt waits until the pause ends at w->pause_ms. */
+    return next > w->pause_ms ? next : w->pause_ms;
 }
 
 /* Sends the messages that are due, reads more from the backlog and sets the timer for the next
@@ -363,7 +368,7 @@ void webhook_begin(struct webhook *w, uint64_t index)
 }
 
 /* Stops sending, cancels open requests and empties the queue of undelivered messages. Also clears
- * w->ended, which means that the receiver stopped the webhook with status 410. */
+ * w->ended, the flag that is set when the receiver responds with status 410 (Gone). */
 void webhook_end(struct webhook *w)
 {
     w->sending = w->ended = false;
@@ -413,12 +418,13 @@ void webhook_state(const struct webhook *w, struct webhook_state *out)
     /* Count the queued messages and those that are still unread in the backlog. */
     out->waiting = w->count + backlog_count(w->o.backlog, &w->cursor, w->kinds);
     out->since_ms = w->window.first != NULL ? w->window.first->time_ms : 0;
-    /* Find the earliest retry time. One message that fails repeatedly also marks the webhook as
-     * failing. */
+    /* Find the earliest retry time. Also report the webhook as failing if any single message has
+     * been tried FAILS_MAX times. */
     for (const struct webhook_post *p = w->window.first; p != NULL; p = p->next) {
         out->failing = out->failing || p->tries >= FAILS_MAX;
         next_attempt = p->due_ms < next_attempt ? p->due_ms : next_attempt;
     }
+    /* If sending is paused, no attempt starts before the time w->pause_ms. */
     next_attempt = next_attempt > w->pause_ms ? next_attempt : w->pause_ms;
     /* Report the next attempt only if the webhook is idle and waiting for that time. */
     if (w->window.first != NULL && w->in_flight == 0 && next_attempt > now) {

@@ -25,6 +25,7 @@ static uint64_t read_member(struct span json, const char *name)
     return value;
 }
 
+/* Sets *json to the value of `key` in the replicated store. Returns false if the key is missing. */
 static bool read_key(const struct tracked_webhook *x, const char *key, struct span *json)
 {
     return store_kv(cluster_store(x->o->cluster), span_of(key), json);
@@ -115,8 +116,8 @@ static void on_saved(struct request *r, const struct answer *a)
     if (a->code == 0) {
         x->has_checkpoint = true;
         x->failed = false;
-        x->checkpoint_index = x->saved_index;
-        x->checkpoint_entry = a->index;
+        x->checkpoint_index = x->saved_index; /* Messages were delivered up to this log index. */
+        x->checkpoint_entry = a->index;       /* The log entry that contains the checkpoint. */
         x->checkpoint_progress = progress(&x->saved);
         x->checkpoint_failing = x->saved.failing;
         x->checkpoint_ended = x->saved.ended;
@@ -136,6 +137,7 @@ static void save(struct tracked_webhook *x, const struct webhook_state *s)
         return;
     }
     x->saving = true;
+    /* Remember the values that are being saved. on_saved() uses them if the command succeeds. */
     x->saved = *s;
     x->saved.ended = x->ended;
     x->saved_index = delivered_index(x, s);
@@ -174,10 +176,11 @@ static bool should_save(const struct tracked_webhook *x, const struct webhook_st
         /* Save again once the time of the next retry is known. The last checkpoint lacks that time
          * if it was saved while a delivery attempt was running. */
         bool lacks_next = x->saved.next_ms == 0 && s->next_ms != 0;
+        /* Also save every WEBHOOK_TELL_MS, so that other nodes can report the current status. */
         return lacks_next || age_ms >= WEBHOOK_TELL_MS;
     }
-    /* The webhook is idle. Saving a checkpoint itself adds a log entry, so save again only if
-     * `index` has moved past the entry of the last save. */
+    /* The webhook is idle. Each checkpoint adds a log entry of its own. To avoid saving forever,
+     * save again only if `index` is past the last checkpoint's log entry. */
     return index > x->checkpoint_entry && age_ms >= WEBHOOK_IDLE_SAVE_MS;
 }
 

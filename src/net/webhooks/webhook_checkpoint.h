@@ -27,8 +27,9 @@ struct tracked_webhook {
      * - `checkpoint_failing` and `checkpoint_ended` are the webhook's saved status.
      * - `checkpoint_index` is the log index up to which messages had been delivered.
      * - `checkpoint_entry` is the index of the log entry that contains the checkpoint.
-     * - `checkpoint_progress` is the count of messages read plus messages delivered.
-     * `checkpoint_ms` is the monotonic time at which the last save ended or sending began. */
+     * - `checkpoint_progress` is a counter that grows whenever a message is read or delivered.
+     * `checkpoint_ms` is the monotonic time at which the last attempt to save a checkpoint ended.
+     * It is also reset when this node starts sending messages. */
     bool has_checkpoint, checkpoint_failing, checkpoint_ended;
     uint64_t checkpoint_index, checkpoint_entry, checkpoint_progress, checkpoint_ms;
     /* `saving` is true while a checkpoint is being saved. `failed` is true if the last save failed.

@@ -55,19 +55,22 @@ static void start_from_checkpoint(struct webhooks *w, struct tracked_webhook *x)
     struct webhook_checkpoint checkpoint = { 0 };
     bool has_stored_checkpoint = checkpoint_read(x, &checkpoint);
     x->retried = checkpoint_read_retry(x);
-    /* The webhook stays stopped if the 410 response (at ended_ms) came after the last retry request
-     * (at x->retried). */
+    /* An HTTP 410 response stops a webhook, at the time `ended_ms`. The webhook stays stopped until
+     * an operator runs `webhooks --retry`. x->retried is the time of the last such command. */
     x->ended = checkpoint.ended_ms > x->retried;
     x->ended_ms = checkpoint.ended_ms;
     x->has_checkpoint = has_stored_checkpoint && checkpoint.ended_ms <= x->retried;
     x->checkpoint_failing = x->checkpoint_ended = false;
     x->checkpoint_index = checkpoint.index;
     if (x->ended) {
+        /* Send nothing. The stored checkpoint already records that the webhook has stopped. */
         x->has_checkpoint = x->checkpoint_ended = true;
     } else {
-        /* A nonzero ended_ms here means that an operator has restarted the webhook after a 410
-         * response. Start at the current log index, which skips the changes made while the webhook
-         * was stopped. A webhook without any checkpoint starts at w->first. */
+        /* Choose the log index at which sending starts:
+         * - A webhook without a checkpoint starts at w->first.
+         * - A webhook that was stopped (ended_ms != 0) and then restarted skips to the current
+         *   log index.
+         * - Any other webhook continues from its checkpoint. */
         uint64_t index = checkpoint.ended_ms != 0 ? applied_of(w) : checkpoint.index;
         webhook_begin(x->webhook, has_stored_checkpoint ? index : w->first);
     }
@@ -99,9 +102,8 @@ static void check_webhook(struct webhooks *w, struct tracked_webhook *x)
 {
     struct webhook_state s;
     webhook_state(x->webhook, &s);
-    /* Start the webhook if it is neither sending nor stopped by an HTTP 410 response. Two flags
-     * record such a response. s.ended means that this node received it. x->ended is set from
-     * s.ended below, or from the saved checkpoint. */
+    /* Start an idle webhook, unless an HTTP 410 response has stopped the webhook. s.ended is true
+     * if this node received the 410. x->ended also covers a 410 in the saved checkpoint. */
     if (!s.sending && !s.ended && !x->ended) {
         start_from_checkpoint(w, x);
     } else {
@@ -130,8 +132,8 @@ static void drop_delivered(struct webhooks *w)
         bool has_checkpoint =
             w->role == ROLE_LEADER ? x->has_checkpoint : checkpoint_read(x, &checkpoint);
         uint64_t index = w->role == ROLE_LEADER ? x->checkpoint_index : checkpoint.index;
-        /* Find the lowest checkpoint index, counting a missing checkpoint as 0. Ignore a webhook
-         * that its receiver has stopped with HTTP 410. */
+        /* Find the lowest checkpoint index. A missing checkpoint counts as 0. Skip a webhook that
+         * has ended because the receiving server responded with HTTP 410. */
         if (checkpoint.ended_ms == 0 && !x->ended && (!has_checkpoint || index < lowest_index)) {
             lowest_index = has_checkpoint ? index : 0;
         }
@@ -141,8 +143,9 @@ static void drop_delivered(struct webhooks *w)
     }
 }
 
-/* Runs periodically on every node. Records the node's progress in the backlog, syncs the backlog
- * and removes the delivered messages. If this node is the leader, it first checks each webhook. */
+/* Runs periodically on every node. Writes the last applied log index to the webhook backlog, syncs
+ * the backlog to disk, and removes the delivered messages. The leader also starts idle webhooks and
+ * saves their delivery progress. */
 static void on_tick(void *arg)
 {
     struct webhooks *w = arg;
@@ -170,7 +173,7 @@ void webhooks_role(struct webhooks *w, int role)
     /* If this node has just lost leadership, stop every webhook. */
     for (size_t i = 0; i < w->count && was_leader && role != ROLE_LEADER; i++) {
         webhook_end(w->list[i].webhook);
-        w->list[i].ended = false;
+        w->list[i].ended = false; /* This flag means that the receiver responded with HTTP 410. */
     }
 }
 
@@ -206,8 +209,8 @@ void webhooks_committed(struct webhooks *w, uint64_t index, struct span entry)
  * replaced the store. */
 void webhooks_restored(struct webhooks *w, const struct store *store)
 {
-    /* A webhook that has no saved progress starts at the log index w->first. Raise that index to at
-     * least the snapshot's log index, because earlier messages may be missing. */
+    /* A webhook with no saved progress starts at the log index w->first. Raise w->first to at least
+     * the restored store's log index, because earlier messages might be missing. */
     w->first = store_index(store) > w->first ? store_index(store) : w->first;
     backlog_skip(w->backlog, store_index(store));
 }
@@ -319,7 +322,7 @@ static int set_up(struct webhooks *w, struct error *e)
     const struct config_outgoing *config = w->o.config;
     struct cluster_status st;
     cluster_status(w->o.cluster, &st);
-    w->first = st.last; /* The index of the last entry in this node's log. */
+    w->first = st.last; /* A new webhook starts after the last entry that is now in the log. */
     w->timer = w->o.env->ops->timer_new(w->o.env, on_tick, w);
     w->list = mem_zalloc(config->webhooks_count * sizeof *w->list);
     if (w->timer == NULL || w->list == NULL) {
@@ -357,7 +360,7 @@ void webhooks_stop(struct webhooks *w)
     for (size_t i = 0; i < w->count; i++) {
         webhook_end(w->list[i].webhook);
     }
-    backlog_tick(w->backlog);
+    backlog_tick(w->backlog); /* Saves the backlog's progress and syncs its file. */
 }
 
 /* Stops and frees all webhooks and their shared backlog. */

@@ -17,8 +17,8 @@ struct webhooks;
 
 struct webhooks_options {
     struct env *env;
-    /* The profile's webhook settings. Everything that these options point to must outlive the
-     * struct webhooks. */
+    /* The webhook settings from the node's configuration. All pointers in this struct must stay
+     * valid until the `struct webhooks` is freed. */
     const struct config_outgoing *config;
     const char *venue_zone; /* The time zone for events that do not specify one, or NULL. */
     struct http_client *client;

@@ -98,7 +98,8 @@ static void on_head_complete(struct http_conn *c)
     bool must_close = x->in.has_body || x->in.last;
     exchange_queue(x);
     if (!check_scheme(x) || !guard_accepts(x)) {
-        /* If `login` is set, the request was not rejected: its password is still being checked. */
+        /* Either the request was rejected, or its password is still being checked. c->login is set
+         * only in the second case. */
         if (c->login == NULL) {
             exchange_rejected(c, must_close);
         }
@@ -324,9 +325,9 @@ static void on_flush(void *arg)
     } else if (c->pipeline.first != NULL) {
         plugin_resume_stream(c->pipeline.first);
     }
-    /* If no request is in progress, restart the idle timeout, unless this server has already closed
-     * its side (`finished`). Start closing if no further request will follow. */
+    /* If no request is in progress, start closing when no further request will follow. */
     if (!c->closing && c->pipeline.first == NULL && c->reading == NULL) {
+        /* Restart the idle timeout, unless the server has closed its side of the connection. */
         c->idle_ms = c->finished ? c->idle_ms : now_ms(c->server);
         if (c->ending || (c->eof && c->in.len == 0)) {
             finish_stream(c);
@@ -395,7 +396,7 @@ void http_accept(struct http *h, struct env_stream *stream, const struct http_pe
     c->server = h;
     c->stream = stream;
     c->peer = *peer;
-    /* `late` runs on_flush() after the event loop iteration's other deferred callbacks. */
+    /* Set `late`, so that on_flush() runs after the event loop's other deferred callbacks. */
     c->flush = (struct env_defer){ .cb = on_flush, .arg = c, .late = true };
     c->id = ++h->next_id;
     c->idle_ms = c->sent_ms = now_ms(h);
@@ -429,6 +430,7 @@ static bool is_stalled(struct http_conn *c, uint64_t now)
 /* Enforces the connection's timeouts and sends stream heartbeats. Called once per second. */
 void http_conn_sweep(struct http_conn *c, uint64_t now)
 {
+    /* c->reading is the request that is still being received, if any. */
     bool idle = c->pipeline.first == NULL && c->reading == NULL;
     /* A whole request must arrive within PARTIAL_MS, and its headers within HTTP_HEAD_MS. A start
      * time of 0 means that the corresponding timeout is not running. */
@@ -439,14 +441,14 @@ void http_conn_sweep(struct http_conn *c, uint64_t now)
         is_streaming(c) || (c->pipeline.first != NULL && c->pipeline.first->route_streams);
     /* `eof` means that the client has closed its side of the connection. */
     bool abandoned = has_open_stream && c->eof;
-    /* An idle connection may stay open for HTTP_IDLE_MS. Once this server has closed its side
-     * (`finished`), the limit is HTTP_END_MS. */
+    /* c->idle_ms is the time at which the connection became idle. An idle connection is closed
+     * after HTTP_IDLE_MS, or after HTTP_END_MS if this server has closed its side (`finished`). */
     if (is_stalled(c, now) || abandoned ||
         (idle && now >= c->idle_ms + (c->finished ? HTTP_END_MS : HTTP_IDLE_MS))) {
         http_conn_kill(c);
     } else if (request_timed_out && c->reading != NULL && c->login == NULL) {
-        /* While `login` is set, the delay is the server's own password check, so only a request
-         * without `login` times out. */
+        /* c->login is set while the server checks a password. That delay is not the client's fault,
+         * so it causes no timeout. */
         reject_and_close(c, 408, ERR_BADARG, "the request took too long to arrive");
     } else if (is_streaming(c)) {
         http_stream_tick(c->pipeline.last, now);
@@ -457,16 +459,17 @@ void http_conn_sweep(struct http_conn *c, uint64_t now)
  * closes the connection after the remaining responses. */
 void http_conn_stop(struct http_conn *c)
 {
-    /* Reject a partly read request, unless its password is being checked (`login`). Status 0 means
-     * that the HTTP status is derived from the error code. */
+    /* Reject a partly read request, unless a password check (c->login) is in progress. The argument
+     * 0 selects the error code's default HTTP status. */
     if (c->reading != NULL && c->login == NULL) {
         reject_and_close(c, 0, ERR_NOTREADY, "this node is stopping; nothing was done");
     }
     c->ending = true;
-    /* End an event stream normally. The loop below cuts off the responses that plugins stream. */
+    /* Finish a stream of server-sent events cleanly. */
     if (is_streaming(c)) {
         http_stream_end(c->pipeline.last);
     }
+    /* Abort any response that a plugin is still streaming. */
     for (struct http_exchange *x = c->pipeline.first; x != NULL; x = x->next) {
         if (x->route_streams) {
             plugin_release(x);

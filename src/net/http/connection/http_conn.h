@@ -72,7 +72,7 @@ struct http_exchange {
     struct shop_request *shop;  /* Set for a request to the shop (http_shop.c). */
     struct route_call *route;   /* The call of a plugin's HTTP route, or NULL (http_plugin.c). */
     bool route_streams;         /* The plugin's response is a stream that has not ended. */
-    bool cut_off; /* True if the connection closes once the partial response has been sent. */
+    bool cut_off; /* If true, send the output written so far and then close the connection. */
 };
 
 typedef void (*http_work_fn)(struct http_work *w);
@@ -80,8 +80,9 @@ typedef void (*http_work_fn)(struct http_work *w);
  * because the client has disconnected. */
 typedef void (*http_work_done_fn)(struct http_work *w, struct http_exchange *x);
 
-/* A background job for one exchange. Fill `in`, then call http_work_start(). `run` stores its
- * results here for `done`. The job and its buffers are freed after `done` returns. */
+/* A background job for one HTTP request. Put the input in the buffer `in`, then call
+ * http_work_start(). The callback `run` stores its results in this struct, and the callback `done`
+ * reads them. The job and its buffers are freed after `done` returns. */
 struct http_work {
     struct env_job job;
     struct http *server;
@@ -103,7 +104,7 @@ enum conn_use {
     CONN_GUEST_STREAM,
     CONN_SLOW,    /* The client has yet to send its request, or to read a response. */
     CONN_WAITING, /* The node is working on a request. */
-    CONN_KEPT,    /* Any other use, such as the stream of a user who has logged in. */
+    CONN_KEPT,    /* None of the above. An example is a logged-in user's event stream. */
     CONN_USES
 };
 
@@ -128,9 +129,9 @@ struct http_conn {
      * been sent at the last timeout check. */
     uint64_t written, sent;
     uint64_t sent_ms; /* Time at which `sent` last increased. */
-    /* Both hold the time at which the current request began to arrive, for its two timeouts.
-     * `head_start_ms` is reset to 0 when the headers are complete, and `request_start_ms` when the
-     * whole request is. */
+    /* The start times of the timeouts for reading the whole request and for reading its headers.
+     * Both are set when a request begins to arrive. `head_start_ms` is reset to 0 after the
+     * headers. `request_start_ms` is reset to 0 after the whole request. */
     uint64_t request_start_ms, head_start_ms;
     uint64_t idle_ms; /* Time at which the connection became idle or sent its FIN. */
     /* `seen_index` is the newest log index that this connection has seen. It ensures that the
@@ -188,8 +189,8 @@ struct http {
     struct login_throttle *throttle; /* Counts failed logins. NULL until the first login. */
     /* The time of the most recent failed login, in whole seconds of the monotonic clock. */
     uint64_t failures_second;
-    /* The number of failed logins in the one-second interval that starts at `failures_second`. It
-     * is used to limit how many failures are logged per second. */
+    /* Counts all failed logins during the second `failures_second`. Only the first few of them are
+     * logged. */
     unsigned failures_logged;
     /* Called just before an exchange is freed, to free the state that endpoints attached to it. */
     void (*exchange_cleanup)(struct http_exchange *x);
@@ -359,7 +360,7 @@ struct answer paging_cached_result(const struct http_exchange *x, const struct a
 /* Adds a Link header for the next page of a list. Also adds the header Usher-Changed-Since if the
  * state has changed since the first page was read. */
 void paging_put_headers(struct http_exchange *x, const struct answer *a);
-/* Frees the prefetched pages of paginated lists that have expired or exceed the memory limit. */
+/* Frees each prefetched list page that has expired or does not fit within the memory limit. */
 void paging_drop(struct http *h, uint64_t now_ms);
 
 /* Responses to reads (http_paging.c) */
@@ -375,8 +376,7 @@ void respond_read(struct http_exchange *x, struct span shown, size_t tagged_len,
 /* Sends a read command's result unchanged. */
 void on_read_result(struct http_exchange *x, const struct answer *a);
 
-/* http_arguments.c: each function in this group responds with an error and returns false if it
- * fails. */
+/* http_arguments.c: on failure, these functions send an error response and return false. */
 /* Reads the Idempotency-Key header. Sets *len to 0 if there is none. */
 bool read_idempotency_key(struct http_exchange *x, char out[ID_BYTES_MAX + 1], size_t *len);
 /* Gets the body as JSON text, without a byte order mark. */
@@ -385,14 +385,14 @@ bool read_json_body(struct http_exchange *x, struct span *json);
  * idempotency key, or empty. */
 bool args_from_json(struct http_exchange *x, struct span command, struct span json,
                     struct span key);
-/* Fills x->args with `command` and the arguments in the URL's query. `parts` supplies the first
- * `count` positional arguments. */
+/* Builds a command line in x->args. It starts with the name `command`, followed by the `count`
+ * positional arguments in `parts`. The other arguments come from the URL's query string. */
 bool args_from_query(struct http_exchange *x, const char *command, const struct span *parts,
                      size_t count);
 
 /* http_stream.c: responses that stream server-sent events. */
-/* Responds with a stream of the changes to the ticketed event whose ID is `event`. Each change is
- * sent once it is committed. */
+/* Responds with a stream of the changes to one performance, whose event ID is `event`. Each change
+ * is sent once it is committed. */
 void http_stream_open(struct http_exchange *x, struct span event);
 /* Sends heartbeats and checks for changes. Called once per second for each exchange that has a
  * stream. */

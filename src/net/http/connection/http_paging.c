@@ -183,9 +183,10 @@ static void on_page(struct request *r, const struct answer *a)
     struct cached_page *p = r->arg;
     struct list_cursor next = p->cursor;
     p->submitted = false;
+    /* The state is unchanged if the response has the same log index as the cursor. */
     if (a->code == 0 && a->index == p->cursor.index) {
         buf_put(&p->json, a->json.data, a->json.len);
-        buf_put(&p->facts, a->facts.data, a->facts.len);
+        buf_put(&p->facts, a->facts.data, a->facts.len); /* The response's metadata. */
         if (p->number < HTTP_PAGES_MAX && read_continuation(a, &next)) {
             prefetch_page(p->server, &next, p->number + 1);
         }
@@ -227,8 +228,8 @@ static void prefetch_list(struct http *h, const struct list_cursor *c)
     uint64_t now = h->o.env->ops->mono_ms(h->o.env);
     for (struct cached_page *p = h->cached_pages; p != NULL; p = p->older) {
         if (p->cursor.index == c->index) {
-            /* The page is from the same state of the list, so the current client will need it too.
-             * Postpone its expiry. */
+            /* Keep this cached page longer. The page belongs to the log index at which the current
+             * client is reading the list, so that client is likely to request it. */
             p->until_ms = now + HTTP_PAGES_MS;
         }
     }
@@ -249,7 +250,8 @@ struct answer paging_cached_result(const struct http_exchange *x, const struct a
     bool may_use_cache = a->code == 0 || a->code == ERR_NOTFOUND;
     const struct cached_page *p =
         may_use_cache && read_cursor(x, &c) ? find_page(x->conn->server, &c) : NULL;
-    /* A cached page is unusable if it has not been read yet, or could not be read or stored. */
+    /* Do not use a cached page whose content is still being fetched, or could not be fetched or
+     * stored. */
     if (p == NULL || p->json.len == 0 || p->facts.failed) {
         return *a;
     }
@@ -266,15 +268,16 @@ static bool has_after_parameter(struct span query)
     return query.len > 0 && memmem(query.data, query.len, "after=", strlen("after=")) != NULL;
 }
 
-/* Adds a Link header with the cursor for the next page of a list, if there is a next page. Adds the
- * header Usher-Changed-Since if the state has changed since the first page was read. If `a` is the
- * first page, also starts reading the later pages into the cache, unless the query has the
- * parameter `after`. */
+/* Adds the paging headers for `a`, which is one page of a list:
+ * - Link, with the cursor for the next page, if there is one.
+ * - Usher-Changed-Since, if the state has changed since the first page was read.
+ * At the start of a list, the function also begins to prefetch the later pages. */
 void paging_put_headers(struct http_exchange *x, const struct answer *a)
 {
     uint64_t index = a->index;
     struct list_cursor c;
     bool is_first_page = !read_cursor(x, &c);
+    /* The cursor records the log indexes at which the first page and this page were read. */
     c.first_index = is_first_page ? index : c.first_index;
     c.index = index;
     if (c.first_index != index) {
@@ -283,6 +286,8 @@ void paging_put_headers(struct http_exchange *x, const struct answer *a)
     if (!read_continuation(a, &c)) {
         return;
     }
+    /* The cursor in the URL has three hexadecimal parts: the two log indexes, and the ID after
+     * which the next page starts. */
     char id[2 * ID_BYTES_MAX + 1] = "";
     for (size_t i = 0; i < c.after_len; i++) {
         (void)snprintf(id + 2 * i, 3, "%02x", (unsigned char)c.after[i]);
@@ -320,15 +325,16 @@ void respond_read(struct http_exchange *x, struct span shown, size_t tagged_len,
     }
 }
 
-/* Sends the result of a read command, or the page of a list that was cached for the request's
- * cursor. The JSON ends with the member "index". The ETag excludes that member, because its value
- * changes with every log entry. */
+/* Sends the result of a read command. If a page of a list is cached for the request's cursor, sends
+ * that page instead. */
 void on_read_result(struct http_exchange *x, const struct answer *a)
 {
     struct answer page = paging_cached_result(x, a);
     if (page.code != 0) {
         respond_problem(x, 0, page.error, page.fields);
     } else {
+        /* The third argument is the number of bytes that the ETag covers. It excludes the JSON's
+         * last member, "index", which changes with every log entry. */
         respond_read(x, page.json, without_index(&page).len, &page);
     }
 }

@@ -117,8 +117,8 @@ void response_add_header(struct http_exchange *x, const char *name, const char *
     response_end_header(x, value_at);
 }
 
-/* Appends the exchange's extra headers. If a header could not be stored for lack of memory, the
- * connection fails instead of sending an incomplete response. */
+/* Appends the response's extra headers to `b`. If a header was lost for lack of memory, marks the
+ * connection's output as failed, so that no incomplete response is sent. */
 static void put_headers(struct buf *b, struct http_exchange *x)
 {
     x->conn->out.failed = x->conn->out.failed || x->headers.failed;

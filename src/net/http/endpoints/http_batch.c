@@ -169,11 +169,13 @@ static int read_members(struct json_scan *s, struct part_text *t, struct error *
             struct buf *to = is_command ? &t->command : &t->key;
             buf_clear(to);
             buf_put(to, s->text.data, s->text.len);
-        } else if (!is_arguments || token != JSON_OBJECT ||
-                   !json_skip(s, token, from, &t->arguments)) {
-            /* The member is unknown, or its value is invalid. A valid "arguments" object does not
-             * get here: json_skip() has stored its JSON text in t->arguments. */
-            break;
+        } else {
+            /* json_skip() stores the JSON text of the "arguments" object in t->arguments. */
+            bool stored_arguments =
+                is_arguments && token == JSON_OBJECT && json_skip(s, token, from, &t->arguments);
+            if (!stored_arguments) {
+                break; /* The member is unknown, or its value is invalid. */
+            }
         }
     }
     if (s->error.code != 0) {

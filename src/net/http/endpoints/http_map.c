@@ -149,8 +149,9 @@ void http_map_serve(struct http_exchange *x, struct span event)
     /* The map must be at least as new as every response that this node or this connection has
      * already given, so that clients see their own writes. */
     newest_seen = x->conn->seen_index > newest_seen ? x->conn->seen_index : newest_seen;
-    enum map_result result =
-        try_to_send(x, event, min_index > newest_seen ? min_index : newest_seen);
+    /* The client can request an even newer log index with `min_index`. */
+    uint64_t required_index = min_index > newest_seen ? min_index : newest_seen;
+    enum map_result result = try_to_send(x, event, required_index);
     if (result == MAP_BEHIND || result == MAP_MISSING) {
         http_map_look_up(x, event, min_index, on_event_result);
     }

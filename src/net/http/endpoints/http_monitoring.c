@@ -124,7 +124,7 @@ static void put_refunds(struct buf *b, const struct store *s, uint64_t now_ms)
     struct ledger_entry entry;
     /* Each iteration visits the newest ledger entry of one order that is owed a refund. */
     for (uint32_t serial = 0; (serial = ledger_next_owing(s, serial)) != 0; count++) {
-        if (count == 0) { /* Ledger entries are visited from the oldest to the newest. */
+        if (count == 0) { /* The first entry visited is the oldest one. */
             ledger_read(s, serial, &entry);
             oldest_ms = entry.recorded_ms < now_ms ? entry.recorded_ms : now_ms;
         }

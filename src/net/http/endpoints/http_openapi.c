@@ -43,8 +43,8 @@ static void document_built(struct http_work *w, struct http_exchange *x)
     }
     struct document_key key;
     memcpy(&key, w->in.data, sizeof key);
-    /* `openapi_of` is the version of the set of commands that the cache is for. If that version has
-     * changed during the build, the document is outdated and is not cached. */
+    /* Cache the document only if it is still current. `openapi_of` is the version of the command
+     * registry that the cache belongs to. */
     if (key.registry_changes == w->server->openapi_of) {
         struct buf *cached = &w->server->openapi[key.streams];
         buf_free(cached);
@@ -59,15 +59,16 @@ void openapi_serve(struct http_exchange *x)
 {
     struct http *h = x->conn->server;
     const struct registry *r = service_registry(h->o.service);
-    /* key.streams selects OpenAPI 3.2, which can describe event streams. It is also the index into
-     * the cache h->openapi: 0 for version 3.1, and 1 for 3.2. */
-    const struct document_key key = { registry_changes(r), span_is(x->in.query, "version=3.2") };
+    /* The cache holds OpenAPI 3.1 in h->openapi[0], and OpenAPI 3.2 in h->openapi[1]. Only version
+     * 3.2 can describe event streams. */
+    const struct document_key key = { .registry_changes = registry_changes(r),
+                                      .streams = span_is(x->in.query, "version=3.2") };
     if (!key.streams && x->in.query.len > 0 && !span_is(x->in.query, "version=3.1")) {
         respond_error(x, 0, ERR_BADARG, "use ?version=3.1 or ?version=3.2",
                       "this version of OpenAPI is not supported");
         return;
     }
-    /* h->openapi_of is the registry's change count for which the cached documents were built. */
+    /* Discard the cached documents if the commands have changed since the documents were built. */
     if (h->openapi_of != key.registry_changes) {
         buf_free(&h->openapi[0]);
         buf_free(&h->openapi[1]);

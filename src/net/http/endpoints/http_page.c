@@ -271,10 +271,9 @@ static void read_file(struct http_work *w)
     }
 }
 
-/* Reads the shop's HTML from the `web.files` folder on a background thread. If the folder has no
- * such file, the caller normally serves HTML that loads bundles (combined script and style files).
- * But the bundles would hide any script or style sheet that the folder overrides. In that case,
- * this function outputs the unmodified built-in HTML, which loads the individual files. */
+/* Reads the shop's HTML from the `web.files` folder on a background thread. If the folder lacks the
+ * HTML but overrides a script or style sheet, outputs the unmodified built-in HTML instead. That
+ * HTML loads each script and style sheet separately, so the overrides take effect. */
 static void read_shop(struct http_work *w)
 {
     read_file(w);
@@ -294,9 +293,9 @@ static void on_file_read(struct http_work *w, struct http_exchange *x)
     if (x == NULL) {
         return;
     }
-    /* If the folder lacks the file, send the built-in one. The shop's HTML needs its own function,
-     * and is recognized by its job having run read_shop(). */
-    if (w->error.code == ERR_NOTFOUND && w->run == read_shop) {
+    bool is_shop_html = w->run == read_shop;
+    /* If the folder lacks the file, send the built-in one. */
+    if (w->error.code == ERR_NOTFOUND && is_shop_html) {
         send_bundled_shop(x, name);
     } else if (w->error.code == ERR_NOTFOUND) {
         send_built_in(x, name);

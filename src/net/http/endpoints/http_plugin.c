@@ -17,7 +17,8 @@
 
 #define PLUGIN_PATH "/x/"
 
-/* A streaming route is paused while the client has this many bytes left to read. */
+/* A streaming response pauses while at least this many bytes are waiting to be sent to the
+ * client. */
 #define STREAM_BUFFER_BYTES (256 * 1024)
 
 /* ---- Rate limits ----------------------------------------------------------------------------- */
@@ -195,7 +196,8 @@ static void on_respond(void *arg, const struct route_response *r)
 static bool client_keeps_up(const struct http_exchange *x)
 {
     const struct http_conn *c = x->conn;
-    /* A response that waits behind an earlier one is still in its own buffer. */
+    /* Only the first response in the pipeline is written to the connection. A later response
+     * accumulates in x->response. */
     size_t unread = c->pipeline.first == x ? c->out.len + c->queued : x->response.len;
     return unread < STREAM_BUFFER_BYTES && !c->closing;
 }
@@ -332,7 +334,8 @@ static bool check_user(struct http_exchange *x, const struct route_terms *terms)
     size_t html_len = strlen("text/html");
     is_page_load =
         is_page_load || (accept.len >= html_len && memcmp(accept.data, "text/html", html_len) == 0);
-    route_call_count(x->route, 401); /* The route's metrics count every such rejection as 401. */
+    /* Count the denied request as a 401 in the route's metrics, whichever status is sent below. */
+    route_call_count(x->route, 401);
     /* A browser that opens the page without having logged in gets the login page. */
     if (x->user.name.len == 0 && is_page_load && span_is(x->in.method, "GET")) {
         page_serve_login(x);
@@ -396,7 +399,8 @@ void plugin_serve(struct http_exchange *x)
         .address = span_of(address_text),
         .user = needs_login ? &x->user : NULL,
         .guest = terms->guest ? x->shop->guest.customer : NULL,
-        /* If the plugin is at its limit of concurrent requests, some callers get extra slots. */
+        /* `reserve` is how far this request may exceed the plugin's limit on concurrent
+         * requests. */
         .reserve = route_call_needs_reserve(x->route) ? admission_plugin_reserve(x) : 0,
     };
     route_call_run(x->route, &request, &output, x);

@@ -132,7 +132,8 @@ static void pause_map_stream(struct http_stream *s)
     DEQUE_APPEND(&h->streams->resting, s);
 }
 
-/* Queues the map streams whose pause between two messages has ended. */
+/* Moves seat map streams from the `resting` list to the `ready` list once their pause between two
+ * messages has ended. Restarts the timer if any stream is still pausing. */
 static void resume_paused_streams(void *arg)
 {
     struct http_streams *streams = arg;
@@ -297,21 +298,21 @@ static void end_removed(struct http_stream *s, uint64_t index)
     end_stream(s->exchange);
 }
 
-/* Handles the result of the command that checks whether a map stream's event exists. That command
- * runs when this node does not have the event yet. The stream continues if the event exists, and
- * ends otherwise. */
+/* Handles the result of looking up the event whose seat map is being streamed. The lookup runs when
+ * this node does not have the event yet. The stream continues only if the event exists. */
 static void on_event_result(struct http_exchange *x, const struct answer *a)
 {
     struct http_stream *s = x->stream;
     if (s == NULL) {
-        /* The stream ended during the lookup. The exchange still exists because its response is
-         * queued behind an earlier response. */
+        /* The stream ended while the event was being looked up. `x` still exists because its
+         * response is queued behind an earlier response. */
         return;
     }
     if (a->code == 0) {
         s->confirmed = true;
         s->min_index = a->index;
-        /* The index comes from this cluster, so this node will reach it. No timeout is needed. */
+        /* Wait without a timeout until this node has applied the log up to `min_index`. The cluster
+         * itself reported that index, so the log entry is known to exist. */
         s->min_index_ms = UINT64_MAX;
         make_ready(s);
     } else if (error_http(a->code) >= 500 && !tolerates_503(x)) {
@@ -323,11 +324,12 @@ static void on_event_result(struct http_exchange *x, const struct answer *a)
     }
 }
 
-/* Handles a map stream whose event is missing on this node at log index `index`. May free `s`. */
+/* Handles a client's stream of seat map updates when this node cannot find the event (the show).
+ * `index` is the log index at which the event was missing. This function can free `s`. */
 static void handle_missing(struct http_stream *s, uint64_t index)
 {
-    /* If the event is known to have existed, it has been removed. Otherwise this node may just be
-     * behind, so a command looks the event up. */
+    /* If the event existed earlier, it has been removed, so end the stream. Otherwise this node
+     * might be lagging behind the leader. Run a command to check whether the event exists. */
     if (s->map_sent || s->confirmed) {
         end_removed(s, index);
     } else {
@@ -335,7 +337,8 @@ static void handle_missing(struct http_stream *s, uint64_t index)
     }
 }
 
-/* Writes the next message of a map stream. Returns false if there was none. May free `s`. */
+/* Writes the next message of a seat map stream. Returns false if there was nothing to do. This
+ * function can free `s`. */
 static bool serve_map_stream(struct http_stream *s)
 {
     struct http_exchange *x = s->exchange;
@@ -347,6 +350,7 @@ static bool serve_map_stream(struct http_stream *s)
     if (s->full || x->submitted) {
         return false;
     }
+    /* The first map must be at least as new as s->min_index, until the deadline s->min_index_ms. */
     bool waits_for_index = !s->map_sent && now_ms(x->conn->server) < s->min_index_ms;
     switch (map_reader_next(s->map, waits_for_index ? s->min_index : 0, &item)) {
     case MAP_UPDATED: break;
@@ -356,7 +360,7 @@ static bool serve_map_stream(struct http_stream *s)
     case MAP_BEHIND:
     case MAP_NO_MEMORY: pause_map_stream(s); return false;
     }
-    if (is_head(x)) {
+    if (is_head(x)) { /* A HEAD request gets no body. */
         end_stream(x);
         return true;
     }
@@ -376,9 +380,9 @@ static bool serve_stream(struct http_stream *s)
     struct error e;
     bool did_work = !s->headers_sent;
     if (service_check_current(x->conn->server->o.service, &e) != 0) {
-        /* This node is not up to date, so end the stream. The exception is a browser that has not
-         * received the response headers yet. Its stream waits for up to BEGIN_MS, which gives the
-         * node time to catch up. */
+        /* This node is not up to date, so end the stream. However, a browser never reconnects after
+         * status 503. If no headers have been sent to a browser yet, its stream therefore waits up
+         * to BEGIN_MS for the node to catch up. */
         if (s->headers_sent || tolerates_503(x)) {
             fail_stream(s, &e);
         }
@@ -387,9 +391,8 @@ static bool serve_stream(struct http_stream *s)
     if (s->map != NULL) {
         return serve_map_stream(s);
     }
-    /* Loop until the reader returns UPDATE_NONE or UPDATE_LATER, the two lowest enum values, which
-     * mean that no update is available. A HEAD response has no body, so it ends at the first
-     * update. */
+    /* Send the available updates. Every value above UPDATE_LATER is an update. For a HEAD request,
+     * end the stream at the first update instead, because the response has no body. */
     while (has_buffer_space(x) && (update = event_reader_next(s->reader, &item)) > UPDATE_LATER) {
         did_work = true;
         if (update == UPDATE_FAILED) {
@@ -421,10 +424,9 @@ static void serve_ready_streams(void *arg)
 {
     struct http_streams *streams = arg;
     uint64_t now = now_ms(streams->server);
-    /* On a busy node this function runs late. `factor` is the number of HTTP_STREAMS_MS intervals
-     * since the previous call, limited to the range 1 to CATCH_UP_MAX. The budget is multiplied by
-     * `factor`. Serving a map stream costs 1, and serving an ordinary stream costs `factor`. A late
-     * call therefore serves more map streams, but no more ordinary streams. */
+    /* One call normally serves up to HTTP_STREAMS_TURN streams. On a busy node, calls are delayed.
+     * A delayed call catches up by serving `factor` times as many seat map streams. The limit for
+     * other streams stays the same, because their cost is multiplied by `factor` too. */
     uint64_t factor = (now - streams->round_ms) / HTTP_STREAMS_MS;
     factor = factor < 1 ? 1 : factor > CATCH_UP_MAX ? CATCH_UP_MAX : factor;
     uint64_t budget = HTTP_STREAMS_TURN * factor, spent = 0, visited = 0;
@@ -458,13 +460,13 @@ void http_stream_drained(struct http_exchange *x)
 void http_stream_tick(struct http_exchange *x, uint64_t now)
 {
     struct http_stream *s = x->stream;
-    /* If a browser has waited for BEGIN_MS, send it the response headers. tolerates_503() returns
-     * false only for browsers. */
+    /* A browser's EventSource does not reconnect after status 503. If such a client has waited for
+     * BEGIN_MS, start a normal response by sending the headers. */
     if (now >= s->last_write_ms + BEGIN_MS && !tolerates_503(x)) {
         begin_stream(s);
     }
-    /* The heartbeat is a server-sent event if the client asked for that, and otherwise an empty
-     * comment line. */
+    /* Keep an idle stream alive. Send a `heartbeat` event if the client has requested heartbeats,
+     * and otherwise an empty comment line. */
     if (s->headers_sent &&
         now >= s->last_write_ms + (s->heartbeat ? HEARTBEAT_MS : HTTP_COMMENT_MS) &&
         has_buffer_space(x)) {
@@ -581,6 +583,7 @@ static void open_stream(struct http_exchange *x, struct span event, bool is_map_
     s->exchange = x;
     s->heartbeat = heartbeat;
     s->last_write_ms = now_ms(h);
+    /* A map stream waits up to BEGIN_MS for this node to reach the client's log index, `after`. */
     s->min_index = after == EVENT_READER_NEW ? 0 : after;
     s->min_index_ms = s->last_write_ms + BEGIN_MS;
     s->event_len = (uint32_t)event.len;
@@ -595,7 +598,7 @@ void http_stream_open(struct http_exchange *x, struct span event) { open_stream(
 void http_map_stream_open(struct http_exchange *x, struct span event)
 {
     if (http_map_check_access(x)) {
-        open_stream(x, event, true);
+        open_stream(x, event, /*is_map_stream=*/true);
     }
 }
 

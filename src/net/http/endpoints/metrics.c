@@ -62,7 +62,8 @@ static struct command_metric *find(struct metrics *m, const char *name)
         i = (i + 1) & mask;
     }
     if (m->commands[i].name[0] == 0) {
-        /* The last free entry is reserved for "other". Looking up "" returns that entry. */
+        /* If the table is full, use the entry "other", for which one position is reserved. find()
+         * treats an empty name as "other". */
         if (m->count >= METRICS_COMMANDS_MAX - 1 && strcmp(name, "other") != 0) {
             return find(m, "");
         }
@@ -129,11 +130,12 @@ static void write_outcomes(const struct command_metric *c, struct buf *out)
         uint64_t count = c->outcomes[code];
         bool first_with_name = true;
         /* Add the counts of all other error codes that have the same public name. To print the
-         * total only once, print it for the lowest of these codes. */
+         * total only once, print it for the lowest of these codes. Code 0 (OK) skips the loop. */
         for (int other = 1; code > 0 && other < ERR_COUNT_; other++) {
-            bool same_name = other != code && strcmp(error_wire(other), name) == 0;
-            first_with_name = first_with_name && !(same_name && other < code);
-            count += same_name ? c->outcomes[other] : 0;
+            if (other != code && strcmp(error_wire(other), name) == 0) {
+                count += c->outcomes[other];
+                first_with_name = first_with_name && code < other;
+            }
         }
         if (first_with_name && count > 0) {
             buf_printf(out, "usher_requests_total{command=\"%s\",outcome=\"%s\"} %llu\n", c->name,

@@ -203,7 +203,7 @@ static bool is_safe_for_plugin(const struct http_exchange *x)
 {
     /* Without one of these headers, the origin of the request cannot be checked. */
     bool origin_known = has_header(x, "sec-fetch-site") || has_header(x, "origin");
-    /* Write methods other than POST are always safe. An HTML form cannot use them, and a script on
+    /* Methods such as PUT and DELETE are always safe. An HTML form cannot use them, and a script on
      * another site can use them only if this node approves the browser's CORS preflight request. */
     return (origin_known && !is_cross_origin(x)) || !span_is(x->in.method, "POST");
 }
@@ -266,7 +266,8 @@ bool guard_accepts(struct http_exchange *x)
     if (cross_origin || !uses_login || !is_local_admin(x)) {
         x->user.access = ACCESS_PUBLIC;
     }
-    if (!open_to_all && is_write_request(x) && !check_write(x, cross_origin && !origin_listed)) {
+    bool from_unlisted_site = cross_origin && !origin_listed;
+    if (!open_to_all && is_write_request(x) && !check_write(x, from_unlisted_site)) {
         return false;
     }
     return !uses_login || login_check(x);

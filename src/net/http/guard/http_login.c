@@ -189,7 +189,7 @@ static void job_done(struct env_job *work)
         job_finish(j, result == ACCESS_GRANTED ? &user : NULL);
     }
     start_next_job(h);
-    /* Schedule the check of whether a shutdown can complete. It may be waiting for this job. */
+    /* If a shutdown was waiting for this job, let the shutdown continue. */
     h->o.env->ops->defer(h->o.env, &h->end);
 }
 
@@ -335,6 +335,7 @@ static bool read_key_value(struct http_exchange *x, struct span value)
         bool is_name = token == JSON_KEY && span_is(s.text, "name");
         bool is_access = token == JSON_KEY && span_is(s.text, "access");
         bool is_role = token == JSON_KEY && span_is(s.text, "staff_role");
+        /* For these three keys, read the value into s.text. The value must be a string. */
         if ((is_name || is_access || is_role) && json_next(&s) != JSON_STRING) {
             break;
         }
@@ -354,8 +355,8 @@ static bool read_key_value(struct http_exchange *x, struct span value)
     x->user = (struct policy_user){ .name = span_make(x->key_name, name_len),
                                     .access = access,
                                     .staff_role = staff_role };
-    /* `access` is negative if it was missing or invalid. `staff_role` is optional, and is negative
-     * only if it was invalid. STAFF_NONE is a valid role name, but no user may have that role. */
+    /* The record needs a name and an access level. The staff role is optional, but must not be
+     * STAFF_NONE. A negative value means that the record has no valid value for that field. */
     return name_len > 0 && access >= 0 && staff_role >= 0 && staff_role != STAFF_NONE;
 }
 
@@ -409,9 +410,8 @@ static bool check_bearer(struct http_exchange *x, struct span key)
     x->conn->attempt.key = hash64(key.data, key.len) | 1;
     bool up_to_date = service_check_current(s, &e) == 0;
     bool store_readable = up_to_date || (c != NULL && cluster_local_ready(c, &e) == 0);
-    /* This node may have confirmed an admin command, such as a key revocation, to a client before
-     * applying that command itself. So use the local store only if it has applied all such
-     * commands. */
+    /* Use the local store only if it has applied every admin command that this node has responded
+     * to. Otherwise the store could still contain a revoked key. */
     if (store_readable && store_index(cluster_store(c)) >= service_admin_index(s) &&
         find_key(x, span_of(store_key))) {
         x->conn->failures = 0;
@@ -421,7 +421,8 @@ static bool check_bearer(struct http_exchange *x, struct span key)
         respond_problem(x, 0, &e, SPAN_EMPTY);
         return false;
     }
-    /* The key may be new, so catch up with the leader and look again. */
+    /* The API key may be so new that this node does not have it yet. Catch up with the leader, and
+     * then look the key up again. */
     struct login_job *j = mem_must_alloc(sizeof *j);
     *j = (struct login_job){ .conn = x->conn };
     buf_put_str(&j->name, store_key);

@@ -145,7 +145,7 @@ static struct span pop_item(struct span *list, char separator)
 struct hops {
     const struct http_request *request;
     const char *name;
-    size_t lines;     /* The number of header lines called `name` that have not been started yet. */
+    size_t lines;     /* The number of unread lines of the header `name`, excluding `line`. */
     struct span line; /* The unread part of the current header line. */
 };
 
@@ -201,8 +201,8 @@ struct proxy_chain {
 };
 
 /* Follows the chain of trusted proxies back to the client, using only one forwarding header.
- * X-Forwarded-For takes precedence over Forwarded and X-Real-IP. A proxy that sets X-Forwarded-For
- * usually leaves the other two headers unchanged, so the client could have forged them. */
+ * If X-Forwarded-For is present, Forwarded and X-Real-IP are ignored. They might be forged, because
+ * a proxy that sets X-Forwarded-For usually passes them on as the client sent them. */
 static struct proxy_chain follow_hops(const struct http_exchange *x)
 {
     const struct proxies *p = x->conn->server->proxies;
@@ -218,10 +218,11 @@ static struct proxy_chain follow_hops(const struct http_exchange *x)
     while (is_trusted(p, chain.address) && hops_next(&hops, &item)) {
         uint8_t hop[16];
         chain.proxies++;
+        /* Keep an item of the Forwarded header, so that its other parameters can be read later. */
         chain.element = uses_forwarded ? item : SPAN_EMPTY;
         if (!ip_parse(uses_forwarded ? parameter(item, "for=") : item, hop)) {
-            /* This item of the header has no valid IP address, so the proxy that added the item
-             * counts as the client. */
+            /* This item of the header has no valid IP address. Use the last valid address as the
+             * client's address. */
             break;
         }
         memcpy(chain.address, hop, 16);
@@ -348,9 +349,9 @@ static struct span public_prefix(const struct http_exchange *x)
     return valid ? prefix : SPAN_EMPTY;
 }
 
-/* Returns the path prefix to put before this node's paths in links. The node cannot strip a prefix
- * that collides with one of its own paths, such as /shop. Links with such a prefix work only
- * through the proxy, so a direct request gets an empty prefix. */
+/* Returns the path prefix for links to this node. A prefix that collides with one of the node's own
+ * paths, such as /shop, works only through the proxy. If the prefix collides and the request did
+ * not come through the proxy, the result is empty. */
 struct span proxy_prefix(const struct http_exchange *x)
 {
     struct span prefix = public_prefix(x);

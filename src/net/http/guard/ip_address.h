@@ -24,8 +24,8 @@ bool ip_is_v4(const uint8_t address[16]);
 /* Parses one address or a range such as "10.0.0.0/8" or "fd00::/8". Returns false for other text.
  */
 bool ip_range_parse(struct span text, struct ip_range *out);
-/* Returns true if the range contains the address. An IPv6 range such as ::/0 contains no IPv4
- * address unless it lies within ::ffff:0:0/96. */
+/* Returns true if the range contains the address. An IPv4 address can only match a range within
+ * ::ffff:0:0/96, so it does not match ::/0. */
 bool ip_range_contains(const struct ip_range *range, const uint8_t address[16]);
 
 #endif

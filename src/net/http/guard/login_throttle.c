@@ -101,9 +101,8 @@ bool throttle_failure(struct login_throttle *t, const struct login_attempt *a, u
     return true;
 }
 
-/* Records a successful login. For the next AUTH_KNOWN_MS, this user's failed logins from the same
- * client address are counted separately. Failed logins by other people who share that address
- * therefore cannot lock the user out. */
+/* Records a successful login. For the next AUTH_KNOWN_MS, the user has a separate counter of failed
+ * logins at this IP address. Other people at that address then cannot lock the user out. */
 void throttle_success(struct login_throttle *t, const struct login_attempt *a, uint64_t now_ms)
 {
     /* `true` creates the counter if it does not exist. */

@@ -4,8 +4,8 @@
  * passwords from that address are rejected without being checked. The block ends AUTH_GUESSES_MS
  * after the first failure.
  *
- * Many people can share an address. A user who has logged in from an address before therefore has a
- * separate counter there, and guesses at other names do not lock that user out.
+ * Many people can share an address. After a successful login, a user therefore gets a separate
+ * counter for that address. Failed logins with other user names do not lock that user out.
  *
  * The table has a fixed size. When it is full, entries that would expire soonest are replaced. */
 #ifndef USHER_NET_HTTP_LOGIN_THROTTLE_H

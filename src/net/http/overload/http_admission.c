@@ -24,9 +24,9 @@
 
 /* ---- Requests -------------------------------------------------------------------------------- */
 
-/* For each path, the load level at which the node starts to reject visitors who are not buyers. The
- * first matching row applies. A path without a row, such as a static file, a health check or the
- * staff page, is never rejected. */
+/* For each path, the load level at which the node starts to reject visitors. Visitors who have a
+ * hold, a recent booking or a waiting room pass are exempt. The first matching row applies. A path
+ * without a row, such as a static file, a health check or the staff page, is never rejected. */
 static const struct gate {
     const char *path;
     int level;        /* The lowest enum load_level that rejects the request, or NEVER. */
@@ -47,8 +47,8 @@ static const struct gate {
     { "/shop/key", .level = NEVER },
     { "/shop/orders/*", .level = LOAD_FULL, .names_order = true },
     { "/shop/orders/*/ticket.svg", .level = LOAD_FULL, .names_order = true },
-    /* A waiting room visitor claims a turn with this request, and loses the turn if it keeps
-     * failing. */
+    /* A visitor at the front of a waiting room's queue needs this request to enter the sale. If the
+     * request fails for too long, the visitor is skipped. */
     { "/shop/place", .level = LOAD_DOUBLE },
     /* Ticket holders need these to see their tickets. */
     { "/shop/events/*", .level = LOAD_DOUBLE },
@@ -147,8 +147,8 @@ static const struct store *store_of(const struct http_exchange *x)
 }
 
 /* Returns true if the request's cookies identify a guest who has a hold, a recent booking or a
- * waiting room pass. Besides the current guest, it checks the guests that this browser was
- * identified as earlier. */
+ * waiting room pass. The cookies can hold a browser's current guest identity and several earlier
+ * ones. All of these identities are checked. */
 static bool is_from_buyer(const struct http_exchange *x)
 {
     const struct store *store = store_of(x);
@@ -198,6 +198,7 @@ static void reject_newcomer(struct http_exchange *x, bool is_page_path)
     if (wants_page && method_matches(x, "GET")) {
         waiting_page_serve(x, seconds);
     } else {
+        /* The argument 0 selects the usual HTTP status for the error code. */
         respond_problem(x, 0, &full, span_of("\"full\":true"));
     }
 }
@@ -219,7 +220,7 @@ bool admission_allows(struct http_exchange *x)
      * - It is a POST (or any method but GET) to a page. A browser that returns from a payment
      *   provider sends such a request without the guest's cookie, and just gets a redirect.
      * - Its path contains the ID of a held or booked order.
-     * - It comes from a buyer. */
+     * - It comes from a guest who has a hold, a recent booking or a waiting room pass. */
     if (gate == NULL || level < gate->level || (gate->page && !method_matches(x, "GET")) ||
         (gate->names_order && is_live_order(x, id)) || is_from_buyer(x)) {
         return true;
@@ -232,9 +233,9 @@ bool admission_allows(struct http_exchange *x)
 /* Returns by how much this request may exceed a plugin's limit on concurrent requests. */
 unsigned admission_plugin_reserve(const struct http_exchange *x)
 {
-    /* Logged-in users and buyers may exceed the plugin's request limit by PLUGIN_REQUESTS_RESERVE.
-     * Other callers may exceed it only on a route with `priority`. They get half as much, because
-     * anyone can call such a route. */
+    /* Logged-in users and buyers can exceed the plugin's request limit by PLUGIN_REQUESTS_RESERVE.
+     * Other callers can exceed the limit only on a route with `priority`. Anyone can call such a
+     * route, so those callers get only half of PLUGIN_REQUESTS_RESERVE. */
     if (exchange_is_authenticated(x) || is_from_buyer(x)) {
         return PLUGIN_REQUESTS_RESERVE;
     }

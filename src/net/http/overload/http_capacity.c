@@ -1,5 +1,5 @@
-/* Measures how full the node is, and closes connections to make room for new ones. The load is
- * compared with three limits.
+/* Measures the node's load, and closes connections to make room for new ones. There are three
+ * measures of load: connections, requests and lag.
  *
  * Connections: there is one list of connections for each activity (enum conn_use), oldest first.
  * Idle connections do not count toward the load, because they are closed as soon as room is needed.
@@ -11,7 +11,7 @@
  *
  * Lag: this is the delay of the event loop, measured by how late a timer fires. A request starts
  * the timer, and the timer repeats only while it fires late, so an idle node does not wake up. A
- * single long stall, such as a paused virtual machine, does not make the node full. */
+ * single long stall, such as a paused virtual machine, does not count as overload. */
 #include "net/http/overload/http_overload.h"
 
 #include "base/mem.h"
@@ -25,12 +25,11 @@
  * LAG_PROBES consecutive probes were late, over a period of at least LAG_ONSET_MS. */
 #define LAG_PROBES     4
 #define LAG_ONSET_MS   2000
-/* After the event loop was found to lag, the node counts as overloaded for this long. The loop
- * recovers as soon as the node rejects new visitors. Without this period, the node would admit all
- * visitors again immediately. */
+/* The node counts as overloaded for this long after the event loop last lagged. Without this delay,
+ * the node would admit all visitors again immediately, because rejecting visitors ends the lag. */
 #define LAG_HOLD_MS    1000
-/* For this long after the event loop has stopped lagging, a single late timer (probe) is enough to
- * make the node count as overloaded again. */
+/* For this long after the event loop has stopped lagging, the node counts as overloaded again as
+ * soon as the timer that measures the lag fires late once. */
 #define LAG_RELAPSE_MS 5000
 /* A client gets this long to send its request or to read a response before it may be evicted. */
 #define SLOW_GRACE_MS  2000
@@ -44,8 +43,8 @@ struct capacity {
     size_t counts[CONN_USES];
     struct env_timer *probe;
     uint64_t probe_due_ms;  /* When the timer `probe` should fire, or 0 if it is not running. */
-    uint64_t late_since_ms; /* When the first of the consecutive late probes was due. */
-    unsigned late_probes;   /* The number of consecutive late probes. */
+    uint64_t late_since_ms; /* The time since which the timer `probe` has been firing late. */
+    unsigned late_probes;   /* How many times in a row the timer `probe` has fired late. */
     uint64_t lag_ms, lag_until_ms;
     uint64_t rejected[CAPACITY_LIMITS], evicted;
     struct log_limit warning;
@@ -67,6 +66,7 @@ static enum conn_use use_of(const struct http_conn *c)
          * evicted, if it was requested through the shop or without a login. */
         return x->shop != NULL || !exchange_is_authenticated(x) ? CONN_GUEST_STREAM : CONN_KEPT;
     }
+    /* If the oldest request has been read completely, the client is waiting for the response. */
     if (x != NULL && x != c->reading) {
         return CONN_WAITING;
     }
@@ -148,14 +148,16 @@ bool http_make_room(struct http *h, size_t descriptors)
 
 /* ---- The event loop's lag -------------------------------------------------------------------- */
 
+/* Starts the timer that measures the event loop's lag, and records when the timer is due. */
 static void start_probe(struct http *h, uint64_t now)
 {
     h->capacity->probe_due_ms = now + PROBE_MS;
     h->o.env->ops->timer_start(h->capacity->probe, PROBE_MS);
 }
 
-/* Measures the event loop's lag from how late this timer (the probe) fired. A probe counts as late
- * if its delay has reached the limit max.lag_ms. After a late probe, the timer is started again. */
+/* Handles the timer `probe`, which measures the event loop's lag. The lag is the delay between the
+ * timer's due time and now. If the lag is at least max.lag_ms, this function increments
+ * `late_probes` and restarts the timer. */
 static void on_probe(void *arg)
 {
     struct http *h = arg;
@@ -170,8 +172,8 @@ static void on_probe(void *arg)
         cap->late_since_ms = due;
     }
     bool lasting = cap->late_probes >= LAG_PROBES && now >= cap->late_since_ms + LAG_ONSET_MS;
-    /* Count the node as overloaded if the probes have been late for long enough. A single late
-     * probe suffices if the previous overload ended less than LAG_RELAPSE_MS ago. */
+    /* Mark the node as overloaded if its event loop has been lagging for long enough. If the
+     * previous overload ended less than LAG_RELAPSE_MS ago, mark the node at the first lag. */
     if (lasting || (cap->lag_until_ms != 0 && due < cap->lag_until_ms + LAG_RELAPSE_MS)) {
         cap->lag_ms = now - due;
         cap->lag_until_ms = now + LAG_HOLD_MS;
@@ -191,16 +193,17 @@ static enum load_level level_of(uint64_t value, uint64_t limit)
     return value < 2 * limit ? LOAD_FULL : LOAD_DOUBLE;
 }
 
-/* Fills `levels` with the current load level for each limit: connections, requests and lag. */
+/* Fills `levels` with the current load level for each of three limits: open connections, pending
+ * requests and event loop lag. */
 static void measure(struct http *h, uint64_t now, enum load_level levels[CAPACITY_LIMITS])
 {
     const struct capacity *cap = h->capacity;
     struct service_counters counters;
     service_counters(h->o.service, &counters);
     size_t max = connections_max(cap), waiting = cap->counts[CONN_WAITING];
-    /* Limit the connections that wait for a response to about a third of all connections, because
-     * they cannot be evicted. Buyers' requests are still accepted above this limit. Even at twice
-     * the limit (LOAD_DOUBLE), a third of the connections remains for them. */
+    /* A connection that is waiting for a response cannot be evicted. Limit such connections to
+     * about a third of the maximum. Even at twice this limit (LOAD_DOUBLE), a third of the
+     * connections is then still available for buyers. */
     uint64_t waiting_max = max / 3 < cap->max.requests ? max / 3 + 1 : cap->max.requests;
     enum load_level commands_level = level_of(counters.queue, cap->max.requests);
     enum load_level waiting_level = level_of(waiting, waiting_max);
@@ -277,6 +280,7 @@ bool capacity_new(struct http *h)
                                                      HTTP_LAG_MS };
     struct capacity *cap = mem_zalloc(sizeof *cap);
     if (cap != NULL) {
+        /* This timer measures the event loop's lag. */
         cap->probe = h->o.env->ops->timer_new(h->o.env, on_probe, h);
     }
     if (cap == NULL || cap->probe == NULL) {
@@ -286,7 +290,7 @@ bool capacity_new(struct http *h)
     /* A limit of 0 connections means that no capacity settings were given. */
     bool configured = h->o.web != NULL && h->o.web->capacity.connections != 0;
     cap->max = configured ? h->o.web->capacity : defaults;
-    cap->descriptors = SIZE_MAX;
+    cap->descriptors = SIZE_MAX; /* The file descriptor limit is not known yet. */
     h->capacity = cap;
     return true;
 }

@@ -41,9 +41,9 @@ void capacity_put_metrics(struct http *h, struct buf *b);
 /* Returns true if this fully received request may be served at the node's current load. Otherwise
  * responds with the waiting page or a BUSY error, and returns false. Responding may free `x`. */
 bool admission_allows(struct http_exchange *x);
-/* A plugin normally serves at most PLUGIN_REQUESTS_MAX requests at once. Returns the number of
- * extra slots that this request may use. Only requests from buyers or logged-in users, and requests
- * to routes marked `priority`, get extra slots. */
+/* A plugin normally serves at most PLUGIN_REQUESTS_MAX requests at once. Returns the amount by
+ * which that limit is raised for this request. The limit is raised only for buyers, for logged-in
+ * users, and for routes marked `priority`. */
 unsigned admission_plugin_reserve(const struct http_exchange *x);
 
 /* http_waiting_page.c */

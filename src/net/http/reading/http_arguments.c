@@ -47,8 +47,8 @@ bool read_idempotency_key(struct http_exchange *x, char out[ID_BYTES_MAX + 1], s
     return false;
 }
 
-/* Sets *json to the request's body, without a byte order mark. Returns false after responding with
- * an error if the body is UTF-16. */
+/* Sets *json to the request's body, without a byte order mark. If the body is UTF-16, sends an
+ * error response and returns false. */
 bool read_json_body(struct http_exchange *x, struct span *json)
 {
     *json = buf_span(&x->in.body);

@@ -471,7 +471,7 @@ static bool on_transition(struct http_reader *r, uint8_t next, uint16_t at)
     /* The byte is the CR that ends the request line. */
     case S_LINE_LF: r->version_len = (uint16_t)(at - r->version); break;
     case S_NAME: return field_begin(r, at);
-    case S_BLANK: /* The byte is the colon after a header name. */
+    case S_BLANK: /* The parser enters this state at the colon after a header name. */
         if (is_header) {
             f->name_len = (uint16_t)(at - f->name);
         }

@@ -141,7 +141,7 @@ static void put_values(const struct collector *g, const struct arg_def *def, str
             bool fits = (size_t)n < sizeof name;
             arg_list_add(out, span_make(name, fits ? (size_t)n : sizeof name - 1));
         }
-        /* A boolean option is just --NAME, without a value. */
+        /* Add the value, unless this is a boolean option, which consists of --NAME alone. */
         if (!def->option || def->type != ARG_BOOL) {
             arg_list_add(out, text);
         }
@@ -273,13 +273,14 @@ static int collect_member(struct collector *g, const struct arg_def *def, struct
     if (token == JSON_LIST && !def->many && takes_commas(def)) {
         return collect_comma_list(g, def, s);
     }
-    if (token != JSON_LIST || !def->many) {
+    if (token != JSON_LIST || !def->many) { /* The JSON value is a single argument value. */
         if (token == JSON_FAILED) {
             *g->e = s->error;
             return g->e->code;
         }
         return collect_json_value(g, def, s, token, value_start);
     }
+    /* The value is a list, and the argument may be repeated. Collect each element separately. */
     while (true) {
         value_start = s->p;
         token = json_next(s);

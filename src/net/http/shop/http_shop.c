@@ -39,8 +39,8 @@ static const struct shop_route {
 };
 #define ROUTES_COUNT (sizeof routes / sizeof routes[0])
 
-/* Returns the command whose `guest` declaration names this route, or NULL. If several commands do,
- * a built-in or policy command takes precedence over a plugin's command. */
+/* Returns the command whose `guest.route` equals `route`, or NULL. If several commands match, a
+ * built-in or policy command takes precedence over a plugin's command. */
 static const struct command_def *find_declared(const struct registry *registry, struct span route)
 {
     const struct command_def *found = NULL;
@@ -61,8 +61,8 @@ static const struct command_def *find_declared(const struct registry *registry, 
  * reachable if a user-defined command has taken its name.
  *
  * The fallback excludes the built-in commands that were introduced in Usher 0.1.0 or 0.2.0. A
- * policy (the deployed Lua rules) may override those commands, and guests must not be able to
- * bypass its version. */
+ * policy (the deployed Lua rules) can replace those commands, and guests must then use the
+ * replacement. */
 static const struct command_def *find_command(const struct registry *registry, struct span path)
 {
     size_t skip = path.len > strlen(PREFIX) ? strlen(PREFIX) : path.len;
@@ -76,6 +76,7 @@ static const struct command_def *find_command(const struct registry *registry, s
     (void)snprintf(name, sizeof name, "%s%.*s", qualified ? "" : COMMAND_QUALIFIER,
                    SPAN_ARG(route));
     def = registry_find(registry, span_of(name));
+    /* guest_declaration_is_inherited() is true for the commands from Usher 0.1.0 and 0.2.0. */
     bool reachable = def != NULL && def->guest != NULL && def->guest->route != NULL &&
                      def->since != NULL && !guest_declaration_is_inherited(def->since);
     return reachable ? def : NULL;
@@ -95,13 +96,13 @@ static bool use_command(struct http_exchange *x, const struct command_def *def)
     return true;
 }
 
-/* Returns the handler for a request to the shop, and stores the command that it runs in x->shop.
- * The fixed routes are tried first, and then the routes that commands declare for guests. Returns
- * NULL after responding with an error. */
+/* Returns the handler for a request to the shop, and sets x->shop->command to the command to run.
+ * Tries the fixed routes first, and then the routes that commands declare for shop visitors.
+ * Returns NULL after responding with an error. */
 static shop_handler find_handler(struct http_exchange *x)
 {
     const struct registry *registry = service_registry(x->conn->server->o.service);
-    /* Whether a fixed route has the right path but a different method, GET or POST. */
+    /* Whether the path supports GET or POST, for the error response to a wrong method. */
     bool has_get = false, has_post = false;
     for (const struct shop_route *route = routes; route < routes + ROUTES_COUNT; route++) {
         struct span parts[PATH_WILDCARDS_MAX] = { { "", 0 } };
@@ -125,8 +126,8 @@ static shop_handler find_handler(struct http_exchange *x)
     const struct command_def *def = has_get || has_post ? NULL : find_command(registry, x->in.path);
     /* A read-only command requires GET. Any other command (READ_NONE) requires POST. */
     if (def != NULL && method_matches(x, def->read != READ_NONE ? "GET" : "POST")) {
-        /* If the plain name refers to a different command, add the prefix "usher:" to select the
-         * built-in command. */
+        /* Another command might have the same name as `def`. In that case, add the prefix "usher:"
+         * to select the built-in command. */
         (void)snprintf(x->shop->command_name, sizeof x->shop->command_name, "%s%s",
                        registry_find(registry, span_of(def->name)) == def ? "" : COMMAND_QUALIFIER,
                        def->name);
@@ -135,8 +136,11 @@ static shop_handler find_handler(struct http_exchange *x)
         }
         return def->guest->shared ? shop_read_shared : shop_run_command;
     }
-    respond_no_route(x, def != NULL ? def->read != READ_NONE : has_get,
-                     def != NULL ? def->read == READ_NONE : has_post);
+    if (def != NULL) { /* The path names a command, but the request has the wrong method. */
+        has_post = def->read == READ_NONE;
+        has_get = !has_post;
+    }
+    respond_no_route(x, has_get, has_post);
     return NULL;
 }
 

@@ -18,7 +18,7 @@ struct shop_request {
      * most recent first. */
     struct guest earlier[EARLIER_GUESTS_MAX];
     size_t earlier_count;
-    /* The number of entries in `earlier` whose orders shop_orders() has not read yet. */
+    /* shop_orders() lists the orders of each guest in `earlier`. This many guests are left. */
     size_t unlisted;
 
     bool had_cookie;     /* True if the request had a valid guest cookie. */
@@ -34,8 +34,8 @@ struct shop_request {
     char key[ID_BYTES_MAX + 1];
     size_t key_len;
     struct shown_order current_order; /* The guest's order that the request names. */
-    /* While the command runs, its seats count toward the quotas as a temporary hold with this
-     * name. */
+    /* The name of a temporary entry in the seat quota of the client's IP address. The entry counts
+     * the requested seats until the command finishes. */
     char hold[24];
     uint64_t event_hash; /* Hash of the `event` argument. */
     /* The parsed command and arguments. Only shop_run_command() sets this; routes with a handler of
@@ -94,9 +94,9 @@ bool shop_check_booking_quota(struct http_exchange *x, unsigned seats);
 /* Adds the seats that the call requests to the quota usage of the guest's IP address, until
  * shop_settle_quota() is called. Returns false after responding with an error. */
 bool shop_reserve_quota(struct http_exchange *x, const struct call *call);
-/* Updates the quotas after a command has finished, replacing the seat count that
- * shop_reserve_quota() added in advance. `order` is the resulting order, or NULL. `granted` is true
- * if the command succeeded. */
+/* Updates the guest's quotas after a command has finished. Removes the provisional seat count that
+ * shop_reserve_quota() added, and counts the seats that the guest really got. `order` is the
+ * resulting order, or NULL. `granted` is true if the command succeeded. */
 void shop_settle_quota(struct http_exchange *x, const struct shown_order *order, bool granted);
 /* Sets x->user.guest_share, which tells the leader the guest's IP network and the seat limit for
  * that network. The leader can then enforce the limit across all nodes. Does nothing unless the

@@ -97,12 +97,12 @@ static int read_members(struct shop_request *visit, struct span json, struct spa
 
 /* Builds the command's JSON arguments in x->shop->body, starting with the members of the request
  * body `json`. Adds the validated contact details and the guest's customer ID if the command has
- * arguments for them. rules->contact and rules->customer are the names of those arguments, or
- * NULL. */
+ * arguments for them. */
 static int build_json_arguments(struct http_exchange *x, struct span json, struct error *e)
 {
     struct shop_request *visit = x->shop;
     const struct guest_def *rules = visit->command->guest;
+    /* rules->contact and rules->customer are argument names, or NULL if the command has none. */
     struct span contact = SPAN_EMPTY;
     buf_clear(&visit->body);
     buf_put_u8(&visit->body, '{');
@@ -151,6 +151,7 @@ static bool args_from_body(struct http_exchange *x)
     if (!derive_request_id(x) || !read_json_body(x, &json)) {
         return false;
     }
+    /* Write the command's arguments to visit->body, as JSON. */
     if (build_json_arguments(x, json, &e) != 0) {
         respond_problem(x, 0, &e, SPAN_EMPTY);
         return false;
@@ -189,8 +190,8 @@ static void on_command_result(struct http_exchange *x, const struct answer *a)
     struct shown_order order;
     bool is_order = a->code == 0 && shown_order_read(a, &order);
     shop_settle_quota(x, is_order ? &order : NULL, a->code == 0);
-    /* Report the quotas for writes, holds and seats. If the request had a `code` argument, also
-     * report the quota for codes. */
+    /* The arguments are the first and the last quota to report. Quotas are ordered: writes, holds,
+     * seats, codes. The quota for codes is reported only if the request had a `code` argument. */
     shop_add_limit_headers(x, QUOTA_CHANGES, visit->has_code ? QUOTA_CODES : QUOTA_SEATS);
     /* Set the guest cookie if the browser has none. Renew it if the result is an order, so that the
      * cookie's lifetime counts from the newest order. */
@@ -216,8 +217,10 @@ static void submit_command(struct http_exchange *x)
     struct shop_request *visit = x->shop;
     const struct call_value *event = call_value(&visit->call, "event");
     visit->event_hash = event != NULL ? hash64(event->text.data, event->text.len) : 0;
-    /* Check three things: the number of codes tried, the requested seats if the command reserves
-     * any, and the booking quota for the named order's seats unless they are already booked. */
+    /* Check three quotas. A check that fails sends the error response itself.
+     * 1. The number of codes, such as discount codes, that the IP address has tried.
+     * 2. The number of reserved seats. This is skipped if the command reserves no seats.
+     * 3. The number of booked seats. This is skipped if the order is already booked. */
     if (shop_count_codes(x, &visit->call) &&
         (!visit->command->guest->reserves || shop_reserve_quota(x, &visit->call)) &&
         (visit->current_order.booked || shop_check_booking_quota(x, visit->current_order.seats))) {
@@ -226,10 +229,10 @@ static void submit_command(struct http_exchange *x)
     }
 }
 
-/* Continues a guest's command after the order that it names has been read. If the browser has the
- * guest token of the order's owner, runs the command as that owner. Anyone who has an order's URL
- * can view the order, but only its owner can change it. A command that declares `held` also
- * requires that the order is still an unconfirmed hold. */
+/* Runs a guest's command once the command's order has been read. Only the order's owner is allowed
+ * to change the order, so the browser must have the owner's guest token. The command runs as that
+ * owner. If the command's definition sets the flag `held`, the order must also be an unconfirmed
+ * hold. */
 static void on_order_read(struct http_exchange *x, const struct answer *a)
 {
     struct shop_request *visit = x->shop;

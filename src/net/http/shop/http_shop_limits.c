@@ -12,8 +12,8 @@
 /* When a guest joins a waiting list, the requested seats count as held by the guest's IP address
  * for this long. */
 #define WAITING_LIST_MS 3600000
-/* The seats that a request asks for count toward the quotas until its result is known. If the
- * client disconnects before that, they stop counting after this time. */
+/* While a request is pending, the requested seats count toward the quotas. If the client
+ * disconnects before the response, the seats stop counting after this time. */
 #define HOLD_MS         600000
 #define COUNT_MAX       (1 << 24) /* More seats than any limit can allow. */
 
@@ -45,7 +45,7 @@ static bool allow_or_reject(struct http_exchange *x, int quota, unsigned wait, c
         return true;
     }
     response_add_header(x, "Retry-After", "%u", wait);
-    shop_add_limit_headers(x, quota, quota);
+    shop_add_limit_headers(x, /*from=*/quota, /*to=*/quota); /* Describe only this quota. */
     respond_error(x, 0, ERR_BUSY, "try again later", "%s from this address", what);
     return false;
 }
@@ -154,7 +154,7 @@ static void count_order(struct http_exchange *x, const struct shown_order *order
 /* Stops counting the seats of the hold `name` toward the quota of the guest's address. */
 static void release_hold(struct http_exchange *x, const char *name)
 {
-    /* Setting a hold to 0 seats removes it. Its end time, also 0, does not matter. */
+    /* Remove the hold by passing 0 for both its seat count and its expiry time. */
     visitors_set_hold(x->conn->server->visitors, x->shop->address, span_of(name), 0, 0, now_ms(x));
 }
 
@@ -166,8 +166,8 @@ bool shop_check_booking_quota(struct http_exchange *x, unsigned seats)
            shop_check_quota(x, QUOTA_BOOKED, seats, "too many seats were booked");
 }
 
-/* Counts the seats that a call requests toward the quotas of the guest's address, until the call's
- * result is known. Returns false after responding with an error. */
+/* Reserves quota for the requested seats until the command has finished. The quotas belong to the
+ * guest's IP address. Returns false after responding with an error. */
 bool shop_reserve_quota(struct http_exchange *x, const struct call *call)
 {
     struct http *h = x->conn->server;
@@ -187,14 +187,15 @@ bool shop_reserve_quota(struct http_exchange *x, const struct call *call)
         !shop_check_booking_quota(x, visit->places)) {
         return false;
     }
-    /* Count the seats as a provisional hold with a unique name. shop_settle_quota() removes it. */
+    /* Add a temporary hold with a unique name, so that the seats count toward the quota while the
+     * command runs. shop_settle_quota() removes this hold afterwards. */
     (void)snprintf(visit->hold, sizeof visit->hold, "%llu", (unsigned long long)++h->shop_holds);
     visitors_set_hold(h->visitors, visit->address, span_of(visit->hold), additional,
                       now_ms(x) + HOLD_MS, now_ms(x));
     return true;
 }
 
-/* Updates the quotas of the guest's address after a command has finished. Removes the provisional
+/* Updates the quotas of the guest's IP address after a command finishes. Removes the provisional
  * count that shop_reserve_quota() added. Then counts the seats of the resulting order or waiting
  * list entry. `order` is NULL if the command returned no order, and `granted` is true if the
  * command succeeded. */
@@ -211,8 +212,8 @@ void shop_settle_quota(struct http_exchange *x, const struct shown_order *order,
     if (order != NULL) {
         count_order(x, order);
     } else if (granted && visit->command->guest->waiting_list) {
-        /* Count the waiting list entry as a hold. Its name is derived from the customer and the
-         * event, so that joining the same list again replaces the earlier count. */
+        /* Count the waiting list entry as a hold. The hold's name depends only on the customer and
+         * the event, so a customer who joins the same list twice is counted once. */
         char entry_name[24];
         uint64_t hash =
             hash64_seed(visit->guest.customer, strlen(visit->guest.customer), visit->event_hash);
@@ -222,20 +223,23 @@ void shop_settle_quota(struct http_exchange *x, const struct shown_order *order,
     }
 }
 
-/* Sets x->user.guest_share if the setting `web.guests` is in use and the command can change the
- * guest's seats. The leader uses that string to limit the seats that one IPv4 address or IPv6 /64
- * prefix can take. */
+/* Attaches a seat limit for the guest's IPv4 address or IPv6 /64 prefix to the request, as the
+ * string x->user.guest_share. The leader enforces the limit. Does nothing unless `web.guests`
+ * configures such a limit and the command can change the guest's seats. */
 void shop_attach_share(struct http_exchange *x)
 {
     const struct config_guest_limits *limits = &x->conn->server->guest_limits;
     struct shop_request *visit = x->shop;
     const struct guest_def *guest = visit->command->guest;
     uint64_t network;
+    /* limits->share is the fraction of an event's capacity that one address may take, or 0. */
     if (limits->share > 0 && visit->command->read == READ_NONE &&
         (guest->reserves || guest->books || guest->order != NULL) &&
         visitors_hash_network(shop_key_secret(x), visit->address, &network)) {
-        /* The string has three numbers: a hash of the address or prefix, the limit in millionths of
-         * the event's capacity, and the lowest value that the limit can have, in seats. */
+        /* The string has three numbers:
+         * - A hash of the guest's IP network.
+         * - That network's seat limit, in millionths of the event's capacity.
+         * - The minimum for that limit, in seats. */
         (void)snprintf(visit->share, sizeof visit->share, "%016llx %.0f %llu",
                        (unsigned long long)network, limits->share * 1e6,
                        (unsigned long long)limits->share_seats);

@@ -50,9 +50,9 @@ static void put_escaped(struct buf *out, struct span text, const char *special, 
     }
 }
 
-/* Appends two <script> elements: the shop's settings as JSON, and the code that requests the page's
- * first data. The second element's attributes hold `root`, which is the URL of the node's root, and
- * on an event's page also the event's ID. */
+/* Appends two <script> elements. The first holds the shop's settings as JSON. The second preloads
+ * the page's data, and gets the node's base URL `root` as an attribute. On an event's page, the
+ * second element also gets the event's ID. */
 static void put_head_start(struct http_exchange *x, struct span root, struct buf *out)
 {
     struct span event[PATH_WILDCARDS_MAX] = { SPAN_EMPTY };
@@ -100,8 +100,8 @@ void shop_put_page(struct http_exchange *x, struct span html, struct span root, 
         const char *name_end = name_start + strcspn(name_start, "\"");
         struct span name = span_make(name_start, (size_t)(name_end - name_start));
         if (span_is(name, "theatre.css") && (web == NULL || web->files == NULL)) {
-            /* Omit the link. Without a `web.files` folder that overrides it, theatre.css has no
-             * rules. */
+            /* Omit the link, because the built-in theatre.css has no CSS rules. Only a `web.files`
+             * folder can replace that file. */
             continue;
         }
         const struct page_bundle *bundle = page_bundle_find(name, language);

@@ -55,8 +55,8 @@ void shop_picture(struct http_exchange *x)
     char type[32];
     buf_put_str(&key, KEY_PREFIX);
     buf_put(&key, x->shop->path_id.data, x->shop->path_id.len);
-    /* Guests may get a picture only while its show is published. The picture's record has the field
-     * `public_type`, which holds the content type, only during that time. */
+    /* Serve only pictures of published shows. Only those pictures have the field `public_type`,
+     * which holds the content type. */
     bool found = !key.failed && store_kv(s, buf_span(&key), &record) &&
                  json_find_string(record, "public_type", type, sizeof type);
     buf_put_u8(&key, '/'); /* The keys of the picture's parts start with this prefix. */

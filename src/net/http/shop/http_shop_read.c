@@ -41,7 +41,10 @@ static const char *local_time_zone(char out[256])
     ssize_t n = readlink("/etc/localtime", out, 255);
     out[n > 0 ? n : 0] = 0;
     const char *at = strstr(out, folder);
-    return at != NULL && strcmp(at, "/zoneinfo/Etc/UTC") != 0 ? at + sizeof folder - 1 : "UTC";
+    if (at == NULL || strcmp(at, "/zoneinfo/Etc/UTC") == 0) {
+        return "UTC";
+    }
+    return at + sizeof folder - 1; /* The zone name follows "/zoneinfo/". */
 }
 
 /* Writes the URLs of the other nodes, which the shop page tries if this node fails. If the node is
@@ -138,27 +141,26 @@ static bool is_visible(struct span element, char *const *states, bool paged)
     struct span raw;
     bool visible = false;
     json_scan_init(&s, element);
-    enum json_token token = json_next(&s);
-    /* Scan the members until "status" or an accepted "more" is found. */
-    while (token == JSON_OBJECT && json_next(&s) == JSON_KEY) {
+    bool is_object = json_next(&s) == JSON_OBJECT;
+    /* Scan the object's members. Stop at "status". If `paged` is true, also stop at "more". */
+    while (is_object && json_next(&s) == JSON_KEY) {
         bool is_status = span_is(s.text, "status");
         visible = paged && span_is(s.text, "more");
         const char *from = s.p;
-        token = json_next(&s);
+        enum json_token token = json_next(&s); /* The start of the member's value. */
         for (char *const *state = states; is_status && state != NULL && *state != NULL; state++) {
             visible = visible || (token == JSON_STRING && span_is(s.text, *state));
         }
         if (visible || is_status || !json_skip(&s, token, from, &raw)) {
             break;
         }
-        token = JSON_OBJECT; /* Lets the loop continue with the next member. */
     }
     json_scan_free(&s);
     return visible;
 }
 
-/* Copies the elements of the JSON array `list` that guests may see to the unfinished JSON array in
- * `out`. See is_visible() for `states` and `paged`. */
+/* Appends elements of the JSON array `list` to the unfinished JSON array in `out`. Skips the
+ * elements that are hidden from guests. is_visible() explains `states` and `paged`. */
 static void put_visible(struct buf *out, struct span list, char *const *states, bool paged)
 {
     struct json_scan s;
@@ -181,12 +183,12 @@ static void put_visible(struct buf *out, struct span list, char *const *states, 
     json_scan_free(&s);
 }
 
-/* Appends the visible elements of the list in `a` to the unfinished JSON array in x->shop->body,
- * closes the array and sends it. */
+/* Sends the list in the command result `a`, without the elements that guests are not allowed to
+ * see. The elements are appended to the unfinished JSON array in x->shop->body. */
 static void on_list_result(struct http_exchange *x, const struct answer *a)
 {
     struct buf *list = &x->shop->body;
-    /* If this page of the list was read in advance, use the cached page instead of `a`. */
+    /* If the requested page of results was prefetched, use it instead of the command's result. */
     struct answer page = paging_cached_result(x, a);
     a = &page;
     if (a->code != 0) {
@@ -245,9 +247,9 @@ static void on_event_result(struct http_exchange *x, const struct answer *a)
     }
     struct span event = without_index(a);
     /* Copy the event's JSON without its closing brace, because the member `prices` is appended
-     * later. without_index() has already removed the brace, unless it returned the whole JSON. In
-     * that case, drop the last byte here. */
-    buf_put(&visit->body, event.data, event.len - (event.len == a->json.len));
+     * later. The brace is still there if without_index() removed nothing. */
+    bool has_closing_brace = event.len == a->json.len;
+    buf_put(&visit->body, event.data, has_closing_brace ? event.len - 1 : event.len);
     visit->index = a->index;
     arg_list_clear(&x->args);
     arg_list_add(&x->args, span_of("prices"));
@@ -328,15 +330,15 @@ static void on_order_result(struct http_exchange *x, const struct answer *a)
 
 static void list_next_guest(struct http_exchange *x);
 
-/* Appends the orders that were placed under one of the browser's earlier guest tokens to the
- * response, and continues with the next token. */
+/* Appends the orders in `a` to the response. These orders belong to one of the browser's earlier
+ * guest tokens. The function then requests the orders of the next token. */
 static void on_earlier_orders_result(struct http_exchange *x, const struct answer *a)
 {
     if (a->code != 0) {
         respond_problem(x, 0, a->error, a->fields);
         return;
     }
-    put_visible(&x->shop->body, a->json, x->shop->command->guest->statuses, false);
+    put_visible(&x->shop->body, a->json, x->shop->command->guest->statuses, /* paged= */ false);
     list_next_guest(x);
 }
 
@@ -347,7 +349,8 @@ static void list_next_guest(struct http_exchange *x)
 {
     struct shop_request *visit = x->shop;
     arg_list_clear(&x->args);
-    /* `unlisted` counts the earlier tokens whose orders have not been listed yet. */
+    /* A browser can have orders under guest tokens that it used earlier. `unlisted` is the number
+     * of such tokens left to process. When none is left, list the current token's orders. */
     if (visit->unlisted == 0) {
         submit_route_command(x, on_list_result);
         return;
@@ -362,6 +365,7 @@ static void list_next_guest(struct http_exchange *x)
  * orders placed under the browser's earlier guest tokens. */
 void shop_orders(struct http_exchange *x)
 {
+    /* `unlisted` counts the earlier guest tokens that list_next_guest() must still look up. */
     x->shop->unlisted = x->in.query.len == 0 ? x->shop->earlier_count : 0;
     buf_put_u8(&x->shop->body, '[');
     list_next_guest(x);

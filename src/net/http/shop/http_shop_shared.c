@@ -21,12 +21,12 @@ static uint64_t now_ms(const struct http *h) { return h->o.env->ops->mono_ms(h->
 /* Writes the request's cache key to x->shop->body, and returns the cache slot for that key. */
 static struct shared_response *find_slot(struct http_exchange *x)
 {
-    struct buf *target = &x->shop->body;
-    buf_clear(target);
-    buf_put_str(target, x->shop->command_name);
-    buf_put_u8(target, '?');
-    buf_put(target, x->in.query.data, x->in.query.len);
-    return &x->conn->server->shared_responses[hash64(target->data, target->len) % SLOTS];
+    struct buf *key = &x->shop->body;
+    buf_clear(key);
+    buf_put_str(key, x->shop->command_name);
+    buf_put_u8(key, '?');
+    buf_put(key, x->in.query.data, x->in.query.len);
+    return &x->conn->server->shared_responses[hash64(key->data, key->len) % SLOTS];
 }
 
 /* Sends a JSON response that browsers and proxies may cache briefly. */
@@ -46,11 +46,12 @@ static void on_result(struct http_exchange *x, const struct answer *a)
         return;
     }
     struct shared_response *slot = find_slot(x);
-    const struct buf *target = &x->shop->body; /* The cache key, written by find_slot(). */
-    if (!target->failed && target->len + a->json.len <= BYTES_MAX) {
+    /* find_slot() uses x->shop->body as a scratch buffer, and leaves the cache key there. */
+    const struct buf *key = &x->shop->body;
+    if (!key->failed && key->len + a->json.len <= BYTES_MAX) {
         buf_clear(&slot->target);
         buf_clear(&slot->json);
-        buf_put(&slot->target, target->data, target->len);
+        buf_put(&slot->target, key->data, key->len);
         buf_put(&slot->json, a->json.data, a->json.len);
         bool is_complete = !slot->target.failed && !slot->json.failed;
         slot->expires_ms = is_complete ? now_ms(x->conn->server) + REUSE_MS : 0;
@@ -71,9 +72,10 @@ void shop_read_shared(struct http_exchange *x)
         return;
     }
     const struct shared_response *slot = find_slot(x);
-    /* find_slot() has written this request's cache key to x->shop->body. */
-    if (slot->expires_ms > now_ms(h) && !x->shop->body.failed &&
-        span_eq(buf_span(&slot->target), buf_span(&x->shop->body))) {
+    const struct buf *key = &x->shop->body; /* find_slot() wrote the request's cache key here. */
+    const struct buf *cached_key = &slot->target;
+    if (slot->expires_ms > now_ms(h) && !key->failed &&
+        span_eq(buf_span(cached_key), buf_span(key))) {
         respond_shared(x, buf_span(&slot->json));
     } else if (shop_args_from_query(x)) {
         shop_submit(x, on_result);

@@ -31,6 +31,7 @@ bool shop_is_open(const struct http *h)
 struct span shop_key_secret(const struct http_exchange *x)
 {
     struct cluster *c = service_cluster(x->conn->server->o.service);
+    /* The encryption key for ticket codes also serves as this secret. */
     return c != NULL ? store_record(cluster_store(c), span_of(TICKET_KEY_RECORD)) : SPAN_EMPTY;
 }
 
@@ -69,7 +70,8 @@ void shop_put_cookies(struct http_exchange *x)
         memcpy(token, visit->earlier[i].token, GUEST_TOKEN_DIGITS);
         token[GUEST_TOKEN_DIGITS] = i + 1 < visit->earlier_count ? '.' : 0;
     }
-    const bool framed = false; /* Only a request for the page itself reveals a frame. */
+    /* This request does not show whether the shop is in another site's iframe, so assume not. */
+    const bool framed = false;
     if (visit->earlier_count > 0) {
         put_cookie(x, EARLIER_GUESTS_COOKIE, tokens, framed);
     }
@@ -83,6 +85,7 @@ const struct guest *shop_find_guest(const struct shop_request *visit, const char
 {
     const struct guest *g = &visit->guest;
     for (size_t i = 0; strcmp(g->customer, customer) != 0; i++) {
+        /* `g` does not match. Try the next of the earlier guests, if one is left. */
         if (i == visit->earlier_count) {
             return NULL;
         }
@@ -92,17 +95,17 @@ const struct guest *shop_find_guest(const struct shop_request *visit, const char
 }
 
 /* Makes the browser act as the guest `g` from now on, by setting its cookies. One cookie lists the
- * guests that the browser has used before. The current guest is added to the front of that list, so
- * that the browser can still access that guest's orders. */
+ * browser's earlier guests. The guest that `g` replaces is added to that list, so that the browser
+ * can still access the replaced guest's orders. */
 void shop_switch_guest(struct http_exchange *x, struct guest g)
 {
     struct shop_request *visit = x->shop;
     const struct guest *found = shop_find_guest(visit, g.customer);
     if (visit->had_cookie && found != &visit->guest) {
-        /* Free the first slot of the list by shifting entries back by one, which overwrites the
-         * entry at `replaced`. If `g` is in the list, its entry is overwritten. Otherwise the list
-         * grows, or loses its last entry if it is full. */
-        visit->earlier_count += found == NULL && visit->earlier_count < EARLIER_GUESTS_MAX;
+        /* Insert the current guest at the front of the list of earlier guests. If the new guest `g`
+         * is in that list, remove `g`. Otherwise, if the list is full, drop the last entry. */
+        bool list_grows = found == NULL && visit->earlier_count < EARLIER_GUESTS_MAX;
+        visit->earlier_count += list_grows ? 1 : 0;
         size_t replaced =
             found != NULL ? (size_t)(found - visit->earlier) : visit->earlier_count - 1;
         memmove(visit->earlier + 1, visit->earlier, replaced * sizeof g);
@@ -125,8 +128,8 @@ bool shop_read_guest(const struct http_exchange *x, struct guest *out)
     return false;
 }
 
-/* Reads the guests that this browser has used before into `out`, and returns their number. Uses the
- * first Cookie header that lists any. */
+/* Reads the browser's previous guest identities from its cookies into `out`, and returns their
+ * number. Uses only the first Cookie header that contains such an identity. */
 size_t shop_read_earlier_guests(const struct http_exchange *x, struct guest out[EARLIER_GUESTS_MAX])
 {
     struct span cookies;
@@ -250,9 +253,8 @@ void shop_read_order(struct http_exchange *x, struct span order, exchange_result
  * responds with an error and returns false. */
 bool shop_check_query(struct http_exchange *x, const struct guest_def *allowed)
 {
-    /* Skip the check if the query is a pagination cursor, which holds no command parameters. This
-     * exception is for the list of events, so it does not apply to commands that have a customer
-     * argument. */
+    /* Treat a pagination cursor as an empty query, so that guests can page through the list of
+     * events. A command with a customer argument always has its whole query validated. */
     struct span query =
         allowed->customer == NULL && paging_has_cursor(x) ? SPAN_EMPTY : x->in.query;
     while (query.len > 0) {
@@ -289,6 +291,7 @@ bool shop_args_from_query(struct http_exchange *x)
     if (guest->customer == NULL) {
         return args_from_query(x, visit->command_name, &id, id.len > 0);
     }
+    /* Prepend NAME=CUSTOMER_ID to the query. `guest->customer` is the argument's name. */
     struct buf full_query = BUF_INIT;
     struct error e = { 0 };
     buf_printf(&full_query, "%s=%s&%.*s", guest->customer, x->user.guest, SPAN_ARG(query));

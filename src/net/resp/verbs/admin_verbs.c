@@ -46,7 +46,7 @@ static size_t command_count(const struct registry *r)
 {
     size_t n = registry_count(r);
     for (size_t i = 0; verb_at(i) != NULL; i++) {
-        /* A name that is also a registered command has already been counted. */
+        /* Do not count a protocol-level command if the registry has a command of the same name. */
         n += is_listed(verb_at(i)) && registry_find(r, span_of(verb_at(i)->name)) == NULL;
     }
     return n;

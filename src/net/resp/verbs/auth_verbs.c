@@ -84,8 +84,8 @@ static void accept_login(struct resp_conn *c, const struct login *l, const struc
 {
     c->user = *user;
     c->authenticated = true;
-    /* The account sets the time within which a repeated write counts as a retry of the first
-     * one. */
+    /* A write that is repeated within window_ms counts as a retry. Each user account has its own
+     * setting for this time. */
     c->resends.window_ms = access_resends_ms(c->server->o.access, user->name);
     c->failures = 0;
     if (l->hello) {
@@ -294,7 +294,7 @@ void auth_hello(struct resp_conn *c, struct resp_request *req)
     if (!read_hello(req, &l)) {
         return;
     }
-    /* Check the password only if HELLO has an AUTH option and the profile has users. */
+    /* Check the password only if HELLO has an AUTH option and any users are configured. */
     if (l.name.data != NULL && access_count(c->server->o.access) > 0) {
         check_password(c, &l);
     } else {

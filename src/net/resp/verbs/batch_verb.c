@@ -22,8 +22,8 @@ void parts_begin(struct resp_conn *c, struct resp_request *req, struct resp_requ
 {
     bool header_is_only_output = c->requests.first == req && c->out.len == 0 && count > 0;
     put_array(resp_output(req), count);
-    /* If the array header is the only pending output, do not send it until the first array element
-     * is ready. A nonzero lone_header_len has that effect. */
+    /* If the array header is the only pending output, set lone_header_len. The connection then
+     * delays the header until the first array element is ready. */
     c->lone_header_len = header_is_only_output ? c->out.len : c->lone_header_len;
     resp_complete(req);
     while (list != NULL) {
@@ -55,14 +55,14 @@ static bool may_be_part(struct resp_request *req, const struct resp_verb *v)
     return false;
 }
 
-/* Returns true if the request runs a command that changes the replicated state. `v` is the command
- * if the RESP server implements it itself, or NULL for a command from the registry. */
+/* Returns true if the request runs a command that changes the replicated state. `v` is non-NULL
+ * for a protocol-level command such as PING, which never counts as a write. */
 static bool is_write(const struct resp_conn *c, const struct resp_request *req,
                      const struct resp_verb *v)
 {
     const struct command_def *def =
         v == NULL ? registry_find(service_registry(c->server->o.service), req->argv[0]) : NULL;
-    /* def->read is READ_NONE for a command that is not read-only. */
+    /* READ_NONE marks a command that writes. */
     return def != NULL && def->kind == COMMAND_TRANSACTION && def->read == READ_NONE;
 }
 
@@ -74,7 +74,8 @@ void parts_run(struct resp_conn *c)
         struct resp_request *req = c->next_part;
         const struct resp_verb *v = verb_find(c, req);
         bool write = is_write(c, req, v);
-        /* Wait for the running commands, unless they and this command are all writes. */
+        /* A write can start while other writes are running. In every other case, wait for the
+         * running commands to finish. */
         if (c->parts_running > 0 && !(write && c->parts_write)) {
             return; /* This function is called again when the running commands have completed. */
         }
@@ -84,6 +85,7 @@ void parts_run(struct resp_conn *c)
         } while (c->next_part != NULL && c->next_part->state != REQUEST_DEFERRED);
         c->parts_running++;
         c->parts_write = write;
+        /* If the request is not allowed here, may_be_part() completes it with an error. */
         if (may_be_part(req, v)) {
             verb_run(c, req, v); /* This may free req. */
         }
@@ -120,9 +122,11 @@ static int parse_list(struct resp_request *req, struct span text, struct error *
     (void)json_next(&s); /* Skip the opening bracket, which the caller has already checked. */
     for (enum json_token token = json_next(&s); rc == 0 && token != JSON_LIST_END;
          token = json_next(&s)) {
-        rc = token == JSON_FAILED ? s.error.code : add_value(req, &s, token, e);
         if (token == JSON_FAILED) {
+            rc = s.error.code;
             *e = s.error;
+        } else {
+            rc = add_value(req, &s, token, e);
         }
     }
     /* Nothing may follow the closing bracket. */
@@ -154,6 +158,7 @@ static int parse_request(struct resp_request *req, struct span text, struct erro
 void batch_verb(struct resp_conn *c, struct resp_request *req)
 {
     size_t count = req->argc - 1;
+    /* Allocate a linked list of `count` empty requests. `end` points to the list's last link. */
     struct resp_request *list = NULL, **end = &list;
     for (size_t i = 0; i < count; i++, end = &(*end)->next) {
         *end = request_new(c->server);

@@ -47,7 +47,8 @@ static void on_output(void *arg, const char *kind, struct span text, struct span
     }
     if (!c->task_paused && unsent_bytes(c) > STREAM_BYTES_SOFT) {
         c->task_paused = true;
-        /* The task is still NULL inside start_statement(), which then pauses it afterwards. */
+        /* c->task is NULL while start_statement() is still starting the task. In that case,
+         * start_statement() pauses the task. */
         if (c->task != NULL) {
             scripts_pause(c->task, true);
         }
@@ -85,8 +86,8 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
     c->task_paused = false;
     sync_seen_index(c);
     resp_complete(req);
-    /* If the statement ended inside start_statement(), the loop in console_pump() is already
-     * running and starts the next one. */
+    /* Start the next statement. If `starting` is true, console_pump() is already on the call stack,
+     * and will start the next statement itself. */
     if (!c->starting) {
         console_pump(c);
     }
@@ -110,12 +111,12 @@ static struct task *start_script(struct resp_conn *c, const struct resp_request 
 }
 
 /* Starts the task for a USHER.LINE, USHER.COMPLETE, USHER.RUN or USHER.SCRIPT request. If too many
- * scripts are running, the statement ends with ERR_BUSY. */
+ * scripts are running, the request fails with ERR_BUSY. */
 static void start_statement(struct resp_conn *c, struct resp_request *req)
 {
     struct task *t;
     c->running = req;
-    c->starting = true;
+    c->starting = true; /* Keeps the next request from starting before this function returns. */
     req->state = REQUEST_RUNNING;
     sync_seen_index(c);
     if (text_ieq(req->argv[0], span_of("USHER.LINE"))) {
@@ -152,7 +153,7 @@ void console_pump(struct resp_conn *c)
         c->task_paused = false;
         scripts_pause(c->task, false);
     }
-    /* Search the connection's requests for a waiting statement. There can be none if the connection
+    /* Search the connection's requests for a waiting statement. Skip the search if the connection
      * has no console session. */
     struct resp_request *req = c->session != NULL ? c->requests.first : NULL;
     /* While start_statement() is running (`starting`), no other statement may start. */
@@ -267,13 +268,13 @@ void console_call(struct resp_conn *c, struct resp_request *req)
                   "the connection broke while `%s` ran: it may have happened", def->name);
         return;
     }
-    verb_prepare(c, req, 1); /* Leave out the first word, USHER.CALL or USHER.AGAIN. */
-    if (is_node_command && !req->part) {
+    verb_prepare(c, req, 1);             /* Leave out the first word, USHER.CALL or USHER.AGAIN. */
+    if (is_node_command && !req->part) { /* req->part is true inside EXEC or BATCH. */
         /* Announce with a ["node", ""] message that this command runs on the node itself, outside
          * the replicated log. The client must not retry such a command after an error. */
         on_frame(&req->request, "node", span_of(""));
         req->request.output = on_frame;
-        req->request.room = can_write_output;
+        req->request.room = can_write_output; /* Reports whether the client can take more output. */
     }
     service_submit(c->server->o.service, &req->request);
 }
@@ -283,6 +284,7 @@ void console_call(struct resp_conn *c, struct resp_request *req)
 bool console_is_streaming(const struct resp_conn *c)
 {
     for (const struct resp_request *req = c->requests.first; req != NULL; req = req->next) {
+        /* Only console statements and backups are ever in the states RUNNING and WAITING. */
         if (req->state == REQUEST_RUNNING || req->state == REQUEST_WAITING ||
             (req->state == REQUEST_SERVICE && req->request.output != NULL)) {
             return true;

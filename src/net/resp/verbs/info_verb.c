@@ -82,7 +82,8 @@ static void put_persistence(struct resp_conn *c, struct buf *b)
 static void put_stats(struct resp_conn *c, struct buf *b)
 {
     const struct resp *r = c->server;
-    put_field(b, "total_connections_received", r->next_id); /* IDs count the connections. */
+    /* Each new connection increments `next_id`. */
+    put_field(b, "total_connections_received", r->next_id);
     put_field(b, "total_commands_processed", r->commands);
     put_field(b, "instantaneous_ops_per_sec", r->commands_last_s);
 }
@@ -152,7 +153,7 @@ static void put_replication(struct resp_conn *c, struct buf *b)
  * previous call. It also starts a new measurement. */
 static void put_stages(struct resp_conn *c, struct buf *b)
 {
-    enum { MEASURED_MS = 5 * 60 * 1000 }; /* The new measurement stops after this time. */
+    enum { MEASURED_MS = 5 * 60 * 1000 }; /* How long profiling stays on after this call. */
     /* The names of the stages and waits, in the same order as the arrays of struct stage_report. */
     static const char *const stages[] = {
 #define X(name, text) text,
@@ -230,9 +231,8 @@ static bool is_requested(const struct resp_request *req, const char *name)
     return req->argc == 1;
 }
 
-/* Implements INFO, which returns the requested sections that the user may see. If the replication
- * section cannot be shown in full, only its line `role:master` is returned, because client
- * libraries need that line. */
+/* Implements INFO, which returns the requested sections that the user may see. Every user may see
+ * the line `role:master` of the replication section, because client libraries need that line. */
 void info_verb(struct resp_conn *c, struct resp_request *req)
 {
     struct buf text = BUF_INIT;

@@ -191,9 +191,9 @@ static void submit_transaction(struct resp_conn *c, struct resp_request *req, st
 /* Handles the leader's response to WATCH. For each newly watched event, records the current log
  * index and whether the event exists.
  *
- * If the leader's version does not support transactions, both values come from this node's own
- * state. After any other error, the events count as changed. EXEC then fails even if the client
- * ignores the error. */
+ * If WATCH failed because the leader is too old to support transactions, both values come from this
+ * node's own state. If WATCH failed for another reason, the events count as changed. EXEC then
+ * fails even if the client ignores the error. */
 static void on_watched(struct request *r, const struct answer *a)
 {
     struct resp_request *req = r->arg;
@@ -205,6 +205,7 @@ static void on_watched(struct request *r, const struct answer *a)
     /* The newly watched (`fresh`) events are at the front of the list. */
     for (struct guard *g = c->multi.guards; g != NULL && g->fresh; g = g->next, byte_index++) {
         g->fresh = false;
+        /* If neither branch runs, g->known keeps its initial value, which counts as changed. */
         if (old_leader) {
             uint64_t index = store_index(local_store(c));
             g->known.index = index > c->seen_index ? index : c->seen_index;
@@ -228,8 +229,8 @@ static bool add_guard(struct resp_conn *c, struct span event)
     if (g == NULL) {
         return false;
     }
-    /* `known` is the event's state at the time of WATCH, which the leader has yet to report. Until
-     * then, it holds placeholder values that make the event count as changed. */
+    /* `fresh` means that the leader has not reported the event's state yet. Until then, `known`
+     * holds placeholder values that make the event count as changed. */
     *g = (struct guard){ .next = c->multi.guards,
                          .known = { .index = 0, .exists = true },
                          .fresh = true,
@@ -239,7 +240,8 @@ static bool add_guard(struct resp_conn *c, struct span event)
     return true;
 }
 
-/* Implements WATCH for keys of the form event:ID. */
+/* Implements WATCH for keys of the form event:ID. Each watched event is recorded as a `struct
+ * guard` in the list c->multi.guards. */
 void multi_watch(struct resp_conn *c, struct resp_request *req)
 {
     struct buf encoded = BUF_INIT;
@@ -296,8 +298,8 @@ static bool is_unchanged_locally(const struct resp_conn *c)
     return g == NULL;
 }
 
-/* Copies the results of the leader's transaction into the responses of the commands that it ran.
- * These commands are queued after the EXEC request `req`. */
+/* Copies each command's result into that command's response, after the leader has run a MULTI
+ * transaction. The commands are queued after the EXEC request `req`. */
 static void copy_results(struct resp_request *req, struct span results)
 {
     struct reader r;
@@ -306,7 +308,7 @@ static void copy_results(struct resp_request *req, struct span results)
     reader_init(&r, results.data + 1, results.len - 1);
     for (struct resp_request *queued = req->next; queued != NULL; queued = queued->next) {
         if (!queued->part || !queued->at_leader) {
-            continue;
+            continue; /* The leader did not run this command as part of the transaction. */
         }
         bool ok = reader_u8(&r) != 0;
         struct span text = reader_bytes(&r);
@@ -316,6 +318,7 @@ static void copy_results(struct resp_request *req, struct span results)
             buf_printf(&queued->response, "-%.*s\r\n", SPAN_ARG(text));
         }
         queued->state = REQUEST_DONE;
+        /* Once a write has completed, later writes on this connection do not count as retries. */
         req->conn->resends.write_completed = req->conn->resends.write_completed || queued->write;
     }
 }
@@ -333,7 +336,7 @@ static void on_executed(struct request *r, const struct answer *a)
     struct resp_conn *c = req->conn;
     bool old_leader = transaction_is_unsupported(a->code);
     /* The first byte of the response is the outcome of the transaction. TRANSACTION_BROKEN means
-     * that a watched event has changed. A failed request gets the same outcome. */
+     * that a watched event has changed. A failed request also counts as TRANSACTION_BROKEN. */
     int outcome = a->code == 0 && a->json.len > 0 ? a->json.data[0] : TRANSACTION_BROKEN;
     bool unchanged = old_leader ? is_unchanged_locally(c) : outcome != TRANSACTION_BROKEN;
     size_t count = 0;
@@ -367,7 +370,7 @@ static void encode_part(struct resp_conn *c, struct resp_request *part, struct b
     const struct resp_verb *v = verb_find(c, part);
     /* In USHER.CALL, the command name is the second argument. */
     size_t name_index = v != NULL && v->run == console_call ? 1 : 0;
-    /* Look the command up, unless the RESP server implements it itself (such as PING). */
+    /* Look up the command in the registry. Protocol-level commands such as PING are not there. */
     const struct command_def *def =
         v == NULL || name_index > 0
             ? registry_find(service_registry(c->server->o.service), part->argv[name_index])

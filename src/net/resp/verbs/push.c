@@ -266,8 +266,8 @@ static bool subscribe_one(struct resp_conn *c, struct span channel)
     }
     ASSERT(channel.len < sizeof s->channel);
     s->conn = c;
-    /* Record how many requests the connection has queued, including this SUBSCRIBE. No message may
-     * be pushed ahead of their responses. */
+    /* Record how many requests the connection has queued, including this SUBSCRIBE. The responses
+     * to those requests must be sent before the subscription's first message. */
     s->after = c->appended;
     memcpy(s->channel, channel.data, channel.len);
     if (push_parse_channel(channel, &event)) {
@@ -276,8 +276,8 @@ static bool subscribe_one(struct resp_conn *c, struct span channel)
         s->reader = event_reader_open(c->server->o.service, event, resume_index, &c->user,
                                       on_reader_update, s);
     }
-    /* For an event channel, the code above sets `watch` or `reader`. If both are NULL, then
-     * service_watch() or event_reader_open() has failed. */
+    /* An event channel needs `watch` or `reader`, so fail if neither could be created. A Redis
+     * Sentinel channel, such as `+switch-master`, needs neither. */
     if (s->watch == NULL && s->reader == NULL && !is_sentinel_channel(channel)) {
         mem_free(s);
         return false;

@@ -101,7 +101,7 @@ static void put_others(struct resp_conn *c, struct buf *b, const struct cluster_
     for (size_t i = 0; i < st->members_count; i++) {
         const char *address = st->members[i].address;
         if (is_reachable_except(&st->members[i], excluded)) {
-            put_node(c, b, span_of(address), address, flags, others);
+            put_node(c, b, /*name=*/span_of(address), address, flags, others);
         }
     }
 }
@@ -161,8 +161,8 @@ void sentinel_verb(struct resp_conn *c, struct resp_request *req)
     if (cluster != NULL) {
         cluster_status(cluster, &st);
         address = master_address(cluster, &st);
-        /* sentinel_sweep() runs periodically, and detects a failure when the number of reachable
-         * nodes drops. Record that number now, in case a node fails before its first run. */
+        /* Record the number of reachable nodes. sentinel_sweep() detects a failure when this number
+         * drops, and a node could fail before sentinel_sweep() first runs. */
         size_t up = count_others(&st, st.address);
         c->server->others_up = up > c->server->others_up ? up : c->server->others_up;
     }
@@ -183,20 +183,20 @@ void sentinel_sweep(struct resp *r)
     }
     cluster_status(cluster, &st);
     size_t reachable = count_others(&st, st.address);
-    /* If fewer nodes are reachable than at the previous call, a node has failed. This node
-     * announces itself as the new master only once it can serve requests. */
-    if (reachable < r->others_up && !can_serve(cluster, &st)) {
+    bool node_failed = reachable < r->others_up; /* others_up is from the previous call. */
+    /* This node announces itself as the new master only once it can serve requests. */
+    if (node_failed && !can_serve(cluster, &st)) {
         return; /* Wait until a leader has been elected. */
     }
     /* Find an unreachable member to report as the old master. There is none if the failed node has
      * been removed from the cluster. This node's own address is then used. */
     const char *old_master = st.address;
     for (size_t i = 0; i < st.members_count; i++) {
-        old_master = is_reachable_except(&st.members[i], /*excluded=*/"") ? old_master
-                                                                          : st.members[i].address;
+        if (!is_reachable_except(&st.members[i], /*excluded=*/"")) {
+            old_master = st.members[i].address;
+        }
     }
-    if (reachable < r->others_up && endpoint_of(old_master, &from) &&
-        endpoint_of(st.address, &to)) {
+    if (node_failed && endpoint_of(old_master, &from) && endpoint_of(st.address, &to)) {
         char text[2 * sizeof from + 16];
         (void)snprintf(text, sizeof text, "usher %s %s %s %s", from.host, from.port, to.host,
                        to.port);
