@@ -280,7 +280,7 @@ static void wait_briefly(struct usher_node *u)
  * 0 if the read succeeded, and otherwise -1. */
 int usher_ready(struct usher_node *u, int timeout_ms)
 {
-    /* This command is the read. Only its success matters, and its result is ignored. */
+    /* Test readiness by running this read command. Only its success matters, not its output. */
     static const char *const words[] = { "events", "--linearizable" };
     /* uv_hrtime() returns nanoseconds, and `deadline` is in milliseconds. */
     uint64_t deadline = uv_hrtime() / 1000000 + (uint64_t)(timeout_ms > 0 ? timeout_ms : 0);
@@ -364,6 +364,7 @@ struct usher_node *usher_new(const struct usher_options *o, char *error, size_t 
         return NULL;
     }
     u->mode = o->mode;
+    /* These callbacks deliver hook events to the program that embeds the node. */
     u->tap = (struct script_tap){ tap_wants, tap_event, u };
     u->options = (struct node_options){ .config = &u->config,
                                         .address = u->config.nodes[o->id],

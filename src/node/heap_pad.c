@@ -18,8 +18,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-/* Bytes prefaulted per madvise() call. This size is small because the event loop cannot map memory
- * during the call. The size must be a multiple of every page size. */
+/* Bytes prefaulted per madvise() call. This size is small because the call blocks any other thread
+ * that tries to map memory. The size must be a multiple of every page size. */
 #define STEP_BYTES  ((ptrdiff_t)128 * 1024)
 /* Pause between two madvise() calls that prefault heap pages. It is short enough to stay ahead of
  * the event loop's allocations, and long enough not to occupy a core. */
@@ -49,9 +49,8 @@ static void prefault_pages(char *from, const char *to)
 static void *watch_heap(void *first_end)
 {
     char *previous_end = first_end;
-    /* Poll more often for a while after the heap has grown. Each iteration decrements
-     * quick_polls_left until it reaches 0. */
-    for (unsigned quick_polls_left = 0;; quick_polls_left -= quick_polls_left > 0) {
+    unsigned quick_polls_left = 0; /* Poll more often for a while after the heap has grown. */
+    for (;;) {
         (void)usleep(quick_polls_left > 0 ? QUICK_US : SLOW_US);
         char *end = sbrk(0);
         if (end > previous_end) {
@@ -61,6 +60,9 @@ static void *watch_heap(void *first_end)
             quick_polls_left = QUICK_POLLS;
         }
         previous_end = end;
+        if (quick_polls_left > 0) {
+            quick_polls_left--;
+        }
     }
     return NULL;
 }

@@ -320,7 +320,7 @@ static int apply_profile(void *arg, const struct config *next, size_t *closed, s
     }
     int code = profile_check_secrets(next, e);
     code = code != 0 ? code : profile_access(next, n->access, &users, e);
-    /* A profile has up to two secrets, with the indices 0 and 1. */
+    /* If no error has occurred, pass the profile's first and second secret to the cluster. */
     code = code != 0
                ? code
                : cluster_set_secrets(n->cluster, config_secret(next, 0), config_secret(next, 1), e);
@@ -516,7 +516,7 @@ static void fill_vitals(void *arg, struct cluster_vitals *v)
     machine_vitals(&n->machine, v);
     service_vitals(n->service, v);
     purge_vitals(n->purge, v);
-    /* Each flag stands for a problem that the plugins have on this node. */
+    /* Add one flag for each kind of problem that the plugins have on this node. */
     v->policy_state |= scripts_plugin_flags(n->scripts);
     v->scripts_hash = scripts_hash(n->scripts);
     const struct config *profile = scripts_profile(n->scripts);
@@ -773,6 +773,6 @@ int node_finish(struct node *n, struct error *e)
     if (code != 0 && e != NULL) {
         *e = n->failed;
     }
-    node_free(n, n->jobs_finished);
+    node_free(n, n->jobs_finished); /* Frees nothing if background jobs are still running. */
     return code;
 }

@@ -18,7 +18,7 @@ struct node_options {
     const char *version;
     bool found;    /* Create a new cluster once a majority of the nodes is up (--found). */
     bool embedded; /* If true, the node handles no signals and changes no resource limits. */
-    /* Callbacks that pass the events of script hooks to an embedding program. May be NULL. */
+    /* Callbacks through which an embedding program gets the same events as scripts. May be NULL. */
     const struct script_tap *tap;
 };
 

@@ -80,8 +80,10 @@ static void visit_folder(struct purge *p, const char *parent, const char *name, 
     if (code == 0 && p->code == 0 && visit == remove_from_folder) {
         code = env->ops->sync_dir(env, folder, &p->error);
     }
-    /* Store `code` in p->code, unless that already holds an error or the folder is just missing. */
-    p->code = p->code != 0 || code == ERR_NOTFOUND ? p->code : code;
+    /* p->code keeps the first error. A missing folder is not an error. */
+    if (p->code == 0 && code != ERR_NOTFOUND) {
+        p->code = code;
+    }
     p->folder = NULL;
 }
 
@@ -103,10 +105,10 @@ static int write_outcome(struct purge *p)
     return code;
 }
 
-/* Runs the last step of a purge of erased personal data, and records on disk that the purge is
- * complete. A purge does not touch backups, the log archive or files written by scripts. These
- * files are listed in p->listing and counted in p->found, so that the operator can check them. Any
- * error is stored in p->code. */
+/* Runs the last step of a purge, which removes personal data from this node's files. Records on
+ * disk that the purge is complete. A purge skips backups, the log archive and files written by
+ * scripts. The skipped files are listed in p->listing for the operator, and counted in p->found.
+ * Any error is stored in p->code. */
 static void run_finish(struct env_job *job)
 {
     struct purge *p = job->arg;
@@ -131,7 +133,7 @@ static void run_finish(struct env_job *job)
 /* ---- On the event loop ----------------------------------------------------------------------- */
 
 /* Runs on the event loop after the last step of a purge, and logs the outcome. After a success,
- * records the purge's log index and the number of files left in place (p->found). Then restarts the
+ * records the purge's log index and the number of files that were not deleted. Then restarts the
  * timer, to check for the next purge request or to retry a failed purge. */
 static void on_finished(struct env_job *job)
 {
@@ -162,9 +164,9 @@ static uint64_t requested_index(const struct purge *p)
     return found && text_int64(value, &index) && index > 0 ? (uint64_t)index : 0;
 }
 
-/* Checks for a new request to purge erased personal data, and advances that purge by one step. The
- * cluster, the service and the webhooks each purge their own files. Their *_purge() functions must
- * be called repeatedly, and return true when they are done. */
+/* Performs one step of purging erased personal data from disk, if a purge has been requested. The
+ * cluster, the service and the webhooks each purge their own files. Each *_purge() function must be
+ * called repeatedly until it returns true. */
 static void on_timer(void *arg)
 {
     struct purge *p = arg;
@@ -173,7 +175,8 @@ static void on_timer(void *arg)
         p->o.env->ops->timer_start(p->timer, IDLE_MS);
     } else if (cluster_purge(p->o.cluster, index) && service_purge(p->o.service, index) &&
                outgoing_purge(p->o.outgoing, index)) {
-        /* The cluster, the service and the webhooks are done. Finish in a background job. */
+        /* The cluster, the service and the webhooks have purged their data. A background job does
+         * the rest of the purge. */
         p->index = index;
         p->job = (struct env_job){ .run = run_finish, .done = on_finished, .arg = p };
         p->o.env->ops->job(p->o.env, &p->job);

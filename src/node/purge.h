@@ -18,8 +18,9 @@ struct purge_options {
     struct scripts *scripts;
 };
 
-/* Starts watching for requests to purge erased personal data. It blocks, so call it before the
- * event loop runs. Returns NULL if memory runs out. The functions below accept a NULL `p`. */
+/* Starts a timer that checks for requests to purge erased personal data. Call this function before
+ * the event loop runs, because it reads a file synchronously. Returns NULL if memory runs out. The
+ * functions below accept a NULL `p`. */
 struct purge *purge_new(const struct purge_options *o);
 /* Starts no further work. Call it before the cluster is closed. */
 void purge_stop(struct purge *p);
