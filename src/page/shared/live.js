@@ -6,8 +6,9 @@
  * heartbeats on an idle stream, and the page reopens a stream that stays silent. While no stream is working, the page
  * polls the seats.
  *
- * There are two streams. The page prefers the one that sends all seat states in a compact encoding. If it cannot decode
- * that, it switches to the stream that lists each change by seat label, which servers of every version offer. */
+ * The stream is available in two formats. The page prefers the compact format, which encodes the states of all seats.
+ * If decoding fails, the page switches to the plain format, which lists each change by seat label. Every server version
+ * supports the plain format. */
 import { Problem, request, setUnreachable } from "./api.js";
 import { publicPath } from "./paths.js";
 import { requestMap } from "./seat_states.js";
@@ -96,8 +97,8 @@ export function follow(path, after, on, decoder) {
         source.onerror = recover; // EventSource does not reconnect automatically after an HTTP error such as 503.
         schedule(OPEN_MS, recover);
     }
-    /** Schedules a reconnection after a failure. If the failed stream delivered no message, the page may be out of
-     * date, so this function first fetches the state of all seats. */
+    /** Schedules a reconnection after the stream has failed. If the stream never delivered a message, first fetches
+     * the state of all seats, because the page may have missed changes. */
     async function recover() {
         const mayBeOutdated = !delivered;
         stop();

@@ -11,11 +11,11 @@ const STORAGE_KEY = "usher-codes";
 
 /** @type {Map<string, State>} */
 const codes = new Map(JSON.parse(tabStore.getItem(STORAGE_KEY) ?? "[]"));
-/** Updates the page's code field. `failure` explains why codes were dropped. @type {(failure?: string) => void} */
+/** Redraws the input field for presale and discount codes. `failure` is an error message to show to the buyer.
+ * @type {(failure?: string) => void} */
 let render = () => {};
-/** Whether the sale requires a presale code. During such a sale, an unused code is not necessarily invalid, because
- * some requests, such as removing a seat, succeed without it. The code counts as invalid only if the node rejects the
- * request. */
+/** Whether the sale requires a presale code. During a presale, the page marks a code as invalid only if the server
+ * rejects the request. */
 let isPresale = false;
 
 /** Saves the buyer's presale and discount codes for this tab, and updates the field that shows them.
@@ -30,8 +30,8 @@ function dropUnapplied() {
     for (const [code, state] of codes) if (state !== "applied") codes.delete(code);
 }
 
-/** Adds the `?code=` parameters of the page's URL to the buyer's presale and discount codes, and removes them from
- * the address bar. If there are such parameters, earlier codes that have had no effect are discarded. */
+/** Moves the URL's `?code=` parameters from the address bar to the buyer's list of presale and discount codes. The new
+ * codes replace any earlier codes that are not in the state "applied". */
 export function adoptLinkedCodes() {
     const url = new URL(location.href), linked = url.searchParams.getAll("code").map((code) => code.trim()).filter(Boolean);
     if (linked.length === 0) return;
@@ -58,20 +58,20 @@ export function clearCodes() {
     changed();
 }
 
-/** Reads from a response which presale and discount codes the node applied or ignored, and updates the state of those
- * codes. Returns the response unchanged.
+/** Marks the buyer's presale and discount codes as applied or ignored, according to the server's response. Returns the
+ * response unchanged.
  * @template {{ codes_applied?: string[], codes_ignored?: string[] }} T @param {T} response */
 export function recordCodes(response) {
     for (const code of response.codes_applied ?? []) if (codes.has(code)) codes.set(code, "applied");
-    // Skip `codes_ignored` during a presale, because the node also lists a valid code there if the request did not
-    // need the code.
+    // Do not mark codes as ignored during a presale. `codes_ignored` can include a valid presale code that this
+    // particular request did not need.
     for (const code of response.codes_ignored ?? []) if (codes.has(code) && !isPresale) codes.set(code, "ignored");
     changed();
     return response;
 }
 
-/** Marks all of the buyer's presale and discount codes as ignored. It is called when the node reports that the sale is
- * not open, which shows that none of them is a valid presale code. */
+/** Marks every code that the buyer has entered as ignored. Call this when the server reports that the sale is not open
+ * despite those codes. */
 export function ignoreCodes() {
     for (const code of codes.keys()) codes.set(code, "ignored");
     changed();
@@ -88,9 +88,11 @@ export function recordRejection(problem) {
     // node is overloaded.
     const triedTooManyCodes = problem.code === "BUSY" && !problem.json.full && hasPendingCode();
     if (problem.rule !== "codes" && !triedTooManyCodes) return;
-    // Remove the rejected code, which would make every further request fail. It is probably one that has never been
-    // applied, so remove all of those. If there are none, any of the codes may be the cause, so remove every code.
-    if ([...codes.values()].every((state) => state === "applied")) codes.clear(); else dropUnapplied();
+    // A rejected code would make every further request fail. Remove the codes that have never been applied, because
+    // they are the likely cause. If all codes have been applied before, remove them all.
+    const allApplied = [...codes.values()].every((state) => state === "applied");
+    if (allApplied) codes.clear();
+    else dropUnapplied();
     changed(translate(problem.rule ? "rule-codes" : "code-BUSY"));
 }
 
@@ -115,7 +117,7 @@ export function createCodeField(apply, forPresale = false) {
         await apply();
     }
     let shownJson = ""; // The status lines that are on screen, as JSON.
-    // The module calls render() whenever the codes change.
+    // Redraws the status line of each code. This function is called whenever the codes change.
     render = (failure) => {
         const lines = [...codes].map(([code, state]) => [state,
             translate(forPresale && state === "ignored" ? "presale-code-wrong" : `code-is-${state}`, { code })]);

@@ -29,7 +29,7 @@ export function createCountdown(on) {
     let timer;
     let expiresAt = 0, cannotExtend = false;
     let durationMs = 0; // The longest remaining time since the countdown started. It estimates the hold's duration.
-    // The values in ANNOUNCE_AT_S that are below this number of seconds have yet to be announced.
+    // The remaining seconds at the last announcement. Only lower values in ANNOUNCE_AT_S are still announced.
     let announcedAtS = Infinity;
 
     /** Requests more time, and tells the buyer whether the hold was extended. */
@@ -56,6 +56,7 @@ export function createCountdown(on) {
     function tick() {
         const remainingMs = expiresAt - serverTime();
         timeLeft.textContent = formatDuration(remainingMs);
+        // Offer an extension shortly before the expiry, but only in the last third of the hold's duration.
         const offersExtension = remainingMs < Math.min(OFFER_EXTENSION_MS, durationMs / 3);
         if (offersExtension && question.hidden) announce(`${translate("more-time")} ${translate("more-time-yes")}`, "assertive");
         question.hidden = !offersExtension && !cannotExtend;
@@ -80,7 +81,8 @@ export function createCountdown(on) {
         set(expires) {
             if (!expires) return stop();
             if (expires !== expiresAt) {
-                durationMs = Math.max(expires - serverTime(), timer ? durationMs : 0);
+                const previousDurationMs = timer ? durationMs : 0; // `timer` is set while the countdown is running.
+                durationMs = Math.max(expires - serverTime(), previousDurationMs);
                 expiresAt = expires;
                 announcedAtS = (expiresAt - serverTime()) / 1000;
                 cannotExtend = false;

@@ -6,7 +6,7 @@ import { tabStore } from "../shared/storage.js";
 import { language, locale, localized, translate } from "../shared/text.js";
 
 /** @typedef {import("../shared/text.js").Label} Label */
-/** The answer to one of the venue's questions, or null if there is none.
+/** A buyer's answer to one of the venue's questions. It is null if the buyer has not answered.
  * @typedef {string|number|boolean|null} Answer */
 /** A question, or an argument of a custom command that buyers can run.
  * @typedef {{ name: string, type: "text"|"choice"|"amount"|"date"|"checkbox"|"number", per?: "order"|"ticket", label: Label,
@@ -93,12 +93,15 @@ function amountControl({ min = 0, max = Number.MAX_SAFE_INTEGER }, value, curren
         value: value === null ? "" : format.format(Number(value) / 10 ** digits) });
     return {
         input,
+        // The error message to show if the input is invalid.
         get fault() {
             const typed = parse();
             // If the text is not an amount, show the expected format, with 15 as an arbitrary example.
             if (typed === undefined || typed === null) return translate("amount-fault", { example: format.format(15) });
-            return translate(typed < min ? "amount-low" : "amount-high", { amount: money(typed < min ? min : max, currency) });
+            const isTooLow = typed < min, limit = isTooLow ? min : max;
+            return translate(isTooLow ? "amount-low" : "amount-high", { amount: money(limit, currency) });
         },
+        // Returns the amount, null if the field is empty, or undefined if the input is invalid or out of range.
         read() {
             const typed = parse();
             return typeof typed === "number" && (typed < min || typed > max) ? undefined : typed;
@@ -135,7 +138,7 @@ function createControl(question, value, currency) {
     return {
         input,
         get fault() {
-            // The messages for a value outside `min` and `max` assume that the value is a date.
+            // Only a date can be out of range here, because a "number" question has no `min` or `max`.
             if (input.validity.rangeUnderflow) return translate("date-early", { date: day(min) });
             return input.validity.rangeOverflow ? translate("date-late", { date: day(max) }) : translate(`${type}-fault`);
         },

@@ -14,8 +14,8 @@ import { contactFields, focusInvalid, questionField } from "./fields.js";
  * Without `done`, the form shows that text itself.
  * @typedef {{ venue: string|null, currency: string|null, done?: (text: string) => Promise<void> }} Options */
 
-/** Fetches the definitions of the forms with which guests run the venue's custom commands. They are for the page of
- * `order` if that is given, and otherwise for the page of `event`. Resolves to an empty list if the request fails.
+/** Fetches the forms for an order's page, or for the event's page if `order` is omitted. Each form lets guests run one
+ * of the venue's custom commands. Resolves to an empty list if the request fails.
  * @param {string} event @param {string} [order] @returns {Promise<Form[]>} */
 export function fetchForms(event, order) {
     return request("GET", `/shop/usher:guest-forms?${new URLSearchParams({ event, ...order && { order } })}`)
@@ -58,6 +58,7 @@ export function createForm(definition, { venue, currency, done }) {
         errorNote.hidden = true;
         try {
             const values = fields.map((field) => [field.name, field.read()]).filter(([, value]) => value !== null);
+            // The request has the form's fixed values, the guest's answers, and the contact details if there are any.
             const response = await request("POST", `/shop/${definition.route}`,
                 { ...definition.values, ...Object.fromEntries(values), ...contact && { contact: contact.read() } });
             const text = localized(response?.message ?? definition.done ?? translate("form-done"));

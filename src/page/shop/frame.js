@@ -30,10 +30,14 @@ function header(settings) {
 function footer(settings) {
     const languageNames = new Intl.DisplayNames(language(), { type: "language" });
     const languages = settings.languages ?? [];
-    const languageMenu = h("select", { "aria-label": translate("language"),
-        onchange: (/** @type {Event} */ event) => changeLanguage(/** @type {HTMLSelectElement} */ (event.target).value) },
-    languages.map((code) => h("option", { value: code, lang: code, selected: code === language() },
-        new Intl.DisplayNames(code, { type: "language" }).of(code) ?? languageNames.of(code) ?? code)));
+    /** Returns a language's name, preferably in that language itself. @param {string} code */
+    const nameOf = (code) =>
+        new Intl.DisplayNames(code, { type: "language" }).of(code) ?? languageNames.of(code) ?? code;
+    /** @param {string} code */
+    const option = (code) => h("option", { value: code, lang: code, selected: code === language() }, nameOf(code));
+    /** @param {Event} event */
+    const onchange = (event) => changeLanguage(/** @type {HTMLSelectElement} */ (event.target).value);
+    const languageMenu = h("select", { "aria-label": translate("language"), onchange }, languages.map(option));
     // The legal notice (imprint) is either a URL or plain text.
     const legalNotice = (/** @type {string} */ imprint) =>
         /^https?:\/\//.test(imprint) ? h("a", { href: imprint }, translate("imprint")) : h("p", null, imprint);
@@ -53,7 +57,7 @@ function connectionBanner(nodes) {
     onConnectionChange((unreachable) => {
         if (banner.hidden === !unreachable) return; // The banner already shows this state.
         banner.hidden = !unreachable;
-        // Translate the text each time, because the waiting room may have replaced it since the banner was created.
+        // Look up the message each time, because the waiting room overrides the "trouble" message when it loads.
         text.textContent = translate("trouble");
         clearTimeout(timer);
         linkSlot.replaceChildren();

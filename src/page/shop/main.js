@@ -53,9 +53,8 @@ async function loadSettings() {
     return json ? JSON.parse(json) : request("GET", "/shop/settings").catch(() => ({ name: null }));
 }
 
-/** Returns a function that takes a language code and imports that language's messages from `folder`. If this script
- * already contains the messages for the page's language, the function imports nothing and returns those messages,
- * whatever the code.
+/** Returns a loader that imports the messages for a given language from `folder`. If the messages for the page's
+ * language are bundled with this script, the loader ignores its argument and returns the bundled messages.
  * @param {string} folder */
 const wordsIn = (folder) => async (/** @type {string} */ code) => {
     const bundled = bundledWords[language()];

@@ -28,7 +28,7 @@ export function fetchProgramme(filter) {
     return request("GET", `/shop/usher:programme?${new URLSearchParams(given)}`);
 }
 
-/** Fetches the programme's entry for one event. Resolves to undefined if the request fails, which can happen while
+/** Fetches one event from the shop's list of events. Resolves to undefined if the request fails, which can happen while
  * the servers are being upgraded.
  * @param {string} event @returns {Promise<Performance|undefined>} */
 export const fetchPerformance = (event) => fetchProgramme({ event }).then((page) => page.dates[0], () => undefined);

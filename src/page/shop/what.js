@@ -69,8 +69,8 @@ export function timeOf(event, format = FULL_TIME) {
     const start = startOf(event), { time, start: written, zone: eventZone } = event.attributes ?? {};
     // If the start cannot be parsed, show it as the venue wrote it.
     if (!start) return String(time ?? (typeof written === "string" ? written : ""));
-    // The event's `zone` attribute is needed only if the server did not send `starts_at`. Along with `starts_at`, the
-    // server sends the event's UTC offset, and formatTime() uses that offset instead of a time zone.
+    // `zone` is the venue's time zone. `eventZone` is needed only if the server did not send `starts_at`. Along with
+    // `starts_at`, the server sends the event's UTC offset, and formatTime() uses that offset instead of a time zone.
     return formatTime(start, locale(), format, event.starts_at === undefined ? eventZone ?? zone : zone);
 }
 

@@ -276,13 +276,13 @@ export function buildGeometry(layout) {
     });
     if (layout.coordinates) rows.forEach(rotateSeats); else arrange(rows, layout.levels);
     const seats = rows.flatMap((row) => row.seats);
-    const seated = boundingBox(seats);
-    // A chart that has only standing areas is drawn 24 seats wide.
-    const areasBase = seats.length > 0 ? seated : { left: 0, right: 24, top: 0, bottom: 0 };
+    const seatBounds = boundingBox(seats);
+    // Standing areas are positioned relative to the seats. A chart without seats is drawn 24 seats wide.
+    const areasBase = seats.length > 0 ? seatBounds : { left: 0, right: 24, top: 0, bottom: 0 };
     const areas = layout.areas.length > 0 ? placeAreas(layout, areasBase) : [];
     // Extend the bounds of the seats upward to the top of the standing areas.
-    const occupied = { ...seated, top: areas[0]?.top ?? seated.top };
-    const stage = placeStage(seats, seated, occupied);
+    const occupied = { ...seatBounds, top: areas[0]?.top ?? seatBounds.top };
+    const stage = placeStage(seats, seatBounds, occupied);
     /** @type {Section[]} */
     const sections = sectionsOf(rows).map((list) => ({ name: list[0].section,
         ...boundingBox(list.flatMap((row) => row.seats)) }));

@@ -49,6 +49,7 @@ function guessLevels(sections) {
         // right". `stem` is the name without those parts.
         const sharesStem = level.some((one) => one.stem === section.stem);
         // A section named simply "Right" belongs beside the previous section, and "Left" belongs beside the next one.
+        // `side` is -1 for left, 1 for right, and otherwise 0.
         const isPlainRight = !section.stem && section.side > 0;
         const followsPlainLeft = level.every((one) => !one.stem && one.side < 0);
         const isRelated = sharesStem || isPlainRight || followsPlainLeft;

@@ -34,7 +34,8 @@ function seatOutline(half, rotation) {
     const front = size * 0.18, back = size * 0.36; // The radii of the front and back corners.
     /** Rotates an offset by the seat's angle, and formats it as SVG path coordinates. @param {number} x @param {number} y */
     const to = (x, y) => `${rounded(x * cos - y * sin)} ${rounded(x * sin + y * cos)}`;
-    // A square with rounded corners, drawn clockwise from the left end of the front edge.
+    // A square with rounded corners, drawn clockwise from the left end of the front edge. Each edge is a straight line
+    // ("l") followed by a curve ("q") for the next corner.
     const path = `m${to(-size / 2 + front, -size / 2)}`
         + `l${to(size - 2 * front, 0)}q${to(front, 0)} ${to(front, front)}` // The front edge.
         + `l${to(0, size - front - back)}q${to(0, back)} ${to(-back, back)}` // The right edge.
@@ -121,25 +122,28 @@ function namePositions(row, visible, fontSize) {
     // Estimate half the name's width, assuming that a character is 0.72 times as wide as the font size.
     const halfWidth = row.name.length * fontSize * 0.72 / 2;
     const seatClearance = 0.6; // The minimum distance from the center of an end seat to the edge of the name.
-    const viewMargin = 0.2; // A point this close to the edge of the view counts as out of view.
-    // The distance from an end seat to the name's center. It is negative if the row runs from right to left.
+    const viewMargin = 0.2; // A point within this many seat widths of the view's edge counts as out of view.
+    // The row's name is drawn this far beyond each end of the row. The value is negative for a right-to-left row.
     const distance = Math.max(1, seatClearance + halfWidth) * (first.x <= last.x ? 1 : -1);
-    const ends = /** @type {[Seat, number][]} */ ([[first, -distance], [last, distance]]).map(([seat, offset]) =>
-        ({ x: seat.x + offset * Math.cos(seat.rotation), y: seat.y + offset * Math.sin(seat.rotation) }));
+    const pointBeside = (/** @type {Seat} */ seat, /** @type {number} */ offset) =>
+        ({ x: seat.x + offset * Math.cos(seat.rotation), y: seat.y + offset * Math.sin(seat.rotation) });
+    const ends = [pointBeside(first, -distance), pointBeside(last, distance)];
     const isVisible = (/** @type {{ x: number }} */ { x }) =>
         x > visible.left + viewMargin && x < visible.right - viewMargin;
     const shown = row.seats.filter(isVisible);
+    // Do not pin the name if an end of the row is in view, or if the whole row is out of view.
     if (ends.some(isVisible) || shown.length === 0) return ends;
     const leftmostSeat = shown.reduce((a, b) => b.x < a.x ? b : a);
     return [{ x: visible.left + viewMargin + halfWidth, y: leftmostSeat.y, pinned: true }];
 }
 
-/** Draws the names of some rows. The names keep a readable size when the seats are small.
+/** Draws the names of the given rows. The names keep a readable size when the seats are small.
  * @param {SVGGElement} layer @param {Row[]} rows @param {Box} visible @param {number} seatPx */
 function drawRowNames(layer, rows, visible, seatPx) {
     // Aim for ROW_NAME_PX on the screen, but stay between 0.47 and 0.95 seat widths.
     const fontSize = Math.min(Math.max(ROW_NAME_PX / seatPx, 0.47), 0.95);
     layer.style.fontSize = `${rounded(fontSize * UNIT)}px`;
+    // A name is `pinned` to the left edge of the view if both ends of its row are out of view.
     layer.replaceChildren(...rows.flatMap((row) => namePositions(row, visible, fontSize).map(({ x, y, pinned }) =>
         svg("text", { class: pinned ? "row-name pinned" : "row-name", x: rounded(x * UNIT),
             y: rounded(y * UNIT + TEXT_SHIFT) }, row.name))));
@@ -311,6 +315,7 @@ function drawSurroundings(geometry) {
     const x = stage.left * UNIT, y = stage.top * UNIT, dip = height * 0.5;
     // The stage is a rectangle whose edge toward the seats is curved. `dip` sets the depth of the curve. The curved
     // edge is at the bottom, unless the stage is drawn below the seats (`flipped`).
+    // In the SVG path, M moves to a corner, h and v draw straight edges, q draws the curve, and z closes the shape.
     const shape = stage.flipped ? `M${x} ${y + height}v${-height + dip}q${width / 2} ${-dip * 1.6} ${width} 0v${height - dip}z`
         : `M${x} ${y}h${width}v${height - dip}q${-width / 2} ${dip * 1.6} ${-width} 0z`;
     const drawing = [svg("path", { class: "stage", d: shape }),

@@ -12,7 +12,7 @@ const REDRAW_DELAY_MS = 140;
 const REPORT_INTERVAL_MS = 90; // How often the visible area is reported during a gesture.
 const WHEEL_PAUSE_MS = 400; // A wheel event after a pause of this length starts a new gesture.
 const WHEEL_LINE_PX = 33; // The height of a line, for browsers that report wheel movement in lines.
-const SWIPE_STEP_PX = 40; // A vertical wheel step smaller than this is assumed to come from a touchpad.
+const SWIPE_STEP_PX = 40; // A wheel event that scrolls less than this vertically is treated as a touchpad swipe.
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
 /** Limits an offset along one axis so that the content covers the frame. Content that fits into the frame is centered.
@@ -30,7 +30,7 @@ export class Viewport {
     scale = 0;
     /** Whether the latest pointer gesture was a drag. The click event that ends a drag must be ignored. */
     dragged = false;
-    /** The time at which a gesture last reported the visible area, as a performance.now() timestamp. */
+    /** The performance.now() time at which onChange() was last called during a gesture. */
     reportedAt = 0;
     /** The position of the frame in the window. It is measured only when a gesture starts, because measuring forces a
      * layout. */
@@ -159,9 +159,9 @@ export class Viewport {
         this.#animate();
     }
 
-    /** Pans and zooms so that all the points are visible. If seats are currently narrower than `seatPx` pixels, it
-     * zooms in toward that width as far as the points still fit into the frame.
-     * @param {Point[]} points In seat widths. @param {number} seatPx */
+    /** Pans and zooms so that all the points are visible. Also zooms in until a seat is `seatPx` pixels wide, but
+     * stops earlier if a point would leave the frame.
+     * @param {Point[]} points Map coordinates, where one unit is the width of a seat. @param {number} seatPx */
     show(points, seatPx) {
         if (!this.#frameWidth || !this.#frameHeight || points.length === 0) return;
         const box = boundingBox(points, 1.2), visible = this.#visibleBox();

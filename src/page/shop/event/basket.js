@@ -44,16 +44,16 @@ export async function requestSeats(route, values) {
         return recordCodes(await request("POST", `/shop/${route}`, { ...values, ...codeArgument() }));
     } catch (error) {
         if (error instanceof Problem) recordRejection(error);
-        // The rule "queue" is the waiting room: it is not the buyer's turn.
+        // A rejection by the rule "queue" means that the waiting room has not admitted the buyer.
         if (error instanceof Problem && error.rule === "queue") queueListener();
         throw error;
     }
 }
 
-/** Applies the buyer's presale and discount codes to a held order, and returns the order with its new price. It sends
- * the order's seats again unchanged, because requestSeats() adds the codes to every request.
+/** Applies the buyer's presale and discount codes to a held order, and returns the order with its new price.
  * @param {Order} order @returns {Promise<Order>} */
 export function applyCodes({ order, seats }) {
+    // requestSeats() adds the codes to every request, so it is enough to request the same seats again.
     return requestSeats("set-seats", { order, seats: seats.map((place) => `${place.event}:${toArgument(place)}`) });
 }
 

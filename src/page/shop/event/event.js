@@ -82,7 +82,7 @@ class Availability {
 /** Builds the parts of the page and keeps them consistent with the basket and with the event's availability. */
 class EventPage {
     #expiredNote = h("div", { class: "note stack", hidden: true });
-    /** The notes about the sale and the buyer's other holds. */
+    /** Holds two kinds of notes: the status of the sale, and reminders of the buyer's other holds. */
     notes = h("div", { class: "event-notes" });
     #waitingSlot = h("div");
     #codeSlot = h("div");
@@ -247,7 +247,7 @@ class EventPage {
         return this.#render();
     }
 
-    /** Holds seats that match the finder form and shows them on the map.
+    /** Finds and reserves seats that match the buyer's criteria. Then it shows the seats on the map.
      * @param {{ count: number, types: Record<string, number>, wheelchairs: number, category: string|null }} criteria */
     async #findSeats({ count, types, wheelchairs, category }) {
         const { basket, map } = this;
@@ -393,7 +393,7 @@ function refreshWhenVisible({ id, basket }) {
 }
 
 /** Handles a waiting room that is added to the event while this page is open. When the waiting room rejects a request
- * for seats, the page reloads and so shows that room. It does not reload if the buyer has seats on hold.
+ * for seats, the page reloads to show the waiting room. The page does not reload if the buyer has seats on hold.
  * @param {string} path The event's path. @param {Basket} basket */
 function reloadForWaitingRoom(path, basket) {
     onQueueRejection(async () => {
@@ -402,20 +402,23 @@ function reloadForWaitingRoom(path, basket) {
     });
 }
 
-/** Loads an event, renders its page and follows its seat changes. If the event has a waiting room, the visitor first
- * waits there, and nothing of the seat map is loaded until then.
+/** Loads an event, renders its page and follows its seat changes. If the event has a waiting room, the seat map is
+ * loaded only after the visitor has been admitted.
  * @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {string} id */
 export async function showEvent(main, settings, id) {
     const path = `/shop/events/${encodeURIComponent(id)}`;
     let event = await request("GET", path);
     const title = [titleOf(event), settings.name].filter(Boolean).join(" · ");
     document.title = title;
-    // `addPass` is a function that adds a countdown to the page, showing how long the visitor may select seats.
-    const addPass = event.waiting_room && await (await import("../room/room.js")).waitForTurn(main, settings, event);
-    if (addPass) event = await request("GET", path); // The counts have changed during the wait.
+    let addCountdown; // A function that shows how long the visitor may still select seats.
+    if (event.waiting_room) {
+        const room = await import("../room/room.js");
+        addCountdown = await room.waitForTurn(main, settings, event);
+    }
+    if (addCountdown) event = await request("GET", path); // The seat counts have changed during the wait.
     const loadingLayout = fetchLayout(path);
-    const [[layout, seats], performance, holds, forms] = await Promise.all([
-        Promise.all([loadingLayout, loadSeats(path, event.chart, loadingLayout)]),
+    const loadingMap = Promise.all([loadingLayout, loadSeats(path, event.chart, loadingLayout)]);
+    const [[layout, seats], performance, holds, forms] = await Promise.all([loadingMap,
         fetchPerformance(id), fetchHolds(id).catch(() => null), fetchForms(id)]);
     document.title = title; // The waiting room may have changed the title.
     rememberTypeNames(event);
@@ -436,6 +439,6 @@ export async function showEvent(main, settings, id) {
     page.basket.adopt(holds?.basket ?? null);
     refreshWhenVisible(page);
     reloadForWaitingRoom(path, page.basket);
-    if (addPass) addPass(page);
+    if (addCountdown) addCountdown(page);
     if (hasPendingCode()) await page.applyCodes();
 }

@@ -24,9 +24,11 @@ export function stepper(name, note, value, changed) {
     input.addEventListener("change", () => step(0)); // A step of 0 only limits a typed value to the allowed range.
     const element = h("div", { class: "stepper" }, h("span", { class: "stepper-name" }, name, note && h("small", null, note)),
         h("button", { type: "button", tabindex: -1, "aria-label": translate("fewer", { name }), onclick: () => step(-1) }, "−"),
-            input,
+        input,
         h("button", { type: "button", tabindex: -1, "aria-label": translate("more", { name }), onclick: () => step(1) }, "+"));
-    return { element, value: () => Math.min(MAX_TICKETS, Math.max(0, Math.floor(Number(input.value) || 0))),
+    return { element,
+        /** Returns the field's value as a whole number from 0 to MAX_TICKETS. */
+        value: () => Math.min(MAX_TICKETS, Math.max(0, Math.floor(Number(input.value) || 0))),
         /** Sets the field's value without calling `changed`. @param {number} next */
         set: (next) => { input.value = String(next); } };
 }
@@ -47,7 +49,7 @@ function priceLabel(prices, type) {
  *   Promise<void> }} options */
 export function createFinder({ prices, categories, accessible, find }) {
     const types = [...new Set(categories.flatMap((category) => typesOf(prices, category)))]
-        // Full-price tickets (null) and wheelchair spaces have their own fields.
+        // Leave out full-price tickets (null) and wheelchair spaces. Their input fields are created separately below.
         .filter((type) => type !== null && type !== "wheelchair");
     const initialCount = 2;
     const fullPriceLabel = types.length > 0 ? typeName(null) : translate("seats");
@@ -55,11 +57,12 @@ export function createFinder({ prices, categories, accessible, find }) {
     const otherTypes = types.map((type) => ({ type: String(type),
         field: stepper(typeName(type), priceLabel(prices, type), 0) }));
     const wheelchairs = accessible ? stepper(translate("wheelchair-places"), translate("wheelchair-note"), 0) : null;
-    const categorySelect = h("select", null, h("option", { value: "" }, translate("anywhere")), categories.map((category) => {
-        const price = priceOf(prices, category);
-        return h("option", { value: category }, price ? `${categoryName(category)}, ${money(price, prices?.currency)}`
-            : categoryName(category));
-    }));
+    const categoryOption = (/** @type {string} */ category) => {
+        const price = priceOf(prices, category), name = categoryName(category);
+        return h("option", { value: category }, price ? `${name}, ${money(price, prices?.currency)}` : name);
+    };
+    const anyCategory = h("option", { value: "" }, translate("anywhere"));
+    const categorySelect = h("select", null, anyCategory, categories.map(categoryOption));
     const button = h("button", { class: "primary" }, translate("find"));
     let busy = false;
     const form = h("form", { class: "finder stack", "aria-labelledby": "finder" },

@@ -52,11 +52,13 @@ function feeNote(prices) {
     const withFees = prices?.prices.filter((one) => one.type === null && (one.all_in ?? one.price) > one.price) ?? [];
     if (withFees.length === 0) return null;
     const amount = (/** @type {number} */ minor) => money(minor, prices?.currency);
-    return h("details", { class: "fee-note" }, h("summary", null, translate("fees-included")),
-        h("ul", null, withFees.map(({ category, price, all_in: total = price, per_order: perOrderFee }) => h("li", null,
-            translate("fees-breakdown", { category: categoryName(category), total: amount(total), price: amount(price),
-                fees: amount(total - price) }),
-                perOrderFee ? ` ${translate("fees-once", { amount: amount(perOrderFee) })}` : null))));
+    const items = withFees.map(({ category, price, all_in: total = price, per_order: perOrderFee }) => {
+        const breakdown = translate("fees-breakdown", { category: categoryName(category), total: amount(total),
+            price: amount(price), fees: amount(total - price) });
+        const perOrderText = perOrderFee ? ` ${translate("fees-once", { amount: amount(perOrderFee) })}` : null;
+        return h("li", null, breakdown, perOrderText);
+    });
+    return h("details", { class: "fee-note" }, h("summary", null, translate("fees-included")), h("ul", null, items));
 }
 
 /** Returns the seat map's legend, which shows the color of each category and its price including fees. If `accessible` is true,

@@ -39,6 +39,7 @@ export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, 
         if (types.length < 2 || place.count) return h("span", { class: "soft small" }, place.type ? typeName(place.type) : "");
         const changeType = (/** @type {Event} */ event) => {
             const type = /** @type {HTMLSelectElement} */ (event.target).value;
+            // Change the ticket type of this seat only. Full price has the value "", and gets no `type` field.
             basket.select(basket.selection()
                 .map((one) => one.seat === place.seat ? { seat: one.seat, ...type && { type } } : one));
         };

@@ -11,7 +11,7 @@ const SPREAD_MS = 2000;
 const TIMER_MAX_MS = 3600 * 1000; // While waiting for a sale to open, the page checks about once an hour.
 
 /** Asks the server whether any of the codes that the buyer entered is a valid presale code for the event. If none is,
- * the codes get the state "ignored". If the server rejects the request, recordRejection() updates the codes.
+ * the codes get the state "ignored". If the server rejects the request, any codes that might be the cause are removed.
  * @param {string} event The event's ID. */
 export async function checkPresaleCodes(event) {
     const query = new URLSearchParams({ event });

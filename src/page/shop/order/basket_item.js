@@ -11,13 +11,14 @@ import { loadSeatNames } from "./seats.js";
 /** @typedef {import("../what.js").Order} Order */
 /** @typedef {import("../what.js").ShopEvent} ShopEvent */
 
-/** Fetches the event of an order's first seat, and the names of the order's seats. If the event cannot be
- * fetched, for example because it was removed, the result contains only the event's ID.
+/** Fetches and returns the event of an order's first seat. Also loads the names of the order's seats for later use. If
+ * the event cannot be fetched, for example because it was removed, the result contains only the event's ID.
  * @param {Order} order @returns {Promise<ShopEvent>} */
 export async function fetchEventOf(order) {
     const id = order.seats[0]?.event;
-    const [event] = await Promise.all([request("GET", `/shop/events/${encodeURIComponent(id ?? "")}`)
-        .catch(() => ({ event: id, attributes: {}, counts: {} })), loadSeatNames(order.seats)]);
+    const eventRequest = request("GET", `/shop/events/${encodeURIComponent(id ?? "")}`)
+        .catch(() => ({ event: id, attributes: {}, counts: {} }));
+    const [event] = await Promise.all([eventRequest, loadSeatNames(order.seats)]);
     rememberTypeNames(event);
     return event;
 }

@@ -50,8 +50,8 @@ async function orderList(ids) {
 
 /** Renders an order as the checkout, a pending payment, its tickets or a status message, depending on its state. */
 class OrderPage {
-    /** True if this page should only redirect the buyer to the payment page. A shop that is embedded in another site
-     * opens the page for that purpose. */
+    /** True if the order page should redirect the buyer straight to the payment page. A shop that is embedded in
+     * another site starts a payment this way. */
     isOnWayToPay = false;
     /** True if the payment that the buyer has just made could not be used and is being refunded. Fetching the order
      * again may not reveal this, because the server reports only the latest of the order's payment attempts. */

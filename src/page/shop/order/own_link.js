@@ -18,16 +18,16 @@ export async function rememberOrder(id) {
     if (id) await fetchKey();
 }
 
-/** Makes the buyer's private link include the secret key that identifies the buyer, even if there is no order. With
- * that link, a visitor in a waiting room can switch browsers without losing their position in the queue. */
+/** Makes privateLink() include the visitor's secret key even if the visitor has no order. A visitor in a waiting room
+ * can then open that link in another browser and keep their position in the queue. */
 export async function rememberGuest() {
     isQueued = true;
     await fetchKey();
 }
 
-/** Returns a link with which the buyer can continue in another browser or on another server. The link points to the
- * buyer's order if there is one and the key that identifies the buyer is known. Otherwise it points to the current
- * page. `origin` is the origin of the server to link to.
+/** Returns a link with which the buyer can continue in another browser or on another server. If the buyer has an
+ * order and a guest key, the link points to the order. Otherwise it points to the current page. `origin` is the origin
+ * of the server to link to.
  * @param {string} origin */
 export function privateLink(origin) {
     // The link carries the secret guest key only if the buyer has an order or is in a waiting room.

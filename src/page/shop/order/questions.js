@@ -46,7 +46,9 @@ export function createQuestions(order, questions) {
     }));
     const fields = [...orderFields, ...tickets.flatMap((ticket) => ticket.fields)];
     if (fields.length === 0) return null;
+    // validate(false) reports only an invalid answer. validate(true) also reports a missing answer.
     for (const field of fields) field.input.addEventListener("change", () => field.validate(false));
+    const hasTicketFields = fields.length > orderFields.length;
     return {
         element: h("div", { class: "stack" }, orderFields.map((field) => field.element),
             tickets.map((ticket) => ticket.fields.length > 0 && h("fieldset", { class: "stack ticket-questions" },
@@ -55,6 +57,6 @@ export function createQuestions(order, questions) {
         /** Returns the value for the command argument `answers`. It has `tickets` only if some questions are per
          * ticket. */
         read: () => ({ ...answersOf(orderFields),
-            ...fields.length > orderFields.length && { tickets: tickets.map((ticket) => answersOf(ticket.fields)) } }),
+            ...(hasTicketFields ? { tickets: tickets.map((ticket) => answersOf(ticket.fields)) } : {}) }),
     };
 }

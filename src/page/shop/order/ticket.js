@@ -48,7 +48,7 @@ function findTicket(code) {
     });
 }
 
-/** Returns the QR code of one ticket, with its seat and its code as text.
+/** Returns an element that shows one ticket: the seat's name, the QR image, and the ticket code as text.
  * @param {{ code: string, event: string, seat: string, type?: string }} ticket */
 function ticketCode(ticket) {
     return h("div", { class: "ticket-code" },
@@ -67,8 +67,8 @@ async function codesOf(settings, order) {
     if (settings.ticket_codes && order.mine) {
         return (await request("GET", `/shop/usher:tickets?order=${id}`)).tickets.map(ticketCode);
     }
-    // The viewer is not the buyer, and must not see the tickets' codes. Show a note instead, unless the server accepts
-    // the order's ID as a ticket code.
+    // Only the buyer may see the tickets' codes, so other viewers get a note. There is one exception: if the order's ID
+    // is itself valid as a ticket, every viewer gets the QR code of that ID.
     if (settings.ticket_codes && !await findTicket(order.order)) {
         return [h("div", { class: "ticket-code" }, h("p", { class: "soft" }, translate("tickets-private")))];
     }
@@ -120,14 +120,16 @@ export async function showTicket(main, settings, order, event, { forms, payment 
         h("div", null, h("dt", null, translate("order")), h("dd", null, order.order)));
     fill(main, h("div", { class: "ticket-view stack" },
         order.mine && h("div", null, h("p", { class: "done" }, translate("done")), mailNote(order)),
+        // The ticket itself.
         h("article", { class: codes.length > 1 ? "ticket several" : "ticket" },
             h("div", { class: "ticket-main" }, h("h1", { tabindex: -1 }, titleOf(event)), details),
             codes),
-        order.mine && h("div", { class: "line no-print" }, h("button", { type: "button", class: "primary",
-            onclick: () => print() }, translate("print")),
+        order.mine && h("div", { class: "line no-print" },
+            h("button", { type: "button", class: "primary", onclick: () => print() }, translate("print")),
             h("a", { class: "button", href: publicPath("/") }, translate("all-events"))),
         payment(),
-        order.mine && h("div", { class: "below" }, linkBox(), h("section", { class: "card stack" },
-            h("h2", null, translate("paid-for")), receipt(order))), forms,
+        order.mine && h("div", { class: "below" }, linkBox(),
+            h("section", { class: "card stack" }, h("h2", null, translate("paid-for")), receipt(order))),
+        forms,
         order.mine && createResendForm(order.contact?.email)));
 }

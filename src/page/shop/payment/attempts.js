@@ -45,7 +45,7 @@ export async function latestAttempt(order) {
     if (paymentMethods().length === 0) return null;
     const latest = await request("GET", `/shop/usher:latest-payment?order=${encodeURIComponent(order.order)}`).catch((error) => {
         if (error.code !== "NOPERM") throw error;
-        // The order was placed with a guest key (a buyer's secret) that this browser no longer has. Report no attempt.
+        // This browser no longer has the secret key of the order's buyer. Treat the order as having no payment attempt.
         return {};
     });
     return paymentMethods().some((method) => method.plugin === latest.provider) ? latest : null;

@@ -38,8 +38,8 @@ function follow(attempt, element, ended, delayMs = FIRST_POLL_MS) {
     }, delayMs);
 }
 
-/** Creates the card for a payment that is in progress. When the payment has finished, the callback `ended` receives the
- * attempt and a flag that is true if the buyer abandoned it.
+/** Creates the panel for a payment that is in progress. When the payment has finished, the callback `ended` receives
+ * the attempt and a flag that is true if the buyer abandoned it.
  * @param {Attempt} attempt
  * @param {boolean} isBooked True if the order is already booked, and this payment settles its remaining balance.
  * @param {(attempt: Attempt, abandoned?: boolean) => Promise<void>} ended */
@@ -58,6 +58,7 @@ export function createPending(attempt, isBooked, ended) {
         h("h2", { id: "pending" }, translate("pending")),
         instructions ? transferDetails(attempt, instructions) : h("p", null, translate("pending-text", { price })),
         !isBooked && h("p", { class: "soft" }, translate(sendsMail() ? "pending-mail" : "pending-no-mail")), errorNote,
+        // The buttons: continue at the provider's page, print the transfer details, and cancel the payment.
         h("div", { class: "line no-print" },
             url && h("button", { type: "button", class: "primary",
                 onclick: withErrorNote(() => goToPayment(url, attempt.orders[0])) }, translate("pending-continue")),

@@ -30,13 +30,15 @@ function dateItem(performance, { production, current }) {
     // In a list for one production, the start time is the item's heading, and includes the weekday.
     const time = timeOf(performance, { ...production && { weekday: "long" }, hour: "numeric", minute: "2-digit" });
     const hasPrice = !["closed", "cancelled", "over"].includes(performance.sale.state);
-    return h("li", null, h("a", { class: "event", href: eventPath(performance),
-        "aria-current": performance.event === current && "page" }, dateBadge(performance),
-        h("span", { class: "event-name" }, h("strong", null, production && time ? time : titleOf(performance)),
-            h("span", { class: "soft" },
-                [!production && time, performance.attributes.place].filter(Boolean).join(" · "))),
-        h("span", { class: "event-side" }, h("span", { class: "from" }, hasPrice && priceRangeLabel(performance)),
-            saleLabel(performance))));
+    const href = eventPath(performance);
+    const badge = dateBadge(performance);
+    const heading = h("strong", null, production && time ? time : titleOf(performance));
+    const details = [!production && time, performance.attributes.place].filter(Boolean).join(" · ");
+    const description = h("span", { class: "event-name" }, heading, h("span", { class: "soft" }, details));
+    const price = h("span", { class: "from" }, hasPrice && priceRangeLabel(performance));
+    const saleInfo = h("span", { class: "event-side" }, price, saleLabel(performance));
+    return h("li", null, h("a", { class: "event", href, "aria-current": performance.event === current && "page" },
+        badge, description, saleInfo));
 }
 
 /** Formats a month such as "2027-03" as "Mar 2027". @param {string} month */

@@ -15,14 +15,17 @@ import { createProductionCards } from "./productions.js";
  * the event's date. If the event is unknown, it shows the order's ID instead of the title.
  * @param {Order} order */
 async function orderItem(order) {
-    const [event, beingPaid] = await Promise.all([order.seats[0] && fetchPerformance(order.seats[0].event),
-        order.status === "held" && isBeingPaid(order).catch(() => false)]);
+    const eventLookup = order.seats[0] && fetchPerformance(order.seats[0].event);
+    const paymentLookup = order.status === "held" && isBeingPaid(order).catch(() => false);
+    const [event, beingPaid] = await Promise.all([eventLookup, paymentLookup]);
     const count = order.seats.reduce((sum, seat) => sum + (seat.count ?? 1), 0);
     const statusKey = order.status === "held" ? "held-for-you" : "tickets-count";
     const label = translate(beingPaid ? "pending" : statusKey, { count });
-    return h("li", null, h("a", { class: "button", href: orderPath(order.order) },
-        h("strong", null, event ? titleOf(event) : order.order), " ", h("span", { class: "soft" },
-            [label, event && timeOf(event, { day: "numeric", month: "short" })].filter(Boolean).join(" · "))));
+    const href = orderPath(order.order);
+    const title = h("strong", null, event ? titleOf(event) : order.order);
+    const date = event && timeOf(event, { day: "numeric", month: "short" });
+    const details = h("span", { class: "soft" }, [label, date].filter(Boolean).join(" · "));
+    return h("li", null, h("a", { class: "button", href }, title, " ", details));
 }
 
 /** Returns a section with the buyer's held and booked orders, or null if there are none. */

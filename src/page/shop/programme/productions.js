@@ -60,7 +60,8 @@ export async function createProductionCards() {
         const productions = page.productions;
         // Sort by the next performance. Productions without one come last.
         productions.sort((a, b) => (a.next_at ?? Number.MAX_VALUE) - (b.next_at ?? Number.MAX_VALUE));
-        return productions.map((one) => list.appendChild(card(one)))[0];
+        const newCards = productions.map((one) => list.appendChild(card(one)));
+        return newCards[0];
     }
     more.onclick = async () => (await showPage())?.querySelector("a")?.focus();
     return await showPage() ? h("div", { class: "season" }, list, more) : null;
@@ -81,8 +82,8 @@ export async function showProduction(main, settings, id) {
             h("div", { class: "stack" },
                 h("div", null, h("h1", null, production.title), h("p", { class: "soft" }, periodOf(production))),
                 production.text && h("p", { class: "production-text" }, production.text), offerOf(production),
-                // The buyer has no order yet, so the presale code field gets an empty callback. The code is only
-                // saved, and the event's page applies it later.
+                // The callback of the presale code field is empty, because there is no order to apply the code to yet.
+                // The field saves the code, and the event's page applies it later.
                 note && h("div", { class: "note" }, h("p", null, note), isPresale && createCodeField(async () => {}, true)))),
         h("h2", { class: "dates-title" }, translate("choose-date")), dates.element));
 }

@@ -6,9 +6,9 @@ import { request } from "../../shared/api.js";
 /** The published data of a draw, which is the lottery for the positions in a waiting room. `list` is the hash of the
  * list of participants. The random `seed` is absent until that list is final.
  * @typedef {{ size: number, groups: { group: number, size: number }[], list: string, seed?: string }} Draw */
-/** A visitor's entry in the list of participants in a waiting room's lottery. `number` counts the entries of the whole
- * list, from 1. `slot` counts only the entries of the same priority group, from 1. `head` is the hash of the list up to
- * and including this entry.
+/** A visitor's entry in the list of participants in a waiting room's lottery. `number` is the entry's position in the
+ * whole list, and `slot` is its position within its priority group. Both start at 1. `head` is the hash of the list up
+ * to and including this entry.
  * @typedef {{ number: number, group: number, slot: number, head: string }} Entry */
 /** The name of a check that failed while verifying a waiting room's lottery. The translation key of the error message
  * is `room-fault-NAME`.
@@ -21,7 +21,7 @@ export const canHash = Boolean(globalThis.crypto.subtle);
 
 const encoder = new TextEncoder();
 
-/** Returns the SHA-256 hash of the parts, joined with colons. @param {...(string|number)} parts */
+/** Joins the parts with colons, and returns the SHA-256 hash of that text. @param {...(string|number)} parts */
 async function hash(...parts) {
     return new Uint8Array(await crypto.subtle.digest("SHA-256", encoder.encode(parts.join(":"))));
 }
@@ -96,7 +96,7 @@ export async function checkList(entries, commitment, draw, entry, progress) {
     const sizes = new Map();
     let head = commitment, count = 0, isListed = false;
     for (const line of entries) {
-        // parseInt() reads the group number and stops at the colon. `slot` counts the entries of that group so far.
+        // Each line starts with a group number and a colon. `slot` is the entry's position in its group, starting at 1.
         const group = Number.parseInt(line, 10), slot = (sizes.get(group) ?? 0) + 1;
         sizes.set(group, slot);
         // The hashes form a chain that starts with the commitment. Each new `head` is the hash of the previous `head`
@@ -110,8 +110,7 @@ export async function checkList(entries, commitment, draw, entry, progress) {
     if (!isSameList(draw, { size: count, list: head, groups: [...sizes].map(([group, size]) => ({ group, size })) })) {
         faults.push("list");
     }
-    // If the entry's number exceeds `draw.size`, the visitor joined too late for the lottery. Such an entry is not
-    // expected in the list.
+    // The first `draw.size` visitors take part in the lottery. Each of them must appear in the list of participants.
     if (entry.number <= draw.size && !isListed) faults.push("entry");
     return faults;
 }

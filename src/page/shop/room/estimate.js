@@ -4,10 +4,10 @@ import { formatCount, formatMinutes } from "./format.js";
 
 /** @typedef {import("./visit.js").Room} Room */
 
-// The page estimates the wait from the queue's measured speed. It shows a range from SHORTEST to LONGEST times that
-// estimate.
+// The page estimates the wait from the queue's measured speed. It shows the wait as a range, from
+// estimate * SHORTEST to estimate * LONGEST.
 const SHORTEST = 0.75, LONGEST = 1.5;
-const EXPLAIN_MS = 120000; // When the estimated wait grows, the page shows the reason for this long.
+const EXPLAIN_MS = 120000; // How long the page shows an explanation after the estimated wait has grown.
 
 /** Returns whether `ahead` buyers will probably take all available tickets, if each buys `room.party` of them.
  * @param {Room} room @param {number} ahead */

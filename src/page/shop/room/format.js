@@ -20,7 +20,7 @@ export function formatMinutes(from, to) {
 export const formatPeriod = (ms) => ms % 60000 === 0 || ms > 300000 ? formatUnit(Math.floor(ms / 60000), "minute")
     : formatUnit(Math.floor(ms / 1000), "second");
 
-/** Returns the reading of a countdown, such as "9:05", "1:09:05" or "3 days". @param {number} ms */
+/** Formats a countdown's remaining time, such as "9:05", "1:09:05" or "3 days". @param {number} ms */
 export function formatClock(ms) {
     const seconds = Math.max(0, Math.ceil(ms / 1000)), minutes = Math.floor(seconds / 60), hours = Math.floor(minutes / 60);
     // Formats a total number of minutes or seconds as a clock field from "00" to "59".

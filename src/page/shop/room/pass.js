@@ -41,7 +41,7 @@ export function showPass(visit, { notes, element, basket, availability }) {
             clearInterval(timer);
             location.reload();
         } else if (basket.order() && !clock.hidden) {
-            // Tell the buyer only once that the time is up. On later ticks, the clock is already hidden.
+            // Tell the buyer that the time is up. Hiding the countdown also keeps this branch from running again.
             clock.hidden = true;
             text.textContent = translate("room-pass-ended");
             announce(text.textContent, "assertive");
@@ -52,11 +52,13 @@ export function showPass(visit, { notes, element, basket, availability }) {
     // of that fetch is ignored, because the page already shows an error for the rejected request.
     onQueueRejection(() => visit.place().catch(() => {}));
     notes.prepend(note);
+    // Add the section that lets the visitor verify the draw of queue positions.
     element.querySelector(".side")?.append(createProof(visit).element);
     tick();
     if (visit.status() !== "admitted") return;
     document.title = `${translate("room-turn")} · ${title}`;
     notifyEmbedder("turn", { event: visit.event, until_ms: visit.record()?.receipt.until_ms, text: translate("room-turn") });
-    if (document.hasFocus()) note.focus({ preventScroll: true }); // The control that had the focus is gone.
+    // Move the focus to the note, because the waiting room's controls are no longer on the page.
+    if (document.hasFocus()) note.focus({ preventScroll: true });
     announce(`${translate("room-turn")}. ${text.textContent} ${clock.textContent}`, "assertive");
 }

@@ -81,8 +81,10 @@ export function createProof(visit) {
         renderedState = state;
         fill(warning, faults.length > 0 && h("div", { class: "note bad stack" }, h("strong", null, translate("room-fault")),
             faults.map((fault) => h("p", null, translate(`room-fault-${fault}`))), h("p", null, translate("room-fault-text"))));
+        const missedDraw = draw && receipt.number > draw.size; // The visitor joined too late for the lottery.
+        // Show an explanation, the visitor's entry number, and the values that are needed to verify the lottery.
         fill(values, h("p", null, translate("room-proof-text")),
-            h("p", null, translate(draw && receipt.number > draw.size ? "room-proof-late" : "room-proof-entry",
+            h("p", null, translate(missedDraw ? "room-proof-late" : "room-proof-entry",
                 { number: formatCount(receipt.number) })),
             h("dl", { class: "stack" }, term("room-commitment", commitment),
                 draw?.size !== 0 && [term("room-list", draw?.list), term("room-seed", draw?.seed)],

@@ -55,17 +55,17 @@ function pollDelay(room, visit) {
     const position = visit.isWaiting() && visit.position();
     const usualMs = room.poll_ms * (0.75 + Math.random() / 2);
     if (room.status === "before" || room.status === "drawing") {
-        // Poll at a random time soon after the sale opens. The more visitors have joined, the longer the period over
-        // which their polls are spread.
+        // Poll after a random delay from the start of the sale. The maximum delay grows with the number of visitors.
+        // It is capped by the polling interval, and by half of the time that a visitor has to enter the shop.
         const spreadMs = POLL_MIN_MS
             + Math.random() * Math.min(room.poll_ms, room.claim_ms / 2, room.joined / POLLS_PER_MS);
         return Math.min(usualMs, Math.max(0, room.opens - serverTime()) + spreadMs);
     }
     if (!position || room.status === "closed") return usualMs;
-    // The queue positions up to `room.called` have had their turn. That number grows by at most `room.rate` per minute.
+    // `room.called` is the last queue position whose turn has come. It grows by at most `room.rate` per minute.
     const untilTurnMs = isCalling(room) ? (position - room.called) / Math.max(room.rate, 1) * 60000 : Infinity;
-    // Poll at least twice before the visitor's turn can come. The visitor then has only `claim_ms` to request
-    // admission, so also poll several times within that period.
+    // Poll again after about half of the shortest possible wait. A visitor who reaches the front of the queue must
+    // respond within `claim_ms`, so also keep the polling interval well below `claim_ms`.
     const soonMs = Math.max(POLL_MIN_MS, Math.min(untilTurnMs / 2, room.claim_ms / 4));
     return Math.min(usualMs, soonMs * (1 + Math.random() / 2));
 }
@@ -77,8 +77,8 @@ class Wait {
     #isBusy = false;
     #isJoining = false;
     #hasJoined = false;
-    /** True once the page has asked the server for the visitor's queue position because the random draw of positions
-     * failed the browser's verification. The page sends that request only once. */
+    /** If the browser's verification of the queue lottery fails, the page requests the visitor's position again, but
+     * only once. This flag is true after that request. */
     #hasRechecked = false;
     #admitted = () => {};
     #room;
@@ -124,9 +124,10 @@ class Wait {
         }
     }
 
-    /** Joins the queue automatically if nobody is waiting. Then requests the visitor's status from the server if the
-     * visitor's turn has come, if the browser cannot compute the visitor's queue position, or if the random draw of
-     * positions has failed the browser's verification. */
+    /** Joins the queue automatically if nobody is waiting. Then requests the visitor's status in these cases:
+     * - The visitor has reached the front of the queue.
+     * - The browser cannot compute the visitor's queue position.
+     * - The lottery for queue positions has failed the browser's verification. */
     async #advance() {
         const visit = this.#visit, room = this.#room;
         if (visit.status() === "absent" && isCalling(room) && room.joined <= room.called && !this.#hasJoined) await this.#join();
@@ -201,21 +202,21 @@ async function fetchContext(event, venue) {
  * @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {import("../what.js").ShopEvent} event
  * @returns {Promise<(page: Parameters<typeof showPass>[1]) => void>} */
 export async function waitForTurn(main, settings, event) {
-    const id = event.event, visit = new Visit(id), addPass = showPass.bind(null, visit);
+    const id = event.event, visit = new Visit(id), showTimeLeft = showPass.bind(null, visit);
     const [hasSwitchedGuest] = await Promise.all([adoptGuestKey(), loadAssets()]);
     // The browser stores the visitor's status in the queue. Fetch that status from the server again in three cases:
     // - The URL had a guest key, which identifies a buyer. The stored status may belong to a different buyer.
     // - The browser's storage is not persistent, so the status may have been lost.
     // - The status is "admitted". An admission is valid only while the visitor's cookie still exists.
     if (hasSwitchedGuest || !browserStore.isPersistent || visit.status() === "admitted") {
-        await visit.place().catch(() => {});
+        await visit.place().catch(() => {}); // Fetches and stores the status.
     }
     // Skip the waiting room if the visitor is already admitted, or is on the waiting list of a sold-out event.
-    if (visit.status() === "admitted" || (availableCount(event) <= 0 && isOnWaitingList(id))) return addPass;
+    if (visit.status() === "admitted" || (availableCount(event) <= 0 && isOnWaitingList(id))) return showTimeLeft;
 
     const [room, context] = await Promise.all([fetchRoom(id), fetchContext(event, settings.name)]);
     const state = context.performance?.sale.state;
-    // The sale is "closed" while the room is "open" if only the online sale has ended.
+    // A "closed" sale with an "open" waiting room means that the event is open, but its online sale has ended.
     const hasSaleEnded = state === "over" || state === "cancelled" || (state === "closed" && room.status === "open");
     // After the sale has ended, skip the waiting room and show no countdown. The event's page explains the situation.
     if (hasSaleEnded) return () => {};
@@ -223,5 +224,5 @@ export async function waitForTurn(main, settings, event) {
         fill(main, element);
         main.setAttribute("aria-busy", "false");
     });
-    return addPass;
+    return showTimeLeft;
 }

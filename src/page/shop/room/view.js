@@ -27,12 +27,13 @@ const hasPresale = (sale) => sale?.state === "presale" || Boolean(sale?.presale_
  * free.
  * @param {import("../what.js").Prices} prices */
 function priceList(prices) {
-    const rows = [...new Set(prices.prices.map((one) => one.category))]
-        .map((category) => ({ category, price: priceOf(prices, category) ?? 0 })).sort((a, b) => b.price - a.price);
+    const categories = [...new Set(prices.prices.map((one) => one.category))];
+    const rows = categories.map((category) => ({ category, price: priceOf(prices, category) ?? 0 }));
+    rows.sort((a, b) => b.price - a.price);
     if (!rows.some((row) => row.price > 0)) return [];
-    return [h("dl", { class: "receipt" }, rows.map(({ category, price }) => h("div", null,
-        h("dt", null, categoryName(category)), h("dd", null, money(price, prices.currency))))),
-    h("p", { class: "soft small" }, translate("fees-included"))];
+    const items = rows.map(({ category, price }) =>
+        h("div", null, h("dt", null, categoryName(category)), h("dd", null, money(price, prices.currency))));
+    return [h("dl", { class: "receipt" }, items), h("p", { class: "soft small" }, translate("fees-included"))];
 }
 
 /** Returns a note that links to one of the visitor's orders. @param {import("../what.js").Order} order */

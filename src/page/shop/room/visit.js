@@ -14,7 +14,7 @@ import { canHash, drawnPosition, hexHash, isSameList } from "./draw.js";
  *   commitment?: string, joined: number, draw?: Draw, called: number, per_minute?: number, rate: number, active: number,
  *   active_max?: number, paused?: boolean, claim_ms: number, window_ms: number, party: number,
  *   left: number, held: number, currency: string|null, prices: import("../what.js").Price[], poll_ms: number }} Room */
-/** A visitor's status in the waiting room, as returned by the commands `join` and `place` (the status query).
+/** A visitor's status in the waiting room, as returned by the commands `join` and `place`.
  * @typedef {import("./draw.js").Entry & { status: "absent"|"joined"|"waiting"|"admitted"|"over", token: string,
  *   position?: number, until_ms?: number, missed?: boolean }} Receipt */
 /** The record that the browser stores about a visit to a waiting room. A random draw assigns the queue positions.
@@ -30,7 +30,7 @@ import { canHash, drawnPosition, hexHash, isSameList } from "./draw.js";
 const MARGIN_MS = 5000;
 
 export class Visit {
-    /** True if this browser's record said that the visitor was waiting, but the node no longer knows the visitor. */
+    /** True if the visitor was queuing in the waiting room, but the server now reports the visitor as absent. */
     wasForgotten = false;
     #key;
 
@@ -44,7 +44,8 @@ export class Visit {
      * @returns {VisitRecord|null} */
     record() { return JSON.parse(browserStore.getItem(this.#key) ?? "null"); }
 
-    /** Calls `change` on the stored record of this visit, and saves the result. Does nothing if there is no record.
+    /** Loads this visitor's waiting room data from the browser's storage, lets `change` modify the data, and saves it.
+     * Does nothing if no data is stored.
      * @param {(record: VisitRecord) => void} change */
     #update(change) {
         const record = this.record();
@@ -62,11 +63,11 @@ export class Visit {
         return receipt?.status === "admitted" && (receipt.until_ms ?? 0) <= serverTime() ? "over" : receipt?.status ?? "absent";
     }
 
-    /** Returns whether the visitor has joined and has not had a turn yet. */
+    /** Returns whether the visitor has joined the waiting room and has not been admitted yet. */
     isWaiting() { return ["joined", "waiting"].includes(this.status()); }
 
-    /** Returns the visitor's position in the queue, or undefined if positions have not been drawn yet. The node's
-     * value takes precedence over the one that the browser computed, because the node decides whose turn it is. */
+    /** Returns the visitor's position in the queue, or undefined if the lottery has not assigned positions yet. A
+     * position from the server takes precedence over a position that the browser computed. */
     position() {
         const record = this.record();
         return record?.receipt.position ?? record?.computed;

@@ -17,7 +17,8 @@ const t = useWords("counter");
  * @param {Desk} desk @param {Extract<Task, { kind: "blocked" }>} task */
 export function blockedPanel(desk, { seats }) {
     const errorSlot = h("div"), list = h("ul", { class: "chosen" });
-    const releaseSlot = h("div", { class: "stack" }); // For the button that releases house seats on all dates.
+    // Holds the button that releases house seats (seats set aside for the venue's guests) on all dates.
+    const releaseSlot = h("div", { class: "stack" });
     const { event, attributes } = desk.event, count = seats.length;
     /** Returns a button action that unblocks the selected seats with `command`. @param {string} command */
     const freeSeatsWith = (command) => async () => {
@@ -50,8 +51,8 @@ export function blockedPanel(desk, { seats }) {
         releaseSlot);
 }
 
-/** Returns the message that confirms that seats were set aside for the venue's own guests (house seats). It shows the
- * number of performances affected, and lists the seats that were skipped because they were taken.
+/** Returns the confirmation message for setting seats aside for the venue's own guests (house seats). The message
+ * shows the number of affected performances. It also lists the seats that were skipped because they were taken.
  * @param {{ dates: number, skipped: { event: string, seats: string[] }[] }} result */
 async function keptNote({ dates, skipped }) {
     const events = await fetchEvents(skipped.map((one) => one.event));

@@ -170,8 +170,8 @@ function createDesk(facts, map, panel, counts) {
         async showOrder(order, text, todo) {
             desk.set({ kind: "order", order, seats: seatsOf(order, event.event), todo });
             revealPanel(panel);
-            // Callers pass `text` only after changing the order. The seat counts may then have changed too, so they are
-            // refreshed.
+            // `text` describes a change that was just made to the order, and `todo` tells staff what to do next. Only
+            // after such a change do the seat counts need a refresh.
             if (!text) return;
             announce(todo ? `${text} ${todo}` : text);
             await desk.refresh();
@@ -253,14 +253,15 @@ function resetOnEscape(desk, event) {
     desk.set({ kind: "start" });
 }
 
-/** Starts exchanging an order's tickets for tickets to this event. The URL's query names the order and its current
- * event. The same seats are preselected if they are all available at this event too. If the query selects none of the
- * order's tickets, the order is shown instead.
+/** Starts exchanging an order's tickets for tickets to this event. `query` names the order, its current event and
+ * the seats to exchange. If no ticket matches, the function only shows the order. Otherwise it preselects
+ * the same seats at this event, provided that they are all available.
  * @param {Desk} desk @param {URLSearchParams} query @param {(label: string) => boolean} isFree */
 async function startExchange(desk, query, isFree) {
     const [order, from] = await Promise.all([runCommand("order", { order: query.get("exchange") }),
         fetchEvent(query.get("from") ?? "")]);
     const places = chosenPlaces(order, from.event, query.get("seats")?.split(",").filter(Boolean) ?? []);
+    // Leave out standing areas, which are the entries with a `count`.
     const sameLabels = places.filter((place) => !place.count).map((place) => place.seat);
     if (places.length === 0) await desk.showOrder(order);
     else desk.set({ kind: "move", order, places, from, to: sameLabels.every(isFree) ? sameLabels : [] });
@@ -272,17 +273,19 @@ async function startExchange(desk, query, isFree) {
 export async function open({ params: [id], query }) {
     const event = await fetchEvent(id), path = `/v1/events/${encodeURIComponent(id)}`;
     const layoutPromise = fetchLayout(event.chart);
-    // A cluster that supports ticket codes can also record payments, so hasTicketCodes() provides `hasLedger`.
+    // `hasLedger` is the result of hasTicketCodes(), because every cluster with ticket codes also has a payment ledger.
     const [layout, seats, prices, questions, hasLedger] = await Promise.all([layoutPromise,
         loadSeats(path, event.chart, layoutPromise),
         runCommand("usher:prices", { event: id, staff: true }).catch(() => null),
         loadQuestions(id), hasTicketCodes()]);
     const counts = countsLine(event), categories = categoriesByPrice(layout, prices);
     const panel = h("section", { class: "panel", tabindex: -1, "aria-label": t("selection") });
+    // The map's callbacks run only on user input, so they can refer to `desk`, which is created next.
     const map = createSeatMap({ layout, taken: seats.taken, categories, describe, name: t("map-of", { title: titleOf(event) }),
         canSelect: () => true, onSelect: (seat) => { selectSeat(desk, panel, seat); },
         onArea: ({ area }) => { addStandingPlace(desk, area); } });
     const desk = createDesk({ event, prices, questions, hasLedger }, map, panel, counts);
+    // Keep the map up to date with the server's stream of seat changes.
     const stream = follow(path, seats.index, {
         changed(changes) {
             map.update(Object.fromEntries(changes.filter((one) => one.seat).map((one) => [one.seat, one.status])));

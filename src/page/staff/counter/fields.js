@@ -97,8 +97,9 @@ export function methodChoice(legend, choices, chosen, changed) {
     return h("fieldset", { class: "methods" }, h("legend", { class: "unseen" }, legend), buttons);
 }
 
-/** Returns the default deadline of a reservation, as the value of a datetime-local input. The deadline is in three days
- * or half an hour before the event starts, whichever is earlier. It is never less than half an hour from now.
+/** Returns the default deadline of a reservation, as the value of a datetime-local input. The deadline is normally
+ * three days from now. It is moved earlier if needed to fall half an hour before the event starts. It is always at
+ * least half an hour from now.
  * @param {number|undefined} startsAt */
 export function usualDeadline(startsAt) {
     const now = Date.now();

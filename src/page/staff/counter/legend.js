@@ -28,8 +28,10 @@ export function categoriesByPrice({ rows, areas }, prices) {
  * @param {string[]} categories @param {Prices} prices */
 export function legend(categories, prices) {
     if (categories.every((category) => category === "default")) return null;
-    // The style sheet defines eight category colors, c0 to c7.
-    return h("ul", { class: "legend" }, categories.map((category, i) => h("li", null, h("i", { class: `swatch c${i % 8}` }),
-        categoryName(category), fullPrice(prices, category) > 0
-            && h("strong", null, money(fullPrice(prices, category), prices?.currency)))));
+    const items = categories.map((category, i) => {
+        const swatch = h("i", { class: `swatch c${i % 8}` }); // The style sheet defines eight colors, c0 to c7.
+        const name = categoryName(category), price = fullPrice(prices, category);
+        return h("li", null, swatch, name, price > 0 && h("strong", null, money(price, prices?.currency)));
+    });
+    return h("ul", { class: "legend" }, items);
 }

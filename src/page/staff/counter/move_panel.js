@@ -38,11 +38,11 @@ function settlement(before, after, choose) {
     const toRefund = (after.refund_owed ?? 0) - (before.refund_owed ?? 0);
     // No money changes hands now if the order is not booked yet, or if there is nothing to collect or refund.
     if (after.status !== "booked" || (toCollect <= 0 && toRefund <= 0)) {
-        // If the amount paid changes anyway, the tickets were given away or paid for elsewhere. A note explains this.
+        // `paid` can still change if the order was a gift or was paid outside Usher. In that case, show a note.
         return [after.paid !== before.paid && h("p", { class: "small soft" }, t("difference-as-paid"))];
     }
-    // The choice "open" means that no money changes hands at the counter now. It is the default for a refund. If the
-    // order was paid through a payment provider, the provider's plugin then makes the refund automatically.
+    // The method "open" leaves the amount outstanding. Refunds default to "open", because a payment provider's plugin
+    // automatically refunds the orders that were paid through that provider.
     const defaultMethod = toCollect > 0 ? usualMethod() : "open";
     const amount = money(Math.max(toCollect, toRefund), after.currency);
     const select = (/** @type {string} */ one) => choose(one === "open" ? undefined : one);
@@ -73,9 +73,12 @@ function changePanel(desk, { order, command, request, override, ...options }) {
     if (request) {
         dryRun(command, request).then((response) => {
             const after = orderOf(response);
-            fill(quote, h("p", null, priceChange(order, after)), command === "move" && settlement(order, after, (method) => {
+            const priceLine = h("p", null, priceChange(order, after));
+            // For a move, the user also chooses how the price difference is paid.
+            const paymentChoice = command === "move" && settlement(order, after, (method) => {
                 payment = method ? { method, price: after.price } : {};
-            }));
+            });
+            fill(quote, priceLine, paymentChoice);
             button.disabled = false;
         }, (error) => fill(errorSlot, errorBox(error, override && overrideButton(error, override))));
     }
@@ -86,9 +89,10 @@ function changePanel(desk, { order, command, request, override, ...options }) {
         if (location.search) history.replaceState(null, "", `${location.pathname}?order=${encodeURIComponent(order.order)}`);
         await desk.showOrder(after, options.done);
     });
-    return h("div", { class: "stack" }, h("div", { class: "apart" }, h("h2", null, options.title),
-        h("button", { class: "quiet", id: "back", onclick: options.back }, t("back"))), options.lines,
-    h("div", { class: "foot stack" }, errorSlot, quote, button));
+    const header = h("div", { class: "apart" }, h("h2", null, options.title),
+        h("button", { class: "quiet", id: "back", onclick: options.back }, t("back")));
+    const footer = h("div", { class: "foot stack" }, errorSlot, quote, button);
+    return h("div", { class: "stack" }, header, options.lines, footer);
 }
 
 /** Returns the panel that moves an order's tickets to other seats of the event on the screen. `task.places` lists the
@@ -106,25 +110,29 @@ export function movePanel(desk, task) {
     const request = seatsToChoose > 0 ? null : { order: order.order, override: task.override,
         seats: places.flatMap((place, i) => [placeArgument(place.event, place), placeArgument(event, targets[i])]) };
     const source = [from && dateAndTime(startOf(from)), placeNames(places)].filter(Boolean).join(", ");
-    return changePanel(desk, { order, command: "move", request, done: t("moved"), verb: t(from ? "exchange-verb" : "move-verb"),
+    const buyerName = h("strong", null, h("bdi", null, nameOf(order)));
+    const summary = h("p", null, buyerName, h("span", { class: "below soft" }, t("moving-from", { seats: source })));
+    const chosenSeats = to.map((label) => h("span", { class: "place on" }, desk.nameOf(label)));
+    const chooseMore = seatsToChoose > 0 && h("p", null, t("choose-more", { count: seatsToChoose }));
+    return changePanel(desk, { order, command: "move", request, done: t("moved"),
+        verb: t(from ? "exchange-verb" : "move-verb"),
         title: t(from ? "exchange-seats" : "move-seats", { count: countOf(places) }),
-        lines: [h("p", null, h("strong", null, h("bdi", null, nameOf(order))), h("span", { class: "below soft" },
-            t("moving-from", { seats: source }))),
-        // The new seats that have been chosen so far.
-        h("p", { class: "places" }, to.map((label) => h("span", { class: "place on" }, desk.nameOf(label)))),
-        seatsToChoose > 0 && h("p", null, t("choose-more", { count: seatsToChoose })), overrideNote(task.override)],
-        override: task.override ? undefined : (override) => desk.set({ ...task, override }),
+        lines: [summary, h("p", { class: "places" }, chosenSeats), chooseMore, overrideNote(task.override)],
+        // `task.override` is a manager's reason for overriding a rule. Offer an override unless one was already given.
+        override: task.override ? undefined : (reason) => desk.set({ ...task, override: reason }),
         back: () => from ? navigate(`${staffUrl("events", from.event)}?order=${encodeURIComponent(order.order)}`)
             : desk.showOrder(order) });
 }
 
 /** Returns the panel that swaps a seat of one order with a seat of another order. The seat `task.seats[0]` of
- * `task.order` is swapped with the seat `task.to[0]` of `task.other`. `task.other` is null until staff pick that seat.
+ * `task.order` is swapped with the seat `task.to[0]` of `task.other`. `task.other` is null until staff pick the
+ * second seat.
  * @param {Desk} desk @param {Extract<Task, { kind: "swap" }>} task */
 export function swapPanel(desk, task) {
     const { order, seats, other, to } = task, { event } = desk.event;
+    const summary = other ? `${seats[0]} (${nameOf(order)}) ↔ ${to[0]} (${nameOf(other)})` : t("swap-help");
     return changePanel(desk, { title: t("swap-seat", { seat: seats[0] }), command: "swap", verb: t("swap-verb"), order,
-        lines: [h("p", null, other ? `${seats[0]} (${nameOf(order)}) ↔ ${to[0]} (${nameOf(other)})` : t("swap-help"))],
+        lines: [h("p", null, summary)],
         request: other && { order: order.order, seat: `${event}:${seats[0]}`, other: other.order,
             other_seat: `${event}:${to[0]}` },
         done: t("moved"), back: () => desk.showOrder(order) });
@@ -143,7 +151,7 @@ export function datesPanel(desk, { order, seats, places }) {
         h("small", null, t("available", { count: totals(other).free })),
         titleOf(other) !== titleOf(desk.event) && h("bdi", { class: "small" }, titleOf(other))));
     const pages = eventPages({ limit: 12, searchLabel: t("exchange-search"),
-        // Without a search text, list the other dates of this event's production.
+        // Search by title. Without a search text, `like` selects the dates of this event's production.
         filter: (title) => ({ from: Date.now() - LATE_EXCHANGE_MS, ...title ? { title } : { like: event } }),
         draw(events) {
             // Offer the other events that are open for sale and do not use a different currency.
@@ -161,8 +169,8 @@ export function datesPanel(desk, { order, seats, places }) {
             : [list, pages.more, pages.search]);
     }
     load().catch((error) => fill(body, errorBox(error)));
-    return h("div", { class: "stack" }, h("div", { class: "apart" },
-        h("h2", null, t("exchange-seats", { count: countOf(places) })),
-        h("button", { class: "quiet", id: "back", onclick: () => desk.showOrder(order) }, t("back"))),
-    h("p", { class: "soft" }, t("exchange-help")), body);
+    const heading = h("h2", null, t("exchange-seats", { count: countOf(places) }));
+    const backButton = h("button", { class: "quiet", id: "back", onclick: () => desk.showOrder(order) }, t("back"));
+    const header = h("div", { class: "apart" }, heading, backButton);
+    return h("div", { class: "stack" }, header, h("p", { class: "soft" }, t("exchange-help")), body);
 }

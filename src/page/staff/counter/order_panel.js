@@ -29,12 +29,14 @@ const isLive = (order) => order.status === "held" || order.status === "booked";
  * @param {Order} order */
 function orderHeader(order) {
     const { email, phone } = contactOf(order), status = statusName(order.status);
-    return h("div", { class: "order-head" }, h("p", { class: `badge ${order.status}` },
-        order.status === "held" && order.expires_at ? t("held-until", { time: shortTime(order.expires_at) }) : status),
-    h("h2", null, h("bdi", null, nameOf(order))),
-    h("p", { class: "small soft" }, [email, phone].filter(Boolean).map((text) => h("bdi", { class: "below" }, text)),
-        t("order"), " ", h("a", { href: staffUrl("orders", order.order), class: "id" }, order.order), h("br"),
-        h("a", { href: staffUrl("customers", order.order) }, t("all-orders"))));
+    const badge = h("p", { class: `badge ${order.status}` },
+        order.status === "held" && order.expires_at ? t("held-until", { time: shortTime(order.expires_at) }) : status);
+    const heading = h("h2", null, h("bdi", null, nameOf(order)));
+    const contactLines = [email, phone].filter(Boolean).map((text) => h("bdi", { class: "below" }, text));
+    const orderLink = h("a", { href: staffUrl("orders", order.order), class: "id" }, order.order);
+    const customerLink = h("a", { href: staffUrl("customers", order.order) }, t("all-orders"));
+    const details = h("p", { class: "small soft" }, contactLines, t("order"), " ", orderLink, h("br"), customerLink);
+    return h("div", { class: "order-head" }, badge, heading, details);
 }
 
 /** Returns an order's seats that are not checked in yet, formatted as arguments of the command `admit`, such as "2:A1"
@@ -78,7 +80,7 @@ export function seatsOf(order, event) {
     return isLive(order) ? placesOf(order, event).filter((place) => !place.count).map((place) => place.seat) : [];
 }
 
-/** Returns the amount to refund after a full or partial cancellation. Non-refundable charges are excluded.
+/** Returns the amount to refund for a full or partial cancellation, which is the increase in the order's total refunds.
  * @param {Order} before @param {Order} after */
 function refundOf(before, after) {
     const total = (/** @type {Order} */ order) => (order.refunds ?? []).reduce((sum, refund) => sum + refund.price, 0);
@@ -138,23 +140,28 @@ function orderActions(desk, { order, seats }, places) {
         await runCommand("mail-tickets", { order: order.order });
         fill(errorSlot, h("p", { class: "note", role: "status" }, t("resent", { email })));
     }
-    return [mayConfirm && button("confirm", t("confirm"), confirmOrder, "primary large"),
-    h("div", { class: "line pair" },
+    const extendOrder = async () => desk.showOrder(await runCommand("extend", { order: order.order }), t("saved"));
+    const startEdit = async () => desk.set({ kind: "details", order });
+    const startExchange = async () => desk.set({ kind: "dates", order, seats, places });
+    const startSwap = async () => desk.set({ kind: "swap", order, seats, other: null, to: [] });
+    async function startMove() {
+        const numberedSeats = places.filter((place) => !place.count); // Only standing tickets have a `count`.
+        return desk.set({ kind: "move", order, places: numberedSeats, to: [] });
+    }
+    const confirmButton = mayConfirm && button("confirm", t("confirm"), confirmOrder, "primary large");
+    const otherButtons = h("div", { class: "line pair" },
         booked && h("a", { class: "button", href: `${staffUrl("tickets")}?order=${encodeURIComponent(order.order)}` },
             t("print-tickets")),
         booked && email && can("mail-tickets") ? button("resend", t("resend"), resendTickets) : null,
         // The Edit button opens a form for the contact details and the reservation's deadline. An older cluster
         // (`hasLedger` is false) does not support that form, so it gets a button that extends the reservation.
-        desk.hasLedger ? button("edit", t("edit-details"), async () => desk.set({ kind: "details", order }))
-            : !booked && button("extend", t("extend"),
-                async () => desk.showOrder(await runCommand("extend", { order: order.order }), t("saved"))),
-        button("exchange", t("exchange"), async () => desk.set({ kind: "dates", order, seats, places })),
-        seats.length > 0 && button("move", t("move-seats", { count: seats.length }),
-            async () => desk.set({ kind: "move", order, places: places.filter((place) => !place.count), to: [] })),
-        seats.length === 1 && button("swap", t("swap-with"),
-            async () => desk.set({ kind: "swap", order, seats, other: null, to: [] })),
-        button("cancel", t("cancel-seats", { count: countOf(places) }), () => cancel(desk, order, places), "danger")),
-    errorSlot];
+        desk.hasLedger ? button("edit", t("edit-details"), startEdit)
+            : !booked && button("extend", t("extend"), extendOrder),
+        button("exchange", t("exchange"), startExchange),
+        seats.length > 0 && button("move", t("move-seats", { count: seats.length }), startMove),
+        seats.length === 1 && button("swap", t("swap-with"), startSwap),
+        button("cancel", t("cancel-seats", { count: countOf(places) }), () => cancel(desk, order, places), "danger"));
+    return [confirmButton, otherButtons, errorSlot];
 }
 
 /** Returns the entries of `order.seats` that staff have selected at one event. The order's standing tickets are

@@ -37,8 +37,8 @@ function ledgerList(order) {
 }
 
 /** Returns the payment section of an order. Returns null if no money is involved or the server cannot record payments.
- * The section's buttons record a payment or a refund. They send the displayed amount, because the order may have
- * changed since it was displayed, and the server must not record more money than has changed hands.
+ * The section's buttons record a payment or a refund. Each button sends the amount that staff saw, so the server
+ * records no more than that amount even if the order has changed in the meantime.
  * @param {Desk} desk @param {Order} order */
 export function paymentPanel(desk, order) {
     const { paid = 0, balance = 0, refund_owed: owed = 0, currency } = order, errorSlot = h("div");
@@ -55,10 +55,11 @@ export function paymentPanel(desk, order) {
         const updated = await runCommand("usher:refund", { order: order.order, amount: owed });
         return desk.showOrder(updated, t("refund-recorded", { amount: money(owed, currency) }));
     }
+    const amounts = h("p", null, t("paid", { amount: money(paid, currency) }), " ",
+        due && h("strong", null, t("balance-due", { amount: money(balance, currency) }), " "),
+        owed > 0 && h("strong", null, t("refund-owed", { amount: money(owed, currency) })));
+    const payButtons = due && h("div", { class: "line pair" }, collectButton("cash"), collectButton("card"));
+    const refundButton = owed > 0 && actionButton({ id: "refund" }, t("mark-refunded"), errorSlot, refund);
     return h("div", { class: "stack section", id: "payments" },
-        h("p", null, t("paid", { amount: money(paid, currency) }), " ",
-            due && h("strong", null, t("balance-due", { amount: money(balance, currency) }), " "),
-            owed > 0 && h("strong", null, t("refund-owed", { amount: money(owed, currency) }))),
-        due && h("div", { class: "line pair" }, collectButton("cash"), collectButton("card")),
-        owed > 0 && actionButton({ id: "refund" }, t("mark-refunded"), errorSlot, refund), errorSlot, ledgerList(order));
+        amounts, payButtons, refundButton, errorSlot, ledgerList(order));
 }

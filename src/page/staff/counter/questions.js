@@ -28,8 +28,8 @@ export async function loadQuestions(event) {
  * @param {Map<string, Answer>} saved The answers so far, which the fields keep up to date.
  * @param {string|null} currency @param {() => void} changed Called whenever an answer changes. */
 export function questionFields(questions, tickets, saved, currency, changed) {
-    /** Creates the fields for the questions about the whole order, or about one ticket. `owner` prefixes the keys of
-     * the answers in `saved`. It is the ticket's `key`, or "" for the whole order.
+    /** Creates the input fields for the questions about the whole order or about one ticket. `owner` is the ticket's
+     * `key`, or "" for the whole order. Each answer is stored in `saved` under the key "OWNER/QUESTION".
      * @param {"order"|"ticket"} per @param {string} owner */
     const fieldsFor = (per, owner) => questions.list.filter((question) => question.per === per).map((question) => {
         const key = `${owner}/${question.name}`, field = questions.field(question, saved.get(key), currency);
@@ -40,7 +40,9 @@ export function questionFields(questions, tickets, saved, currency, changed) {
         });
         return field;
     });
-    const ofOrder = fieldsFor("order", ""), ofTickets = tickets.map((ticket) => fieldsFor("ticket", ticket.key));
+    const ofOrder = fieldsFor("order", "");
+    const ofTickets = tickets.map((ticket) => fieldsFor("ticket", ticket.key)); // One list of fields per ticket.
+    const hasTicketQuestions = ofTickets[0]?.length > 0;
     const answersOf = (/** @type {typeof ofOrder} */ fields) => Object.fromEntries(fields.map((one) => [one.name, one.read()]));
     return {
         element: h("div", { class: "stack" }, ofOrder.map((field) => field.element),
@@ -50,6 +52,6 @@ export function questionFields(questions, tickets, saved, currency, changed) {
         validate: () => [...ofOrder, ...ofTickets.flat()].forEach((field) => field.validate(true)),
         /** Returns all answers in the format of the command option `answers`. If some questions are asked per ticket,
          * the result includes `tickets`, a list with the answers for each ticket. */
-        read: () => ({ ...answersOf(ofOrder), ...ofTickets[0]?.length > 0 && { tickets: ofTickets.map(answersOf) } }),
+        read: () => ({ ...answersOf(ofOrder), ...hasTicketQuestions && { tickets: ofTickets.map(answersOf) } }),
     };
 }

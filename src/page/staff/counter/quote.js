@@ -38,12 +38,16 @@ export function priceLines({ lines, currency }, prices) {
 function askReason() {
     return new Promise((resolve) => {
         const reason = textField("reason", t("override-reason"), { maxlength: 200 }, (text) => text ? "" : t("reason-fault"));
-        const form = h("form", { method: "dialog", class: "stack", onsubmit(/** @type {Event} */ event) {
+        /** Keeps the dialog open if the reason is missing. @param {Event} event */
+        function onsubmit(event) {
             reason.validate();
             if (focusFault(form)) event.preventDefault();
-        } }, h("h2", { id: "question" }, t("override")), h("p", null, t("override-text")), reason.element,
-        h("div", { class: "line end" }, h("button", { type: "button", onclick: () => dialog.close() }, t("cancel")),
-            h("button", { class: "primary", value: "yes" }, t("override-confirm"))));
+        }
+        const buttons = h("div", { class: "line end" },
+            h("button", { type: "button", onclick: () => dialog.close() }, t("cancel")),
+            h("button", { class: "primary", value: "yes" }, t("override-confirm")));
+        const form = h("form", { method: "dialog", class: "stack", onsubmit },
+            h("h2", { id: "question" }, t("override")), h("p", null, t("override-text")), reason.element, buttons);
         const dialog = h("dialog", { "aria-labelledby": "question" }, form);
         dialog.addEventListener("close", () => {
             dialog.remove();

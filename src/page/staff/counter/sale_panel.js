@@ -37,8 +37,9 @@ export function newDraft() {
 function seatArguments(draft, task) {
     const withTicketType = (/** @type {string} */ argument, /** @type {string} */ seatOrArea) =>
         draft.types.get(seatOrArea) ? `${argument}=${draft.types.get(seatOrArea)}` : argument;
-    return [...task.seats.map((label) => withTicketType(label, label)),
-        ...[...task.places].map(([area, count]) => withTicketType(`${area}*${count}`, area))];
+    const seated = task.seats.map((label) => withTicketType(label, label));
+    const standing = [...task.places].map(([area, count]) => withTicketType(`${area}*${count}`, area));
+    return [...seated, ...standing];
 }
 
 /** Returns a unique key and a display name for each ticket of a sale: first the seats, then the standing tickets.
@@ -57,12 +58,17 @@ function ticketsOf(desk, task) {
 function typeChoice(desk, label, category, changed) {
     const typePrices = (desk.prices?.prices ?? []).filter((/** @type {any} */ one) => one.category === category);
     if (typePrices.length < 2) return null;
+    const optionFor = (/** @type {any} */ one) => {
+        const value = one.type ?? "";
+        const selected = (desk.draft.types.get(label) ?? "") === value;
+        const name = one.type_name ?? one.type ?? t("full-price");
+        const price = money(one.all_in ?? one.price, desk.prices.currency);
+        return h("option", { value, selected }, `${name} ${price}`);
+    };
     const select = h("select", { id: `type-${label}`, "aria-label": t("type-of", { seat: label }), onchange() {
         desk.draft.types.set(label, select.value);
         changed();
-    } }, typePrices.map((/** @type {any} */ one) => h("option", { value: one.type ?? "",
-        selected: (desk.draft.types.get(label) ?? "") === (one.type ?? "") },
-        `${one.type_name ?? one.type ?? t("full-price")} ${money(one.all_in ?? one.price, desk.prices.currency)}`)));
+    } }, typePrices.map(optionFor));
     return select;
 }
 
@@ -84,7 +90,8 @@ function chosenList(desk, task, changed) {
             "aria-label": t("count-of", { area }),
             onchange() {
                 const capacity = areas.find((one) => one.area === area)?.capacity ?? 1;
-                const newCount = Math.min(capacity, Math.max(1, Math.trunc(Number(field.value)) || 1));
+                const typedCount = Math.trunc(Number(field.value)) || 1; // Invalid input counts as 1.
+                const newCount = Math.min(capacity, Math.max(1, typedCount));
                 desk.set({ ...task, places: new Map(task.places).set(area, newCount) });
             } });
         const category = areas.find((one) => one.area === area)?.category ?? "";
@@ -116,6 +123,7 @@ function saleFields(desk, task, changed) {
         metadata: Object.keys(filledContact()).length > 0 ? filledContact() : undefined });
     return {
         elements: [chosenList(desk, task, changed), contact.name,
+            // A reservation always shows the phone and email fields. A sale puts them in a collapsible section.
             ...reserving ? [contact.phone, contact.email, deadline.element]
                 : [h("details", { open: draft.contact.email + draft.contact.phone !== "" },
                     h("summary", null, t("email-and-phone")), h("div", { class: "stack" }, contact.email, contact.phone))],
@@ -135,8 +143,10 @@ function saleFields(desk, task, changed) {
             // While any server in the cluster runs a version that cannot record payments, only book the seats.
             if (!hasLedger) return ["book", plain()];
             const isDryRun = quoted === undefined;
-            const values = { ...commonArguments(), unblock: task.unblock,
-                ...!isDryRun && { ...filledContact(), language: draft.contact.email ? language() : undefined } };
+            const values = { ...commonArguments(), unblock: task.unblock };
+            if (!isDryRun) {
+                Object.assign(values, filledContact(), { language: draft.contact.email ? language() : undefined });
+            }
             if (!reserving) return ["usher:sell", { ...values, method: draft.method, price: quoted }];
             // Any valid deadline is good enough for a dry run, so use one hour from now.
             return ["usher:reserve", { ...values, until: isDryRun ? Date.now() + 3600000 : deadline.read() }];
@@ -171,7 +181,7 @@ function rejection(desk, task, error) {
  * @param {Desk} desk @param {Sale} task
  * @param {(id: string, work: () => Promise<void>) => HTMLElement} button Creates a button that runs `work`. */
 function blockButtons(desk, task, button) {
-    if (task.places.size > 0) return []; // These buttons are only for seats, not for standing places.
+    if (task.places.size > 0) return []; // Show no buttons if any standing tickets are selected.
     return [can("block") && button("block", async () => {
         // Any text in the customer's name field is stored as the reason why the seats are blocked.
         await runCommand("block", { event: desk.event.event, seats: task.seats, reason: desk.draft.contact.name || undefined });
@@ -216,9 +226,9 @@ export function salePanel(desk, task) {
         quotedTotal = undefined;
         timer = setTimeout(fetchQuote, QUOTE_DELAY_MS);
     }
-    /** Runs a button's action and marks the panel as busy meanwhile. The view normally deselects any seat that the
-     * server reports as taken. The action itself takes the selected seats, and that report may arrive before the
-     * action's response. So the view keeps the selection while the panel is busy.
+    /** Runs a button's action and marks the panel as busy meanwhile. While the panel is busy, the view does not
+     * deselect seats that become unavailable. The action reserves the selected seats, so a live update can show
+     * them as unavailable before the action has finished.
      * @param {HTMLButtonElement} element @param {() => Promise<void>} work */
     const runBusy = (element, work) => runAction(element, errorSlot, async () => {
         submit.dataset.busy = "";
@@ -256,15 +266,16 @@ export function salePanel(desk, task) {
             desk.draft = newDraft();
             desk.set({ kind: "start" });
         } }, t("clear")));
-    const footer = h("div", { class: "foot stack" }, errorSlot,
-        desk.hasLedger && methodChoice(t("payment"), ["cash", "card", "comp", "reserve"].map((one) => [one, t(`method-${one}`)]),
-            method, (chosen) => {
-                desk.draft.method = chosen;
-                desk.set(task);
-            }), method === "comp" && h("p", { class: "soft small" }, t("comp-help")), submit,
-        // `task.unblock` is set when staff sell blocked seats. The panel then offers no buttons to hold or block them.
-        !task.unblock && h("div", { class: "minor" }, button("hold", () => placeOrder("hold", fields.plain())),
-            blockButtons(desk, task, button)));
+    const methodPicker = desk.hasLedger && methodChoice(t("payment"),
+        ["cash", "card", "comp", "reserve"].map((one) => [one, t(`method-${one}`)]), method, (chosen) => {
+            desk.draft.method = chosen;
+            desk.set(task);
+        });
+    const freeTicketHelp = method === "comp" && h("p", { class: "soft small" }, t("comp-help"));
+    // `task.unblock` is set when staff sell blocked seats. The panel then offers no buttons to hold or block them.
+    const otherButtons = !task.unblock && h("div", { class: "minor" },
+        button("hold", () => placeOrder("hold", fields.plain())), blockButtons(desk, task, button));
+    const footer = h("div", { class: "foot stack" }, errorSlot, methodPicker, freeTicketHelp, submit, otherButtons);
     const form = panelForm(submitSale, header, fields.elements, overrideNote(task.override), quoteSlot, footer);
     scheduleQuote();
     return form;

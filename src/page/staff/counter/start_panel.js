@@ -29,10 +29,9 @@ function salesSwitch(desk) {
         await desk.refresh();
         desk.set({ kind: "start" });
     });
-    // `hasLedger` is false while the cluster still runs an older version. The button that closes only the online sales
-    // is then left out.
+    const canCloseOnline = desk.hasLedger; // A cluster that is too old to have a ledger also lacks this feature.
     return h("div", { class: "stack section" }, h("p", { role: "status" }, t(`sales-${state}`)), h("div", { class: "minor" },
-        state === "open" && desk.hasLedger && button("close-online", "close-event", { online: true }),
+        state === "open" && canCloseOnline && button("close-online", "close-event", { online: true }),
         (state === "closed" || state === "counter") && button("reopen", "open-event"),
         (state === "open" || state === "counter") && button("close-all", "close-event")), errorSlot);
 }
@@ -58,7 +57,8 @@ export function startPanel(desk, task) {
             places: new Map(found.flatMap((one) => one.count ? [[one.seat, one.count]] : [])) });
         document.getElementById("sell")?.focus();
     });
+    const fields = h("div", { class: "line fields" }, h("label", { class: "narrow" }, t("seat-count"), count),
+        categories.length > 1 && h("label", null, t("category"), category));
     return panelForm(find, task.note, h("h2", null, t("choose-seats")), h("p", { class: "soft" }, t("choose-help")),
-        h("div", { class: "line fields" }, h("label", { class: "narrow" }, t("seat-count"), count),
-            categories.length > 1 && h("label", null, t("category"), category)), button, errorSlot, salesSwitch(desk));
+        fields, button, errorSlot, salesSwitch(desk));
 }

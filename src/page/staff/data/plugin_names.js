@@ -31,7 +31,7 @@ export function describeSetting(plugin, { name, type, help = "" }) {
     let shownHelp = "";
     if (type === "duration") shownHelp = t("help-duration");
     else if (name.endsWith("_fee")) shownHelp = t("help-fee");
-    else if (name === "texts" || name === "layout") shownHelp = capitalize(help); // The plugin's help gives the syntax.
+    else if (name === "texts" || name === "layout") shownHelp = capitalize(help); // Show the plugin's own help text.
     const position = [...ORDER, ...ADVANCED].indexOf(name);
     return { label, position, advanced: ADVANCED.includes(name), help: shownHelp };
 }

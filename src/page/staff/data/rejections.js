@@ -4,9 +4,10 @@ import { useWords } from "../parts/assets.js";
 
 const t = useWords("rejections");
 
-/** Maps the server's error messages to translations. Each entry is a pair: the start of a format string in the server's
- * source, and a key in words/rejections/. The values of the format string's placeholders become {1}, {2} and so on. The
- * first match wins. words_spec.lua checks that the server still has each string.
+/** Maps the server's error messages to translations. Each entry is a pair [pattern, key]. The pattern is the start of
+ * a printf format string that the server uses. The key names a translation in words/rejections/, which can use the
+ * matched values as {1}, {2} and so on. The first matching pattern wins. words_spec.lua checks that the server still
+ * uses each pattern.
  * @type {[string, string][]} */
 const MESSAGES = [
     // Seats

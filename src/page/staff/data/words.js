@@ -30,8 +30,7 @@ export function setZone(timeZone) { zone = timeZone ?? DEVICE_ZONE; }
 /** Returns the name of the time zone in which the box office shows times. */
 export const venueZone = () => zone;
 
-/** Returns the event attributes `start` and `zone` for a local time at the venue. The server converts that time to
- * UTC.
+/** Converts a local time at the venue to an event's `start` and `zone` attributes. The server converts the time to UTC.
  * @param {string} text "2031-05-01T19:30", the value of a datetime-local input */
 export const localStart = (text) => ({ start: zone === "UTC" ? `${text}Z` : `${text} ${zone}`, zone });
 
@@ -108,7 +107,7 @@ export function placeNames(places) {
             size: place.count ? 0 : 1, type: place.type });
     }
     return runs.map(({ first, last, size, type }) => {
-        if (size < 2) return first;
+        if (size < 2) return first; // A single seat, or standing tickets.
         const lastName = type ? `${last} (${type})` : last;
         if (size === 2) return `${first}, ${lastName}`;
         // Show the ticket type only once, as in "C4–C9 (child)". U+2060 prevents a line break at the dash.

@@ -87,7 +87,8 @@ function successPanel(party, count, details) {
 /** Returns the result panel for one scanned ticket, with a button that undoes the scan.
  * @param {string} code @param {Party} party @param {Order|null} order */
 async function scannedPanel(code, party, order) {
-    const errorSlot = h("div"), { ticket } = party, fullNameOf = await seatNames(party, ticket ? [ticket] : []);
+    const errorSlot = h("div"), { ticket } = party;
+    const fullNameOf = await seatNames(party, ticket ? [ticket] : []);
     const seatLine = ticket
         && h("p", { class: "who" }, h("strong", null, placeName({ ...ticket, seat: fullNameOf(ticket.seat) })));
     // For an order with several tickets, show how many of its guests have arrived.
@@ -97,7 +98,8 @@ async function scannedPanel(code, party, order) {
         await runCommand("usher:scan", { code, undo: true });
         navigate(staffUrl("door"));
     });
-    return successPanel(party, 1, [customerLine(order), seatLine, arrivalsLine, h("p", null, undoButton), errorSlot]);
+    const details = [customerLine(order), seatLine, arrivalsLine, h("p", null, undoButton), errorSlot];
+    return successPanel(party, 1, details); // The ticket admits one person.
 }
 
 /** Returns the result panel for the check-in of a whole order. The panel has one button per seat, which toggles whether
@@ -113,10 +115,12 @@ async function admittedPanel(session, party, order) {
         const buttons = status.seats.map((seat, i) => {
             const isCheckedIn = seat.admitted > 0, state = t(isCheckedIn ? "admitted" : "not-admitted");
             const name = placeName({ ...seat, seat: nameOfSeat(seat.seat) });
-            const button = actionButton({ "aria-pressed": String(isCheckedIn) }, "", errorSlot,
-                async () => draw(await runCommand("admit", { order: status.order, event: session.event,
-                    seats: [placeArgument(session.event, seat)], door: session.door || undefined,
-                    undo: isCheckedIn }), i));
+            const toggleCheckIn = async () => {
+                const newStatus = await runCommand("admit", { order: status.order, event: session.event,
+                    seats: [placeArgument(session.event, seat)], door: session.door || undefined, undo: isCheckedIn });
+                draw(newStatus, i);
+            };
+            const button = actionButton({ "aria-pressed": String(isCheckedIn) }, "", errorSlot, toggleCheckIn);
             fill(button, h("strong", null, name), " ", h("small", null, state));
             return button;
         });
@@ -140,7 +144,7 @@ async function wrongEventPanel(id) {
 function rejectionPanel(error, order, ticketEvent = order?.seats[0]?.event ?? "") {
     if (!(error instanceof Problem)) return resultPanel("stop", t("failed"), errorBox(error));
     const { code } = error;
-    // The scanned code belongs to no order, so it is not a valid ticket.
+    // The scanned ticket belongs to no order, so it is not valid.
     if (code === "DENIED" && !order) return resultPanel("stop", t("void"), h("p", null, t("void-text")));
     // If the order exists, NOTFOUND means that it has no seats at this event.
     if (code === "NOTFOUND") return order ? wrongEventPanel(ticketEvent)
@@ -154,7 +158,8 @@ function rejectionPanel(error, order, ticketEvent = order?.seats[0]?.event ?? ""
         customerLine(order),
         h("p", null, h("a", { class: "button", href: withoutTicketsUrl(order.order) }, t("admit-without-tickets"))));
     // If the ticket has been used before, the error message says when and at which door.
-    const [, seat, usedAt, door] = ADMITTED.exec(error.detail) ?? [], { text, hint } = describeError(error);
+    const [, seat, usedAt, door] = ADMITTED.exec(error.detail) ?? [];
+    const { text, hint } = describeError(error);
     if (!usedAt) {
         return resultPanel("stop", t("failed"), h("p", { class: "who" }, text), hint && h("p", null, hint));
     }
@@ -176,7 +181,8 @@ export async function checkInTicket(code, session) {
     const partyOrError = await runCommand("usher:scan", { code, event: session.event, door: session.door || undefined },
         { key: visitKey() }).catch((error) => error);
     const failed = partyOrError instanceof Error;
-    // After a failed scan, look up the ticket and its order, so that the panel can explain the failure.
+    // The panel shows the ticket's order. A successful scan returns the order's ID. After a failed scan, look up the
+    // ticket to get that ID.
     const ticket = failed ? await runCommand("usher:ticket", { code }).catch(() => null) : partyOrError;
     const order = ticket && await runCommand("order", { order: ticket.order }).catch(() => null);
     return failed ? rejectionPanel(partyOrError, order, ticket?.event) : scannedPanel(code, partyOrError, order);
@@ -201,19 +207,19 @@ async function admitRemainingButton(id, session, order) {
 /** Checks in a whole order and returns the result panel. If the order is an unpaid reservation, the panel first asks
  * staff to collect the payment.
  * @param {string} id @param {CheckInSession} session
- * @param {boolean} withoutTickets If true, the guests need no ticket codes. If false, the order's ID is scanned like
- *   a ticket code, which the server may reject.
+ * @param {boolean} withoutTickets If true, the order is admitted without scanning any ticket. If false, the order's ID
+ *   is sent as if it were a scanned ticket code, and the server can reject that scan.
  * @returns {Promise<HTMLElement>} */
 export async function checkInOrder(id, session, withoutTickets) {
     /** @type {Order|null} */
     const order = await runCommand("order", { order: id }).catch(() => null);
     // Reject a reservation that has no seats at the event for which staff are checking tickets.
     if (order?.status === "held" && placesOf(order, session.event).length === 0) return wrongEventPanel(order.seats[0].event);
-    // For an unpaid reservation, ask staff to collect the balance, and then check the order in. hasTicketCodes() is
-    // false on a cluster whose older version supports neither payments nor a separate code for each ticket.
+    // For an unpaid reservation, ask staff to collect the balance before the check-in. Skip this step if the cluster
+    // is too old to record payments. hasTicketCodes() is false for such a cluster.
     if (order?.status === "held" && order.balance && await hasTicketCodes()) {
         return collectPanel(order, t("reserved"), () => {
-            // Change the URL, so that a reload also checks the order in without ticket codes.
+            // Change the URL, so that the check-in still needs no ticket codes if the page is reloaded.
             history.replaceState(null, "", withoutTicketsUrl(id));
             return checkInOrder(id, session, true);
         }, [customerLine(order)]);

@@ -57,13 +57,16 @@ const VIEWS = [["", "tab-seats"], ["list", "tab-orders"], ["waiting", "tab-waiti
  * @param {Event} event @param {string} currentTab */
 export function eventHeader(event, currentTab) {
     const views = event.waiting_room ? [...VIEWS, ["room", "tab-room"]] : VIEWS;
-    return h("header", { class: "event-head" }, h("div", null, h("h1", null, h("bdi", null, titleOf(event))),
-        h("p", { class: "soft" }, dateAndTime(startOf(event)),
-            event.status === "open" ? "" : ` · ${t(event.attributes.cancelled ? "event-cancelled" : "event-closed")}`),
-    draftNote(event)),
-        h("nav", { class: "tabs no-print", "aria-label": t("this-event") }, views.map(([segment, labelKey]) => h("a", {
-            href: segment ? staffUrl("events", event.event, segment) : staffUrl("events", event.event),
-            "aria-current": segment === currentTab ? "page" : null }, t(labelKey)))));
+    const title = h("h1", null, h("bdi", null, titleOf(event)));
+    const timeAndStatus = h("p", { class: "soft" }, dateAndTime(startOf(event)),
+        event.status === "open" ? "" : ` · ${t(event.attributes.cancelled ? "event-cancelled" : "event-closed")}`);
+    const summary = h("div", null, title, timeAndStatus, draftNote(event));
+    const links = views.map(([segment, labelKey]) => h("a", {
+        href: segment ? staffUrl("events", event.event, segment) : staffUrl("events", event.event),
+        "aria-current": segment === currentTab ? "page" : null,
+    }, t(labelKey)));
+    const tabs = h("nav", { class: "tabs no-print", "aria-label": t("this-event") }, links);
+    return h("header", { class: "event-head" }, summary, tabs);
 }
 
 /** Returns an event's header and its seat counts, for the event's views that have no seat map. The layout is the same

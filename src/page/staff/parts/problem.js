@@ -33,8 +33,8 @@ export function describeError(error) {
     if (TRANSLATED.includes(error.code)) {
         return { text: t(`error-${error.code}`), hint: error.code === "EXPIRED" ? "" : error.detail };
     }
-    // Show the server's own message. In the hint, the untranslated parts come first and end with a single period if
-    // translated parts follow.
+    // Show the server's own message. The hint has the untranslated parts first, and then the translated parts.
+    // A period separates the two groups.
     const untranslatedHint = parts.filter((part) => !translateHint(part)).map(localizeTimes).join("; ");
     const hint = untranslatedHint && translatedHint ? `${untranslatedHint.replace(/[.!?]$/, "")}. ${translatedHint}`
         : untranslatedHint || translatedHint;

@@ -4,7 +4,7 @@ import { money } from "../../shared/money.js";
 import { shortTime } from "../data/words.js";
 import { useWords } from "./assets.js";
 
-/** The totals of the past requests whose outcome a new policy would change in one way, such as by rejecting them.
+/** The totals for one group of past requests, such as the requests that a new policy would reject.
  * @typedef {{ count: number, seats: number, money: number }} Sum */
 
 const t = useWords("admin");
@@ -13,12 +13,12 @@ const t = useWords("admin");
  * the translation key of that field's label. */
 const KINDS = ["refused_now", "granted_now", "other_seats", "other_price", "other_hold"];
 
-/** Returns a list item that summarizes the past requests whose outcome a new policy would change in the way `kind`. It
- * shows the number of requests and of seats. For some kinds, it also shows an amount of money.
+/** Returns a list item for one kind of change that a new policy would make to past requests, such as a different
+ * price. The item shows the numbers of affected requests and seats. For some kinds, it also shows an amount of money.
  * @param {string} kind @param {Sum} sum @param {string|null} currency */
 function difference(kind, sum, currency) {
     let moneyKey = ""; // The translation key of the text about the amount of money, or "" to show no amount.
-    // The kinds "refused_now" and "granted_now" show the value of the requests that would be rejected or accepted.
+    // For requests that the new policy would reject ("refused_now") or accept ("granted_now"), show their total price.
     if (kind.endsWith("_now")) moneyKey = "worth";
     else if (kind === "other_price") moneyKey = sum.money > 0 ? "more-in-total" : "less-in-total";
     return h("li", null, h("strong", null, sum.count), ` ${t(kind, { count: sum.count })}: ${t("seats", { count: sum.seats })}`,

@@ -301,8 +301,8 @@ class PriceForm {
 
 /** Creates the form for the stored list `id`, or for a new price list if no such list is given or stored.
  * @param {{ id?: string, chart?: string, categories?: string[], currency?: string, borrowed?: boolean }} options `categories`
- * are those of the production's chart. `currency` is the default if the venue has no price list yet. `borrowed` means that the
- * production is an unsaved copy of another one, so the list `id` is still used only by other productions. */
+ * are those of the production's chart. `currency` is the default if the venue has no price list yet. `borrowed` is true
+ * if the production is an unsaved copy of another one. Such a copy does not count as a user of the list `id` yet. */
 export async function createPriceForm({ id, categories = [], currency, borrowed = false }) {
     /** @type {Summary[]} */
     const lists = await fetchAll("price-lists");
@@ -310,8 +310,7 @@ export async function createPriceForm({ id, categories = [], currency, borrowed 
         if (problem.code !== "NOTFOUND") throw problem;
     });
     const list = stored || await newList(lists, currency);
-    // The production may refer to a price list ID that does not exist. The new list then gets the production's
-    // currency.
+    // If the production's price list `id` does not exist, `list` is a new list. Give it the production's currency.
     if (id && currency && !stored) list.definition.currency = currency;
     return new PriceForm(lists, list, categories, borrowed ? undefined : id);
 }

@@ -55,13 +55,17 @@ export function createPreview(definition, onPrices) {
             code: [["", t("no-code")], ...codes.map((code) => /** @type {[string, string]} */ ([code, code]))] };
         if (shownChoices === JSON.stringify(choices)) return;
         shownChoices = JSON.stringify(choices);
-        fill(controls, /** @type {(keyof chosen)[]} */ (["ticket", "count", "code"]).map((key) => {
-            // If the chosen value is no longer offered, use the first choice.
-            if (!choices[key].some(([value]) => value === chosen[key])) chosen[key] = choices[key][0][0];
-            return choices[key].length > 1 && labelled(t(`sample-${key}`), selectBox(choices[key], chosen[key], (value) => {
+        const keys = /** @type {(keyof chosen)[]} */ (["ticket", "count", "code"]);
+        fill(controls, keys.map((key) => {
+            const options = choices[key]; // Each option is a pair [value, label].
+            // If the chosen value is no longer offered, use the first option.
+            if (!options.some(([value]) => value === chosen[key])) chosen[key] = options[0][0];
+            if (options.length <= 1) return false; // There is nothing to choose, so show no select box.
+            const select = selectBox(options, chosen[key], (value) => {
                 chosen[key] = value;
                 refresh();
-            }), key === "count" ? "narrow" : "");
+            });
+            return labelled(t(`sample-${key}`), select, key === "count" ? "narrow" : "");
         }));
     }
 

@@ -55,6 +55,7 @@ const limitField = (entry, key, path) => textField(entry, key, `${path}.${key}`,
 function timeField(entry, key, path) {
     const time = entry[key];
     // The input needs the format "2031-05-01T19:30". The Swedish locale ("sv") comes closest: "2031-05-01 19:30:00".
+    // localStart("") is called only to get the venue's time zone.
     const localTime = typeof time === "number"
         ? new Date(time).toLocaleString("sv", { timeZone: localStart("").zone }) : time ?? "";
     const value = localTime.slice(0, 16).replace(" ", "T"); // Keep the text up to the minutes.
@@ -90,7 +91,7 @@ function amountOrPercent(entry, path, kind) {
 export function priceFields(prices, path, categories, typeName) {
     // The price for "default" applies to every category that has no price of its own.
     const hasDefault = Object.hasOwn(prices, "default");
-    // The list's standard prices, unlike those of a ticket type, always get a field for each category.
+    // For the standard prices, always show one input field per category. Only a ticket type can have a single field.
     const isStandardPrices = path === "prices";
     const hasSingleField = hasDefault && Object.keys(prices).length === 1 && !isStandardPrices
         && !categories.includes("default");

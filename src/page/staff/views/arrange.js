@@ -17,8 +17,7 @@ useStyles("arrange");
 /** @type {Record<Direction, string>} */
 const ARROWS = { forward: "↑", back: "↓", left: "←", right: "→" };
 
-/** Returns a layout's section names as the seat map arranges them: one list per level, which is a line of sections that
- * lie side by side.
+/** Returns a layout's section names, grouped into levels. The seat map draws the sections of one level side by side.
  * @param {Layout} layout
  * @param {string[][]} [chosen] The arrangement that staff have saved. Without it, the arrangement is guessed. */
 function drawnLevels(layout, chosen) {
@@ -77,7 +76,8 @@ class Editor {
         } }, ARROWS[direction]);
     }
 
-    /** Shows an arrangement in the list and on the map. Each level is a list of sections that lie side by side.
+    /** Shows the positions of the chart's sections, both as a list and as a seat map. Each element of `levels` lists
+     * the names of sections that are drawn side by side.
      * @param {string[][]} levels */
     show(levels) {
         this.levels = levels;
@@ -96,7 +96,7 @@ export async function open({ params: [chart] }) {
     const layout = await fetchLayout(chart), title = t("title", { chart }), editor = new Editor(layout);
     const errorSlot = h("div"), status = h("p", { role: "status", class: "soft" });
     editor.show(drawnLevels(layout, layout.levels));
-    let saved = editor.levels;
+    let saved = editor.levels; // The last saved arrangement. Each level is a list of sections that lie side by side.
 
     /** Returns a button that runs the command `arrange-chart` and shows the resulting arrangement.
      * @param {string} key The message key of the button's label.

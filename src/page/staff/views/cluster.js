@@ -56,15 +56,17 @@ export async function open() {
         const address = h("span", null,
             node.address.split(/(?=[.:])/).flatMap((/** @type {string} */ part) => [h("wbr"), part]));
         const lag = behind === 0 ? t("no-lag") : t("entries", { count: behind });
-        return tableRow(columns, [address, role, unreachable ? "" : lag,
-            node.write_ms === undefined ? "" : latency(node.write_ms),
-            node.uptime_s === undefined ? "" : duration(node.uptime_s), node.version,
-            !unreachable && !node.leader && can("transfer-leader") && makeLeaderButton(node)], unreachable ? "away" : null);
+        const writeLatency = node.write_ms === undefined ? "" : latency(node.write_ms);
+        const uptime = node.uptime_s === undefined ? "" : duration(node.uptime_s);
+        const leaderButton = !unreachable && !node.leader && can("transfer-leader") && makeLeaderButton(node);
+        const cells = [address, role, unreachable ? "" : lag, writeLatency, uptime, node.version, leaderButton];
+        return tableRow(columns, cells, unreachable ? "away" : null);
     }
     /** Returns the list item for one health check, with its result and advice. @param {any} check */
     const checkItem = (check) => h("li", { class: check.status }, h("span", { class: "mark" },
         t(`check-${check.status}`)), h("strong", null, check.check),
         h("span", null, check.text, check.advice && h("small", { class: "below" }, check.advice)));
+    /** Fetches the nodes' status and the health checks, and updates the view. */
     async function refresh() {
         // Failed requests are not retried, because this function runs periodically anyway.
         const [list, doctor] = await Promise.all([runCommand("status", { cluster: true }, { retry: false }),

@@ -98,14 +98,18 @@ async function openSearch(query) {
         const found = text ? await searchResults(text) : null;
         if (thisSearch === latestSearch) fill(results, found);
     });
-    const form = h("form", { role: "search", class: "card stack customer-search", onsubmit(/** @type {SubmitEvent} */ event) {
+    function onsubmit(/** @type {SubmitEvent} */ event) {
         event.preventDefault();
         void find();
-    } }, h("label", { for: "search" }, t("find")), h("div", { class: "line search" }, field,
-        h("button", { class: "primary" }, t("search"))), h("p", { class: "small soft", id: "search-help" }, t("search-help")));
+    }
+    const form = h("form", { role: "search", class: "card stack customer-search", onsubmit },
+        h("label", { for: "search" }, t("find")),
+        h("div", { class: "line search" }, field, h("button", { class: "primary" }, t("search"))),
+        h("p", { class: "small soft", id: "search-help" }, t("search-help")));
+    // Show a confirmation if the user has just erased a customer's data.
     const erased = history.state?.erased && h("p", { class: "note", role: "status" }, t("erased"));
     if (field.value) await find();
-    setTimeout(() => field.focus());
+    setTimeout(() => field.focus()); // Wait until the caller has added the view to the page.
     return { title: t("nav-customers"), element: h("div", { class: "stack customers" }, h("h1", null, t("nav-customers")),
         erased, form, errorSlot, results) };
 }
@@ -122,8 +126,7 @@ async function forget(person, name) {
     // Erase by email address as well, because erasing by customer ID misses queued emails and plugin data. BADARG is
     // ignored because an order may hold an invalid address.
     if (person.email) await runCommand("forget", { email: person.email }).catch(ignore("BADARG"));
-    // A person may have several customer IDs, which this page finds through the first one. Erase that one last, so that
-    // the user can try again if a request fails.
+    // Erase the first customer ID last. If a request fails, this page needs the first ID to find the remaining IDs.
     for (const customer of [...person.customers].reverse()) {
         await runCommand("forget", { customer }).catch(ignore("NOTFOUND"));
     }
@@ -157,15 +160,19 @@ async function openPerson(id) {
     const erasable = can("forget") && !person.more && !person.customers[0].startsWith("forgotten-");
     // If the person has no name, the heading already shows the email address.
     const contactLine = [person.name && person.email, person.phone].filter(Boolean).join(" · ");
+    const backLink = h("p", null, h("a", { href: staffUrl("customers") }, t("nav-customers")));
+    const heading = h("div", null, h("h1", null, h("bdi", null, name)), h("p", null, h("bdi", null, contactLine)));
+    const eraseButton = erasable
+        && actionButton({ class: "danger" }, t("forget"), errorSlot, () => forget(person, name));
     return { title: t("customer"), element: h("div", { class: "stack customers" },
-        h("p", null, h("a", { href: staffUrl("customers") }, t("nav-customers"))),
-        h("header", { class: "page-head" }, h("div", null, h("h1", null, h("bdi", null, name)),
-            h("p", null, h("bdi", null, contactLine))),
-        erasable && actionButton({ class: "danger" }, t("forget"), errorSlot, () => forget(person, name))), errorSlot,
-        h("h2", null, t("orders", { count: person.orders.length })), person.more && h("p", { class: "note" }, t("too-many")),
+        backLink,
+        h("header", { class: "page-head" }, heading, eraseButton),
+        errorSlot,
+        h("h2", null, t("orders", { count: person.orders.length })),
+        person.more && h("p", { class: "note" }, t("too-many")),
         dataTable(columns, h("tbody", null, rows))) };
 }
 
-/** Opens the page of the person who made the order in the URL, or the search if the URL names no order.
+/** If the URL contains an order ID, opens the page of that order's buyer. Otherwise opens the search page.
  * @param {import("../staff.js").Context} context */
 export const open = ({ params: [id], query }) => id ? openPerson(id) : openSearch(query);

@@ -40,8 +40,8 @@ async function matchList(orders, event) {
  * may match several.
  * @param {string} text @param {string} event @param {HTMLElement} results */
 async function lookUp(text, event, results) {
-    // A ticket code has 20 letters or digits, not counting spaces, and so may a person's name. To tell them apart, the
-    // regular expression accepts the text as a code only if it contains a digit or has no spaces.
+    // isTicket() matches a ticket's URL. isTicketCode() matches any 20 letters or digits, which could also be a
+    // person's name. The text therefore counts as a code only if it contains a digit or has no spaces.
     if (isTicket(text) || (isTicketCode(text) && /\d|^\S+$/.test(text))) {
         return navigate(staffUrl("door", ticketOf(text)));
     }
@@ -55,8 +55,10 @@ async function lookUp(text, event, results) {
         && place.seat.toUpperCase() === text.toUpperCase()));
     if (atSeat) return navigate(withoutTicketsUrl(atSeat.order));
     document.querySelector(".verdict")?.remove(); // The result on screen belongs to the previous guest.
-    fill(results, found.length === 0 ? h("p", { class: "note bad", role: "alert" }, t("none-found", { text }))
-        : await matchList(found, event), rows.at(-1)?.more && h("p", { class: "small soft" }, t("more-matches")));
+    const matches = found.length === 0 ? h("p", { class: "note bad", role: "alert" }, t("none-found", { text }))
+        : await matchList(found, event);
+    const moreMatchesNote = rows.at(-1)?.more && h("p", { class: "small soft" }, t("more-matches"));
+    fill(results, matches, moreMatchesNote);
     return results.scrollIntoView({ block: "nearest" });
 }
 
@@ -109,15 +111,20 @@ async function startForm() {
             fill(eventSelect, offered.length === 0 && h("option", { value: "" }, t("no-events")), options);
         } });
     await pages.load();
-    return h("form", { class: "card stack duty", onsubmit(/** @type {SubmitEvent} */ submitted) {
+    /** @param {SubmitEvent} submitted */
+    function startCheckIn(submitted) {
         submitted.preventDefault();
         saveCheckInSession({ event: eventSelect.value, door: door.value.trim() });
         navigate(staffUrl("door"));
-    } }, h("h1", null, t("nav-door")), h("p", { class: "soft" }, t("start-text")),
-    h("label", null, t("event"), eventSelect),
-    h("details", null, h("summary", null, t("other-date")), h("div", { class: "stack" }, pages.search, pages.more)),
-    h("label", null, t("door-name"), door), h("button", { class: "primary large" }, t("start")),
-    h("p", { class: "small soft" }, t("start-note")));
+    }
+    return h("form", { class: "card stack duty", onsubmit: startCheckIn },
+        h("h1", null, t("nav-door")),
+        h("p", { class: "soft" }, t("start-text")),
+        h("label", null, t("event"), eventSelect),
+        h("details", null, h("summary", null, t("other-date")), h("div", { class: "stack" }, pages.search, pages.more)),
+        h("label", null, t("door-name"), door),
+        h("button", { class: "primary large" }, t("start")),
+        h("p", { class: "small soft" }, t("start-note")));
 }
 
 /** Opens the check-in view, or the form that starts a check-in session if none is active.
@@ -127,8 +134,8 @@ export async function open({ params: [id], query }) {
     if (!session || !event) return { title: t("nav-door"), element: h("div", { class: "stack" },
         id && h("p", { class: "note" }, t("not-started")), await startForm()) };
 
-    // If the URL contains a ticket code or an order ID, check that ticket or order in now. With `?override`, an order
-    // is checked in even though the guests have not shown their tickets.
+    // `id` is a ticket code or an order ID from the URL. If there is one, perform the check-in now. With `?override`,
+    // an order is admitted without scanning its tickets.
     const result = id && await (isTicketCode(id) ? checkInTicket(id, session) : checkInOrder(id, session, query.has("override")));
     const count = checkInCounter(session.event);
     const head = h("header", { class: "door-head" }, h("div", null, h("h1", null, h("bdi", null, titleOf(event))),
@@ -137,7 +144,7 @@ export async function open({ params: [id], query }) {
         saveCheckInSession(null);
         navigate(staffUrl("door"));
     } }, t("stop"));
-    // A result panel fires the DOM event "replaced" when it is updated, after which the count may have changed.
+    // Refresh the number of admitted guests periodically, and whenever a result panel fires the DOM event "replaced".
     return { title: t(id ? "ticket" : "nav-door"), close: poll(COUNT_EVERY_MS, count.refresh),
         element: h("div", { class: "door stack", onreplaced: () => count.refresh().catch(() => {}) },
             head, result, lookupForm(session), stopButton) };

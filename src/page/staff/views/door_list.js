@@ -101,8 +101,10 @@ function save(entries, title) {
 
 /** Opens the printable guest list of an event. @param {import("../staff.js").Context} context */
 export async function open({ params: [id] }) {
-    const list = new GuestList(id), [event] = await Promise.all([fetchEvent(id), list.loadPage()]);
+    const list = new GuestList(id);
+    const [event] = await Promise.all([fetchEvent(id), list.loadPage()]);
     const title = titleOf(event), body = h("tbody"), summary = h("p", { class: "soft" }), errorSlot = h("div");
+    // Tells staff if the table is empty or shows only part of the list.
     const partial = h("p", { class: "soft", role: "status" });
     const filter = h("input", { type: "search", id: "filter", placeholder: t("filter-hint"), "aria-label": t("filter") });
     // Sorting by name needs the whole list, so it is the default only if the first page already has all entries.
@@ -127,11 +129,13 @@ export async function open({ params: [id] }) {
         if (!complete) partial.textContent = t("list-partial", { count: entries.length });
         else partial.textContent = entries.length === 0 ? t("list-empty") : "";
     }
+    // Redraw the table once the user pauses typing.
     filter.oninput = () => {
         clearTimeout(timer);
         timer = setTimeout(() => runAction(null, errorSlot, draw), SEARCH_DELAY_MS);
     };
     sort.onchange = () => runAction(null, errorSlot, draw);
+    // Load the totals in the background. If that fails, the summary stays empty.
     void fetchTotals(id).then((sums) => { summary.textContent = t("list-summary", sums); }, () => {});
     await draw();
     table.classList.add("list");

@@ -35,8 +35,7 @@ async function install({ name, profile }, set) {
         h("p", null, t("may")), h("ul", { class: "catalog-permissions small", lang: "en", tabindex: 0, "aria-label": t("may") },
             permissions.map((one) => h("li", null, one))));
     if (!await confirmDialog(t("install-question", { title: t(`title-${name}`) }), t("install"), { text })) return;
-    // `expect: 0` means that no version of the plugin may be installed yet. The command therefore fails if someone else
-    // has installed the plugin in the meantime.
+    // `expect: 0` makes the command fail if someone else has installed the plugin in the meantime.
     await runCommand("usher:install-plugin", { source, set, yes: true, expect: 0 });
     location.reload();
 }
@@ -46,12 +45,17 @@ function offerForm(offer) {
     const title = t(`title-${offer.name}`), errorSlot = h("div");
     const inputs = (offer.settings ?? []).map((name) => h("input", { name, required: true, autocomplete: "off" }));
     const button = h("button", { "aria-label": t("install-this", { title }) }, t("install"));
-    return h("form", { class: "card stack", onsubmit(/** @type {Event} */ event) {
+    const readSettings = () => inputs.map(({ name, value }) => `${name}=${value.trim()}`);
+    /** @param {Event} event */
+    function onsubmit(event) {
         event.preventDefault();
-        void runAction(button, errorSlot, () => install(offer, inputs.map(({ name, value }) => `${name}=${value.trim()}`)))
-            .then(() => button.focus());
-    } }, h("h3", null, title), h("p", { class: "soft" }, t(`about-${offer.name}`)),
-    inputs.map((input) => h("label", null, t(`setting-${input.name}`), input)), errorSlot, button);
+        void runAction(button, errorSlot, () => install(offer, readSettings())).then(() => button.focus());
+    }
+    return h("form", { class: "card stack", onsubmit },
+        h("h3", null, title),
+        h("p", { class: "soft" }, t(`about-${offer.name}`)),
+        inputs.map((input) => h("label", null, t(`setting-${input.name}`), input)),
+        errorSlot, button);
 }
 
 /** Returns the section with the plugins that are not installed yet. @param {{ name: string }[]} installed */

@@ -80,11 +80,14 @@ function settingsForm(plugin, result, dirtyChecks) {
         for (const field of changed) field.saved = field.control.value;
         fill(result, h("p", { class: "note", role: "status" }, t("settings-saved")));
     }
-    return h("form", { class: "stack", onsubmit(/** @type {Event} */ event) {
+    /** @param {Event} event */
+    function onsubmit(event) {
         event.preventDefault();
         void runAction(save, result, submit);
-    } }, grid(false), advancedGrid && h("details", null, h("summary", null, t("advanced")), advancedGrid),
-    h("div", { class: "line" }, save));
+    }
+    const basicGrid = grid(false);
+    const advancedSection = advancedGrid && h("details", null, h("summary", null, t("advanced")), advancedGrid);
+    return h("form", { class: "stack", onsubmit }, basicGrid, advancedSection, h("div", { class: "line" }, save));
 }
 
 /** Returns the button that disables or enables a plugin. Disabling needs the user's confirmation. After the change, the

@@ -22,7 +22,7 @@ function figures(room) {
     return [[t("joined"), formatNumber(room.joined)], [t("waiting"), formatNumber(waiting)],
         [t("active"), room.active_max ? t("of", { number: active, max: formatNumber(room.active_max) }) : active],
         [t("per-minute"), typeof room.per_minute === "number" ? formatNumber(Math.round(room.per_minute)) : "–"],
-        [t("left"), formatNumber(room.left)],
+        [t("left"), formatNumber(room.left)], // The number of tickets that are still available.
     ].map(([name, value]) => h("div", null, h("dt", null, name), h("dd", null, value)));
 }
 
@@ -39,8 +39,9 @@ function showLimit(input, limit) {
  * @param {(options: Record<string, any>) => Promise<void>} change Runs `set-waiting-room` with these options. */
 function createControls(change) {
     // A limit is a whole number from 1 to 1,000,000, or empty.
-    const field = (/** @type {string} */ id, /** @type {string} */ label) => textField(id, label, { type: "number", min: 1 },
-        (text) => /^([1-9]\d{0,5}|1000000)?$/.test(text) ? "" : t("limit-fault"));
+    const limitError = (/** @type {string} */ text) => /^([1-9]\d{0,5}|1000000)?$/.test(text) ? "" : t("limit-fault");
+    /** @param {string} id @param {string} label */
+    const field = (id, label) => textField(id, label, { type: "number", min: 1 }, limitError);
     const fields = { rate: field("rate", t("rate")), active: field("active", t("active-max")) };
     const errorSlot = h("div"), saved = h("p", { class: "soft", role: "status" });
     const save = h("button", { class: "primary" }, t("save-limits"));
@@ -76,7 +77,7 @@ function createControls(change) {
     };
 }
 
-/** Opens the waiting room of an event. @param {import("../staff.js").Context} context */
+/** Opens the staff page for an event's waiting room. @param {import("../staff.js").Context} context */
 export async function open({ params: [id] }) {
     const fetchRoom = () => runCommand("usher:waiting-room", { event: id });
     const [event, initialRoom] = await Promise.all([fetchEvent(id), fetchRoom()]);

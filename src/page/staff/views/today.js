@@ -91,7 +91,9 @@ function eventList(large) {
 /** Creates the collapsed list of past events, which is loaded when it is opened.
  * @param {() => string} searchText Returns the text that the events' titles are searched for. */
 function pastEvents(searchText) {
-    const list = eventList(false), none = h("p", { class: "soft", hidden: true }, t("none-past")), errorSlot = h("div");
+    const list = eventList(/* large= */ false);
+    const none = h("p", { class: "soft", hidden: true }, t("none-past")); // Shown if the list is empty.
+    const errorSlot = h("div");
     const pages = eventPages({ limit: EVENTS_PER_PAGE,
         filter: () => ({ from: startOfToday(), backwards: true, title: searchText() || undefined }),
         draw(events) {
@@ -123,14 +125,18 @@ export async function open() {
             const isFirstCall = !empty.hasChildNodes();
             if (searchText !== lastSearchText || isFirstCall) {
                 lastSearchText = searchText;
-                fill(empty, h("p", null, t(searchText ? "none-found" : "none-upcoming")),
-                    !searchText && can("add-event")
-                    && h("p", null, h("a", { class: "button primary", href: staffUrl("productions") }, t("add-production"))));
+                const message = h("p", null, t(searchText ? "none-found" : "none-upcoming"));
+                const addLink = !searchText && can("add-event")
+                    && h("a", { class: "button primary", href: staffUrl("productions") }, t("add-production"));
+                fill(empty, message, addLink && h("p", null, addLink));
                 past.load();
             }
         } });
     await pages.load();
-    return { title: t("nav-events"), close: poll(POLL_MS, pages.load), element: h("div", { class: "stack wide-gap events" },
-        h("header", { class: "page-head" }, h("h1", null, day(Date.now())), pages.search), empty, todaySection, upcomingSection,
-        pages.more, past.element, can("removed-events") && removedEvents()) };
+    const title = t("nav-events");
+    const stopPolling = poll(POLL_MS, pages.load);
+    const header = h("header", { class: "page-head" }, h("h1", null, day(Date.now())), pages.search);
+    const element = h("div", { class: "stack wide-gap events" }, header, empty, todaySection, upcomingSection,
+        pages.more, past.element, can("removed-events") && removedEvents());
+    return { title, close: stopPolling, element };
 }

@@ -80,6 +80,7 @@ export async function changeDate(date) {
     const form = h("form", { class: "stack" }, h("h2", { id: "date-heading" }, formatLocal(localStartOf(date))),
         date.sale.state !== "cancelled" && [field(t("new-start"), start, { help }), move], buttons, errorSlot,
         h("button", { type: "button", class: "quiet", onclick: () => dialog.close("") }, t("close")));
+    // Submitting the form reschedules the performance.
     form.onsubmit = (submitted) => {
         submitted.preventDefault();
         void perform(move, () => runCommand("set-event", { event: date.event,

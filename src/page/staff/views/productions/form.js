@@ -187,7 +187,7 @@ export async function openForm(target) {
     let initialChart = { categories: [] };
     plan.onPlan = (chosen) => { initialChart = chosen; };
     await plan.updatePreview();
-    // A copy starts with the original's price list. `borrowed` tells the price form that the copy does not use it yet.
+    // `borrowed` is true if this production is an unsaved copy. The price form then shows the original's price list.
     const prices = await createPriceForm({ id: initial.price_list, currency: initial.currency, ...initialChart,
         borrowed: target.copyOf !== undefined });
     plan.onPlan = (chosen) => prices.setChart(chosen);

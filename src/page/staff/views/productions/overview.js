@@ -54,7 +54,7 @@ class Overview {
     /** @param {string} id */
     constructor(id) { this.#id = id; }
 
-    /** Loads the production and its first dates, and draws the page. */
+    /** Loads the production and the start of its list of performances, and draws the page. */
     async load() {
         const [production, dates] = await Promise.all([runCommand("usher:production", { id: this.#id }), this.#dateList()]);
         const notes = saleNotes(production);

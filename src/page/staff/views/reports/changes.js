@@ -86,9 +86,11 @@ async function load({ kind }) {
 async function exportCsv({ kind }) {
     /** @type {AuditEntry[]} */
     const entries = await fetchAll("usher:audit", { kind: kind || undefined, limit: 200 }, Infinity);
-    download(`${t("file-changes")}.csv`, csv([["when", "who", "kind", "name", "action", "details"].map((key) => t(key)),
-        ...entries.map((entry) => [sheetTime(entry.time), authorOf(entry), wordFor("kind", entry.kind),
-            subjectOf(entry), wordFor("action", entry.action), detailLines(entry).join("; ")])]));
+    const fileName = `${t("file-changes")}.csv`;
+    const header = ["when", "who", "kind", "name", "action", "details"].map((key) => t(key));
+    const rows = entries.map((entry) => [sheetTime(entry.time), authorOf(entry), wordFor("kind", entry.kind),
+        subjectOf(entry), wordFor("action", entry.action), detailLines(entry).join("; ")]);
+    download(fileName, csv([header, ...rows]));
 }
 
 /** Returns the audit trail report, with a filter for the kind of change. @param {URLSearchParams} query */

@@ -5,7 +5,7 @@ import { h } from "../../../shared/dom.js";
 /** One bar: the text under it, the text of its tooltip, and its value.
  * @typedef {{ label: string, description: string, value: number }} Bar */
 
-const STEPS_MAX = 4; // The distance between grid lines is at least the range of the values divided by this number.
+const STEPS_MAX = 4; // The grid lines divide the range of the values into roughly this many steps, or fewer.
 const LABELS_MAX = 5; // The maximum number of labels under the bars.
 
 /** Returns the values of the grid lines in ascending order. The lines are at round numbers, one of which is zero, and
@@ -31,7 +31,7 @@ export function barChart(bars, formatValue, summary) {
         // A positive bar starts at the zero line, and a negative bar ends there.
         bar.style.bottom = `${(Math.min(value, 0) - low) / range * 100}%`;
         bar.style.height = `${Math.abs(value) / range * 100}%`;
-        // A label near the right edge may stick out of the chart, in which case it is left out.
+        // Omit a label that would extend past the right edge of the chart.
         const labelFits = labelEvery === 1 || i + labelEvery / 2 <= bars.length;
         const isLabelled = i % labelEvery === 0 && labelFits;
         return h("div", { title: description }, bar, isLabelled && h("span", null, label));

@@ -21,10 +21,12 @@ const REPORTS = [["till", "takings", openTill], ["refunds", "ledger", openRefund
  * @param {import("../../staff.js").Context} context */
 export async function open({ params: [wanted], query }) {
     const permitted = REPORTS.filter(([, command]) => can(command));
+    // Each report is an array [name, required command, function that loads the content].
     const [current, , load] = permitted.find(([name]) => name === wanted) ?? permitted[0];
+    const tabFor = (/** @type {string} */ name) =>
+        h("a", { href: staffUrl("reports", name), "aria-current": name === current ? "page" : null }, t(`tab-${name}`));
     const tabs = permitted.length > 1 && h("nav", { class: "tabs no-print", "aria-label": t("nav-reports") },
-        permitted.map(([name]) => h("a", { href: staffUrl("reports", name), "aria-current": name === current ? "page" : null },
-            t(`tab-${name}`))));
+        permitted.map(([name]) => tabFor(name)));
     return { title: t(`title-${current}`), element: h("div", { class: "stack reports" },
         h("header", { class: "page-head" }, h("div", null, h("h1", null, t(`title-${current}`)),
             h("p", null, t(`about-${current}`))), tabs),

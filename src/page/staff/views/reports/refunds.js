@@ -9,8 +9,8 @@ import { staffUrl } from "../../parts/go.js";
 import { dataTable, tableRow } from "../../parts/table.js";
 import { emptyReport, moreButton, readPage } from "./report.js";
 
-/** An order's newest ledger entry, together with the order and its event. The order or the event is missing if it has
- * been deleted.
+/** A refund that is owed. `entry` is the order's newest ledger entry. `order` is missing if the order has been deleted,
+ * and `event` is missing if the event has been deleted.
  * @typedef {{ entry: { order: string, refund_owed: number, currency?: string }, order?: import("../../data/ask.js").Order,
  *   event?: import("../../data/ask.js").Event }} Refund */
 
@@ -38,8 +38,10 @@ export async function openRefunds() {
     const detail = (text) => text !== "" && h("small", { class: "below" }, h("bdi", null, text));
     /** Returns the table row for an order that is owed a refund. @param {Refund} refund */
     const render = ({ entry, order, event }) => tableRow(columns, [
+        // The customer's name and contact details, or only the order's ID if the order was not loaded.
         order ? [h("a", { href: staffUrl("orders", order.order) }, h("bdi", null, nameOf(order))),
             detail(contactOf(order).phone), detail(contactOf(order).email)] : entry.order,
+        // The event's title and start time.
         event ? [h("bdi", null, titleOf(event)), detail(dateAndTime(startOf(event)))] : "",
         money(entry.refund_owed, entry.currency)]);
     const body = h("tbody", null, page.rows.map(render));

@@ -99,10 +99,10 @@ function groupTable(page, filters) {
             && `${staffUrl("reports", "sales")}?${new URLSearchParams({ from, to, by: "event", production: row.production })}`;
         // A zero amount without a currency, as for a free event, is shown as a dash.
         const amounts = [row.ticket_prices, row.charges, row.total]
-            .map((amount) => amount || row.currency ? money(amount, row.currency) : "–");
+            .map((amount) => (amount || row.currency) ? money(amount, row.currency) : "–");
         const start = row.starts_at !== undefined && h("small", { class: "below" }, dateAndTime(row.starts_at));
-        return tableRow(columns, [[byEventUrl ? h("a", { href: byEventUrl }, name) : name, start],
-            formatNumber(row.tickets), ...amounts]);
+        const nameCell = [byEventUrl ? h("a", { href: byEventUrl }, name) : name, start];
+        return tableRow(columns, [nameCell, formatNumber(row.tickets), ...amounts]);
     }
     const body = h("tbody", null, page.rows.map(render));
     return h("div", { class: "stack" }, dataTable(columns, body, h("caption", { class: "unseen" }, t("title-sales"))),

@@ -1,4 +1,4 @@
-/* Messages of the form that arranges a chart's sections. */
+/* The English texts for the "Arrange the sections" form. */
 export default {
     "title": "Arrange the sections of {chart}",
     "help": "Level 1 is nearest to the stage. The sections of one level are side by side.",
