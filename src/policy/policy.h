@@ -18,8 +18,8 @@ struct policy;
 struct policy_options {
     uint64_t seed[2];          /* Seeds order IDs and tx:random. It must be unpredictable. */
     uint64_t instructions_max; /* Budget per transaction, or 0 for 10,000,000. */
-    /* The CPU time limit for loading a policy, and for a command that needs more than client
-     * access. 0 means SANDBOX_CPU_MS_MAX. */
+    /* The CPU time limit for loading a policy, and for running an operator or admin command.
+     * 0 means SANDBOX_CPU_MS_MAX. */
     uint64_t operator_ms_max;
     size_t memory_max;   /* Memory limit in bytes, or 0 for 256 MiB. */
     const char *lua_dir; /* Folder of Lua files that override compiled-in ones, or NULL. */
@@ -140,17 +140,18 @@ typedef bool policy_transaction_cb(void *arg, const char *command, struct span e
  * the caller should retry later. */
 size_t policy_expire(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index,
                      size_t most, policy_transaction_cb *cb, void *arg);
+#define POLICY_TICK_MS 60000
+#define POLICY_TICK    "tick"
 /* policy_tick() does the once-a-minute work: it runs the `tick` hook and offers free seats to
  * waiting lists. Pass `begin` = true at the start of a minute. With false, the work resumes where
  * the last call stopped. Each transaction is passed to `cb`, as in policy_expire(). Returns true
  * when the minute's work is complete. */
-#define POLICY_TICK_MS 60000
-#define POLICY_TICK    "tick"
 bool policy_tick(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index, bool begin,
                  policy_transaction_cb *cb, void *arg);
 /* Returns whether policy_tick() has anything to do. */
 bool policy_wants_tick(const struct policy *p, const struct store *s);
-/* Returns when the next waiting room is due to advance, in ms since 1970, or UINT64_MAX. */
+/* Returns the earliest time at which any waiting room is due to advance, in ms since 1970. Returns
+ * UINT64_MAX if there is no such time. */
 uint64_t policy_rooms_due_ms(const struct store *s);
 /* Advances some of the waiting rooms that are due, in at most one transaction. The transaction is
  * passed to `cb`, as in policy_expire(). Returns false if the state did not change, in which case
@@ -162,8 +163,8 @@ bool policy_advance_rooms(struct policy *p, struct store *s, uint64_t now_ms, ui
  * or while serving a waiting list. Returns false if there was none since the previous call. */
 bool policy_failed(struct policy *p, struct error *e);
 
-/* Returns whether seats have been offered to only part of some waiting list, so that
- * policy_expire() must be called to go through the rest of the list. */
+/* Returns true if a waiting list is only partly processed. The caller must then call
+ * policy_expire(), which offers seats to the remaining customers on that list. */
 bool policy_waiting_due(const struct store *s);
 
 /* Prefix of the keys that Usher itself stores in the policy's key-value data. Key listings omit

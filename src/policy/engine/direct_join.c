@@ -1,10 +1,10 @@
-/* The fast path for joining a waiting room. At the start of an on-sale, nearly every request is a
- * new visitor who only goes to the end of the list. This file handles that case without Lua, which
+/* The fast path for joining a waiting room. When a sale starts, nearly every request just adds a
+ * new visitor to the end of the queue. This file handles that case without Lua, which
  * saves about two fifths of the leader's CPU time per join.
  *
  * The Lua code (lua/engine/room/visit.lua) still defines the behavior, and handles every other
  * case: the visitor has joined before, the policy has rules or groups for joining, or the room is
- * due to hold its draw or to admit visitors.
+ * due to shuffle its queue or to admit visitors.
  *
  * Invariant DJ1: The response and the state changes equal those of the Lua command (see
  * test_direct_take.c). */
@@ -36,21 +36,22 @@
 struct join_call {
     const struct event *event;
     struct span customer;
-    /* The next members are read from the stored waiting room (lua/engine/room/data.lua). The draw
-     * is the lottery that orders the visitors who joined before the room opened. */
-    int64_t serial; /* Distinguishes the room from those of earlier events with the same ID. */
-    int64_t called; /* Visitors up to this position have been offered their turn. */
+    /* The next members are read from the stored waiting room (lua/engine/room/data.lua). Visitors
+     * who join before the room opens get their positions from a lottery, called the draw. */
+    int64_t serial; /* The waiting room's number. A reused event ID gets a new number. */
+    int64_t called; /* Visitors up to this queue position have been invited to buy. */
     int64_t due;    /* The time at which the leader next updates the room. */
     char commitment[HASH_DIGITS]; /* The hash of the draw's secret seed. */
     bool has_draw;                /* The list of participants in the draw is final. */
-    bool awaits_seed;             /* That list is final, but the seed is not revealed yet. */
+    bool awaits_seed;             /* The lottery has closed, but its seed is still secret. */
 
     int64_t opens;               /* The time at which the room opens, according to the policy. */
     int64_t number;              /* The new visitor's number in the list, counted from 1. */
     char head[SHA256_HEX_BYTES]; /* The newest hash in the hash chain over the list's entries. */
 };
 
-/* Returns an empty buffer on the caller's stack. It must never have to grow. */
+/* Creates an empty buffer on the caller's stack. Never write more than TEXT_BYTES to the buffer,
+ * because stack memory cannot be reallocated. */
 #define STACK_BUF() ((struct buf){ .data = (uint8_t[TEXT_BYTES]){ 0 }, .cap = TEXT_BYTES })
 
 static void put_text(struct buf *out, struct span text) { buf_put(out, text.data, text.len); }
@@ -65,7 +66,7 @@ static struct span room_key(struct buf *key, const char *prefix, const struct jo
 }
 
 /* Sets `key` to the common prefix of the store keys for one kind of record in the waiting room.
- * `kind` is 'v' for the visitors' records, or 'e' for the entries of the room's list. */
+ * `kind` is 'v' for the record of each visitor, or 'e' for the numbered list of visitors. */
 static void begin_record_key(struct buf *key, const struct join_call *j, uint8_t kind)
 {
     (void)room_key(key, POLICY_INTERNAL_PREFIX "room-data:", j);
@@ -96,8 +97,8 @@ static bool read_integer(struct json_scan *s, int64_t *out)
 }
 
 /* Reads the value of one member of the waiting room's JSON object into `j`. The scanner has just
- * read the member's name. Values that the fast path does not need are skipped. Returns false if the
- * value is malformed. */
+ * read the member's name. Skips any value that `j` does not need. Returns false if the value is
+ * malformed. */
 static bool read_room_member(struct json_scan *s, struct join_call *j)
 {
     struct span name = s->text, skipped;
@@ -113,7 +114,8 @@ static bool read_room_member(struct json_scan *s, struct join_call *j)
     if (span_is(name, "due")) {
         return read_integer(s, &j->due);
     }
-    /* For these two members, it only matters whether they are present. */
+    /* For these two members, it only matters whether they are present. "fixed_index" is present
+     * while the lottery for queue positions is waiting for its random seed. */
     j->has_draw = j->has_draw || span_is(name, "draw");
     j->awaits_seed = j->awaits_seed || span_is(name, "fixed_index");
     const char *value_start = s->p;
@@ -133,10 +135,10 @@ static bool read_room(struct span json, struct join_call *j)
     return ok;
 }
 
-/* Reads the summary of the waiting room's list of visitors, and sets j->head and j->number. The
- * summary is the JSON array [number of entries, time of the last join, hash of the list, sizes of
- * the visitor groups]. Returns false if it is malformed, if the list is full, or if any visitor is
- * outside the first group. */
+/* Parses the summary of a waiting room's visitor list. The summary is the JSON array [number of
+ * entries, time of the last join, hash of the list, sizes of the visitor groups]. Stores the hash
+ * in j->head, and the new visitor's entry number in j->number. Returns false if the summary is
+ * malformed or the list is full. Also returns false unless all visitors are in the first group. */
 static bool read_list(struct span json, struct join_call *j)
 {
     struct json_scan s;
@@ -157,13 +159,13 @@ static bool read_list(struct span json, struct join_call *j)
 static bool read_policy(lua_State *L, struct join_call *j)
 {
     const struct ruleset *set = ruleset_of(L, j->event);
-    /* The ruleset's table is pushed first, and then its `waiting_room` table, at index
-     * `settings`. */
+    /* Push the ruleset's table at top + 1, and its `waiting_room` table at top + 2. */
     int top = lua_gettop(L), settings = top + 2;
     lua_rawgeti(L, LUA_REGISTRYINDEX, set->ref);
     bool ok = !set->has_rules[VERB_JOIN] && lua_getfield(L, -1, "waiting_room") == LUA_TTABLE &&
               lua_getfield(L, settings, "group") == LUA_TNIL;
     if (ok) {
+        /* In Lua terms: waiting_room.opens(event). */
         lua_getfield(L, settings, "opens");
         object_push_event(L, j->event);
         lua_call(L, 1, 1);
@@ -174,8 +176,8 @@ static bool read_policy(lua_State *L, struct join_call *j)
     return ok;
 }
 
-/* Returns true if the current call is a built-in `join` that only has to append a new visitor, and
- * fills `j` in that case. */
+/* Returns true and fills `j` if the C fast path can handle the current call. The call must be a
+ * built-in `join` that simply adds a new visitor to a waiting room. */
 static bool read_call(lua_State *L, struct join_call *j)
 {
     struct policy *p = vm_of(L);
@@ -188,26 +190,28 @@ static bool read_call(lua_State *L, struct join_call *j)
     j->customer = call_value(call, "customer")->text;
     struct buf key = STACK_BUF();
     struct span room, list, visitor;
-    /* The Lua command handles a closed event, because the user may not be allowed to see it. */
+    /* Fall back to the Lua command if the event is closed. That command checks whether the user is
+     * allowed to see the event. */
     if (j->event == NULL || !j->event->open ||
         !store_kv(p->store, room_key(&key, POLICY_INTERNAL_PREFIX "room:", j), &room) ||
         !store_kv(p->store, room_key(&key, POLICY_INTERNAL_PREFIX "room-list:", j), &list) ||
         !read_room(room, j) || !read_list(list, j)) {
         return false;
     }
-    begin_record_key(&key, j, 'v');
+    begin_record_key(&key, j, 'v'); /* Build the key of this visitor's record. */
     put_text(&key, j->customer);
     int64_t now = (int64_t)p->now_ms;
-    /* The Lua command also handles a room that is due for an update or waits for its draw's seed,
-     * and a visitor who has joined before. */
+    /* Fall back to the Lua implementation if the waiting room is due for an update, if the random
+     * seed for its lottery is still missing, or if the visitor has joined before. */
     if (j->due <= now || j->awaits_seed || store_kv(p->store, buf_span(&key), &visitor) ||
         !read_policy(L, j)) {
         return false;
     }
-    /* The draw is the lottery that orders the visitors when the room opens. After the draw, a
-     * visitor with nobody waiting ahead might be admitted at once. Before the draw, reaching the
-     * opening time triggers the draw. The Lua command handles both cases. */
-    return j->has_draw ? j->number > j->called + 1 : now < j->opens;
+    /* When the waiting room opens, a lottery (the draw) assigns the queue positions. The Lua
+     * command runs the draw. It also handles a visitor who is next in line after the draw, because
+     * that visitor might be admitted at once. */
+    bool others_wait_ahead = j->number > j->called + 1;
+    return j->has_draw ? others_wait_ahead : now < j->opens;
 }
 
 /* ---- Appending the visitor ---- */
@@ -220,8 +224,8 @@ static void set_record(lua_State *L, const struct buf *key, struct buf *value)
     buf_clear(value);
 }
 
-/* Appends the text of a new entry for the waiting room's list: "1:" for the visitor's group,
- * followed by a random ID. The ID consists of two 63-bit numbers in hex. */
+/* Appends a new visitor's entry for the waiting room's list, in the form "GROUP:ID". The group
+ * number is always 1. The ID consists of two random 63-bit numbers in hex. */
 static void put_entry(lua_State *L, struct buf *out)
 {
     buf_put_str(out, "1:");
@@ -238,12 +242,12 @@ static void put_entry(lua_State *L, struct buf *out)
     }
 }
 
-/* Returns the new visitor's number within their group. Returns 0 if the visitor is too late for the
- * draw, the lottery that orders the waiting room's visitors. */
+/* Returns the new visitor's number in the lottery for the waiting room's queue positions. Returns 0
+ * if the lottery is already closed (j->has_draw). */
 static int64_t number_in_group(const struct join_call *j) { return j->has_draw ? 0 : j->number; }
 
 /* Appends three numbers, with `separator` after each: the new visitor's number in the waiting
- * room's list, the visitor's group, and the visitor's number within that group. */
+ * room's list, the default group number GROUP, and the visitor's number within that group. */
 static void put_receipt_numbers(struct buf *out, const struct join_call *j, uint8_t separator)
 {
     const int64_t numbers[] = { j->number, GROUP, number_in_group(j) };
@@ -266,7 +270,8 @@ static void append(lua_State *L, struct join_call *j)
     hash_sha256_hex(hashed.data, hashed.len, j->head);
     struct span head = span_make(j->head, HASH_DIGITS);
 
-    /* The summary is [number of entries, time of the last join, hash, [size of group 1]]. */
+    /* The summary is [number of entries, time of the last join, hash, [size of each group]]. Here,
+     * all visitors are in one group. set_record() empties `value` for the next record. */
     (void)room_key(&key, POLICY_INTERNAL_PREFIX "room-list:", j);
     buf_put_u8(&value, '[');
     json_put_int(&value, j->number);
@@ -279,13 +284,13 @@ static void append(lua_State *L, struct join_call *j)
     buf_put_str(&value, "]]");
     set_record(L, &key, &value);
 
-    /* The entry's text is stored under its number. */
+    /* Store the text of the new list entry. The key ends with the visitor's arrival number. */
     begin_record_key(&key, j, 'e');
     json_put_int(&key, j->number);
     json_put_string(&value, span_make((char *)hashed.data + entry_at, hashed.len - entry_at));
     set_record(L, &key, &value);
 
-    /* The visitor's record is [number, group, number within the group, hash]. */
+    /* Store the visitor as a JSON array: [arrival number, group, number in that group, hash]. */
     begin_record_key(&key, j, 'v');
     put_text(&key, j->customer);
     buf_put_u8(&value, '[');
@@ -297,8 +302,8 @@ static void append(lua_State *L, struct join_call *j)
 
 /* ---- The response ---- */
 
-/* Appends the JSON member "token" to the response. The token is a signed receipt for the visitor's
- * entry in the list (see docs/reference/draw.md). */
+/* Appends the JSON member "token" to the response. The token is a signed receipt that proves that
+ * the visitor has joined the waiting room (see docs/reference/draw.md). */
 static void put_token(lua_State *L, struct buf *out, const struct join_call *j)
 {
     struct buf text = STACK_BUF();
@@ -307,9 +312,9 @@ static void put_token(lua_State *L, struct buf *out, const struct join_call *j)
     /* The token starts here. The prefix "token:EVENT:" is signed too, but is not sent. */
     size_t token_at = text.len;
     put_receipt_numbers(&text, j, '.');
-    buf_put(&text, j->head, HASH_DIGITS);
+    buf_put(&text, j->head, HASH_DIGITS); /* The hash of the list of visitors. */
     buf_put_u8(&text, '.');
-    buf_put(&text, j->commitment, HASH_DIGITS);
+    buf_put(&text, j->commitment, HASH_DIGITS); /* The hash of the random draw's secret seed. */
 
     struct span secret = store_record(vm_store(L), span_of(TICKET_KEY_RECORD));
     unsigned char mac[SHA256_BYTES];
@@ -323,8 +328,9 @@ static void put_token(lua_State *L, struct buf *out, const struct join_call *j)
     json_field_string(out, "token", span_make((char *)text.data + token_at, text.len - token_at));
 }
 
-/* Writes the JSON response. The members are in the same order as in the response of the Lua
- * command. */
+/* Writes the JSON response for a visitor who has joined a waiting room. The response has a queue
+ * position only if the queue's order has been drawn (j->has_draw). The JSON members are in the same
+ * order as in the response of the Lua command. */
 static void respond(lua_State *L, const struct join_call *j)
 {
     struct policy *p = vm_of(L);

@@ -7,7 +7,8 @@
  * argument that this file does not know. The fast path is never used for a command that may have
  * been overridden.
  *
- * DT1: The response and effects equal those of the Lua command (see test_direct_take.c). */
+ * Invariant DT1: The fast path produces the same response and state changes as the Lua command (see
+ * test_direct_take.c). */
 #include "policy/engine/engine.h"
 
 #include <stddef.h>
@@ -170,8 +171,8 @@ static bool is_taken_error(lua_State *L)
     return taken;
 }
 
-/* Runs a simple `book` or `hold` without its Lua command. Returns false, with the store unchanged,
- * if the Lua command must handle the call. */
+/* The C fast path for a simple `book` or `hold` command. Returns false, with the store unchanged,
+ * if the command's Lua implementation must handle the request. */
 bool direct_take(lua_State *L)
 {
     struct direct_call d;

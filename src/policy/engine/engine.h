@@ -8,9 +8,9 @@
 
 #include "policy/vm/vm.h"
 
-/* Caches the meaning of each argument of `book` or `hold`, so that the fast path (direct_take.c)
- * compares argument names only once per command definition. */
 #define DIRECT_ARGS_MAX 16
+/* Maps the argument positions of the command `book` or `hold` to enum values. The C fast path
+ * (direct_take.c) uses this cache to avoid comparing argument names on every request. */
 struct direct_command {
     const struct command_def *def; /* The definition that `role` describes, or NULL. */
     uint8_t role[DIRECT_ARGS_MAX]; /* An enum argument_role (direct_take.c) for each argument. */
@@ -50,16 +50,16 @@ struct policy_engine {
     /* True if the command's definition has the function `again`, which rebuilds the response to a
      * repeated request. */
     bool has_again_function;
-    /* The fast path's caches for `book` and `hold`. They are reset whenever the command definitions
-     * change. */
+    /* Caches for the C fast path of the commands `book` and `hold`. The caches are reset whenever
+     * the command definitions change. */
     struct direct_command direct_book, direct_hold;
     char expiring[ID_BYTES_MAX]; /* ID of the order being expired. */
     size_t expiring_len;
     /* Selects which `expire` or `tick` hook runs next. 0 selects the policy's hook. A number n > 0
      * selects the hook of the nth plugin, counting only plugins that define the hook. */
     size_t hook_turn;
-    /* A round is one pass over a waiting list, and may take several transactions. This is the store
-     * key that holds the position of the round that waiting_find_round() selected last. */
+    /* A store key for the waiting list that waiting_find_round() selected last. The key's value
+     * records how far the current pass (round) over that list has progressed. */
     char round[KV_KEY_BYTES_MAX];
     size_t round_len;
     char tick_cursor[KV_KEY_BYTES_MAX]; /* The key after which policy_tick() resumes. */
@@ -116,15 +116,15 @@ int tx_guest_forms(lua_State *L);
 
 /* ---- Waiting lists (waiting_list.c); none of these raises ------------------------------------ */
 
-/* Offers the seats that the current call has released to the waiting lists of their events. This is
- * a separate Lua run, so a failure undoes only the waiting lists' changes and not the call's. */
+/* Offers newly freed seats to the customers on waiting lists, after the current command has freed
+ * them. This runs as a separate Lua call. If it fails, the command's own changes are kept. */
 void waiting_serve(struct policy *p);
-/* Selects a waiting list that is only partly served, for waiting_continue_round(). Successive calls
- * take such lists in turn. Returns false if there is none. */
+/* Selects a waiting list for which the offering of free seats has started but not finished.
+ * Successive calls rotate through all such lists. Returns false if there is none. */
 bool waiting_find_round(struct policy *p, const struct store *s);
-/* Continues serving the waiting list that waiting_find_round() selected. If the event is closed or
- * no progress is made, deletes the list's saved position, so that the list is not retried
- * forever. */
+/* Continues offering seats to the waiting list that waiting_find_round() selected. If the event is
+ * closed or no progress is made, deletes the cursor into that list. Otherwise the list would be
+ * retried forever. */
 void waiting_continue_round(struct policy *p);
 
 /* ---- The `tx` methods for deployed policies and installed plugins (bundles/) ----------------- */

@@ -22,8 +22,8 @@
 #include "policy/vm/diagnostics.h"
 #include "policy/vm/vm_values.h"
 
-/* Raises the rejection for a command that returned nil, message[, code]. Its three results are on
- * top of the stack. Never returns. */
+/* Raises a rejection from a command's three results, which are on top of the stack: nil, a message,
+ * and an error code or nil. Never returns. */
 static int raise_returned_rejection(lua_State *L)
 {
     struct span code = lua_type(L, -1) == LUA_TSTRING ? vm_to_span(L, -1) : span_of("DENIED");
@@ -34,21 +34,21 @@ static int raise_returned_rejection(lua_State *L)
     lua_createtable(L, 0, 2);
     vm_push_span(L, code);
     lua_setfield(L, -2, "code");
-    lua_pushvalue(L, -3); /* The message is below the returned code and the new table. */
+    lua_pushvalue(L, -3); /* Copy the message. The stack ends with: message, code, table. */
     lua_setfield(L, -2, "message");
     return lua_error(L);
 }
 
-/* Handles the three results of the command's `run`, which are on top of the stack. This is a Lua
- * continuation: if a pcall in the script has caught an error, the C frame of run_command() is gone
- * and Lua resumes here. */
+/* Handles the three results of the command's `run`, which are on top of the stack. run_command()
+ * normally calls this function directly. It is also the continuation for lua_callk(), so Lua calls
+ * it if a caught error has unwound the C stack. */
 static int handle_results(lua_State *L, int status, lua_KContext k)
 {
     (void)status;
     (void)k;
     enum { FIRST_RESULT = -3, SECOND_RESULT = -2 }; /* Stack indexes. */
     if (lua_isnil(L, FIRST_RESULT) && lua_istable(L, SECOND_RESULT)) {
-        /* The second result is a rejection table. Drop the third result, and raise that table. */
+        /* The command returned nil and an error table. Pop its third result to raise the table. */
         lua_pop(L, 1);
         return lua_error(L);
     }
@@ -73,8 +73,8 @@ static int handle_results(lua_State *L, int status, lua_KContext k)
 static int run_command(lua_State *L)
 {
     struct policy *p = vm_of(L);
-    /* Another node forwarded this command because it is a transaction there. On this node, however,
-     * a script has defined a command of the same name that is not a transaction. */
+    /* Reject a forwarded command that the two nodes define differently. The sender defines it as a
+     * transaction, but a script on this node defines it as another kind of command. */
     if (p->call->def->kind != COMMAND_TRANSACTION) {
         return vm_rejectf(L, ERR_CONFLICT, "on the leader, '%s' is defined by a script",
                           p->call->def->name);
@@ -249,9 +249,9 @@ void policy_repeat_response(struct policy *p, struct store *s, const struct call
     struct error e;
     error_clear(&e);
     bool rebuilt = false;
-    /* `r` holds at most two order IDs from the original response. If it holds exactly one, that
-     * order is the whole response. With none or two, the original response may have contained more,
-     * so call the command's Lua function `again`, if it has one, to rebuild the response. */
+    /* If `r` has exactly one order ID, that order is the whole response. Otherwise try to rebuild
+     * the response with the command's optional Lua function `again`. find_again() looks that
+     * function up, and evaluate_entry() calls it. */
     if ((r->order.len == 0 || r->order2.len > 0) &&
         engine_run(p, find_again, engine->budget, &e) == 0 && engine->has_again_function) {
         rebuilt = engine_run(p, evaluate_entry, budget_for(p, call), &e) == 0 && out->code == 0;

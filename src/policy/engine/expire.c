@@ -11,8 +11,8 @@ static struct span expiring_id(struct policy *p)
     return span_make(engine_of(p)->expiring, engine_of(p)->expiring_len);
 }
 
-/* Runs one `expire` hook for the order that is being expired. The engine's `hook_turn` selects the
- * hook: 0 is the policy's, and n is that of the nth plugin that has one. */
+/* Runs one `expire` hook for the order that is being expired. The field `hook_turn` is the index of
+ * the hook to run. The policy's hook has index 0, and the plugins' hooks are numbered from 1. */
 static int run_expire_hook(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -78,14 +78,13 @@ static void finish_expiry(struct policy *p, struct store *s, uint64_t now_ms, ui
         freed_record_order(p, o);
     }
     if (has_hook) {
-        /* Release the order's discount and presale codes in a separate run, so that they stay
-         * released even if a hook fails. */
+        /* Release the order's discount and presale codes. This is a separate step from the hooks
+         * below, so a failing hook cannot undo the release. */
         engine_run_hook(p, free_codes_entry, HOOK_EXPIRE, 0);
     }
-    /* `turn` selects whose hook runs: 0 is the policy's, and n is that of the nth plugin that has
-     * an `expire` hook. */
-    for (size_t turn = 0; has_hook && turn <= p->plugins.hooks_count[HOOK_EXPIRE]; turn++) {
-        engine_run_hook(p, expire_entry, HOOK_EXPIRE, turn);
+    /* Run the policy's `expire` hook (number 0), and then those of the plugins (1 and up). */
+    for (size_t i = 0; has_hook && i <= p->plugins.hooks_count[HOOK_EXPIRE]; i++) {
+        engine_run_hook(p, expire_entry, HOOK_EXPIRE, i);
     }
     refund_payments(p);
     waiting_serve(p);
@@ -93,9 +92,9 @@ static void finish_expiry(struct policy *p, struct store *s, uint64_t now_ms, ui
     policy_response_free(&out);
 }
 
-/* Offering seats to the customers on a waiting list can take several transactions. This runs the
- * next transaction for one list that is unfinished, and passes the transaction's state changes to
- * `cb`. Returns the number of transactions, 0 or 1. */
+/* Continues to offer free seats to the customers on a waiting list, if an earlier transaction did
+ * not finish that work. Runs at most one transaction, and passes its state changes to `cb`. Returns
+ * the number of transactions, 0 or 1. */
 static size_t continue_waiting_round(struct policy *p, struct store *s, uint64_t now_ms,
                                      uint64_t index, policy_transaction_cb *cb, void *arg)
 {
@@ -120,10 +119,10 @@ static size_t continue_waiting_round(struct policy *p, struct store *s, uint64_t
     return 1;
 }
 
-/* Expires up to `most` holds whose deadline has passed, each in its own transaction. Then runs one
- * more transaction if a waiting list is in the middle of being offered seats. Each transaction is
- * passed to `cb`, which returns whether there is time to expire another hold. Returns the number of
- * transactions. */
+/* Expires up to `most` holds whose deadline has passed, each in its own transaction. If an earlier
+ * transaction did not finish offering seats to a waiting list, one more transaction continues that
+ * work. Each transaction is passed to `cb`, which returns whether there is time to expire another
+ * hold. Returns the number of transactions. */
 size_t policy_expire(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index,
                      size_t most, policy_transaction_cb *cb, void *arg)
 {

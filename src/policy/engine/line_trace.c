@@ -17,9 +17,8 @@ struct line_trace {
     struct policy *p;
     bool builtins;
     uint64_t stop, steps;
-    /* A rejection makes the engine search for alternative seats, which sets `searching`. `decided`
-     * is then the number of the last step before that search, which is the step that rejected the
-     * request. */
+    /* After a rejection, the engine searches for alternative seats. `searching` is true once that
+     * search has begun. `decided` is the number of Lua lines traced before the search. */
     uint64_t decided;
     bool searching;
     bool entered;     /* A Lua function has been called, and its first line comes next. */
@@ -50,11 +49,11 @@ static bool is_visible(const struct line_trace *t, lua_State *L, lua_Debug *fram
 static void append_variable(lua_State *L, const char *name)
 {
     lua_createtable(L, 2, 0);
-    lua_insert(L, -2); /* The stack is now: list, pair, value. */
-    lua_rawseti(L, -2, 2);
+    lua_insert(L, -2);     /* The stack is now: list, pair, value. */
+    lua_rawseti(L, -2, 2); /* pair[2] = value */
     lua_pushstring(L, name);
-    lua_rawseti(L, -2, 1);
-    lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
+    lua_rawseti(L, -2, 1);                                  /* pair[1] = name */
+    lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1); /* list[#list + 1] = pair */
 }
 
 /* Pushes onto `L` a table that describes one frame of the thread `stopped`. [-0, +1] */
@@ -96,8 +95,7 @@ static int run_query(lua_State *L)
     lua_State *stopped = lua_touserdata(L, 1);
     lua_Debug frame;
     vm_push_builtin_function(L, "engine.debug_query", "answer");
-    /* Push four arguments: the query, the list of visible stack frames, a table whose keys are the
-     * field names of objects such as seats, and the library that compiles Lua code. */
+    /* The first two arguments of `answer` are the query and the list of visible stack frames. */
     vm_push_span(L, buf_span(&t->query));
     lua_newtable(L);
     for (int level = 0; lua_getstack(stopped, level, &frame); level++) {
@@ -106,8 +104,8 @@ static int run_query(lua_State *L)
             lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
         }
     }
-    object_push_field_numbers(L);
-    chunks_open(L);
+    object_push_field_numbers(L); /* Third argument: the field names of seats, orders and so on. */
+    chunks_open(L);               /* Fourth argument: the library that compiles Lua code. */
     lua_call(L, 4, 1);
     return 1;
 }
@@ -140,7 +138,8 @@ static void stop_request(struct line_trace *t, lua_State *L)
 
 /* ---- Recording ---- */
 
-/* Returns the position, from 1, of a file in the trace's list, and adds it if necessary. */
+/* Returns the 1-based position of `file` in t->files, a sequence of NUL-terminated file names.
+ * Appends the name if it is missing. */
 static unsigned file_number(struct line_trace *t, const char *file)
 {
     unsigned number = 1;
@@ -177,6 +176,7 @@ static void note_call(struct line_trace *t, lua_State *L, lua_Debug *frame)
         t->searching = true;
         t->decided = t->steps;
     }
+    /* If the called function (at index -2) is a Lua function, the next step is its first line. */
     t->entered = !lua_iscfunction(L, -2);
     lua_pop(L, 2);
 }
@@ -238,6 +238,7 @@ struct line_trace *line_trace_start(struct policy *p, const struct line_trace_op
         p->diagnostics.is_traced = true;
         p->sb.on_line = on_line;
         p->sb.on_line_arg = t;
+        /* Detect calls of math.random. note_random() calls the original generator, t->random. */
         p->sb.random = note_random;
     }
     return t;
@@ -248,6 +249,7 @@ struct line_trace *line_trace_start(struct policy *p, const struct line_trace_op
 struct span line_trace_json(struct line_trace *t)
 {
     struct buf *out = &t->json;
+    /* The buffer ends inside the JSON array "steps". Close that array and start the next one. */
     buf_put_str(out, "],\"files\":[");
     /* `t->files` is a sequence of NUL-terminated names. */
     for (size_t at = 0; at < t->files.len;) {
@@ -258,7 +260,8 @@ struct span line_trace_json(struct line_trace *t)
     }
     buf_put_u8(out, ']');
     json_field_int(out, "executed", (int64_t)t->steps);
-    /* "decided" is the number of steps before any search for alternative seats began. */
+    /* "decided" is the step at which the request was decided. A search for alternative seats can
+     * add more steps after that. */
     json_field_int(out, "decided", (int64_t)(t->searching ? t->decided : t->steps));
     json_field_string(out, "printed", buf_span(&t->p->diagnostics.printed));
     buf_put_str(out, t->used_random ? ",\"used_random\":true" : "");

@@ -11,8 +11,8 @@
 #define VALUES_MAX 8
 
 /* Adds to `list` the memory addresses that will be read to look up one call's customers, orders and
- * seats. A seat is included only if it is a simple label such as A1 (`plain`). `*ev` caches the
- * most recently named event, because most calls are for the same one. */
+ * seats. Seat arguments are skipped unless they are simple labels such as A1. `*ev` caches the last
+ * event that was looked up, because most calls are for the same event. */
 static void add_values(const struct store *s, const struct call *call, const struct event **ev,
                        struct prefetch *list)
 {

@@ -1,9 +1,9 @@
 /* Creates and frees a policy VM, and replaces its active policy.
  *
- * Loading a bundle first builds a struct loaded_policy and the definitions of all commands, and
- * then replaces the old ones with them. A new command may have the same name as a node command,
- * which is one that runs outside the policy VM. In that case the command registry rejects it, and
- * the old definitions are restored. */
+ * Loading a policy has two steps. The first builds a struct loaded_policy and the definitions of
+ * all commands. The second replaces the old policy and the old definitions. The command registry
+ * rejects a new command if its name belongs to a command that runs outside the policy VM. The old
+ * definitions are then restored. */
 #include <stdio.h>
 #include <string.h>
 
@@ -19,7 +19,8 @@
 
 /* ---- Loading ---- */
 
-/* The state of one load. It lives on the C stack of policy_load(), and the engine points to it. */
+/* The temporary state for loading a policy. The struct is a local variable of policy_load(), and
+ * engine->loading points to it. */
 struct loading {
     struct span bundle;
     struct loaded_policy active;
@@ -51,9 +52,9 @@ static bool push_message(lua_State *L)
     return lua_rawget(L, 1) == LUA_TSTRING;
 }
 
-/* The Lua message handler for a load. It converts the error value to a string with a source
- * location. A rejection table has no location of its own, and a message handler is the last chance
- * to read one from the call stack. */
+/* The lua_pcall() message handler that is used while a policy loads. If the error value is not a
+ * string, the handler converts it to "FILE:LINE: message". The file and line come from the call
+ * stack, which is gone after lua_pcall() returns. */
 static int add_source_location(lua_State *L)
 {
     lua_settop(L, 1);
@@ -127,8 +128,8 @@ static int replace_defs(struct registry *registry, struct load_defs *defs, struc
     return 0;
 }
 
-/* Collects the command definitions of the built-ins, the active policy and the loaded plugins in
- * the engine's `loading` state. */
+/* Appends the definitions of all commands to the engine's list `loading->defs`. These are the
+ * built-in commands, the active policy's commands and the plugins' commands. */
 static int read_active_defs(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -144,7 +145,7 @@ static void register_active_defs(struct policy *p, struct load_defs *defs)
 {
     struct error ignored;
     error_clear(&ignored);
-    /* No instruction limit. */
+    /* read_active_defs() fills `defs`. Its instruction limit is so high that it never applies. */
     if (engine_run(p, read_active_defs, UINT64_MAX / 2, &ignored) == 0) {
         (void)replace_defs(engine_of(p)->registry, defs, &ignored);
     }
@@ -165,7 +166,7 @@ static int load_all(struct policy *p, struct loading *l, struct error *e)
     }
     if (rc == 0) {
         rc = replace_defs(engine->registry, &l->defs, e);
-        /* On failure, register the commands of the active policy again, if there is one. */
+        /* On failure, restore the commands of the previous policy (p->active), if there is one. */
         if (rc != 0 && p->active.sets_count > 0) {
             register_active_defs(p, &l->defs);
         }
@@ -231,13 +232,13 @@ bool policy_load_plugins(struct policy *p, const struct store *s, bool reload)
     struct policy_engine *engine = engine_of(p);
     uint64_t generation = plugins_generation(s);
     /* The generation is a hash that changes whenever a plugin is installed, changed or removed. It
-     * is 0 if no plugin was ever installed, and then there is nothing to reload. */
+     * is 0 if no plugin was ever installed. In that case, `reload` has no effect. */
     if (generation == p->plugins.generation && (!reload || generation == 0)) {
         return false;
     }
     struct loading l;
     memset(&l, 0, sizeof(l));
-    p->sb.memory_max += LOAD_EXTRA_BYTES;
+    p->sb.memory_max += LOAD_EXTRA_BYTES; /* Raise the VM's memory limit during the load. */
     if (plugins_load(p, s, &l.error) != 0) {
         /* Loading failed as a whole, so report "(all)" in place of a plugin's name. */
         (void)snprintf(p->plugins.broken, sizeof p->plugins.broken, "(all)");
@@ -245,6 +246,7 @@ bool policy_load_plugins(struct policy *p, const struct store *s, bool reload)
     }
     p->plugins.generation = generation;
     combine_flags(p);
+    /* Register all commands again. l.defs is a temporary list of their definitions. */
     engine->loading = &l;
     /* Forget the cached definitions of `book` and `hold`, which are about to be replaced. */
     engine->direct_book.def = engine->direct_hold.def = NULL;
@@ -352,7 +354,9 @@ static int open_entry(lua_State *L)
     lua_pushcfunction(L, open_vm);
     /* If the Lua code yields, lua_pcallk() does not return. Lua then calls record_load_status()
      * itself, once the resumed code has finished. */
-    return record_load_status(L, lua_pcallk(L, 0, 0, 0, 0, record_load_status), 0);
+    int status =
+        lua_pcallk(L, /*nargs=*/0, /*nresults=*/0, /*errfunc=*/0, /*ctx=*/0, record_load_status);
+    return record_load_status(L, status, 0);
 }
 
 /* Installs the libraries into the VM's newly created sandbox, and loads the default policy. */

@@ -106,9 +106,9 @@ int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error 
     int status = lua_resume(co, p->sb.L, 0, &results);
     sandbox_disarm(co);
     engine->no_memory = engine->no_memory || p->sb.no_memory;
-    /* `over` is set if the budget was exceeded. Even if `f` returned normally, it may have caught
-     * an error and stored it in the response. */
     if (status == LUA_OK && !p->sb.over) {
+        /* `f` returned normally and within its budget. The response can still hold an error that
+         * `f` caught. If a plugin's resource limit caused that error, add the plugin's name. */
         name_exhausting_plugin(p, p->out != NULL ? &p->out->error : NULL);
         lua_settop(co, 0);
         return 0;
@@ -124,9 +124,9 @@ int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error 
     return ERR_INTERNAL;
 }
 
-/* Runs `f`, which calls a policy's or plugin's hook outside of any client request. `turn` tells `f`
- * whose hook to call: 0 for the policy's, or n for that of the nth plugin with this hook. If the
- * hook fails, its changes to the store are undone, and the error is saved for policy_failed(). */
+/* Runs `f`, which calls a hook outside of any client request. `turn` selects the hook's owner: 0 is
+ * the policy, and n is the nth plugin that has this hook. If the hook fails, its changes to the
+ * store are undone, and the error is saved for policy_failed(). */
 void engine_run_hook(struct policy *p, lua_CFunction f, enum hook hook, size_t turn)
 {
     struct policy_engine *engine = engine_of(p);
@@ -134,8 +134,9 @@ void engine_run_hook(struct policy *p, lua_CFunction f, enum hook hook, size_t t
     error_clear(&e);
     size_t mark = store_tx_mark(p->store);
     uint32_t freed_count_before = p->freed.count;
-    /* p->plugins.failed may still name a plugin that failed earlier. Clear the name, so that an
-     * error in this hook is not blamed on that plugin. Restore it if this hook succeeds. */
+    /* p->plugins.failed may still name a plugin that failed earlier. Move that name to
+     * `earlier_failed`, so that an error in this hook is not blamed on that plugin. The name is
+     * restored if this hook succeeds. */
     char earlier_failed[sizeof p->plugins.failed];
     (void)policy_failed_plugin(p, earlier_failed);
     engine->hook_turn = turn;
@@ -172,9 +173,9 @@ void engine_begin(struct policy *p, struct store *s, const struct call *call,
     p->rule_state.depth = 0;
     p->rule_state.hook_depth = 0;
     p->freed.count = 0;
-    /* p->plugins.failed names the plugin that caused the latest error. Clear the name for a
-     * client's request, but not for background work such as expiring holds (`call` is NULL).
-     * Background work calls this function several times before it reads the name. */
+    /* p->plugins.failed names the plugin that caused the latest error. Clear the name only for a
+     * client's request. Background work (`call` is NULL), such as expiring holds, needs the name to
+     * survive several calls of this function. */
     if (call != NULL) {
         p->plugins.failed[0] = 0;
     }
@@ -210,6 +211,7 @@ static int handle_status(lua_State *L, int status, lua_KContext k)
                               p->sb.memory_max >> 20);
         return 0;
     }
+    /* Call response_put_error() in protected mode, with the error value as its argument. */
     lua_pushcfunction(L, response_put_error);
     lua_insert(L, -2);
     if (lua_pcall(L, 1, 0, 0) != LUA_OK) {
@@ -236,5 +238,6 @@ int engine_catch_errors(lua_State *L, lua_CFunction f)
         handler = lua_gettop(L);
     }
     lua_pushcfunction(L, f);
+    /* If `f` yields, lua_pcallk() does not return, and Lua calls handle_status() later instead. */
     return handle_status(L, lua_pcallk(L, 0, 0, handler, 0, handle_status), 0);
 }

@@ -38,7 +38,8 @@ static bool has_tick_hook(const struct policy *p)
     return p->plugins.hooks_count[HOOK_TICK] > 0 || p->active.sets[0].hooks[HOOK_TICK] != LUA_NOREF;
 }
 
-/* Calls the `tick` hook of the policy or plugin that the engine's `hook_turn` selects. */
+/* Calls one `tick` hook. The engine's field `hook_turn` selects the hook: 0 means the policy's, and
+ * n means the nth plugin's. */
 static int run_tick_hook(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -55,9 +56,9 @@ static int tick_entry(lua_State *L) { return engine_catch_errors(L, run_tick_hoo
  * are undone. */
 static void call_tick_hooks(struct policy *p)
 {
-    /* Turn 0 is the policy's hook, and turn n is the nth plugin's. */
-    for (size_t turn = 0; turn <= p->plugins.hooks_count[HOOK_TICK]; turn++) {
-        engine_run_hook(p, tick_entry, HOOK_TICK, turn);
+    /* Hook number 0 is the policy's hook. The plugins' hooks are numbered from 1. */
+    for (size_t number = 0; number <= p->plugins.hooks_count[HOOK_TICK]; number++) {
+        engine_run_hook(p, tick_entry, HOOK_TICK, number);
     }
 }
 
@@ -79,8 +80,8 @@ static int release_house_seats(lua_State *L)
 
 static int house_seats_entry(lua_State *L) { return engine_catch_errors(L, release_house_seats); }
 
-/* Returns whether the once-a-minute work may have personal data to remove: old contact details,
- * erased data that is still in the nodes' files, or the network addresses of guests. */
+/* Returns whether there might be personal data to remove. That is the case if contact details
+ * expire, if a purge of the nodes' files is pending, or if guests' network addresses are stored. */
 static bool has_retention_work(const struct policy *p, const struct store *s)
 {
     return p->keep_contacts_ms > 0 || has_keys(s, PURGE_DUE_KEY) || has_keys(s, GUESTS_PREFIX);
@@ -112,6 +113,7 @@ struct tick_args {
 static void run_minute_work(struct policy *p)
 {
     call_tick_hooks(p);
+    /* The next two tasks run like `tick` hooks. `turn` is 0 because no plugin is involved. */
     if (has_keys(p->store, HOUSE_SEATS_PREFIX)) {
         engine_run_hook(p, house_seats_entry, HOOK_TICK, /*turn=*/0);
     }
@@ -136,7 +138,7 @@ static bool run_tick_transaction(struct policy *p, const struct tick_args *t,
         /* Treat the event as if seats had been released, so that its waiting list is served. */
         p->freed.event[p->freed.count++] = ev->number;
     }
-    waiting_serve(p);
+    waiting_serve(p); /* Offers released seats to waiting customers. `work` can release seats. */
     engine_end(p);
     policy_response_free(&out);
     /* If nothing changed, there is nothing for `cb` to log. */
@@ -153,7 +155,7 @@ static bool run_tick_transaction(struct policy *p, const struct tick_args *t,
 /* ---- Events with a waiting list -------------------------------------------------------------- */
 
 /* A callback for store_keys() that copies the first key to engine->tick_cursor and stops the scan.
- * The cursor records how far the once-a-minute work has got through the waiting lists. */
+ * The periodic scan of the waiting lists later resumes from that cursor. */
 static bool save_cursor(void *arg, const struct kv *kv)
 {
     struct policy_engine *engine = arg;
@@ -162,7 +164,7 @@ static bool save_cursor(void *arg, const struct kv *kv)
     return false;
 }
 
-/* Sets *event to the ID of the next event that has a waiting list, and advances the tick's cursor
+/* Sets *event to the ID of the next event that has a waiting list, and advances engine->tick_cursor
  * past all keys of that list. The keys have the form WAIT_PREFIX EVENT:REST. For a key without a
  * ':', *event is empty. Returns false if there are no more lists. */
 static bool next_list(struct policy_engine *engine, const struct store *s, struct span *event)
@@ -171,6 +173,7 @@ static bool next_list(struct policy_engine *engine, const struct store *s, struc
     char previous_cursor[KV_KEY_BYTES_MAX] = { 0 };
     memcpy(previous_cursor, engine->tick_cursor, engine->tick_cursor_len);
     struct span after = span_make(previous_cursor, engine->tick_cursor_len);
+    /* save_cursor() copies the next key to the cursor. The cursor stays empty if no key is left. */
     engine->tick_cursor_len = 0;
     store_keys(s, span_of(WAIT_PREFIX), after, save_cursor, engine);
     if (engine->tick_cursor_len == 0) {
@@ -201,7 +204,8 @@ static bool may_serve_waiting(const struct store *s, const struct event *ev)
     if (ev == NULL || !ev->open || (ev->counts[SEAT_FREE] == 0 && chart_areas(ev->chart) == 0)) {
         return false;
     }
-    /* An unfinished round of offers saves its position under the key WAIT_PREFIX ":" EVENT. */
+    /* Build the key WAIT_PREFIX ":" EVENT_ID. That key exists while the event's waiting list is
+     * only partly processed. */
     const size_t prefix_len = sizeof(WAIT_PREFIX ":") - 1;
     memcpy(key + prefix_len, ev->id.data, ev->id.len);
     return !store_kv(s, span_make(key, prefix_len + ev->id.len), &saved_position);
@@ -221,7 +225,10 @@ bool policy_tick(struct policy *p, struct store *s, uint64_t now_ms, uint64_t in
         engine->tick_cursor_len = 0;
         bool has_work =
             has_tick_hook(p) || has_keys(s, HOUSE_SEATS_PREFIX) || has_retention_work(p, s);
-        may_continue = !has_work || run_tick_transaction(p, &t, run_minute_work, NULL);
+        if (has_work) {
+            /* run_tick_transaction() returns false if there is no time left for more work. */
+            may_continue = run_tick_transaction(p, &t, run_minute_work, NULL);
+        }
     }
     while (may_continue) {
         if (!next_list(engine, s, &id)) {
@@ -276,8 +283,8 @@ static void run_rooms_work(struct policy *p)
     engine_run_hook(p, rooms_entry, HOOK_TICK, /*turn=*/0);
 }
 
-/* Advances some of the waiting rooms that are due, in one transaction. Returns whether the state
- * changed. */
+/* Runs the waiting rooms' scheduled updates that are due, as many as fit into one transaction.
+ * Returns whether the store changed. */
 bool policy_advance_rooms(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index,
                           policy_transaction_cb *cb, void *arg)
 {

@@ -1,13 +1,11 @@
 /* Offers released seats to waiting lists before any other request can take them.
  *
  * A list consists of the keys "wait:EVENT:NUMBER" in the policy's key-value data.
- * lua/engine/waiting_list.lua decides which entries get which seats. The list is served in the
- * transaction that released the seats, after its command has produced the response, so no other
- * request can come in between.
+ * lua/engine/waiting_list.lua decides which entries get which seats. The offers are made at the
+ * end of the transaction that released the seats, so no other request can come in between.
  *
- * A round (one pass over a list) may exceed the budget of a transaction. Its position is then
- * stored next to the list, and any leader continues it from policy_expire(), one transaction at a
- * time.
+ * A round (one pass over a list) may exceed the budget of a transaction. The position in the list
+ * is then stored. The leader continues the round from policy_expire(), one transaction at a time.
  *
  * These invariants hold:
  * W1: Waiting lists add no work to a booking, because a booking releases no seats.
@@ -55,9 +53,9 @@ static bool should_serve(const struct policy *p, const struct event *ev)
     return ev != NULL && ev->open && has_waiting_list(p, ev);
 }
 
-/* Calls the Lua function serve(tx, event), which offers seats to an event's waiting list, for each
- * event at which seats have been released. If that releases seats at further events, they are left
- * for a later call. */
+/* Calls the Lua function serve(tx, event) for each event in p->freed, the list of events with
+ * released seats. serve() offers the seats to the event's waiting list. Events that are added to
+ * p->freed during the loop are left for a later call. */
 static int serve_entry(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -109,7 +107,8 @@ void waiting_serve(struct policy *p)
 
 /* ---- Rounds ---- */
 
-/* Returns whether some waiting list is partly served, so that policy_expire() must continue it. */
+/* Returns true if the node has not finished offering free seats to the customers on some waiting
+ * list. policy_expire() continues that work. */
 bool policy_waiting_due(const struct store *s)
 {
     bool any = false;
@@ -117,8 +116,8 @@ bool policy_waiting_due(const struct store *s)
     return any;
 }
 
-/* A callback for store_keys() that saves the first key in engine->round and stops the scan. The key
- * identifies the waiting list to continue serving. */
+/* A callback for store_keys(). Copies the key to engine->round, and stops the scan. The key
+ * identifies the waiting list that is served next. */
 static bool save_round_key(void *arg, const struct kv *kv)
 {
     struct policy_engine *engine = arg;
@@ -127,8 +126,9 @@ static bool save_round_key(void *arg, const struct kv *kv)
     return false;
 }
 
-/* Selects a partly served waiting list to continue. The lists are selected round-robin, so that a
- * long list cannot starve the others. Returns false if no list is partly served. */
+/* Offering seats to the customers on a waiting list can take several transactions. This function
+ * selects a list for which that work is unfinished, or returns false if there is none. The lists
+ * are selected round-robin, so that a long list cannot starve the others. */
 bool waiting_find_round(struct policy *p, const struct store *s)
 {
     struct policy_engine *engine = engine_of(p);
@@ -138,6 +138,7 @@ bool waiting_find_round(struct policy *p, const struct store *s)
     struct span after = span_make(last, engine->round_len);
     memcpy(last, engine->round, engine->round_len);
     engine->round_len = 0;
+    /* save_round_key() copies the first key found to engine->round, and sets engine->round_len. */
     store_keys(s, span_of(ROUND_PREFIX), after, save_round_key, engine);
     if (engine->round_len == 0 && after.len > 0) {
         store_keys(s, span_of(ROUND_PREFIX), span_make(NULL, 0), save_round_key, engine);
@@ -174,7 +175,8 @@ static int continue_round_entry(lua_State *L)
     return 0;
 }
 
-/* Continues serving the partly served waiting list that waiting_find_round() selected. */
+/* Resumes offering seats to the customers on a waiting list, from the saved position in the list.
+ * waiting_find_round() must have selected the list. */
 void waiting_continue_round(struct policy *p)
 {
     struct error e;
@@ -182,7 +184,7 @@ void waiting_continue_round(struct policy *p)
     const struct event *ev = round_event(p);
     size_t mark = store_tx_mark(p->store);
     bool open = ev != NULL && ev->open;
-    /* The run has made progress if it succeeded and had at least one effect. */
+    /* Continue serving the waiting list. Return if that succeeds and changes the store. */
     if (open && engine_run(p, continue_round_entry, engine_of(p)->budget, &e) == 0 &&
         store_tx_effects(p->store).len > 0) {
         return;
@@ -191,8 +193,7 @@ void waiting_continue_round(struct policy *p)
         save_error(p, &e);
     }
     /* The event is closed, or no progress was made. Delete the saved position in the waiting list,
-     * so that the list is not retried forever. EFFECT_KV_SET without a value deletes the key. If
-     * the event reopens, serving starts again at the top of the list. */
+     * so that the list is not retried forever. EFFECT_KV_SET without a value deletes the key. */
     store_tx_undo_to(p->store, mark);
     struct effect f = { .kind = EFFECT_KV_SET, .id = round_key(p) };
     (void)store_do(p->store, &f, &e);

@@ -42,7 +42,7 @@ static void read_start(const struct json_scan *s, enum json_token token,
                        struct time_attributes *out)
 {
     double ms = token == JSON_INT ? (double)s->integer : s->number;
-    copy_string(s, token, out->start, sizeof out->start);
+    copy_string(s, token, out->start, sizeof out->start); /* Stores "" unless the value is text. */
     bool is_number = token == JSON_INT || token == JSON_FLOAT;
     bool in_range = is_number && ms >= START_MIN_MS && ms <= START_MAX_MS;
     out->numeric = in_range && ms == (double)(int64_t)ms; /* A fraction is not accepted. */
@@ -91,10 +91,11 @@ void event_time_read(struct span attributes, const char *venue_zone, struct even
 {
     struct time_attributes given = { 0 };
     read_attributes(attributes, &given);
+    /* A numeric start is already in milliseconds. A start that is text must be parsed. */
     struct parsed_time time = { .utc_ms = given.start_ms };
     int rc =
         given.numeric ? 0 : time_zone_parse(span_of(given.start), span_of(given.zone), &time, NULL);
-    /* The event's time zone is unknown, so parse the start without it. */
+    /* If the named time zone does not exist, parse the start again without a zone. */
     if (rc == ERR_NOTFOUND) {
         rc = time_zone_parse(span_of(given.start), SPAN_EMPTY, &time, NULL);
     }

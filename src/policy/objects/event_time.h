@@ -1,5 +1,5 @@
-/* Resolves when an event starts from its attributes `start` and `zone`, so that clients need
- * neither a date parser nor time zone data. */
+/* Computes an event's start time from the attributes `start` and `zone`. The server does this so
+ * that clients need neither a date parser nor time zone data. */
 #ifndef USHER_POLICY_EVENT_TIME_H
 #define USHER_POLICY_EVENT_TIME_H
 

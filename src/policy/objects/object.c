@@ -1,9 +1,11 @@
 /* Creates and validates the objects that scripts see.
  *
- * An object stores what it refers to (kind, event number, and seat number or order ID) and which
- * call created it (`epoch`). Within a call, there is only one object for each event, row, seat or
- * area, so `==` works and these objects can be table keys. Places and orders are created on each
- * use, so they are compared by value and cannot be keys. */
+ * An object stores its kind, an event number, and a seat number or order ID. Its `epoch` identifies
+ * the call from C into Lua that created the object.
+ *
+ * During one such call, each event, row, seat or area has only one object. These objects can be
+ * compared with `==` and used as table keys. `Order` and `Place` objects are created on each use.
+ * They are compared by value, and cannot be table keys. */
 #include "policy/objects/object.h"
 
 #include <lauxlib.h>
@@ -39,13 +41,14 @@ static struct object *push_object(lua_State *L, enum object_kind kind, size_t id
     return o;
 }
 
-/* Pushes the table that caches Lua objects. If the cache has grown too large, the first use in each
- * call replaces it with an empty table. [-0, +1] */
+/* Pushes the table that caches Lua objects. A cache that has grown too large is replaced with an
+ * empty table, unless the current call into the policy has already used the cache. [-0, +1] */
 static void push_cache(lua_State *L)
 {
     struct policy *p = vm_of(L);
     (void)vm_store(L); /* Raises an error if no call is running. */
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->objects.table);
+    /* p->epoch identifies the current call, and p->objects.epoch the last one to use the cache. */
     if (p->objects.count > OBJECTS_KEPT && p->objects.epoch != p->epoch) {
         lua_pop(L, 1);
         lua_newtable(L);
@@ -67,11 +70,12 @@ static void push_interned(lua_State *L, enum object_kind kind, uint32_t event, u
     push_cache(L);
     int cached_type = lua_rawgeti(L, -1, key);
     const struct object *cached = lua_touserdata(L, -1);
+    /* A cached object is stale if it is from an earlier call or for another seating chart. */
     if (cached != NULL && cached->epoch == p->epoch && object_fits_chart(L, cached)) {
-        lua_remove(L, -2);
+        lua_remove(L, -2); /* Remove the cache table, and leave the cached object. */
         return;
     }
-    lua_pop(L, 1);
+    lua_pop(L, 1); /* Pop nil or the stale object. */
     struct object *o = push_object(L, kind, 0, 0);
     o->event = event;
     o->number = number;
@@ -115,7 +119,8 @@ void object_push_place(lua_State *L, const struct place *place, struct span type
     object_push_ticket(L, place, type, data, SPAN_EMPTY);
 }
 
-/* Pushes a place object with the ticket's type, custom JSON data and checkout answers. */
+/* Pushes a Lua object for the seat or standing tickets in `place`. The object also holds the ticket
+ * type, the custom JSON data and the checkout answers. */
 void object_push_ticket(lua_State *L, const struct place *place, struct span type, struct span data,
                         struct span answers)
 {

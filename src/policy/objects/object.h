@@ -19,13 +19,13 @@ struct object {
     uint8_t id_len;
     uint16_t chart; /* Identifies the chart that `number` refers to (see object_charts.c). */
     uint32_t event; /* The event's number. */
-    /* The number of the seat, row or area. In a place object, an area's number has the flag
-     * PLACE_AREA. */
+    /* The number of the seat, row or standing area. If the object represents an order's tickets for
+     * a standing area, the number includes the flag PLACE_AREA. */
     uint32_t number;
     /* The number of tickets, if the object is a place (an order's seat or share of a standing
      * area). */
     uint32_t count;
-    int64_t price; /* For a place, its total price. */
+    int64_t price; /* The total price of the `count` tickets. */
     char id[];     /* For an order, its ID. For a plugin's `tx`, the plugin's name. */
 };
 

@@ -24,9 +24,9 @@ static void push_charts(lua_State *L)
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->objects.charts);
 }
 
-/* Starts tracking seating charts for the running command, unless tracking has already started. If
- * `ev` is not NULL, also remembers the event's current chart as its original chart, unless one is
- * already remembered. [-0, +0] */
+/* Creates the tracking table if it does not exist yet. This Lua table records which seating charts
+ * the running command uses. The first call for an event `ev` also records the event's current chart
+ * as its original chart. `ev` may be NULL. [-0, +0] */
 void object_charts_track(lua_State *L, const struct event *ev)
 {
     struct policy *p = vm_of(L);
@@ -56,8 +56,8 @@ static const struct event *event_of(lua_State *L, const struct object *o)
 }
 
 /* Sets o->chart to a small number that identifies the current seating chart of the object's event.
- * A chart gets its number when the running command first needs one for it. Does nothing for objects
- * that are not part of a chart. [-0, +0] */
+ * Each command assigns these numbers on first use. Does nothing for objects that are not part of a
+ * chart. [-0, +0] */
 void object_charts_note(lua_State *L, struct object *o)
 {
     const struct event *ev = event_of(L, o);
@@ -119,9 +119,9 @@ bool object_charts_fit(lua_State *L, const struct object *o)
     }
     const struct chart *original = ev->chart;
     push_charts(L);
-    /* Look up the ID of the chart for which the object was created. If o->chart is 0, the object
-     * was created before tracking started, and the ID is stored under the negated event number. If
-     * there is no entry, the event's chart has not changed. */
+    /* Look up the ID of the seating chart for which the object was created. The table key is
+     * o->chart, or the negated event number if o->chart is 0. If the table lacks that key, the
+     * event still has the same chart. */
     if (lua_rawgeti(L, -1, o->chart != 0 ? o->chart : -(lua_Integer)o->event) != LUA_TNIL) {
         original = store_chart(vm_store(L), vm_to_span(L, -1));
     }

@@ -6,13 +6,14 @@
 
 #include "policy/objects/object.h"
 
-/* Starts recording which seating chart each seat, row, area or place object was created from. Call
- * it before an effect that changes the chart of the event `ev`. Before an effect that creates an
- * event, call it with NULL as `ev`. [-0, +0] */
+/* Starts recording the original seating chart of each Lua object for a seat, row, area or place.
+ * Call this function before changing the chart of the event `ev`. Also call it before creating an
+ * event, with NULL as `ev`. [-0, +0] */
 void object_charts_track(lua_State *L, const struct event *ev);
 
-/* These are the slow paths of object_note_chart() and object_fits_chart(). They run only if the
- * current call has called object_charts_track(). */
+/* object_charts_note() records which seating chart an object was created from. object_charts_fit()
+ * returns whether the object still refers to the same seat, row or area. Call them through the
+ * inline wrappers below. */
 void object_charts_note(lua_State *L, struct object *o);
 bool object_charts_fit(lua_State *L, const struct object *o);
 
@@ -21,8 +22,8 @@ static inline bool object_charts_tracked(const struct policy *p)
     return p->objects.charts_epoch == p->epoch;
 }
 
-/* Records in a new seat, row, area or place object which seating chart its event has now. Does
- * nothing unless the current call has called object_charts_track(). [-0, +0] */
+/* Tags the new object `o` with its event's current seating chart. `o` is a seat, row, area or place
+ * object. Does nothing unless object_charts_track() has run during the current call. [-0, +0] */
 static inline void object_note_chart(lua_State *L, struct object *o)
 {
     if (object_charts_tracked(vm_of(L))) {
@@ -30,9 +31,9 @@ static inline void object_note_chart(lua_State *L, struct object *o)
     }
 }
 
-/* Returns whether the object `o` still refers to the seat, row or area for which it was created.
- * `o->number` is a position in a seating chart, so its meaning can change if the event is given
- * another chart. `o` must have been created in the current call. [-0, +0] */
+/* Returns whether the object `o` still refers to its original seat, row or area. `o->number` is a
+ * position in a seating chart, so it can refer to something else after the event switches charts.
+ * `o` must have been created in the current call. [-0, +0] */
 static inline bool object_fits_chart(lua_State *L, const struct object *o)
 {
     return !object_charts_tracked(vm_of(L)) || object_charts_fit(L, o);

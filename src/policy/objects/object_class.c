@@ -96,6 +96,7 @@ static int object_tostring(lua_State *L)
 {
     const struct object *o = lua_touserdata(L, 1);
     const struct policy *p = vm_of(L);
+    /* Do not look up a stale object, which dates from an earlier command or seating chart. */
     bool alive = p->store != NULL && o->epoch == p->epoch && object_fits_chart(L, o);
     bool look_up_event = alive && o->kind != OBJECT_ORDER && o->kind != OBJECT_TX;
     const struct event *ev = look_up_event ? store_event_number(p->store, o->event) : NULL;
@@ -107,7 +108,7 @@ static int object_tostring(lua_State *L)
     } else if (ev != NULL && o->kind == OBJECT_ROW) {
         text = chart_row(ev->chart, o->number).name;
     } else if (ev != NULL && o->kind != OBJECT_JSON) {
-        /* The object is a seat, a standing area or a place. */
+        /* All remaining kinds of object refer to a seat or a standing area. */
         text = place_label(ev, o->kind == OBJECT_AREA ? o->number | PLACE_AREA : o->number);
     }
     lua_pushstring(L, object_kind_name(o->kind));
@@ -174,6 +175,8 @@ void object_class_open(lua_State *L, enum object_kind kind)
 void object_classes_open(lua_State *L)
 {
     for (int kind = OBJECT_EVENT; kind < OBJECT_KINDS; kind++) {
+        /* Build a table of the fields and methods. It becomes the upvalue of object_index(), which
+         * is the metatable's __index function. */
         object_push_field_numbers(L);
         if (kind == OBJECT_EVENT) {
             object_add_methods(L, event_methods);
@@ -183,8 +186,7 @@ void object_classes_open(lua_State *L)
         lua_pushcclosure(L, object_index, 1);
         object_class_open(L, (enum object_kind)kind);
     }
-    /* Also create the object cache, and the table in which object_charts.c numbers the seating
-     * charts. */
+    /* Also create the object cache, and a table of seating charts for object_charts.c. */
     lua_newtable(L);
     vm_of(L)->objects.table = luaL_ref(L, LUA_REGISTRYINDEX);
     lua_newtable(L);

@@ -50,7 +50,7 @@ bool row_field(lua_State *L, const struct object *o, int field);
 bool seat_field(lua_State *L, const struct object *o, int field);
 bool area_field(lua_State *L, const struct object *o, int field);
 /* The field getter for a place (a seat or standing ticket). `index` is the stack index of the
- * object `o`, which is needed to read its ticket type and data. */
+ * object `o`. The getter uses `index` to read the ticket's type and data. */
 bool place_field(lua_State *L, int index, const struct object *o, int field);
 bool order_field(lua_State *L, const struct object *o, int field);
 /* Implements row[i], with the row at stack index 1 and i at index 2. Pushes the result. */

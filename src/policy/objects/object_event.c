@@ -131,7 +131,7 @@ bool area_field(lua_State *L, const struct object *o, int field)
     case FIELD_overbook: lua_pushboolean(L, ruleset_of(L, ev)->overbook); return true;
     case FIELD_event: object_push_event(L, ev); return true;
     case FIELD_area: object_push_area(L, o->event, o->number); return true;
-    /* In a list of places, an area object stands for one ticket. */
+    /* When a standing area appears in a list of seats, it counts as one ticket. */
     case FIELD_count: lua_pushinteger(L, 1); return true;
     default: return false;
     }

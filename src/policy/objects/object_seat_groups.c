@@ -161,7 +161,7 @@ int event_sections(lua_State *L)
     return 1;
 }
 
-/* Implements event:samples(), which returns one example place for each seat category, in chart
+/* Implements event:samples(), which returns one example seat for each seat category, in chart
  * order. The example is the category's first free seat. If no seat is free, the first seat is used.
  * If the category has no seats, a standing area is used. */
 int event_samples(lua_State *L)
@@ -170,8 +170,10 @@ int event_samples(lua_State *L)
     const struct store *s = vm_store(L);
     uint32_t categories = chart_categories(ev->chart), seats = chart_seats(ev->chart),
              free_examples = 0;
-    /* For each category: the number of its example seat plus 1, or PLACE_AREA | area for a standing
-     * area, or 0 if there is no example yet. */
+    /* example[category] has one of three forms:
+     * - 0, if the category has no example yet.
+     * - A seat's number plus 1.
+     * - A standing area's number, with the flag PLACE_AREA set. */
     uint32_t *example = lua_newuserdatauv(L, (categories + 1) * sizeof(*example), 0);
     bool *example_is_free = lua_newuserdatauv(L, (categories + 1) * sizeof(*example_is_free), 0);
     memset(example, 0, (categories + 1) * sizeof(*example));
@@ -180,7 +182,7 @@ int event_samples(lua_State *L)
     sandbox_charge(L, seats / 8 + 1);
     for (uint32_t i = 0; i < seats && free_examples < categories; i++) {
         uint32_t category = chart_seat_category(ev->chart, i);
-        /* Use the category's first seat, and replace it once a free seat is found. */
+        /* A category's example is its first free seat, or its first seat if none is free. */
         if (!example_is_free[category] &&
             (example[category] == 0 || store_seat(s, ev, i) == SEAT_FREE)) {
             example[category] = i + 1;

@@ -118,10 +118,11 @@ static const struct event *only_event(lua_State *L, const struct order *o)
 }
 
 /* Finds the seat or standing area with this label, sets `*number` and returns its event. Searches
- * the event `ev`. If `ev` is NULL, searches the places of the order `o`, and then the order's event
- * if it has only one. Raises an error if the label is unknown or no event can be determined.
- * `script` is true if the label came from Lua code. A missing event is then reported as a bug in
- * that code, and not as a bad request. */
+ * the event `ev`. If `ev` is NULL, searches the tickets of the order `o` first. If the order is for
+ * a single event, that event is searched next.
+ *
+ * Raises an error if the label is unknown or if there is no event to search. If `script` is true,
+ * the label came from Lua code, and the lack of an event is reported as a bug in that code. */
 static const struct event *find_place(lua_State *L, struct span label, const struct event *ev,
                                       const struct order *o, bool script, uint32_t *number)
 {
@@ -219,18 +220,19 @@ static void append_seat_argument(lua_State *L, struct place_list *list,
     append_place(L, list, &p, word->type, word->data);
 }
 
-/* Appends to `list` the places that the seat argument `word` denotes in the event `ev` or the order
- * `o`. If `plain` is true, `word` is a single label and needs no parsing. */
+/* Looks up the seats or standing tickets that the argument `word` names, and appends them to
+ * `list`. Searches the event `ev` or the order `o`. If `plain` is true, `word` is a single label
+ * and needs no parsing. */
 void places_resolve(lua_State *L, struct place_list *list, struct span word, bool plain,
                     const struct event *ev, const struct order *o)
 {
     if (plain) {
         uint32_t number = 0;
         ev = find_place(L, word, ev, o, list->script, &number);
-        struct place p = {
+        struct place place = {
             .event = ev->number, .number = number, .count = 1, .type = 0, .price = 0
         };
-        append_place(L, list, &p, span_make(NULL, 0), span_make(NULL, 0));
+        append_place(L, list, &place, span_make(NULL, 0), span_make(NULL, 0));
         return;
     }
     struct policy *p = vm_of(L);
@@ -263,7 +265,8 @@ struct places *places_new(lua_State *L, uint32_t count)
 {
     /* One allocation holds the struct, then the places, and then their ticket types. */
     size_t bytes = sizeof(struct places) + count * (sizeof(struct place) + sizeof(struct span));
-    /* The userdata has one user value, for keeping the strings or data of the places alive. */
+    /* Reserve one Lua user value. It can anchor the memory that the list points to, so that the
+     * garbage collector does not free that memory. */
     struct places *p = lua_newuserdatauv(L, bytes, 1);
     struct place *place = (struct place *)(p + 1);
     return places_init(p, count, place, (struct span *)(place + count));
@@ -301,15 +304,15 @@ static void set_place_data(lua_State *L, struct places *out, uint32_t i, int anc
         memset(out->data, 0, out->count * sizeof(*out->data));
         lua_rawseti(L, anchors, 0);
     }
-    /* In the table at `anchors`, key 0 holds the array out->data, and key -(i + 1) holds the data
-     * of place i. The positive keys are used for ticket types. */
+    /* Store the string in the Lua table at `anchors`, so that it is not garbage collected. Use a
+     * negative key, because key 0 and the positive keys hold other values. */
     out->data[i] = vm_to_span(L, -1);
     lua_rawseti(L, anchors, -(lua_Integer)i - 1);
 }
 
-/* Fills place `i` of `out` from the seat, area or place object on top of the stack. The object's
- * ticket type and data are stored in the table at stack index `anchors`, so that they are not
- * garbage-collected. */
+/* Sets entry `i` of `out` from the object on top of the stack. The object is a seat, a standing
+ * area or a place (an order's tickets for one seat or area). A place's ticket type and data are
+ * stored in the table at stack index `anchors`, which protects them from garbage collection. */
 static void place_of_object(lua_State *L, struct places *out, uint32_t i, int anchors)
 {
     const struct object *o = lua_touserdata(L, -1);
@@ -322,7 +325,7 @@ static void place_of_object(lua_State *L, struct places *out, uint32_t i, int an
     object_check_alive(L, o);
     out->place[i].event = o->event;
     out->place[i].number = o->kind == OBJECT_AREA ? o->number | PLACE_AREA : o->number;
-    out->place[i].count = o->count > 0 ? o->count : 1;
+    out->place[i].count = o->count > 0 ? o->count : 1; /* The default is one ticket. */
     out->place[i].price = o->price;
     if (o->kind != OBJECT_PLACE) {
         return;
@@ -357,10 +360,9 @@ static int index_table(lua_State *L)
     return 1;
 }
 
-/* Pushes the field `name` of the table at stack index `table`, and returns the field's Lua type. If
- * the table has a metatable, the lookup may run a script's __index function, so it runs in
- * read-only mode. A state change could invalidate the callers' pointers to events and charts. [-0,
- * +1] */
+/* Pushes the field `name` of the table at stack index `table`, and returns the field's Lua type.
+ * If the table has an __index function, that function runs in read-only mode. Otherwise it could
+ * change the store and invalidate the callers' pointers to events and charts. [-0, +1] */
 static int push_seat_option(lua_State *L, int table, const char *name)
 {
     if (!lua_getmetatable(L, table)) {
@@ -404,19 +406,20 @@ static void place_of_table(lua_State *L, const struct event *ev)
         const struct object *o = lua_touserdata(L, -1);
         /* The options `seat` and `area` accept an object or a label. The options `event` and
          * `data` were read above. */
-        bool names_place = i <= OPTION_AREA;
-        if (names_place && o != NULL && (o->kind == OBJECT_SEAT || o->kind == OBJECT_AREA)) {
+        bool is_seat_or_area = i == OPTION_SEAT || i == OPTION_AREA;
+        if (is_seat_or_area && o != NULL && (o->kind == OBJECT_SEAT || o->kind == OBJECT_AREA)) {
+            /* Raise an error if the object is no longer valid. */
             (void)object_check(L, -1, (enum object_kind)o->kind);
             p.event = o->event;
             p.number = o->kind == OBJECT_AREA ? o->number | PLACE_AREA : o->number;
             has_object = true;
-        } else if (names_place && object_test(L, -1, OBJECT_PLACE) != NULL) {
+        } else if (is_seat_or_area && object_test(L, -1, OBJECT_PLACE) != NULL) {
             o = object_check(L, -1, OBJECT_PLACE);
             p.event = o->event;
             p.number = o->number;
             p.count = o->count;
             has_object = true;
-        } else if (names_place) {
+        } else if (is_seat_or_area) {
             label = vm_check_span(L, -1, "seat");
         } else if (i == OPTION_TYPE) {
             type = vm_check_span(L, -1, "type");
@@ -432,6 +435,7 @@ static void place_of_table(lua_State *L, const struct event *ev)
         if (label.len == 0) {
             luaL_error(L, "a seat needs 'seat' or 'area'");
         }
+        /* find_place() sets p.number, and returns the event of the seat or area. */
         p.event = find_place(L, label, ev, NULL, true, &p.number)->number;
     }
     object_push_place(L, &p, type, data);
@@ -454,7 +458,7 @@ static void resolve_to_objects(lua_State *L, int index, const struct event *ev)
             continue;
         }
         if (type == LUA_TTABLE) {
-            place_of_table(L, ev);
+            place_of_table(L, ev); /* Replaces the table on the stack with an object. */
         }
         if (++list.n > ORDER_SEATS_MAX) {
             vm_rejectf(L, ERR_TOOBIG, "a request can have at most %d places", ORDER_SEATS_MAX);
@@ -524,7 +528,8 @@ struct places *places_read_into(lua_State *L, int index, const struct event *ev,
         lua_pop(L, 1);
     }
     if (allocates) {
-        /* Pop the `anchors` table into the userdata of `p`, so that the userdata keeps it alive. */
+        /* Move the `anchors` table into the userdata that places_new() pushed. Only that userdata
+         * stays on the stack. If `storage` is used, `anchors` stays on the stack instead. */
         lua_setiuservalue(L, -2, 1);
     }
     return p;
@@ -558,22 +563,26 @@ void places_push_order(lua_State *L, const struct order *o)
     struct span data = store_order_field(s, o, ORDER_TICKET_DATA);
     struct span answers = store_order_field(s, o, ORDER_TICKET_ANSWERS);
     lua_createtable(L, o->places_count, 0);
-    /* `ticket` is the position of place i's first ticket among all tickets of the order. Checkout
-     * answers are stored per ticket, so they are included only for a place that has one ticket. */
-    for (uint32_t i = 0, ticket = 0; i < o->places_count; ticket += o->places[i++].count) {
+    uint32_t ticket = 0; /* The number of tickets in the entries before o->places[i]. */
+    for (uint32_t i = 0; i < o->places_count; i++) {
         struct span type = { NULL, 0 };
         if (o->places[i].type != 0) {
             type = store_name(s, o->places[i].type);
         }
+        /* Checkout answers are stored per ticket, so an entry with several tickets gets none. */
+        struct span ticket_answers = SPAN_EMPTY;
+        if (o->places[i].count == 1) {
+            ticket_answers = ticket_json(ORDER_TICKET_ANSWERS, answers, ticket);
+        }
         object_push_ticket(L, &o->places[i], type, ticket_json(ORDER_TICKET_DATA, data, ticket),
-                           o->places[i].count == 1
-                               ? ticket_json(ORDER_TICKET_ANSWERS, answers, ticket)
-                               : SPAN_EMPTY);
+                           ticket_answers);
         lua_rawseti(L, -2, (lua_Integer)i + 1);
+        ticket += o->places[i].count;
     }
 }
 
-/* Returns a copy of the order's places, and pushes the userdata that owns it. [-0, +1] */
+/* Returns a new list of the order's seats and standing tickets. Pushes the userdata that owns the
+ * list. [-0, +1] */
 struct places *places_of_order(lua_State *L, const struct order *o)
 {
     if (o->places_count == 0) {
@@ -607,9 +616,9 @@ static bool same_type(const struct places *a, uint32_t i, const struct places *b
     return span_eq(a->type[i], b->type[k]);
 }
 
-/* Reduces the ticket count and the price of place `i` of `out` by the tickets that `other` has for
- * the same seat or area. If `typed` is true, the ticket types must match too. unmatched[k] is the
- * number of tickets in place k of `other` that have not been subtracted yet, and is updated. */
+/* Subtracts the matching tickets in `other` from out->place[i], and lowers its price in proportion.
+ * Tickets match if they are for the same seat or area. If `typed` is true, their types must match
+ * too. unmatched[k] counts the tickets of other->place[k] that have not been subtracted yet. */
 static void subtract_matches(struct places *out, uint32_t i, const struct places *other,
                              uint32_t *unmatched, bool typed)
 {
@@ -651,20 +660,21 @@ struct places *places_minus(lua_State *L, const struct places *all, const struct
     if (all->data != NULL) {
         out->data = lua_newuserdatauv(L, all->count * sizeof(*out->data), 0);
         memcpy(out->data, all->data, all->count * sizeof(*out->data));
-        /* Pop the new array into the userdata of `out` (at index -3), which keeps it alive. */
+        /* The stack ends with: out, unmatched, out->data. Pop out->data and attach it to `out`,
+         * so that it is not garbage-collected. */
         lua_setiuservalue(L, -3, 1);
     }
     /* unmatched[k] is the number of tickets of other->place[k] that are still to be subtracted. */
     for (uint32_t k = 0; k < other->count; k++) {
         unmatched[k] = other->place[k].count;
     }
-    /* First subtract places with the same ticket type, and then those with any type. */
+    /* Make two passes. The ticket types must match in the first pass, but not in the second. */
     for (int typed = 1; typed >= 0; typed--) {
         for (uint32_t i = 0; i < out->count; i++) {
             subtract_matches(out, i, other, unmatched, typed != 0);
         }
     }
-    lua_pop(L, 1);
+    lua_pop(L, 1); /* Pop `unmatched`. */
     drop_empty(out);
     return out;
 }

@@ -60,7 +60,7 @@ struct place_list {
     int index; /* Stack index of the list. */
     uint32_t n;
     bool ascending; /* The places are in strictly ascending order, so there are no duplicates. */
-    uint64_t last;  /* The event and number of the last place, as one sort key. */
+    uint64_t last;  /* The last item's sort key: its event number and its seat or area number. */
     /* True if the seat labels came from Lua code. A label without an event is then reported as a
      * bug in that code, and not as a bad request. */
     bool script;

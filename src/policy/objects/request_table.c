@@ -8,7 +8,8 @@
 
 #include "policy/vm/vm_values.h"
 
-/* The most recent event or order argument, in which later seat labels are looked up. */
+/* Remembers the last event or order among the arguments read so far. Seat labels in later arguments
+ * are looked up in that event or order. */
 struct context {
     const struct event *ev;
     const struct order *order;
@@ -27,9 +28,8 @@ static bool has_category(const struct event *ev, struct span name)
     return ev != NULL && chart_find_category(ev->chart, name) >= 0;
 }
 
-/* Raises NOTFOUND unless the seat category `name` exists. The category is looked up in the event
- * that an earlier argument of the request names, or in the events of the order that an earlier
- * argument names. If there is no such event, nothing is checked. */
+/* Raises NOTFOUND unless the seat category `name` exists. It searches the event c->ev, and every
+ * event for which c->order has tickets. If there is no event to search, nothing is checked. */
 static void check_category(lua_State *L, struct span name, const struct context *c)
 {
     const struct event *ev = c->ev;
@@ -90,7 +90,8 @@ static void push_value(lua_State *L, const struct call_value *v, struct context 
     }
 }
 
-/* Returns whether places `i` and `k` (from 0) of the Lua list have the same ticket type. */
+/* Returns whether two elements of the Lua list have the same ticket type. `i` and `k` are their
+ * zero-based indexes. */
 static bool same_type(lua_State *L, int list, uint32_t i, uint32_t k)
 {
     const uint32_t at[] = { i, k };
@@ -138,9 +139,9 @@ static void check_duplicates(lua_State *L, int list, uint32_t n, bool pairs)
         if (is_area && pairs) {
             continue;
         }
-        /* Compare this place with the earlier ones. With `pairs`, sources have even indexes and
-         * destinations have odd indexes. Sources are then compared only with sources, and
-         * destinations only with destinations. */
+        /* Compare this seat or area with the earlier ones. If `pairs` is true, the list alternates
+         * between the source and the destination of a move. Sources are then compared only with
+         * sources, and destinations only with destinations. */
         uint32_t first = pairs ? i % 2 : 0;
         for (uint32_t k = first; k < i; k += step) {
             if (seen[k]->number == o->number && seen[k]->event == o->event &&
@@ -191,13 +192,13 @@ static void push_name(lua_State *L, const char *name)
  * `req` table on top of the stack. */
 static void set_omitted_list(lua_State *L, const struct call *call)
 {
-    /* Set `omitted` to the last positional argument if that argument is repeatable (`many`), and
-     * otherwise to NULL. The positional arguments precede the options. */
+    /* Find the last positional argument, which comes just before the options. If that argument is
+     * repeatable (`many`), assume for now that the caller omitted it. */
     const struct arg_def *omitted = NULL;
     for (size_t i = 0; i < call->def->args_count && !call->def->args[i].option; i++) {
         omitted = call->def->args[i].many ? &call->def->args[i] : NULL;
     }
-    /* The argument was not omitted if the call has a value for it. */
+    /* Reset `omitted` to NULL if the call has a value for that argument. */
     for (size_t i = 0; omitted != NULL && i < call->values_count; i++) {
         if (call->values[i].def == omitted) {
             omitted = NULL;

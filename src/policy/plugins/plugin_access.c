@@ -97,7 +97,7 @@ int plugin_check_call(const struct store *s, const struct registry *r,
     if (!plugin_record(s, name, &record) || !plugin_record_enabled(record)) {
         return error_set(e, ERR_NOPERM, "the plugin %.*s is not enabled", SPAN_ARG(name));
     }
-    /* A plugin may always call its own commands, and those that manage its jobs and keys. */
+    /* Always allow the plugin's own commands, and the commands that manage its jobs and keys. */
     if ((def->plugin != NULL && span_is(name, def->plugin)) || serves_context(r, def)) {
         return 0;
     }

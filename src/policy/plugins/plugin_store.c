@@ -12,8 +12,8 @@
 #include "policy/policy.h"
 #include "sandbox/lua_json.h"
 
-/* Returns a hash that changes whenever a plugin is installed, changed or removed, or 0 if none was
- * ever installed. */
+/* Returns the stored "generation", a number that changes whenever a plugin is installed, changed or
+ * removed. Returns 0 if no plugin was ever installed. */
 uint64_t plugins_generation(const struct store *s)
 {
     struct span text;
@@ -40,8 +40,8 @@ static bool save_first(void *arg, const struct kv *kv)
     return false;
 }
 
-/* Advances `kv` to the next key with this prefix, and returns false at the end. The caller may
- * raise a Lua error between two calls, which a callback of store_keys() must not do. */
+/* Advances `kv` to the next key with this prefix, and returns false at the end. Use this function
+ * in loops that can raise a Lua error. Raising an error inside a store_keys() scan is unsafe. */
 static bool next_key(const struct store *s, struct span prefix, struct kv *kv)
 {
     struct span after = kv->key;
@@ -136,8 +136,7 @@ bool plugin_shipped(struct span name, struct buf *bundle)
 {
     char folder[ID_BYTES_MAX], path[ID_BYTES_MAX * 2];
     int len = snprintf(folder, sizeof folder, "plugins/%.*s/", SPAN_ARG(name));
-    /* The plugin exists if its main file does. That file, plugin.lua, is compiled in without its
-     * extension. */
+    /* Look for the plugin's main file, plugin.lua. The names of embedded files omit ".lua". */
     (void)snprintf(path, sizeof path, "%splugin", folder);
     if ((size_t)len >= sizeof folder || embed_find(path) == NULL) {
         return false;

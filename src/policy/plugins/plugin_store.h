@@ -19,11 +19,11 @@
 #define PLUGIN_RECORD_PREFIX  "\1plugin/"       /* Followed by NAME. */
 #define PLUGIN_FILES_PREFIX   "\1plugin-files/" /* Followed by NAME/REVISION/PART. */
 #define PLUGIN_DATA_PREFIX    "\1plugin-data/"  /* Followed by NAME/KEY: the plugin's own data. */
-/* Followed by NAME. The value under this key is the size of the plugin's data. */
+/* This prefix and a plugin's name form the key that stores the size of the plugin's data. */
 #define PLUGIN_USAGE_PREFIX   "\1plugin-usage/"
 
-/* Returns a number that changes whenever a plugin is installed, changed or removed, or 0 if there
- * has never been one. It is a hash, so compare it only for equality. */
+/* Returns a number that changes whenever a plugin is installed, changed or removed. Returns 0 if no
+ * plugin has ever been installed. The number is a hash, so compare it only for equality. */
 uint64_t plugins_generation(const struct store *s);
 
 /* Sets *json to the record of a plugin, which is valid until the store changes. Returns false if

@@ -56,6 +56,7 @@ size_t trace_text(lua_State *L, char *out, size_t cap)
         /* `exempt` is set if the rule was skipped because of a role that the user has. */
         bool exempt = lua_getfield(L, -3, "exempt") != LUA_TNIL;
         lua_pop(L, 1);
+        /* The rule's name is now at stack index -2, and its result is at -1. */
         const char *verdict = lua_toboolean(L, -1) ? " ok" : " no";
         n = append_text(out, cap, n, span_of(i == 1 ? "dry run: " : ", "));
         n = append_text(out, cap, n, vm_to_span(L, -2));

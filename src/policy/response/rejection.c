@@ -92,14 +92,13 @@ static int push_member(lua_State *L, int table, const char *name)
 
 /* Writes the response fields `free_nearby` and `possible`, which suggest alternative seats. The
  * rejection table is at stack index 1, and `hint` is its hint. Seats that the policy itself listed
- * in the hint take precedence. Otherwise the seats come from the rejection's table `offered`, where
- * Usher's automatic search for alternatives stored them. [-0, +0] */
+ * in the hint take precedence. Otherwise the function uses the seats that Usher found
+ * automatically, which are in the table's field `offered`. [-0, +0] */
 static void put_offers(lua_State *L, struct policy_response *out, struct span hint)
 {
     int top = lua_gettop(L), offered = top + 1;
-    /* When Usher finds alternative seats, it appends them to the hint and saves the result in
-     * `offered.hint`. If the hint now differs, the policy has replaced it, so those seats are not
-     * used. */
+    /* Use the alternative seats that Usher found, unless the policy has since replaced the hint.
+     * `offered.hint` is a copy of the hint from just after Usher appended those seats. */
     bool use_found_seats = push_member(L, 1, "offered") == LUA_TTABLE &&
                            push_member(L, offered, "hint") == LUA_TSTRING &&
                            span_eq(vm_to_span(L, -1), hint);
@@ -115,7 +114,7 @@ static void put_offers(lua_State *L, struct policy_response *out, struct span hi
             lua_json_encode(L, -1, &out->fields, render_object);
         }
     }
-    /* Record how many bytes the suggested seats occupy at the start of the fields. */
+    /* So far, out->fields contains only the suggested seats. Record their length in bytes. */
     facts_put_number(&out->facts, FACT_OFFER_BYTES, out->fields.len);
     lua_settop(L, top);
 }
@@ -149,8 +148,8 @@ static void put_fields(lua_State *L, struct policy_response *out, struct span se
     }
 }
 
-/* Appends `more` to the error's hint, separated by "; ". If both do not fit, the existing hint is
- * truncated. */
+/* Appends `more` to the error's hint, separated by "; ". If the result would be too long, the
+ * existing hint is truncated. */
 static void add_hint(struct error *e, const char *more)
 {
     char old[ERROR_HINT_BYTES];
@@ -160,9 +159,9 @@ static void add_hint(struct error *e, const char *more)
     error_hint(e, "%.*s%s%s", (int)old_len_max, old, old[0] != 0 ? "; " : "", more);
 }
 
-/* Adds the rule's name and the policy version, from the rejection table at stack index 1, to an
- * error's hint. In a dry run, it also adds each rule's result. RESP clients get only one line of
- * text for a rejection, so they cannot read these details from the rejection's JSON fields. */
+/* Adds the name of the rejecting rule and the policy version to an error's hint. Both come from the
+ * rejection table at stack index 1. In a dry run, the hint also gets a trace of the rules that ran.
+ * These details go into the hint because a RESP client sees only the error's text. */
 static void add_rule_hint(lua_State *L, struct error *e)
 {
     char text[ERROR_HINT_BYTES / 2];
@@ -216,7 +215,7 @@ int response_put_error(lua_State *L)
     out->code = code;
     /* Make room on the Lua stack for the temporary values that the next two calls push. */
     luaL_checkstack(L, 13, NULL);
-    put_offers(L, out, hint);
+    put_offers(L, out, hint); /* Suggest alternative seats. */
     put_fields(L, out, seat);
     return 0;
 }

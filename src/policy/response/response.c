@@ -19,8 +19,8 @@ static void record_order_id(struct policy *p, struct span *to, int slot, struct 
     *to = span_make(p->response_ids[slot], id.len);
 }
 
-/* Appends an order's most important values to `facts`, from which C code reads them without parsing
- * JSON. */
+/* Appends an order's ID, customer, status, expiry time and number of tickets to `facts`. C code can
+ * then read these values without parsing JSON. */
 void response_put_order_facts(struct buf *facts, const struct order *o)
 {
     uint64_t seats = 0;
@@ -50,13 +50,14 @@ static void put_named_order_facts(struct policy *p, struct span id)
     }
 }
 
-/* Adds the cursor of the next page to `facts` if the list at `index` ends with the row { more =
- * true, next = "..." }. [-0, +0] */
+/* Adds the cursor of the next page to the response's metadata (`facts`). Does nothing unless the
+ * Lua list at `index` ends with the row { more = true, next = CURSOR }. [-0, +0] */
 static void put_list_facts(lua_State *L, int index, struct buf *facts)
 {
     int top = lua_gettop(L);
     if (lua_rawgeti(L, index, (lua_Integer)lua_rawlen(L, index)) == LUA_TTABLE) {
-        lua_pushliteral(L, "more"); /* The last row is at index top + 1. */
+        /* Read the fields `more` and `next` of the last row, which is at stack index top + 1. */
+        lua_pushliteral(L, "more");
         bool has_more = lua_rawget(L, top + 1) == LUA_TBOOLEAN && lua_toboolean(L, -1);
         lua_pushliteral(L, "next");
         if (lua_rawget(L, top + 1) == LUA_TSTRING && has_more) {
@@ -66,18 +67,16 @@ static void put_list_facts(lua_State *L, int index, struct buf *facts)
     lua_settop(L, top);
 }
 
-/* Returns whether the JSON form of the Lua object at stack position `index` ends with the member
- * "index", which holds the log index. An order or event has that member unless `log_index` is 0. An
- * object that holds ready-made JSON text (OBJECT_JSON) gives the answer in its field `number`.
- * [-0, +0] */
-static bool ends_with_index(lua_State *L, int index, uint64_t log_index)
+/* Returns whether the JSON form of the Lua object at `stack_position` ends with the log index (the
+ * JSON member "index"). An order or event has that member unless `log_index` is 0. [-0, +0] */
+static bool ends_with_index(lua_State *L, int stack_position, uint64_t log_index)
 {
-    const struct object *json = object_test(L, index, OBJECT_JSON);
-    if (json != NULL) {
+    const struct object *json = object_test(L, stack_position, OBJECT_JSON);
+    if (json != NULL) { /* The object is already JSON text, and `number` records how it ends. */
         return json->number == JSON_ENDS_WITH_INDEX;
     }
-    return log_index > 0 && (object_test(L, index, OBJECT_ORDER) != NULL ||
-                             object_test(L, index, OBJECT_EVENT) != NULL);
+    return log_index > 0 && (object_test(L, stack_position, OBJECT_ORDER) != NULL ||
+                             object_test(L, stack_position, OBJECT_EVENT) != NULL);
 }
 
 /* Copies up to two order IDs from a command's result table to out->order and out->order2. The IDs
@@ -91,10 +90,10 @@ static void record_order_members(lua_State *L, int index, struct policy_response
     lua_rawget(L, index);
     const struct object *o = object_test(L, -1, OBJECT_ORDER);
     if (o != NULL) {
-        record_order_id(p, &out->order, 0, span_make(o->id, o->id_len));
+        record_order_id(p, &out->order, /*slot=*/0, span_make(o->id, o->id_len));
     } else if (lua_type(L, -1) == LUA_TSTRING && lua_rawlen(L, -1) <= ID_BYTES_MAX) {
-        /* The member `order` is an ID instead of an object. */
-        record_order_id(p, &out->order, 0, vm_to_span(L, -1));
+        /* The field "order" is an ID instead of an object. Also look up the order's details. */
+        record_order_id(p, &out->order, /*slot=*/0, vm_to_span(L, -1));
         put_named_order_facts(p, out->order);
     }
     lua_pop(L, 1);
@@ -124,8 +123,8 @@ static void reopen_object(struct buf *out)
 /* Returns whether the command's result table already has a member "index", which is a log index.
  * `table` is the table's stack position.
  *
- * If the member is greater than `newest`, this function also changes it to `newest`. A session's
- * next read waits for that log index, and must not wait for an entry that does not exist yet. */
+ * The function also caps "index" at `newest`. Otherwise the client's next read would wait for a log
+ * entry that does not exist yet. */
 static bool clamp_own_index(lua_State *L, int table, uint64_t newest)
 {
     lua_pushliteral(L, "index");
@@ -157,8 +156,8 @@ static void add_trace(lua_State *L, struct buf *json, bool is_object)
     buf_put(json, "}", 1);
 }
 
-/* Returns whether the current call has tested which of the request's discount and presale codes had
- * an effect. If so, the response lists the applied and the ignored codes. */
+/* Returns true if p->code_effects was computed during the current call. That field records which
+ * discount and presale codes were applied and which were ignored. */
 static bool has_code_effects(const struct policy *p) { return p->code_effects.epoch == p->epoch; }
 
 /* Appends a JSON member called `name` that lists some of the request's discount and presale codes.
@@ -170,7 +169,7 @@ static void put_codes(lua_State *L, const char *name, bool applied)
     struct buf *out = &p->out->json;
     json_put_key(out, name);
     buf_put(out, "[", 1);
-    /* Push the table whose keys are the codes that had an effect. */
+    /* Push the set of discount and presale codes that affected this request. */
     lua_rawgetp(L, LUA_REGISTRYINDEX, &p->code_effects.applied);
     for (size_t i = 0; i < p->call->values_count; i++) {
         const struct call_value *v = &p->call->values[i];
@@ -194,26 +193,26 @@ void response_put(lua_State *L, int index)
     struct policy *p = vm_of(L);
     struct policy_response *out = p->out;
     uint64_t log_index = vm_response_index(p);
-    index = lua_absindex(L, index);
-    const struct object *o = object_test(L, index, OBJECT_ORDER);
+    int value = lua_absindex(L, index); /* The stack index of the return value. */
+    const struct object *o = object_test(L, value, OBJECT_ORDER);
     if (o != NULL) {
         record_order_id(p, &out->order, 0, span_make(o->id, o->id_len));
-        response_put_order_facts(&out->facts, object_order(L, index));
+        response_put_order_facts(&out->facts, object_order(L, value));
     }
-    bool is_table = lua_type(L, index) == LUA_TTABLE;
-    bool has_index = is_table && clamp_own_index(L, index, log_index);
+    bool is_table = lua_type(L, value) == LUA_TTABLE;
+    bool has_index = is_table && clamp_own_index(L, value, log_index);
     /* The member "index" (the log index) must come last, after the lists of applied and ignored
-     * discount codes. If those lists are needed, render_object_at() is passed 0 so that it omits
-     * "index", and the member is appended further down. */
+     * discount codes. If the response has those lists, this function appends "index" itself.
+     * Passing a log index of 0 makes render_object_at() omit the member. */
     bool add_codes = has_code_effects(p) && (o != NULL || is_table);
-    if (lua_isnil(L, index)) {
+    if (lua_isnil(L, value)) {
         buf_put(&out->json, "{}", 2);
-    } else if (!render_object_at(L, index, &out->json, add_codes ? 0 : log_index)) {
-        lua_json_encode(L, index, &out->json, render_object);
+    } else if (!render_object_at(L, value, &out->json, add_codes ? 0 : log_index)) {
+        lua_json_encode(L, value, &out->json, render_object);
     }
     if (is_table) {
-        record_order_members(L, index, out);
-        put_list_facts(L, index, &out->facts);
+        record_order_members(L, value, out);
+        put_list_facts(L, value, &out->facts);
     }
     bool is_json_object = out->json.len > 0 && out->json.data[0] == '{';
     if (is_json_object && add_codes) {
@@ -222,10 +221,9 @@ void response_put(lua_State *L, int index)
         put_codes(L, "codes_ignored", false);
         buf_put(&out->json, "}", 1);
     }
-    /* Append the log index, unless the result table has its own "index". For other values, such as
-     * orders and events, render_object_at() has already written the member if they need it, unless
-     * `add_codes` is set. */
-    bool add_index = is_json_object && !has_index && (lua_isnil(L, index) || is_table || add_codes);
+    /* Append the member "index" for nil and for a table that lacks it. Also append it if
+     * render_object_at() omitted it because of `add_codes`. */
+    bool add_index = is_json_object && !has_index && (lua_isnil(L, value) || is_table || add_codes);
     if (add_index) {
         reopen_object(&out->json);
         json_field_int(&out->json, "index", (int64_t)log_index);
@@ -233,7 +231,7 @@ void response_put(lua_State *L, int index)
     }
     if (p->dry_run) {
         add_trace(L, &out->json, is_json_object);
-    } else if (add_index || ends_with_index(L, index, log_index)) {
+    } else if (add_index || ends_with_index(L, value, log_index)) {
         facts_put_index_member(&out->facts, out->json.len, log_index);
     }
 }

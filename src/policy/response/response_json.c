@@ -157,7 +157,7 @@ static uint8_t *put_line(struct buf *out, uint8_t *to, struct store *s,
     if (line->text.len > 0) {
         to = PUT_LITERAL(to, ",\"text\":");
         to = put_text(to, line->text);
-    } else if (line->event_id.len > 0) { /* If the event is unknown, so is the category. */
+    } else if (line->event_id.len > 0) { /* Write the category only if the event is known. */
         to = PUT_LITERAL(to, ",\"category\":");
         to = put_text(to, line->category);
     }
@@ -182,8 +182,8 @@ static uint8_t *put_line(struct buf *out, uint8_t *to, struct store *s,
 }
 
 /* Writes the order's price lines at `to`, and returns the position after them, or NULL if memory
- * runs out. The commas between lines need no extra space, because each line reserves more than it
- * uses. */
+ * runs out. put_line() reserves more buffer space than it uses, so the comma after a line always
+ * fits. */
 static uint8_t *put_lines(struct buf *out, uint8_t *to, struct store *s, const struct order *o)
 {
     struct order_lines lines;
@@ -312,11 +312,13 @@ static void put_ticket_answers(struct buf *out, const struct order *o, struct sp
  * Most orders have no fields, or only their charges. */
 static bool may_have_optional_fields(const struct order *o)
 {
-    if (!order_typed(o) || o->fields_len == 0) {
-        /* An order from before feature level 3 is not "typed": it keeps its optional fields in a
-         * JSON note outside the order, so it may have some. A typed order gets here only if it has
-         * no fields at all. */
-        return !order_typed(o);
+    if (!order_typed(o)) {
+        /* The order has the old storage format, which keeps optional fields in a separate JSON
+         * note. This function does not read that note. */
+        return true;
+    }
+    if (o->fields_len == 0) {
+        return false;
     }
     struct span fields = order_fields(o), charges = order_fields_find(fields, ORDER_CHARGES);
     /* An order's fields are sorted by tag, and the optional fields come after the field with the

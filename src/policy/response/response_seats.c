@@ -134,7 +134,7 @@ int tx_seats_view(lua_State *L)
     struct store *s = vm_store(L);
     const struct event *ev = vm_check_event(L, 2);
     bool full = lua_toboolean(L, 3);
-    struct span own; /* A JSON array of seat labels. */
+    struct span own; /* The labels of the caller's own seats, as a JSON array. May be empty. */
     struct error e;
     own.data = luaL_optlstring(L, 4, "", &own.len);
     luaL_argcheck(L, own.len == 0 || json_check(own, &e) == 0, 4, "JSON text expected");
@@ -161,6 +161,7 @@ int tx_seats_view(lua_State *L)
         vm_rejectf(L, ERR_NOMEM, "out of memory for the seat list");
     }
     object_push_json(L, out);
+    /* Mark the pushed JSON object as already having the member "index". */
     ((struct object *)lua_touserdata(L, -1))->number = JSON_ENDS_WITH_INDEX;
     return 1;
 }

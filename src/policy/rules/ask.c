@@ -1,4 +1,5 @@
-/* Builds the Lua table `ask`, which describes a request to rules and price functions. */
+/* Builds the Lua table `ask`, which describes a booking request. Rules and price functions receive
+ * this table. */
 #include "policy/rules/rules.h"
 
 #include "policy/rules/request_answers.h"
@@ -36,8 +37,8 @@ static void push_events(lua_State *L, const struct ask *ask)
     }
 }
 
-/* Sets the fields `size` (the number of tickets) and `event` of the `ask` table on top of the
- * stack. A request that spans several events gets `events` instead of `event`. */
+/* Sets two fields of the booking request table on top of the stack: `size` (the number of tickets)
+ * and `event`. A request that spans several events gets `events` instead of `event`. */
 static void set_events(lua_State *L, const struct ask *ask)
 {
     /* A request to join a waiting list has no seats. It gives its number of tickets in ask->size
@@ -58,9 +59,9 @@ static void set_events(lua_State *L, const struct ask *ask)
     lua_setfield(L, -2, "event");
 }
 
-/* Sets the field `name` of the `ask` table on top of the stack to the list of the seats and
- * standing tickets in `p`. If `p` is NULL or empty, the field stays unset. The table's metatable
- * then supplies an empty list when a rule first reads the field. */
+/* Stores the seats and standing tickets in `p` as a list, in the field `name` of the table on top
+ * of the stack. If `p` is NULL or empty, the field stays unset. The table's metatable then supplies
+ * an empty list when a rule reads the field. */
 static void set_places(lua_State *L, const struct places *p, const char *name)
 {
     if (p != NULL && p->count > 0) {
@@ -76,8 +77,8 @@ void rules_push_ask(lua_State *L, const struct ask *ask)
     lua_createtable(L, 0, 15); /* Preallocate room for the fields. */
     lua_pushstring(L, rule_verbs[ask->verb]);
     lua_setfield(L, -2, "verb");
-    /* p->call is NULL if no client sent a command, as when a hold expires or the server offers
-     * seats to a waiting list. The command name is then "expire". */
+    /* p->call is NULL during the server's own work, such as expiring holds or offering seats to a
+     * waiting list. All such work uses the command name "expire". */
     lua_pushstring(L, p->call != NULL ? p->call->def->name : "expire");
     lua_setfield(L, -2, "command");
     if (ask->after != NULL) {

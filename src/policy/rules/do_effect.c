@@ -20,14 +20,15 @@ static void record_event(struct policy *p, uint32_t event)
             return;
         }
     }
-    /* If the array is full, the event is not recorded, and its waiting list gets the seats
-     * later. */
+    /* If the array is full, skip the event. The periodic policy_tick() will then offer the released
+     * seats to the event's waiting list. */
     if (f->count < FREED_EVENTS_MAX) {
         f->event[f->count++] = event;
     }
 }
 
-/* Remembers that seats were released at the event of each seat or standing ticket in `places`. */
+/* Remembers which events have newly freed seats. `places` lists the freed seats and standing
+ * tickets. */
 static void record_places(struct policy *p, const struct place *places, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
@@ -44,8 +45,8 @@ void freed_record_order(struct policy *p, const struct order *o)
     record_places(p, o->places, o->places_count);
 }
 
-/* Remembers the events at which the state change `f` may free seats, so that the seats are offered
- * to the events' waiting lists afterwards. */
+/* If the state change `f` might free seats, remembers the affected events. Their free seats are
+ * later offered to the customers on their waiting lists. */
 void freed_record_effect(struct policy *p, const struct effect *f)
 {
     /* EFFECT_FINISH releases, cancels or expires seats. EFFECT_RESEAT moves an order to other
@@ -101,13 +102,13 @@ static void migrate_order(lua_State *L, struct span id)
     }
 }
 
-/* Converts the orders that the state change `f` is about to modify to the storage format of feature
- * level 3, if the cluster has reached that level. The code that applies `f` therefore never has to
- * modify an order in the old format. */
+/* Converts orders to the new storage format before the state change `f` modifies them. The code
+ * that applies `f` then sees only the new format. Does nothing until the cluster has reached
+ * feature level 3, which introduces that format. */
 static void migrate_changed_orders(lua_State *L, const struct effect *f)
 {
-    /* These kinds of change modify an existing order. The range covers CONFIRM, EXTEND, FINISH,
-     * RESEAT, SPLIT and AMEND. `late` marks the confirmation of an expired hold. */
+    /* These kinds of change modify an existing order. The kinds between CONFIRM and AMEND are
+     * EXTEND, FINISH, RESEAT and SPLIT. f->late marks the confirmation of an expired hold. */
     bool changes_order = (f->kind >= EFFECT_CONFIRM && f->kind <= EFFECT_AMEND) || f->late ||
                          f->kind == EFFECT_GIVE || f->kind == EFFECT_ORDER_FIELDS;
     if (changes_order && store_untyped_orders(vm_store(L)) > 0 &&
@@ -122,14 +123,15 @@ static void migrate_changed_orders(lua_State *L, const struct effect *f)
  * written for those versions, store the contact details only in the metadata. */
 static int copy_guest_contact(struct store *s, const struct effect *f, struct error *e)
 {
-    /* The confirmation of an expired hold (`late`) writes the whole order again. */
+    /* f->late is true if `f` confirms an expired hold. Such a confirmation writes the whole order
+     * again, including its metadata. */
     bool sets_metadata = f->late || (f->kind == EFFECT_AMEND && (f->set & SET_METADATA) != 0);
     const struct order *o = sets_metadata ? store_order(s, f->id) : NULL;
-    if (o == NULL || !order_typed(o)) {
+    if (o == NULL || !order_typed(o)) { /* An order in the old format has no contact field. */
         return 0;
     }
-    /* Encode the contact details from the old and the new metadata. Where there are none, encode an
-     * empty field, which deletes the contact. */
+    /* Encode the contact details from the old metadata and from the new metadata (f->text). If
+     * there are no details, encode an empty field, which deletes the contact. */
     struct buf before = BUF_INIT, after = BUF_INIT;
     if (!order_put_guest_contact(&before, order_customer(o), order_metadata(o))) {
         order_field_end(&before, order_field_begin(&before, ORDER_CONTACT));
@@ -159,7 +161,7 @@ static void apply_effect(lua_State *L, const struct effect *f)
     /* Count the estimated work toward the script's instruction budget: a fixed cost, plus one
      * instruction for every 16 bytes of data. */
     sandbox_charge(L, POLICY_INSTRUCTIONS_PER_EFFECT + (f->text.len + f->fields.len) / 16);
-    if (f->kind != EFFECT_TAKE) { /* Creating an order never releases seats. */
+    if (f->kind != EFFECT_TAKE) { /* Skip EFFECT_TAKE, which creates an order and frees no seats. */
         freed_record_effect(p, f);
     }
     size_t mark = store_tx_mark(s);
@@ -194,7 +196,7 @@ static bool alters_purchase(const struct effect *f, const struct order *o, uint6
 static void reject_if_being_paid(lua_State *L, const struct effect *f, struct span id)
 {
     const struct order *o = id.len > 0 ? store_order(vm_store(L), id) : NULL;
-    /* Starting a payment stores a lock with an expiry time in the order. */
+    /* When a payment starts, a lock is stored in the order. The lock has an expiry time. */
     struct order_row lock;
     if (o == NULL || !order_live(o) ||
         !store_order_row(vm_store(L), o, ORDER_PAYMENT_LOCK, &lock)) {

@@ -14,8 +14,8 @@
 int hooks_atomic(lua_State *L, lua_CFunction f)
 {
     struct policy *p = vm_of(L);
-    /* Skip the protected call if the policy has no hooks that could fail, or if the current command
-     * cannot change the store. */
+    /* Call `f` without lua_pcall() if there are no hooks, or if the current command cannot change
+     * the store. */
     if (!p->active.hooks || p->store == NULL || p->read_only) {
         return f(L);
     }
@@ -29,9 +29,9 @@ int hooks_atomic(lua_State *L, lua_CFunction f)
     return lua_gettop(L);
 }
 
-/* Pushes the list of places that were removed from the order at stack index `order`. The list is
- * `removed` if that is not NULL. Otherwise it has all of the order's places if the order has ended,
- * and is empty if the order is still held or booked. [-0, +1] */
+/* Pushes the list `removed`, the places that were removed from the order at stack index `order`. If
+ * `removed` is NULL, the list depends on the order's status. A held or booked order gives an empty
+ * list. Any other order gives all of its places. [-0, +1] */
 static void push_removed_places(lua_State *L, int order, const struct places *removed)
 {
     const struct order *o = object_order(L, order);
@@ -44,9 +44,9 @@ static void push_removed_places(lua_State *L, int order, const struct places *re
     }
 }
 
-/* Records that the order `to` was split off the order `from` without running the `split` hook. If
- * the same call then releases or cancels `to`, the release or cancel hook receives `from` as the
- * order that has the remaining places. */
+/* Records a split for which the `split` hook did not run. `from` is the original order, and `to` is
+ * the new order. If the current command then releases or cancels `to`, the release or cancel hook
+ * receives `from` as an extra argument. */
 void hooks_skip_split(struct policy *p, struct span from, struct span to)
 {
     struct unhooked_split *split = &p->unhooked_split;
@@ -58,14 +58,15 @@ void hooks_skip_split(struct policy *p, struct span from, struct span to)
 }
 
 /* Pushes the order that remains after a release or a cancellation, and returns its stack index.
- * Returns 0 if no places remain. [-0, +1 or 0] */
+ * `order` is the stack index of the released or cancelled order. If no tickets remain, the function
+ * pushes nothing and returns 0. */
 static int push_remaining_order(lua_State *L, int order)
 {
     const struct policy *p = vm_of(L);
     const struct unhooked_split *split = &p->unhooked_split;
     const struct order *o = object_order(L, order);
-    /* The current call may have moved some places into a new order and then ended that order. In
-     * that case, the remaining places are in the order that they were moved from. */
+    /* If the current command split `o` off another order and then ended `o`, use the original
+     * order. The original order has the remaining tickets. */
     if (!order_live(o) && split->epoch == p->epoch &&
         span_eq(order_id(o), span_make(split->to, split->to_len))) {
         o = store_order(p->store, span_make(split->from, split->from_len));
@@ -77,9 +78,9 @@ static int push_remaining_order(lua_State *L, int order)
     return lua_gettop(L);
 }
 
-/* Pops a hook's function and calls it as hook(tx, order, removed, other). The three parameters are
- * stack indexes. `removed` is the list of places that the order lost. `other` is an extra argument,
- * such as the new order of a split. An argument whose index is 0 is omitted. [-1, +0] */
+/* Pops a hook's function and calls it as hook(tx, order, removed, other). `order`, `removed` and
+ * `other` are stack indexes, and an index of 0 omits that argument. `removed` lists the tickets
+ * that the order lost. `other` is an extra value, such as the new order of a split. [-1, +0] */
 static void call_hook(lua_State *L, int order, int removed, int other)
 {
     struct policy *p = vm_of(L);
@@ -160,11 +161,12 @@ bool hooks_apply(const struct policy *p, const struct store *s, enum hook hook,
            (p->plugins.hooks_count[hook] > 0 || collect_rulesets(p, s, hook, o, sets) > 0);
 }
 
-/* Runs an order hook of the policy and the plugins, one after another. Each of them is a numbered
- * turn: turn 0 is the policy, and turn n is the nth plugin that has the hook. This runs the turns
- * `first` to `last`. `order` is the order's stack index, and `removed` lists the places that the
- * order lost. `other` is the stack index of the hook's last argument, or 0 for none. Release and
- * cancel hooks instead get the order that has the remaining places as their last argument. */
+/* Calls the handlers of an order hook, from number `first` to number `last`. Number 0 is the
+ * policy, and number n is the nth plugin that has the hook.
+ *
+ * `order` is the order's stack index. `removed` lists the tickets that were removed from the order.
+ * `other` is the stack index of the hook's last argument, or 0 for none. `other` is ignored for
+ * HOOK_RELEASE and HOOK_CANCEL. */
 static void run_turns(lua_State *L, enum hook hook, int order, const struct places *removed,
                       int other, size_t first, size_t last)
 {
@@ -173,7 +175,8 @@ static void run_turns(lua_State *L, enum hook hook, int order, const struct plac
     size_t set_count =
         first == 0 ? collect_rulesets(vm_of(L), vm_store(L), hook, object_order(L, order), sets)
                    : 0;
-    if (set_count == 0 && last == 0) { /* Neither the policy nor a plugin has the hook. */
+    /* Return if there is no hook to run in a ruleset (`set_count`) or in a plugin (`last`). */
+    if (set_count == 0 && last == 0) {
         return;
     }
     int top = lua_gettop(L), removed_list = 0;
@@ -186,7 +189,8 @@ static void run_turns(lua_State *L, enum hook hook, int order, const struct plac
         push_removed_places(L, order, removed);
         removed_list = lua_gettop(L);
     }
-    /* Skip the policy (number 0) if none of its rulesets has the hook. */
+    /* Iteration 0 runs the policy's hooks, and each later iteration runs one plugin's hook. Skip
+     * iteration 0 if the policy has no hook to run. */
     size_t start = first == 0 && set_count == 0 ? 1 : first;
     for (size_t turn = start; turn <= last; turn++) {
         /* A hook may modify the list of removed places. The policy and each plugin therefore get
@@ -211,8 +215,8 @@ static void run_turns(lua_State *L, enum hook hook, int order, const struct plac
 }
 
 /* Runs the policy's and the plugins' `hook` for the order at stack index `order`. `removed` lists
- * the places that the order lost, and may be NULL. `other` is the stack index of an extra argument
- * for the hook, such as the new order of a split, or 0 for none. */
+ * the tickets that were removed from the order, and may be NULL. `other` is the stack index of an
+ * extra argument for the hook, such as the new order of a split, or 0 for none. */
 void hooks_run(lua_State *L, enum hook hook, int order, const struct places *removed, int other)
 {
     const struct policy *p = vm_of(L);
@@ -224,16 +228,16 @@ void hooks_run(lua_State *L, enum hook hook, int order, const struct places *rem
     run_turns(L, hook, order, removed, other, 0, p->plugins.hooks_count[hook]);
 }
 
-/* Runs `hook` for the order at stack index `order`, but only for the policy or for one plugin.
- * `turn` is 0 for the policy, or n for the nth plugin that has the hook. */
+/* Runs a single handler of `hook` for the order at stack index `order`. `turn` selects the handler:
+ * 0 is the policy's handler, and n is the handler of the nth plugin that defines this hook. */
 void hooks_run_turn(lua_State *L, enum hook hook, int order, size_t turn)
 {
-    run_turns(L, hook, lua_absindex(L, order), NULL, 0, turn, turn);
+    run_turns(L, hook, lua_absindex(L, order), /*removed=*/NULL, /*other=*/0, /*first=*/turn,
+              /*last=*/turn);
 }
 
-/* A discount or presale code can have a usage limit. This stops counting the order at stack index
- * `order` against that limit for the places that it no longer has, so that other orders can use the
- * code. */
+/* Updates the usage counts of discount and presale codes after an order has lost tickets. The lost
+ * tickets no longer count toward a code's usage limit. `order` is the order's stack index. */
 void hooks_free_codes(lua_State *L, int order)
 {
     const struct policy *p = vm_of(L);
@@ -260,8 +264,9 @@ struct hook_participant {
 static int run_one_participant(lua_State *L)
 {
     const struct hook_participant *one = lua_touserdata(L, 1);
-    /* `one->turn` selects the policy (0) or a plugin. Pass it as both ends of the range to run. */
-    run_turns(L, one->hook, 2, one->removed, 0, one->turn, one->turn);
+    /* `one->turn` is 0 for the policy, or n for the nth plugin. Run only that handler. */
+    run_turns(L, one->hook, /*order=*/2, one->removed, /*other=*/0, /*first=*/one->turn,
+              /*last=*/one->turn);
     return 0;
 }
 
@@ -274,10 +279,11 @@ void hooks_run_without_veto(lua_State *L, enum hook hook, int order, const struc
     if (!hooks_apply(p, p->store, hook, object_order(L, order))) {
         return;
     }
-    /* A hook normally frees the discount codes that the order no longer uses, but a failure of the
-     * hook would undo that. So free them first. */
+    /* Update the usage counts of the order's discount codes before the hooks run, so that a failing
+     * hook cannot undo the update. */
     hooks_free_codes(L, order);
-    /* Run the policy's hook (`turn` 0) and then each plugin's hook, in separate protected calls. */
+    /* Run each hook in its own protected call. `participant.turn` is 0 for the policy's hook, and n
+     * for the nth plugin's hook. */
     for (; p->active.hooks && participant.turn <= p->plugins.hooks_count[hook];
          participant.turn++) {
         size_t mark = store_tx_mark(p->store);
@@ -291,9 +297,9 @@ void hooks_run_without_veto(lua_State *L, enum hook hook, int order, const struc
     }
 }
 
-/* Pushes the function of a hook that belongs to no order, such as `tick`. A `turn` of 0 selects the
- * function of the policy's default ruleset. A `turn` of n selects the nth plugin that has the hook.
- * Returns false if there is no such function. */
+/* Pushes one handler of a hook that is not about an order, such as `tick`. `turn` is the handler's
+ * index. Index 0 is the policy's default ruleset, and index n is the nth plugin that has the hook.
+ * Returns false if `turn` is 0 and the policy has no handler. */
 bool hooks_push_global(lua_State *L, enum hook hook, size_t turn)
 {
     int policy_hook = vm_of(L)->active.sets[0].hooks[hook];

@@ -18,7 +18,7 @@ static lua_Integer integer_field(lua_State *L, const char *name)
 }
 
 /* Appends the charges (fees, taxes and discounts) in the Lua list at `index` to `out`. They apply
- * to the event with the number `event`, or to the whole order if that is 0. */
+ * to the event with the number `event`, or to the whole order if `event` is 0. */
 void charges_read(lua_State *L, int index, uint32_t event, struct charges *out)
 {
     index = lua_absindex(L, index);
@@ -38,13 +38,13 @@ void charges_read(lua_State *L, int index, uint32_t event, struct charges *out)
         charge->event = event;
         charge->per_ticket = integer_field(L, "per_ticket") != 0;
         charge->included = integer_field(L, "included") != 0;
-        charge->kept = integer_field(L, "kept") != 0;
+        charge->kept = integer_field(L, "kept") != 0; /* True if not refundable. */
         charge->same_base = integer_field(L, "same_base") != 0;
         charge->skip_free = integer_field(L, "skip_free") != 0;
         charge->split_off = false;
-        lua_pop(L, 1);
+        lua_pop(L, 1); /* Pop the charge's table. */
     }
-    lua_pop(L, 1);
+    lua_pop(L, 1); /* Pop the value that ended the loop. */
 }
 
 /* Pushes an order's charges (fees, taxes and discounts) as a Lua list of tables. */
@@ -91,8 +91,8 @@ int charges_order_total(lua_State *L)
         lua_rawgeti(L, 2, (lua_Integer)i + 1);
         int64_t price = lua_tointeger(L, -1);
         lua_pop(L, 1);
-        /* Limit the price, so that multiplying it by a percentage rate cannot overflow. A rate of
-         * 100% is stored as 100000. */
+        /* Limit the price, so that multiplying it by a percentage rate cannot overflow. The limit
+         * allows for a rate of 1000%, which is stored as 1000000. */
         luaL_argcheck(L, price >= 0 && price <= INT64_MAX / 1000000, 2, "invalid price");
         tickets->place[i] = (struct place){ .count = 1, .price = price };
         total += price;
@@ -106,7 +106,7 @@ int charges_order_total(lua_State *L)
     return 2;
 }
 
-/* Returns the ruleset of the event of place `i`. */
+/* Returns the ruleset that applies to seat `i` of `seats`. The seat's event determines it. */
 static const struct ruleset *ruleset_at(lua_State *L, const struct places *seats, uint32_t i)
 {
     return ruleset_of(L, vm_event(L, seats->place[i].event));
@@ -122,7 +122,7 @@ bool charges_apply(lua_State *L, const struct places *seats)
 {
     bool any = false;
     for (uint32_t i = 0; i < seats->count && !any; i++) {
-        /* Look up the ruleset only when the event changes. */
+        /* Skip the ruleset lookup if this seat is for the same event as the previous seat. */
         bool new_event = i == 0 || seats->place[i].event != seats->place[i - 1].event;
         any = new_event && has_charges(ruleset_at(L, seats, i));
     }
@@ -164,9 +164,9 @@ static const struct ruleset *shared_ruleset(lua_State *L, const struct ask *ask)
     return !several_events || events_share_charges(L, ask, first) ? first : NULL;
 }
 
-/* Calls the ruleset's function charges(tx, ask, event) without going through the engine's Lua
- * wrapper. `ask` is the request table on top of the stack. Its field `price` is first set to
- * `price`, the total price of the tickets. Pushes the function's result without validating it. */
+/* Calls the ruleset's Lua function charges(tx, ask, event), and pushes the unvalidated result.
+ * `ask` is the booking request, a table that must be on top of the stack. `price` is the total
+ * price of the tickets, and is stored in ask.price before the call. */
 static void call_charges_directly(lua_State *L, const struct ruleset *set, const struct event *ev,
                                   int64_t price)
 {
@@ -196,7 +196,8 @@ static void call_charges_function(lua_State *L, const struct ask *ask, const str
     const struct event *ev = vm_event(L, event != 0 ? event : ask->seats->place[0].event);
     rules_push_ask(L, ask);
     if (shortcuts_allowed(p)) {
-        /* The fast path calls the function and validates its result in C. */
+        /* The C fast path: call_charges_directly() calls the function and pushes the list that it
+         * returns. shortcuts_charges() validates that list and appends the charges to `out`. */
         call_charges_directly(L, set, ev, price);
         if (shortcuts_charges(L, event, out)) {
             lua_settop(L, top);
@@ -208,7 +209,7 @@ static void call_charges_function(lua_State *L, const struct ask *ask, const str
         lua_pushvalue(L, -3); /* The returned list. */
         rules_call(L, 2, 1);
     } else {
-        /* The engine's Lua wrapper calls the function and validates its result. */
+        /* Call the policy's `charges` function through a Lua wrapper that validates the result. */
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.charges);
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
         lua_pushvalue(L, top + 1); /* The `ask` table. */
@@ -272,6 +273,8 @@ void charges_find(lua_State *L, const struct ask *ask, struct charges *out)
     if (seats->count == 0 || !charges_apply(L, seats)) {
         return;
     }
+    /* If the order's events share their charges, add the charges once. Otherwise `shared` is NULL,
+     * and the loop adds the charges of each event separately. */
     const struct ruleset *shared = shared_ruleset(L, ask);
     if (shared != NULL) {
         add_charges(L, ask, shared, 0, out); /* Event 0 means the whole order. */
@@ -282,8 +285,8 @@ void charges_find(lua_State *L, const struct ask *ask, struct charges *out)
         }
     }
     check_feature_level(L, out);
-    /* If the request changes an order that was split off another order, do not charge the fixed
-     * per-order fees. The original order already includes them. */
+    /* If the request changes an existing order, check the order's stored charges. An order that was
+     * split off another order must not pay the fixed per-order fees a second time. */
     if (ask->order != 0 && order_live(object_order(L, ask->order))) {
         struct charges stored;
         charges_of_order(vm_store(L), object_order(L, ask->order), &stored);

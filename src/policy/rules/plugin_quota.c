@@ -37,16 +37,17 @@ void plugin_quota_charge(lua_State *L, struct span key, size_t value_bytes)
 {
     struct span name = owner_of(key), stored;
     if (name.len == 0) {
-        return;
+        return; /* The key does not belong to a plugin. */
     }
     size_t old_bytes = store_kv(vm_store(L), key, &stored) ? stored.len : 0;
-    int64_t growth = entry_bytes(key, value_bytes) - entry_bytes(key, old_bytes), used = 0;
+    int64_t growth = entry_bytes(key, value_bytes) - entry_bytes(key, old_bytes);
     if (growth == 0) {
         return;
     }
     char usage_key[KV_KEY_BYTES_MAX], text[24];
     (void)snprintf(usage_key, sizeof usage_key, PLUGIN_USAGE_PREFIX "%.*s", SPAN_ARG(name));
     struct effect f = { .kind = EFFECT_KV_SET, .id = span_of(usage_key) };
+    int64_t used = 0; /* The recorded size of the plugin's data, which is stored at usage_key. */
     if (store_kv(vm_store(L), f.id, &stored)) {
         (void)text_int64(stored, &used);
     }

@@ -110,8 +110,8 @@ static int ref_function(lua_State *L, const char *name)
 }
 
 /* Connects the C code to engine/rule_runner.lua, whose module table is on top of the stack.
- * `is_builtin` is true if no file in lua_dir can replace built-in Lua code, so that C may take
- * shortcuts around that code. */
+ * `is_builtin` is true if no file in lua_dir can replace the built-in Lua code. Only then are the C
+ * fast paths enabled, because they bypass that Lua code. */
 void rules_open(lua_State *L, bool is_builtin)
 {
     struct rule_state *rule_state = &vm_of(L)->rule_state;
@@ -130,7 +130,8 @@ void rules_open(lua_State *L, bool is_builtin)
     if (is_builtin) {
         rule_state->denial_of = ref_function(L, "denial_of");
         rule_state->read_charges = ref_function(L, "read_charges");
-        /* Call ask_metatable(tx), which returns the metatable for request tables. */
+        /* Call ask_metatable(tx). It returns the metatable of the booking requests that the rules
+         * receive. */
         lua_getfield(L, -1, "ask_metatable");
         lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
         lua_call(L, 1, 1);
@@ -194,9 +195,9 @@ void rules_complete_ask(lua_State *L, int ask)
         lua_pop(L, 1);
         return;
     }
-    /* A complete table has a metatable and the field `after`, the status that the seats will have.
-     * If `after` is already set, attach the metatable here. Otherwise the Lua function complete()
-     * sets both. */
+    /* The request table needs a metatable and the field `after` (the seats' future status). The C
+     * fast path only attaches the metatable, so `after` must already be set. In all other cases,
+     * the Lua function complete() sets both. */
     if (shortcuts_allowed(p) && lua_getfield(L, ask, "after") != LUA_TNIL) {
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.ask_metatable);
         lua_setmetatable(L, ask);
@@ -256,9 +257,10 @@ static bool needs_runner(lua_State *L, int ask, int rule)
     int top = lua_gettop(L);
     bool needs = lua_getfield(L, rule, "seat") != LUA_TNIL;
     if (!needs && lua_getfield(L, rule, "exempts") != LUA_TNIL) {
-        /* Users with certain roles are exempt from this rule. Assume that the user may be exempt if
-         * they have any role. Assume the same if the table `ask.user` or `tx.user` has been created
-         * in this call, because a script may have added roles to it. */
+        /* Users with certain roles are exempt from this rule. The user might have such a role if:
+         * - the table `ask.user` exists, because a script could have added roles to it;
+         * - the table `tx.user` exists (the epochs are equal), for the same reason;
+         * - the user has at least one role. */
         lua_pushliteral(L, "user");
         needs = lua_rawget(L, ask) != LUA_TNIL || p->user_table.epoch == p->epoch ||
                 (p->user != NULL && p->user->roles != NULL && p->user->roles[0] != NULL);
@@ -273,6 +275,7 @@ static bool needs_runner(lua_State *L, int ask, int rule)
 static bool passes_check(lua_State *L, int ask)
 {
     const struct policy *p = vm_of(L);
+    /* The stack indexes of the rule, its name, and the first result of check(tx, ask). */
     int rule = lua_gettop(L), name = rule + 1, results = rule + 2;
     lua_getfield(L, rule, "name");
     lua_getfield(L, rule, "check");
@@ -289,7 +292,8 @@ static bool passes_check(lua_State *L, int ask)
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
         lua_pushvalue(L, rule);
         lua_pushboolean(L, returned);
-        /* Move denial_of and its first three arguments below the results or error of `check`. */
+        /* Reorder the stack for the call. The new order is: denial_of, tx, rule, returned, and then
+         * the values that `check` returned or raised. */
         lua_rotate(L, results, 4);
         if (try_call(L, lua_gettop(L) - results, 1, name) != LUA_OK) {
             lua_error(L);
@@ -307,37 +311,43 @@ static bool plugins_have_rules(const struct policy *p)
     return memchr(p->plugins.rules.verbs, true, VERBS) != NULL;
 }
 
-/* Runs simple rules directly from C, which is much cheaper than using engine/rule_runner.lua.
- * Starts after the first `*passed` rules, and stops at a rule for which needs_runner() is true. If
- * a rule rejects the request, pushes the rejection and returns true. If no rules are left to run,
- * pushes nil and returns true. Otherwise sets `*passed` to the number of rules that have passed,
- * pushes nothing and returns false. */
+/* Runs booking rules directly from C, which is much faster than using engine/rule_runner.lua. Skips
+ * the first `*passed` rules, and adds 1 to `*passed` for each rule that it runs.
+ *
+ * Returns true if the request is decided. It then pushes the rejection, or nil if all rules passed.
+ * Returns false and pushes nothing if rule_runner.lua must run the remaining rules. */
 static bool run_plain_rules(lua_State *L, int ask, int *passed)
 {
-    /* The code below pushes five values: the event, the verb (the kind of request), the event's
-     * ruleset, the ruleset's table `judges`, and the list of rules judges[verb]. */
-    int top = lua_gettop(L), event = top + 1, verb = top + 2, list = top + 5;
+    int top = lua_gettop(L);
     luaL_checkstack(L, LUA_MINSTACK, NULL);
     /* A request for several events has no `event` field, and is left to the Lua code. */
     if (lua_getfield(L, ask, "event") != LUA_TUSERDATA) {
         lua_settop(L, top);
         return false;
     }
-    lua_getfield(L, ask, "verb");
+    int event = lua_gettop(L);
+    lua_getfield(L, ask, "verb"); /* The verb is the kind of request. */
+    int verb = lua_gettop(L);
+    /* Push ruleset.judges[verb], the list of rules for this kind of request. */
     lua_rawgeti(L, LUA_REGISTRYINDEX, ruleset_of(L, object_event(L, event))->ref);
     lua_getfield(L, -1, "judges");
     lua_pushvalue(L, verb);
     lua_gettable(L, -2);
+    int list = lua_gettop(L);
     rules_complete_ask(L, ask);
     bool rejected = false;
+    /* lua_geti() pushes the next rule, at stack index list + 1. */
     while (!rejected && lua_geti(L, list, *passed + 1) == LUA_TTABLE &&
            !needs_runner(L, ask, list + 1)) {
         rejected = !passes_check(L, ask);
         ++*passed;
     }
-    /* The top of the stack is now the rejection, a rule that C cannot run, or nil. Nil means that
-     * all of the policy's rules have passed, but the rules of plugins may still have to run. */
+    /* The top of the stack now holds one of these values:
+     * - The rejection, if a rule rejected the request.
+     * - The next rule, if C code cannot run that rule.
+     * - Nil, if all of the policy's rules have passed. The rules of plugins have not run yet. */
     bool decided = rejected || (lua_isnil(L, -1) && !plugins_have_rules(vm_of(L)));
+    /* Restore the stack. If the request is decided, keep the top value as the result. */
     lua_copy(L, -1, top + 1);
     lua_settop(L, decided ? top + 1 : top);
     return decided;
@@ -350,9 +360,11 @@ static void try_after(lua_State *L, int ask, bool traced, int passed)
 {
     struct policy *p = vm_of(L);
     ask = lua_absindex(L, ask);
+    /* Try the C fast path first. If it decides the request, it has pushed the result. */
     if (shortcuts_allowed(p) && run_plain_rules(L, ask, &passed)) {
         return;
     }
+    /* Run the remaining rules by calling the Lua function judge(tx, ask, trace, passed). */
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.judge);
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     lua_pushvalue(L, ask);
@@ -373,15 +385,16 @@ void rules_try(lua_State *L, int ask, bool traced) { try_after(L, ask, traced, 0
  * looks for alternative seats and raises the rejection. */
 void rules_enforce(lua_State *L, int ask) { rules_enforce_after(L, ask, 0); }
 
-/* Evaluates the rules for the request table at stack index `ask`, except the first `passed` ones.
- * If a rule rejects the request, adds alternative seats to the rejection and raises it. */
+/* Evaluates the rules for the request table at stack index `ask`. `passed` is the number of leading
+ * rules to skip. If a rule rejects the request, raises the rejection as a Lua error. */
 void rules_enforce_after(lua_State *L, int ask, int passed)
 {
     struct policy *p = vm_of(L);
     ask = lua_absindex(L, ask);
-    try_after(L, ask, true, passed);
+    try_after(L, ask, /*traced=*/true, passed); /* Pushes the rejection, or nil. */
     if (!lua_isnil(L, -1)) {
         int denial = lua_gettop(L);
+        /* Call alternative(tx, ask, denial), which adds suggested seats to the rejection. */
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.alternative);
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
         lua_pushvalue(L, ask);
@@ -400,6 +413,7 @@ void rules_try_seat(lua_State *L, int ask, uint32_t event, uint32_t seat)
 {
     struct policy *p = vm_of(L);
     ask = lua_absindex(L, ask);
+    /* Call the Lua function filter(tx, ask, seat), which runs the rules. */
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.filter);
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     lua_pushvalue(L, ask);
@@ -422,7 +436,8 @@ static void raise_invalid_price(lua_State *L, const struct ruleset *set)
                where, is_string ? "the string '" : "", value, is_string ? "'" : "");
 }
 
-/* Calls the ruleset's price function for place `i`, and returns the price of one ticket. */
+/* Calls the ruleset's price function for the seat or standing area all->place[i], and returns the
+ * price of one ticket. `ask` is the stack index of the booking request. */
 static int64_t call_price(lua_State *L, int ask, const struct ruleset *set,
                           const struct places *all, uint32_t i)
 {
@@ -431,10 +446,10 @@ static int64_t call_price(lua_State *L, int ask, const struct ruleset *set,
     lua_pushvalue(L, ask);
     object_push_place(L, &all->place[i], all->type[i], place_data(all, i));
     rules_call(L, 3, 1);
-    /* Check the type first, because lua_tointegerx() would also accept a string such as "5".
-     * lua_tointegerx() then clears `is_integer` if the number is not whole. */
-    int is_integer = lua_type(L, -1) == LUA_TNUMBER;
-    lua_Integer ticket_price = is_integer ? lua_tointegerx(L, -1, &is_integer) : 0;
+    /* Check the type first, because lua_tointegerx() would also accept a string such as "5". */
+    bool is_number = lua_type(L, -1) == LUA_TNUMBER;
+    int is_integer = 0;
+    lua_Integer ticket_price = is_number ? lua_tointegerx(L, -1, &is_integer) : 0;
     if (!is_integer || ticket_price < 0 || ticket_price > TICKET_PRICE_MAX) {
         raise_invalid_price(L, set);
     }
@@ -472,28 +487,27 @@ static int64_t price_place(lua_State *L, int ask, const struct ruleset *set,
 /* Returns whether pricing with this ruleset may run Lua code that reads the request table `ask`. */
 static bool price_reads_ask(const struct policy *p, const struct ruleset *set)
 {
-    /* If the ruleset has a price list (`zones`), C looks the price up and does not need `ask`. Lua
-     * code still runs if a plugin adjusts prices, or if C may not replace Lua code in this call. */
+    /* The C fast path does not need the request table. The fast path is used if the ruleset has a
+     * price list (`zones`), no plugin adjusts prices, and shortcuts_allowed() is true. */
     return set->price != LUA_NOREF &&
            (set->zones == LUA_NOREF || p->plugins.has_price || !shortcuts_allowed(p));
 }
 
-/* Returns whether the price function of any of the places' events may read its argument `ask`. */
+/* Returns true if pricing these seats might run Lua code that reads the request table `ask`. */
 bool rules_price_reads_ask(lua_State *L, const struct places *seats)
 {
     bool reads = false;
     for (uint32_t i = 0; i < seats->count && !reads; i++) {
-        /* Skip a place that has the same event as the previous one, because the result is the
-         * same. */
+        /* For consecutive seats of the same event, check only the first seat. */
         reads = (i == 0 || seats->place[i].event != seats->place[i - 1].event) &&
                 price_reads_ask(vm_of(L), ruleset_of(L, vm_event(L, seats->place[i].event)));
     }
     return reads;
 }
 
-/* Sets each place's price by calling the price function of its event, and returns the total. A
- * place keeps its price if its event has no price function. `ask` is the stack index of the table
- * that describes the request. */
+/* Sets the price of each entry in `seats` by calling the price function of the entry's event.
+ * Returns the total. An entry keeps its price if the event has no price function. `ask` is the
+ * stack index of the table that describes the request. */
 int64_t rules_price(lua_State *L, int ask, struct places *seats)
 {
     int64_t total = 0;
@@ -502,6 +516,7 @@ int64_t rules_price(lua_State *L, int ask, struct places *seats)
     for (uint32_t i = 0; i < seats->count; i++) {
         if (i == 0 || seats->place[i].event != seats->place[i - 1].event) {
             set = ruleset_of(L, vm_event(L, seats->place[i].event));
+            /* Finish building the request table only if the price function might read it. */
             if (price_reads_ask(vm_of(L), set)) {
                 rules_complete_ask(L, ask);
             }
@@ -518,7 +533,7 @@ int64_t rules_price(lua_State *L, int ask, struct places *seats)
 }
 
 /* Calls rules_price() for use with pcall. Stack index 1 is the table that describes the request,
- * and index 2 points to the places. */
+ * and index 2 points to the list of tickets to price. */
 static int price_entry(lua_State *L)
 {
     (void)rules_price(L, 1, lua_touserdata(L, 2));

@@ -8,8 +8,8 @@
 
 /* ---- Asks (ask.c) ---------------------------------------------------------------------------- */
 
-/* Describes a request to the policy's rules, price functions and score functions, which receive it
- * as the table `ask`. */
+/* A booking request. The policy's rules, price functions and score functions receive it as the Lua
+ * table `ask`. */
 
 struct ask {
     enum verb verb;
@@ -22,7 +22,7 @@ struct ask {
     const struct places *gains;  /* The places that the request adds. */
     const struct places *leaves; /* The places that the request releases, or NULL. */
     uint64_t until_ms;           /* The expiry time if the request is for a hold, or 0. */
-    /* The party size. It is set only until tx:best has chosen seats. */
+    /* The number of seats that tx:best is searching for. It is 0 once the seats are chosen. */
     uint32_t count;
     /* For a request to join a waiting list (VERB_WAIT): the event, and the number of places. */
     const struct event *wait_event;
@@ -44,9 +44,10 @@ void rules_push_ask(lua_State *L, const struct ask *ask);
 
 /* Stores references to the functions of engine/rule_runner.lua, whose module table is on top of the
  * stack. `is_builtin` is true if the built-in Lua code cannot be overridden by files in the
- * directory `lua_dir`. Only then may C shortcuts be used in place of that code. [-0, +0] */
+ * directory `lua_dir`. The C fast paths are used only in that case. [-0, +0] */
 void rules_open(lua_State *L, bool is_builtin);
-/* Adds the methods and the lazily computed fields to `ask`, unless it has them. [-0, +0] */
+/* Adds the methods and the lazily computed fields to the request table at stack index `ask`. Does
+ * nothing if the table already has them. [-0, +0] */
 void rules_complete_ask(lua_State *L, int ask);
 
 /* Resets the instruction counts of the rules. Call it each time the engine starts running Lua
@@ -87,8 +88,8 @@ void rules_try_seat(lua_State *L, int ask, uint32_t event, uint32_t seat);
 bool rules_price_reads_ask(lua_State *L, const struct places *seats);
 /* Sets the price of each place and returns the total. A price function may raise a rejection. */
 int64_t rules_price(lua_State *L, int ask, struct places *seats);
-/* Like rules_price(), but pushes a price function's rejection, or nil, instead of raising it. Other
- * errors propagate. [-0, +1] */
+/* Like rules_price(), but catches a rejection from a price function. Pushes the rejection, or nil
+ * if there was none. Other errors are not caught. [-0, +1] */
 void rules_try_price(lua_State *L, int ask, struct places *seats);
 
 /* Like lua_call(), but the called function may not change the store. [-(args + 1), +results] */
@@ -127,9 +128,11 @@ void charges_try(lua_State *L, const struct ask *ask, struct charges *out);
 
 #define ALL_RULES (-1)
 
-/* Returns whether the current call may use faster C code in place of built-in Lua code. It may not
- * if that Lua code can be overridden, in a dry run, while instructions are counted exactly, or in
- * the debugger. */
+/* Returns whether C fast paths can replace the built-in Lua code. Returns false in these cases:
+ * - The user's files can override the built-in Lua code.
+ * - The current command is a dry run.
+ * - The sandbox is counting every Lua instruction.
+ * - The debugger is active. */
 static inline bool shortcuts_allowed(const struct policy *p)
 {
     return p->rule_state.has_shortcuts && !p->dry_run && !p->sb.counts_exactly &&
@@ -138,9 +141,9 @@ static inline bool shortcuts_allowed(const struct policy *p)
 /* Adds the functions `get` and `attributes`, which are written in C, to the module table of
  * engine/shortcuts.lua. That table is on top of the stack. [-0, +0] */
 void shortcuts_open(lua_State *L);
-/* Reads the data that lets C code skip a ruleset's Lua functions, from the ruleset's table at stack
- * index `table`. `set->bounds` gets the limits within which the rules are known to allow an order.
- * `set->zones` gets the price list. [-0, +0] */
+/* Reads the data for the C fast path from a ruleset's Lua table, which is at stack index `table`.
+ * `set->zones` gets the price list. `set->bounds` gets limits for orders: the rules always allow an
+ * order that is within these limits. [-0, +0] */
 void shortcuts_read(lua_State *L, int table, struct ruleset *set);
 /* Returns how many rules at the start of the ruleset certainly allow the request, and so need not
  * run. Returns ALL_RULES if no rule needs to run. [-0, +0] */
@@ -159,12 +162,12 @@ bool shortcuts_charges(lua_State *L, uint32_t event, struct charges *out);
 /* Runs `hook` for each ruleset that applies to the order at stack index `order`, and then for each
  * plugin. Errors propagate.
  *
- * `removed` lists the places that were removed from the order. NULL means all places if the order
- * has ended, and no places otherwise.
+ * `removed` lists the tickets that were removed from the order. NULL means all tickets if the order
+ * has ended, and no tickets otherwise.
  *
  * `other` is the stack index of an extra argument for the hook, or 0. The argument is the new order
  * of a split, or the previous customer of a transferred order. The release and cancel hooks ignore
- * `other`. Their extra argument is always the order that has the remaining places. [-0, +0] */
+ * `other`. They always receive the order that contains the buyer's remaining tickets. [-0, +0] */
 void hooks_run(lua_State *L, enum hook hook, int order, const struct places *removed, int other);
 /* Like hooks_run(), but runs only the policy's hook or only one plugin's hook. If `turn` is 0, the
  * policy's hook runs. If it is n > 0, the hook of the nth plugin that defines this hook runs.
@@ -187,15 +190,15 @@ static inline bool hooks_exist(const struct policy *p, enum hook hook)
  * not, the caller can skip all Lua code. Returns false if `o` is NULL. Does not raise. */
 bool hooks_apply(const struct policy *p, const struct store *s, enum hook hook,
                  const struct order *o);
-/* Gives back the uses of discount and presale codes after an order has lost the places that the
- * codes were used for. This matters for codes with a usage limit (lua/engine/code_uses.lua).
+/* Updates the usage counts of discount and presale codes after an order has lost tickets
+ * (lua/engine/code_uses.lua).
  *
- * Running the order's hook normally does this too, but a failure of the hook undoes it. If the
- * places stay removed even when the hook fails, call this function before the hook. [-0, +0] */
+ * The order's hook normally updates these counts, but a failed hook is rolled back. Code that
+ * ignores a hook's failure must therefore call this function before the hook. [-0, +0] */
 void hooks_free_codes(lua_State *L, int order);
 /* Records that the order `to` was split off the order `from`. Use it for a split that does not run
- * the split hook. If the same call then releases or cancels `to`, the release or cancel hook
- * receives `from` as the order that has the remaining places. Does not raise. */
+ * the split hook. If the current command later releases or cancels `to`, the release or cancel
+ * hook receives `from` as the order with the remaining tickets. Does not raise. */
 void hooks_skip_split(struct policy *p, struct span from, struct span to);
 /* Calls `f`, the body of a `tx` method, and returns its number of results. The call is atomic: if
  * it raises an error, the effects of the method and of any hooks that it ran are undone, even if

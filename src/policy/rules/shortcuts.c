@@ -1,11 +1,11 @@
-/* Evaluates the usual cases of built-in rules, price lists and charges without running Lua.
- * Describing a request in a Lua table and calling one Lua function cost about as much as the rest
- * of a booking. lua/engine/shortcuts.lua tells this file what the rules and price lists contain.
+/* Implements C fast paths ("shortcuts") for the usual cases of built-in rules, price lists and
+ * charges. Passing a request to even one Lua function would roughly double the cost of a booking.
+ * lua/engine/shortcuts.lua tells this file what the rules and price lists contain.
  *
  * This file also caches decoded, read-only JSON values for Lua code, so that the engine does not
  * decode them again for every booking.
  *
- * A shortcut never rejects a request. If it does not apply, the Lua function runs.
+ * A shortcut never rejects a request. If no shortcut applies, the Lua code runs instead.
  *
  * These invariants hold:
  * SC1: Responses and effects equal those of the Lua functions (see test_direct_take.c).
@@ -24,8 +24,8 @@
 
 /* ---- Shared JSON values ---- */
 
-/* Decodes the JSON `text` and pushes the result, possibly with temporary values below it. If the
- * current call may use shortcuts, the result is cached.
+/* Decodes the JSON `text` and leaves the result on top of the Lua stack. Temporary values can
+ * remain below the result. If the C fast paths are enabled, the result is cached.
  *
  * The cache is upvalue 1 of the running function. It is a table with weak values that maps the hash
  * of a text to the pair {text, decoded value}. A lookup compares the text too, so it never returns
@@ -39,21 +39,21 @@ static void push_shared(lua_State *L, struct span text)
     lua_Integer key = (lua_Integer)hash64(text.data, text.len);
     if (lua_rawgeti(L, lua_upvalueindex(1), key) == LUA_TTABLE &&
         lua_rawgeti(L, -1, 1) == LUA_TSTRING && span_eq(vm_to_span(L, -1), text)) {
-        lua_rawgeti(L, -2, 2); /* A cache hit: push the pair's decoded value. */
+        lua_rawgeti(L, -2, 2); /* A cache hit. The entry is {text, value}, so push element 2. */
         return;
     }
-    /* A cache miss: store a new pair, and leave the decoded value on top of the stack. */
+    /* On a cache miss, decode the text and cache {text, value}. The value stays on the stack. */
     lua_json_decode(L, text);
     lua_createtable(L, 2, 0);
     vm_push_span(L, text);
-    lua_rawseti(L, -2, 1);
+    lua_rawseti(L, -2, 1); /* pair[1] = text */
     lua_pushvalue(L, -2);
-    lua_rawseti(L, -2, 2);
-    lua_rawseti(L, lua_upvalueindex(1), key);
+    lua_rawseti(L, -2, 2);                    /* pair[2] = decoded value */
+    lua_rawseti(L, lua_upvalueindex(1), key); /* cache[key] = pair */
 }
 
-/* Implements get(tx, key) of engine/shortcuts.lua. It works like tx:get, but returns a cached value
- * that all callers share. */
+/* Implements the Lua function shortcuts.get(tx, key). It works like tx:get, but returns a cached
+ * value that all callers share. */
 static int shared_get(lua_State *L)
 {
     struct span value;
@@ -113,8 +113,8 @@ static void lower_to_field(lua_State *L, const char *name, lua_Integer *max)
     *max = value < *max ? value : *max;
 }
 
-/* Tightens the limits in `bounds` so that they also satisfy one more rule. That rule's limits are
- * in the table on top of the stack. */
+/* Merges one rule's limits into `bounds`, keeping the stricter value of each limit. The rule's
+ * limits are in the table on top of the stack. */
 static void add_bounds(lua_State *L, struct take_bounds *bounds)
 {
     lua_Integer size_min = integer_or(L, "size_min", 0);
@@ -127,9 +127,9 @@ static void add_bounds(lua_State *L, struct take_bounds *bounds)
     bounds->rules++;
 }
 
-/* Reads from the ruleset's Lua table at index `table` what C needs in order to skip Lua code: the
- * limits within which the rules certainly allow an order (`set->bounds`), and the price list
- * (`set->zones`). */
+/* Prepares the C fast path, which checks and prices an order without running Lua code. `table` is
+ * the stack index of the ruleset. Sets set->zones to the price list, and set->bounds to limits such
+ * as a maximum order size. The rules always allow an order that is within those limits. */
 void shortcuts_read(lua_State *L, int table, struct ruleset *set)
 {
     if (!vm_of(L)->rule_state.has_shortcuts) {
@@ -138,9 +138,10 @@ void shortcuts_read(lua_State *L, int table, struct ruleset *set)
     int bounds_list = lua_gettop(L) + 1;
     vm_push_builtin_function(L, "engine.shortcuts", "of_ruleset");
     lua_pushvalue(L, table);
-    /* of_ruleset() returns three values. The first is a list with the limits of each of the
-     * ruleset's first rules, such as a maximum order size. The second is true if that list covers
-     * all rules for new orders. The third is the price list, or nil. */
+    /* of_ruleset() returns three values:
+     * 1. A list of limits, such as a maximum order size. Element i describes the ruleset's rule i.
+     * 2. Whether that list covers all rules for new orders.
+     * 3. The price list (set->zones), or nil. */
     lua_call(L, 1, 3);
     set->zones = lua_istable(L, -1) ? luaL_ref(L, LUA_REGISTRYINDEX) : LUA_NOREF;
     set->bounds = (struct take_bounds){ .complete = lua_toboolean(L, bounds_list + 1),
@@ -160,7 +161,7 @@ void shortcuts_read(lua_State *L, int table, struct ruleset *set)
 static bool is_within(const struct store *s, const struct take_bounds *bounds,
                       const struct ask *ask, const struct event *ev, lua_Integer size)
 {
-    /* `untyped` means that the bounds hold only for seats without ticket types. */
+    /* If bounds->untyped is set, none of the requested seats is allowed to have a ticket type. */
     if (size < bounds->size_min || size > bounds->size_max ||
         (bounds->untyped && ask->seats->typed)) {
         return false;
@@ -187,8 +188,9 @@ int shortcuts_passed_rules(lua_State *L, const struct ask *ask)
         return 0;
     }
     const struct event *ev = vm_event(L, seats->place[0].event);
+    /* The first bounds->rules rules allow any order that stays within the limits in `bounds`. */
     const struct take_bounds *bounds = &ruleset_of(L, ev)->bounds;
-    lua_Integer size = 0;
+    lua_Integer size = 0; /* The number of requested tickets. */
     for (uint32_t i = 0; i < seats->count; i++) {
         if (seats->place[i].event != ev->number) {
             return 0;
@@ -198,16 +200,16 @@ int shortcuts_passed_rules(lua_State *L, const struct ask *ask)
     if (bounds->rules == 0 || !is_within(p->store, bounds, ask, ev, size)) {
         return 0;
     }
-    /* No rule needs to run if the bounds cover all of the ruleset's rules for new orders
-     * (`complete`), and no plugin has a rule for new orders. */
+    /* `complete` is true if the check above replaces all of the ruleset's rules for new orders. All
+     * rules can then be skipped (ALL_RULES), unless a plugin also has a rule for new orders. */
     return bounds->complete && !p->plugins.rules.verbs[VERB_TAKE] ? ALL_RULES : bounds->rules;
 }
 
 /* ---- Prices ---- */
 
 /* Looks up `key` in the table on top of the stack, pushes the value, and returns its type. An empty
- * `key` selects the table's first element. If the table has a metatable, a normal lookup could run
- * Lua code, so this pushes the metatable instead and returns LUA_TNONE. [-0, +1] */
+ * `key` selects the table's first element. A table with a metatable is not supported. For such a
+ * table, this function pushes a value that the caller ignores, and returns LUA_TNONE. [-0, +1] */
 static int push_entry(lua_State *L, struct span key)
 {
     if (lua_getmetatable(L, -1)) {
@@ -239,8 +241,8 @@ int64_t shortcuts_price(lua_State *L, const struct ruleset *set, const struct pl
         found = lua_getfield(L, -1, "default");
     }
     if (found == LUA_TTABLE) {
-        /* The prices depend on the ticket type. A ticket without a type gets the table's first
-         * element. */
+        /* The value is a table of prices by ticket type. Index 1 holds the price of a ticket that
+         * has no type. */
         found = push_entry(L, type);
     }
     int64_t price = found == LUA_TNUMBER && lua_isinteger(L, -1) ? lua_tointeger(L, -1) : -1;
@@ -274,11 +276,12 @@ static int read_amount(lua_State *L, struct span key, struct charge *c)
     double percent = lua_tonumber(L, -1), rate = floor(percent * PERCENT + 0.5);
     bool valid = fabs(percent) <= 100 && fabs(rate - percent * PERCENT) < 1e-7 && rate != 0;
     c->rate = valid ? (int32_t)rate : 0;
+    /* An unknown key, or a "price" that is not an integer, also gets here and returns -1. */
     return valid && span_is(key, "percent") ? HAS_PERCENT : -1;
 }
 
 /* Stores the string on top of the stack in the charge `c`. `key` is the name of the Lua field that
- * holds the string. Returns false unless the field is a valid "per" or "text". */
+ * holds the string. Returns false if `key` is not "per" or "text", or if the string is invalid. */
 static bool read_text(lua_State *L, struct span key, struct charge *c)
 {
     struct span text = vm_to_span(L, -1);
@@ -294,10 +297,9 @@ static bool read_text(lua_State *L, struct span key, struct charge *c)
     return true;
 }
 
-/* Stores the boolean on top of the stack in the charge `c`. `key` is the name of the Lua field that
- * holds the boolean. Returns false for any field that is not handled here, and the caller then
- * leaves the validation to Lua. That includes "same_base", whose validity depends on the previous
- * charge. */
+/* Sets a boolean field of the charge `c`. `key` is the field's name in Lua, and the value is on top
+ * of the stack. Returns false for any other key, and Lua code must then validate the charge.
+ * "same_base" is left to Lua, because its validity depends on the previous charge. */
 static bool read_flag(lua_State *L, struct span key, struct charge *c)
 {
     bool value = lua_toboolean(L, -1);
@@ -326,8 +328,8 @@ static bool read_charge(lua_State *L, struct charge *c)
         struct span key = lua_type(L, -2) == LUA_TSTRING ? vm_to_span(L, -2) : SPAN_EMPTY;
         int type = lua_type(L, -1);
         if (type == LUA_TNUMBER) {
-            /* On failure, read_amount() returns -1. That sets all bits, so the check after the loop
-             * fails. */
+            /* On failure, read_amount() returns -1, which sets all bits of `amounts`. The check
+             * after the loop rejects that value. */
             amounts |= read_amount(L, key, c);
         } else if (type == LUA_TSTRING) {
             if (!read_text(L, key, c)) {
@@ -337,10 +339,12 @@ static bool read_charge(lua_State *L, struct charge *c)
             return false;
         }
     }
-    /* A charge has either a price or a percentage. Only a price can use the per-ticket flags. */
+    /* A charge is either a fixed amount or a percentage. The options `per_ticket` and `skip_free`
+     * are allowed only with a fixed amount. */
     bool amount_is_valid =
         amounts == HAS_PRICE || (amounts == HAS_PERCENT && !c->per_ticket && !c->skip_free);
-    /* Every charge needs a text. A charge that is included in the price cannot be negative. */
+    /* A charge must have a label (`text`). A charge that is included in the ticket price must not
+     * be negative. */
     return amount_is_valid && c->text_len > 0 && !(c->included && (c->price < 0 || c->rate < 0));
 }
 
@@ -356,9 +360,9 @@ static bool repeats_text(const struct charge *list, uint32_t count)
     return false;
 }
 
-/* Validates the list of charges on top of the stack in C, and appends it to `out`. nil counts as an
- * empty list. Returns false, with out->count unchanged, if engine/charges.lua must validate the
- * value instead. [-0, +0] */
+/* The C fast path for reading charges. Validates the list on top of the Lua stack, and appends the
+ * charges to `out`. nil counts as an empty list. Returns false, with out->count unchanged, if
+ * engine/charges.lua must validate the value instead. [-0, +0] */
 bool shortcuts_charges(lua_State *L, uint32_t event, struct charges *out)
 {
     int table = lua_gettop(L);
@@ -371,7 +375,7 @@ bool shortcuts_charges(lua_State *L, uint32_t event, struct charges *out)
     /* A list with a metatable is left to Lua, because reading it could run Lua code. */
     bool valid = !lua_getmetatable(L, table);
     for (lua_pushnil(L); valid && lua_next(L, table); lua_pop(L, 1)) {
-        /* There must be space for the charge, and the keys must arrive as 1, 2, 3 and so on. */
+        /* Check that the charge fits into `out`, and that the table key is the next list index. */
         valid = count < CHARGES_MAX && out->count + count < ORDER_CHARGES_MAX &&
                 lua_isinteger(L, -2) && lua_tointeger(L, -2) == count + 1;
         if (valid) {

@@ -31,7 +31,7 @@ bool tickets_affected_by(const struct store *s, const struct effect *f)
     bool changes_orders = f->kind == EFFECT_RESEAT || f->kind == EFFECT_FINISH ||
                           f->kind == EFFECT_SPLIT || f->kind == EFFECT_GIVE;
     /* Reinstating an order makes it booked again. The other kinds of change matter only if f->id or
-     * f->id2 names an order that is booked now. */
+     * f->id2 names a booked order with ticket codes. booked_order() tests both conditions. */
     return f->kind == EFFECT_REINSTATE ||
            (changes_orders && (booked_order(s, f->id) != NULL || booked_order(s, f->id2) != NULL));
 }
@@ -42,9 +42,8 @@ static struct buf push_buffer(lua_State *L, size_t capacity)
     return (struct buf){ .data = lua_newuserdatauv(L, capacity, 0), .cap = capacity };
 }
 
-/* Stores the tickets `all` in the order `id`. For each ticket, it stores the check-in record and
- * the identity, which is the ID of the order that issued the ticket and a serial number.
- * [-0, +0] */
+/* Saves a list of tickets to the order with the ID `id`. Each saved ticket has a serial number, the
+ * ID of the order that issued it, and its check-in time and door. [-0, +0] */
 static void save_tickets(lua_State *L, struct span id, const struct tickets *all)
 {
     size_t capacity = ROW_BYTES_MAX;
@@ -64,6 +63,8 @@ static void save_tickets(lua_State *L, struct span id, const struct tickets *all
         order_row_put(&encoded, ORDER_TICKETS, &row);
         rows[i] = span_make((const char *)encoded.data + start, encoded.len - start);
     }
+    /* Also save two values for the whole order: the highest serial number issued so far, and
+     * whether the order's ID can be scanned as a ticket. */
     struct order_row state = { .number = { [TICKET_STATE_SERIAL] = all->last_serial,
                                            [TICKET_STATE_ID_ADMITS] = all->id_admits } };
     size_t start = order_field_begin(&patch, ORDER_TICKET_STATE);
@@ -74,21 +75,21 @@ static void save_tickets(lua_State *L, struct span id, const struct tickets *all
     order_field_end(&patch, start);
     struct effect f = { .kind = EFFECT_ORDER_FIELDS, .id = id, .fields = buf_span(&patch) };
     do_effect(L, &f);
-    lua_pop(L, 3); /* Pop the memory of `encoded`, `patch` and `rows`. */
+    lua_pop(L, 3); /* Pop the three Lua userdata that store `encoded`, `patch` and `rows`. */
 }
 
-/* Creates the index keys for the booked order `id`, or deletes them if `present` is false. There is
- * one key for each other order that issued some of this order's tickets, so that a ticket can be
- * found from its code. Does nothing if the order is not booked. [-0, +0] */
+/* Creates index keys that lead from a ticket's original order to the order `id`, which now has the
+ * ticket. The keys are used to find a ticket by its code. If `present` is false, deletes the keys
+ * instead. Does nothing if the order is not booked. [-0, +0] */
 static void set_holder_keys(lua_State *L, struct span id, bool present)
 {
     const struct order *o = booked_order(vm_store(L), id);
     if (o == NULL || store_order_field(vm_store(L), o, ORDER_TICKETS).len == 0) {
         return;
     }
-    const struct tickets *all = tickets_read(L, o);
+    const struct tickets *all = tickets_read(L, o); /* Pushes one value, which is popped below. */
     const size_t prefix_len = sizeof TICKET_HOLDER_PREFIX - 1;
-    /* The key is the prefix, the issuing order's ID, and this order's ID. */
+    /* A key has three parts: the prefix, the ID of the ticket's original order, and `id`. */
     char key[sizeof TICKET_HOLDER_PREFIX - 1 + ORDER_ID_BYTES + ORDER_ID_BYTES];
     memcpy(key, TICKET_HOLDER_PREFIX, prefix_len);
     memcpy(key + prefix_len + ORDER_ID_BYTES, id.data, ORDER_ID_BYTES);
@@ -100,7 +101,8 @@ static void set_holder_keys(lua_State *L, struct span id, bool present)
                             .text = present ? span_of("true") : SPAN_EMPTY };
         struct span value;
         bool from_other_order = memcmp(issuer, id.data, ORDER_ID_BYTES) != 0;
-        /* Do not create a key that exists, or delete a key that does not. */
+        /* `present` says whether the key should exist. Skip the write if the store already
+         * matches. */
         if (from_other_order && store_kv(vm_store(L), f.id, &value) != present) {
             do_effect(L, &f);
         }
@@ -136,9 +138,9 @@ static bool put_scanned_last(struct tickets *all)
     return moved;
 }
 
-/* Prepares the order `id` for the state change `f`, which alters its tickets. Deletes the keys that
- * link this order to the other orders that issued its tickets. The caller creates those keys again
- * with set_holder_keys(). Does nothing unless the order is booked. [-0, +0] */
+/* Prepares the order `id` for the state change `f`, which alters the order's tickets. Deletes the
+ * index keys that are used to find those tickets by their codes. The caller must create the keys
+ * again after the change. Does nothing unless the order is booked. [-0, +0] */
 static void prepare_order(lua_State *L, struct span id, const struct effect *f)
 {
     const struct order *o = booked_order(vm_store(L), id);
@@ -146,19 +148,20 @@ static void prepare_order(lua_State *L, struct span id, const struct effect *f)
     if (o == NULL) {
         return;
     }
-    /* Store each ticket's issuing order and serial number, so that its code stays valid when the
-     * order's seats change. That is unnecessary if the whole order is canceled or transferred to
-     * another customer, because all its codes then become void. */
+    /* A ticket's code is based on an order ID and a serial number. Store both for each ticket, so
+     * that the code stays valid when the order's seats change. Skip this if the whole order is
+     * canceled or transferred to another customer, because all its codes then become void. */
     if (!ends_whole_order && f->kind != EFFECT_GIVE) {
         struct tickets *all = tickets_read(L, o);
-        /* Here EFFECT_FINISH cancels only some tickets, and should remove unscanned ones first. */
+        /* For a partial cancellation (EFFECT_FINISH), move the scanned tickets to the end, so that
+         * unscanned tickets are canceled first. */
         bool reordered = f->kind == EFFECT_FINISH && put_scanned_last(all);
         if (reordered || !all->stored) {
             save_tickets(L, id, all);
         }
-        lua_pop(L, 1);
+        lua_pop(L, 1); /* Pop the value that tickets_read() pushed. */
     }
-    set_holder_keys(L, id, false);
+    set_holder_keys(L, id, /*present=*/false);
 }
 
 /* Gives all tickets of a booked order new codes, which voids the old ones. Tickets that were
@@ -166,7 +169,7 @@ static void prepare_order(lua_State *L, struct span id, const struct effect *f)
 static void reissue(lua_State *L, struct span id)
 {
     struct tickets *all = tickets_read(L, vm_order(L, id));
-    /* Stop at half the range, so that the new serial numbers stay far below the maximum. */
+    /* Reject the request once half of all serial numbers are used, so that they cannot overflow. */
     if (all->last_serial > TICKET_SERIAL_MAX / 2) {
         vm_rejectf(L, ERR_LIMIT, "the order's tickets have been reissued too often");
     }
@@ -195,7 +198,7 @@ static int run_ticket_change(lua_State *L)
     vm_push_span(L, f->id);
     /* For EFFECT_REINSTATE, f->id2 is the ID of an event and not of an order. */
     vm_push_span(L, f->kind != EFFECT_REINSTATE ? f->id2 : SPAN_EMPTY);
-    struct span id = vm_to_span(L, 2), id2 = vm_to_span(L, 3); /* The two copies. */
+    struct span id = vm_to_span(L, 2), id2 = vm_to_span(L, 3); /* The IDs pushed above. */
     prepare_order(L, id, f);
     prepare_order(L, id2, f);
     if (change->apply != NULL) {
@@ -242,8 +245,8 @@ int tx_reissue(lua_State *L)
                    order_status_name(o->status));
     }
     vm_push_span(L, order_id(o));
-    /* Replace the ticket codes as for a transfer to another customer, but do not apply the
-     * transfer. */
+    /* A transfer to another customer (EFFECT_GIVE) replaces the ticket codes. Run only that step,
+     * without transferring the order. */
     struct effect f = { .kind = EFFECT_GIVE, .id = vm_to_span(L, -1) };
     tickets_apply_effect(L, &f, NULL);
     object_push_order(L, f.id);

@@ -68,20 +68,19 @@ static void read_events(struct search *s, int index)
             add_event(s, lua_gettop(L));
             lua_pop(L, 1);
         }
-        lua_pop(L, 1);
+        lua_pop(L, 1); /* Pop the nil that ended the loop. */
     }
     if (s->events == 0) {
         luaL_error(L, "tx:best needs an event");
     }
     ASSERT(s->events > 0);
     s->chart = s->event[0]->chart;
-    /* By default, tx:best returns the seats at all events of the search. */
+    /* By default, the result of tx:best includes seats for every searched event. */
     s->returned_events = s->events;
 }
 
-/* Initializes the seat flags in s->seat. A seat gets SEAT_OPEN if, at every event, it is free or
- * the request releases it. It also gets SEAT_OK if it has the requested `category`, where -1 means
- * any. [-0, +1] */
+/* Initializes the seat flags in s->seat. A seat gets SEAT_OPEN if it is free at all events of the
+ * search. Such a seat also gets SEAT_OK if it is in `category`, or if `category` is -1. [-0, +1] */
 static void read_seats(struct search *s, int64_t category)
 {
     lua_State *L = s->L;
@@ -95,7 +94,8 @@ static void read_seats(struct search *s, int64_t category)
     sandbox_charge(L, (uint64_t)n / 16 * s->events);
     for (uint32_t e = 0; e < s->events; e++) {
         store_seats(store, s->event[e], status);
-        /* Treat the seats that the request releases as free. Skip standing areas (PLACE_AREA). */
+        /* s->leaves lists the seats that the request releases. Treat those seats as free. Skip
+         * standing areas (PLACE_AREA). */
         for (uint32_t i = 0; s->leaves != NULL && i < s->leaves->count; i++) {
             const struct place *p = &s->leaves->place[i];
             if (p->event == s->event[e]->number && !(p->number & PLACE_AREA)) {
@@ -116,8 +116,8 @@ static void read_seats(struct search *s, int64_t category)
     }
 }
 
-/* Excludes the seats in the option `avoid` of tx:best from being chosen. The check for isolated
- * free seats still treats them as free. Standing areas (PLACE_AREA) in the list are ignored. */
+/* Reads the option `avoid` of tx:best, which lists seats that must not be chosen. The check for
+ * isolated free seats still treats those seats as free. Standing areas in the list are ignored. */
 static void read_avoided(struct search *s)
 {
     lua_State *L = s->L;
@@ -129,9 +129,11 @@ static void read_avoided(struct search *s)
         const struct places *avoided = places_read(L, top + 1, s->event[0]);
         for (uint32_t i = 0; i < avoided->count; i++) {
             const struct place *p = &avoided->place[i];
-            for (uint32_t e = 0; e < s->events && !(p->number & PLACE_AREA); e++) {
+            bool is_seat = !(p->number & PLACE_AREA);
+            for (uint32_t e = 0; e < s->events && is_seat; e++) {
                 if (p->event == s->event[e]->number) {
-                    s->seat[p->number] &= SEAT_OPEN; /* Clears SEAT_OK. */
+                    /* Keep only the flag SEAT_OPEN. A seat without SEAT_OK is never chosen. */
+                    s->seat[p->number] &= SEAT_OPEN;
                 }
             }
         }
@@ -140,8 +142,8 @@ static void read_avoided(struct search *s)
 }
 
 /* Records in `s` whether the search's events have rules, price functions and `seat` functions. A
- * rule's `seat` function allows or rejects one seat at a time. If there is such a function, this
- * also pushes the `ask` table, which describes the request to it. */
+ * rule's `seat` function allows or rejects one seat at a time. If any rule has one, also pushes the
+ * booking request as a Lua table (`ask`), for use as that function's argument. */
 static void read_rules(struct search *s)
 {
     lua_State *L = s->L;
@@ -222,15 +224,15 @@ static void read_types(struct search *s)
         types[i] = vm_check_span(L, -1, "a ticket type");
         lua_rawseti(L, -2, (lua_Integer)i + 1);
     }
-    lua_setiuservalue(L, -2, 1);
-    lua_replace(L, SLOT_TYPES);
+    lua_setiuservalue(L, -2, 1); /* Pop the new list, and attach it to the userdata. */
+    lua_replace(L, SLOT_TYPES);  /* The userdata replaces the original list. */
     s->types = types;
 }
 
-/* Reads the argument table of tx:best, at stack index 2, into the search. Options that are needed
- * later are copied to fixed stack indexes (SLOT_EVENTS and so on), because a rule could modify the
- * table. Returns the value of the option `orphans`: 1 if isolated free seats may be left, 0 if not,
- * and -1 if the option is not set. */
+/* Reads the options table of tx:best, at stack index 2, into `s`. Some options are copied to fixed
+ * stack indexes (SLOT_EVENTS and so on), because Lua code could modify the table during the search.
+ * Returns the option `orphans`: 1 if the search is allowed to leave isolated free seats, 0 if it is
+ * not, and -1 if the option is not set. */
 static int read_arguments(struct search *s)
 {
     static const char *const names[] = { "event", "customer", "count", "category", "leaves",
@@ -260,7 +262,7 @@ static int read_arguments(struct search *s)
             break;
         case BEST_LEAVES: lua_copy(L, -1, SLOT_LEAVES); break;
         case BEST_SCORE:
-            if (lua_type(L, -1) == LUA_TTABLE) {
+            if (lua_type(L, -1) == LUA_TTABLE) { /* A table describes how to rank the seats. */
                 best_order_read(L, lua_gettop(L), &s->order);
                 break;
             }
@@ -292,8 +294,8 @@ static int read_arguments(struct search *s)
     return orphans;
 }
 
-/* Returns the order that owns one of the seats that the request releases (s->leaves), or NULL if
- * there is none. Standing areas (PLACE_AREA) are skipped, because they have no single owner. */
+/* s->leaves lists the seats that the request releases. Returns the first order that owns one of
+ * these seats, or NULL. Standing areas are skipped, because they have no single owner. */
 static const struct order *order_of_leaves(const struct search *s)
 {
     struct store *store = vm_store(s->L);
@@ -308,8 +310,9 @@ static const struct order *order_of_leaves(const struct search *s)
 }
 
 /* Determines whether the search is for a new order (VERB_TAKE) or moves an existing one
- * (VERB_RESEAT). For a move, also finds the places that the order keeps, because the rules evaluate
- * them together with each candidate block. Stores the order and its customer on the stack. */
+ * (VERB_RESEAT). For a move, also finds the order's tickets that do not move. The rules evaluate
+ * those tickets together with each candidate block of seats. Stores the order and its customer on
+ * the Lua stack. */
 static void read_order(struct search *s)
 {
     lua_State *L = s->L;
@@ -317,7 +320,7 @@ static void read_order(struct search *s)
      * if there is one. */
     const struct order *o =
         lua_isnil(L, SLOT_ORDER) ? order_of_leaves(s) : object_order(L, SLOT_ORDER);
-    /* A request that releases places is a move, even if no order was found. */
+    /* The request counts as a seat change if it gives up tickets or has an existing order. */
     s->verb = s->leaves != NULL || o != NULL ? VERB_RESEAT : VERB_TAKE;
     if (o == NULL) {
         return;
@@ -363,25 +366,27 @@ static lua_Integer push_strictest_rule(const struct search *s)
     return rejections;
 }
 
-/* Pushes the results of a failed search, and returns their number. The first two are nil and a
- * message. If rules caused the failure, the third is a table:
+/* Pushes nil and an error message for a failed search, and returns the number of pushed values. If
+ * rules caused the failure, it also pushes a table with these fields:
  *
- * - `rule` is the name of the rule with the most rejections, and `refused` is their number.
+ * - `rule` is the name of the rule with the most rejections.
+ * - `refused` is the number of rejections by that rule.
  * - `tried` is the number of blocks of seats that were tried.
  * - `denial` is the first rejection. It is set only if all rejected blocks failed the same rule.
  *
- * `orphans` is 0 if the search was not allowed to leave isolated free seats. */
+ * The parameter `orphans` is 0 if the search was not allowed to leave isolated free seats. */
 static int push_failure(const struct search *s, int orphans)
 {
     lua_State *L = s->L;
     bool blame_singles = orphans == 0 && s->single_seen;
     lua_pushnil(L);
-    lua_Integer rejections = push_strictest_rule(s); /* Pushes the rule's name. */
+    /* Push the name of the rule that rejected the most choices, and get its rejection count. */
+    lua_Integer rejections = push_strictest_rule(s);
     if (rejections == 0) {
         lua_pushfstring(L, "there are no %d free seats %s%s", (int)s->count,
                         s->split ? "for a party" : "next to each other",
                         blame_singles ? " that leave no single seat" : "");
-        lua_remove(L, -2); /* The rule's name is not a result. */
+        lua_remove(L, -2); /* Remove the rule's name, so that only nil and the message remain. */
         return 2;
     }
     if (s->limit_reached) {
@@ -403,7 +408,7 @@ static int push_failure(const struct search *s, int orphans)
         lua_pushvalue(L, s->denial);
         lua_setfield(L, -2, "denial");
     }
-    lua_remove(L, -3); /* The rule's name is not a result. */
+    lua_remove(L, -3); /* Remove the rule's name, so that only the return values remain. */
     return 3;
 }
 
@@ -411,7 +416,7 @@ static int push_failure(const struct search *s, int orphans)
  * a type was requested is replaced with a place object of that type. [-0, +0] */
 static void add_ticket_types(const struct search *s)
 {
-    /* The list has the party's s->count seats for each event in turn. */
+    /* The list has s->count seats for the first event, then s->count for the second, and so on. */
     for (uint32_t position = 0; s->types != NULL && position < s->count * s->returned_events;
          position++) {
         uint32_t person = position % s->count;
@@ -437,6 +442,7 @@ int tx_best(lua_State *L)
     s.seats_checked_max = UINT_MAX;
     object_check_tx(L);
     luaL_checkstack(L, BEST_STACK_SLOTS, NULL);
+    /* `orphans` is 1 to allow isolated free seats, 0 to forbid them, and -1 to avoid them. */
     int orphans = read_arguments(&s);
     read_events(&s, SLOT_EVENTS);
     if (!lua_isnil(L, SLOT_ALSO)) {
@@ -473,10 +479,11 @@ int tx_best(lua_State *L)
     lua_pushnil(L);
     s.denial = lua_gettop(L);
     read_rules(&s);
-    if (s.score != 0) {
+    if (s.score != 0) { /* There is a score function, so create a list for the scored blocks. */
         lua_newtable(L);
         s.scored = lua_gettop(L);
     }
+    /* `done` is true if a block was found or the limit on tries was reached. */
     bool done = best_search(&s, orphans);
     /* As a last resort, search again with the wheelchair and companion seats. */
     if (!done && s.accessible_seen) {

@@ -19,13 +19,13 @@ struct search {
     const struct chart *chart;
     const struct event *event[BEST_EVENTS_MAX];
     uint32_t events, count;
-    /* The number of events for which tx:best returns seats. This excludes the events that the
-     * caller listed in the option `also`, although the seats must be available there too. */
+    /* The number of events for which tx:best returns seats. The events in the option `also` are not
+     * counted. For those events, tx:best only checks that the same seats are available. */
     uint32_t returned_events;
     uint8_t *seat;        /* The SEAT_ flags of each seat. */
     bool seat_rules;      /* The policy has rules that check individual seats. */
     bool verb_has_rules;  /* The policy has rules for this action (take or reseat). */
-    bool priced;          /* Some ruleset has a price function, which may reject a block. */
+    bool priced;          /* A ruleset has a price function. Such a function can reject seats. */
     bool use_accessible;  /* This pass includes wheelchair and companion seats. */
     bool accessible_seen; /* A wheelchair or companion seat was skipped. */
     bool split;           /* The party may be split into groups. */
@@ -41,7 +41,7 @@ struct search {
     int order_index;   /* Stack index of the order being reseated, or 0. */
     /* The ticket type of each of the `count` people, or NULL if unknown. */
     const struct span *types;
-    const struct places *leaves; /* The places that the order releases, or NULL. */
+    const struct places *leaves; /* The seats that the moved order gives up, or NULL. */
     const struct places *before; /* The order's current places, or NULL if there is no order. */
     const struct places *kept_places; /* The places that the order keeps, or NULL. */
     unsigned tried, tries_max;        /* Number of blocks tried, and its limit. */
@@ -55,8 +55,8 @@ struct search {
     int denial;              /* Stack index of the error from the first block that was rejected. */
     unsigned rejected;       /* Number of blocks rejected. */
     struct best_order order; /* The order in which blocks of seats are tried. */
-    /* The candidate blocks of the current search stage, best first. It is not used for BEST_FRONT,
-     * which scans row by row. */
+    /* A heap of the blocks of seats that the current search stage can try, with the best block on
+     * top. A BEST_FRONT search scans row by row and does not use the heap. */
     struct best_block *heap;
 };
 
@@ -65,13 +65,13 @@ struct search {
 struct ask best_ask(const struct search *s, const struct places *seats, const struct places *gains);
 /* Pushes the search's current candidate block as a Lua list of seats. [-0, +1] */
 void best_push_block(const struct search *s);
-/* Evaluates the candidate block of seats in s->block. If the search has a score function, the block
- * is only scored here, and is saved for best_finish_tier() to evaluate. Returns true if the search
- * is over. */
+/* Tries the candidate block of seats in s->block. Without a score function, the block is checked
+ * against the rules at once. With a score function, the block is scored and saved, and
+ * best_finish_tier() checks it later. Returns true if the search is over. */
 bool best_try(struct search *s);
-/* Finishes one stage of the seat search. If there is a score function, it evaluates the blocks that
- * the stage collected, from the highest score down. The caller passes true as `search_over` if the
- * stage has already ended the search. Returns true in that case, or if a block is accepted here. */
+/* Finishes one stage of the seat search. If the search uses a score function, tries the collected
+ * blocks of seats, highest score first. Returns true if a block is accepted, or if `search_over` is
+ * already true. */
 bool best_finish_tier(struct search *s, bool search_over);
 /* Counts one rejected seat for the rule whose name is on top of the stack. [-0, +0] */
 void best_count_rejected_seat(const struct search *s);

@@ -6,7 +6,8 @@
 #include "policy/search/best.h"
 #include "policy/vm/vm_values.h"
 
-/* Returns the candidate's seats at all events as a list of places. [-0, +1] */
+/* Pushes and returns a list of the seats in s->block, the block that the search is trying. Each
+ * seat is listed once for each requested event. [-0, +1] */
 static struct places *push_places(const struct search *s)
 {
     struct places *p = places_new(s->L, s->count * s->events);
@@ -25,8 +26,9 @@ static struct places *push_places(const struct search *s)
     return p;
 }
 
-/* Returns the places that an order would have after a move: those that it keeps, followed by the
- * candidate seats in `block`. [-0, +1 or 0] */
+/* Returns a list of the seats that the order keeps, followed by the candidate seats in `block`. The
+ * list is pushed onto the Lua stack. If the order keeps no seats, the function returns `block` and
+ * pushes nothing. */
 static struct places *add_kept_places(const struct search *s, struct places *block)
 {
     uint32_t kept = s->kept_places != NULL ? s->kept_places->count : 0;
@@ -41,8 +43,8 @@ static struct places *add_kept_places(const struct search *s, struct places *blo
     return p;
 }
 
-/* Returns the description of the request that the rules would receive if the search's candidate
- * were taken. `seats` is all places of the resulting order, and `gains` is the added places. */
+/* Builds the booking request with which the rules check a candidate block of seats. `seats` lists
+ * all seats that the order would have, and `gains` lists only the added ones. */
 struct ask best_ask(const struct search *s, const struct places *seats, const struct places *gains)
 {
     struct ask ask = { .verb = s->verb,
@@ -54,7 +56,7 @@ struct ask best_ask(const struct search *s, const struct places *seats, const st
     if (s->order_index != 0) { /* An existing order is being moved. */
         ask.metadata = order_metadata(object_order(s->L, s->order_index));
     } else {
-        ask.after = s->until_ms != 0 ? "held" : "booked";
+        ask.after = s->until_ms != 0 ? "held" : "booked"; /* The new order's status. */
         ask.until_ms = s->until_ms;
     }
     return ask;
@@ -85,8 +87,8 @@ static void push_member(lua_State *L, const char *key)
 }
 
 /* Counts the rejection on top of the stack under the name of the rule that raised it. The search's
- * first rejection is also saved at the stack index s->denial. Leaves one or two extra values on the
- * stack. */
+ * first rejection is also saved at the stack index s->denial. The caller must restore the stack's
+ * height afterwards. */
 static void count_rejection(struct search *s)
 {
     lua_State *L = s->L;
@@ -104,7 +106,7 @@ static void count_rejection(struct search *s)
 
 /* Returns whether the rejection on top of the stack has the code BADARG, which a price function
  * uses for an invalid ticket type. The search ignores such a rejection if the seats have no ticket
- * types, because the command may still assign types after the search. */
+ * types, because the command might assign the types later. */
 static bool is_ticket_type_error(lua_State *L)
 {
     push_member(L, "code");
@@ -132,7 +134,7 @@ static void push_rejection(const struct search *s, struct places *seats)
             lua_pushnil(L);
         }
     }
-    /* Keep only the latest outcome. */
+    /* Move the top value (a rejection or nil) to just above the request table. Pop the rest. */
     lua_replace(L, ask + 1);
     lua_settop(L, ask + 1);
 }
@@ -147,14 +149,17 @@ static bool evaluate_block(struct search *s)
     }
     int top = lua_gettop(L);
     struct places *block = push_places(s);
+    /* `seats` is what the order would have: the block plus any tickets that the order keeps. */
     struct places *seats = add_kept_places(s, block);
-    struct ask ask = best_ask(s, seats, block);
-    if (s->before != NULL) { /* The block may include seats that the order already has. */
+    struct ask ask = best_ask(s, seats, block); /* The booking request that the rules see. */
+    /* An existing order has its current seats in s->before. Work out which seats the order would
+     * gain and which it would give up. */
+    if (s->before != NULL) {
         ask.gains = places_minus(L, seats, s->before);
         ask.leaves = places_minus(L, s->before, seats);
     }
     rules_push_ask(L, &ask);
-    push_rejection(s, seats);
+    push_rejection(s, seats); /* Runs the rules and price functions. Pushes nil if they accept. */
     bool ok = lua_isnil(L, -1);
     if (!ok) {
         count_rejection(s);
@@ -163,7 +168,8 @@ static bool evaluate_block(struct search *s)
     return ok;
 }
 
-/* Pushes the seat search's current candidate block as a Lua list of seats. */
+/* Pushes the seat search's current candidate block as a Lua list of seats. If the search returns
+ * seats at several events, the list repeats the block for each event. */
 void best_push_block(const struct search *s)
 {
     lua_State *L = s->L;
@@ -197,10 +203,10 @@ static void score_block(struct search *s)
          * call, which is usually in a built-in command. */
         lua_error(L);
     }
-    /* The stack ends with the new table, the seats and the score. Fill in the table as {score,
-     * seats}, and append it to the list of scored blocks. */
-    lua_rawseti(L, -3, 1);
-    lua_rawseti(L, -2, 2);
+    /* The stack ends with the new table, the seats and the score. */
+    lua_rawseti(L, -3, 1); /* table[1] = score */
+    lua_rawseti(L, -2, 2); /* table[2] = seats */
+    /* Append the table to the list of scored candidates. */
     lua_rawseti(L, s->scored, (lua_Integer)lua_rawlen(L, s->scored) + 1);
 }
 
@@ -245,9 +251,9 @@ static void read_block(const struct search *s)
     lua_pop(L, 1);
 }
 
-/* Finishes one stage of the seat search. With a score function, it evaluates the stage's candidates
- * from the highest score down. Returns whether the search is over, which is the case if a block is
- * accepted here or `search_over` was already true. */
+/* Finishes one stage of the seat search. If the search has a score function, checks the stage's
+ * candidate groups of seats, highest score first, until one is accepted. Returns true if a
+ * candidate was accepted or `search_over` is true. */
 bool best_finish_tier(struct search *s, bool search_over)
 {
     lua_State *L = s->L;

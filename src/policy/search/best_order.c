@@ -77,8 +77,8 @@ void best_key(const struct best_order *o, const struct chart *c, uint32_t r, uin
     switch (o->by) {
     case BEST_BACK: out->key = -(double)r; break;
     case BEST_FOCAL: out->key = focal_key(o, c, r, start, n); break;
-    /* Prefer the block that leaves the fewest seats of its stretch of free seats unused, and then
-     * the front row. The factor 2^20 makes one unused seat outweigh the row number. */
+    /* Prefer the smallest gap (`run_len` adjacent free seats) that fits the `n` seats. The factor
+     * 2^20 ensures that the row number `r` only breaks ties. */
     case BEST_TIGHT: out->key = (double)(run_len - n) * (1 << 20) + r; break;
     default: out->key = r; break;
     }
@@ -131,14 +131,15 @@ static enum best_by read_by(lua_State *L)
 }
 
 /* Reads a built-in ranking of seats from the Lua table {by=, x=, y=} at `index`. `by` names the
- * ranking, and x and y are the point to which the ranking "focal" measures distances. Without x,
- * `any_x` stays true, and the middle of each row is used. */
+ * ranking. The ranking "focal" prefers seats near the point (x, y). If x is missing, out->any_x is
+ * true, and the middle of each row takes the place of x. */
 void best_order_read(lua_State *L, int index, struct best_order *out)
 {
     enum { OPTION_BY, OPTION_X, OPTION_Y };
     static const char *const names[] = { "by", "x", "y", NULL };
     *out = (struct best_order){ .any_x = true };
     lua_pushnil(L);
+    /* For each field of the table, `i` is its index in `names`, and its value is on the stack. */
     for (int i; (i = vm_fields_next(L, index, names, "tx:best: score")) >= 0; lua_pop(L, 1)) {
         if (i == OPTION_BY) {
             out->by = read_by(L);

@@ -31,11 +31,11 @@ struct best_block {
 };
 
 /* Returns the rank, within its row, of the block of `n` seats that begins at `start`. Lower is
- * better. Three criteria apply in turn:
+ * better. Blocks are compared by these criteria, in order:
  *
- * 1. The smaller sum of the seats' distances from the row's middle wins.
- * 2. Take each block's seat that is nearest to the row's middle. The one further left wins.
- * 3. The block that starts further right wins. */
+ * 1. The sum of the seats' distances from the row's middle. Smaller is better.
+ * 2. The position of the block's seat that is nearest to the row's middle. Further left is better.
+ * 3. The position of the block's first seat. Further right is better. */
 uint64_t best_row_key(const struct chart_row *row, uint32_t start, uint32_t n);
 /* Computes the sort keys for the block of `n` seats that begins at `start` in row `r`. The block
  * lies in a run of `run_len` free seats. */

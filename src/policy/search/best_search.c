@@ -1,4 +1,4 @@
-/* Enumerates the candidate blocks of tx:best, tier by tier. See best.c for an overview. */
+/* Enumerates the groups of seats that tx:best can choose from. best.c explains the search order. */
 #include "policy/rules/rules.h"
 #include "policy/search/best.h"
 #include "policy/search/lone_seats.h"
@@ -20,8 +20,8 @@ static bool is_usable(struct search *s, uint32_t i)
     return true;
 }
 
-/* Evaluates the `seat` rules for the seats [first, end) that have not been checked yet. Returns
- * true if all of them are allowed. */
+/* Evaluates the `seat` rules for each seat in [first, end), skipping seats that were checked
+ * before. Returns false if this call rejects a seat. */
 static bool check_seat_rules(struct search *s, uint32_t first, uint32_t end)
 {
     lua_State *L = s->L;
@@ -31,7 +31,7 @@ static bool check_seat_rules(struct search *s, uint32_t first, uint32_t end)
             continue;
         }
         s->seat[i] |= SEAT_CHECKED;
-        /* Once the limit on checks is reached, every further seat counts as rejected. */
+        /* Once the limit on checks is reached, reject the seat without running the rules. */
         if (s->seats_checked++ >= s->seats_checked_max) {
             s->seat[i] &= (uint8_t)~SEAT_OK;
             s->limit_reached = true;
@@ -91,7 +91,8 @@ static bool is_open(const void *arg, uint32_t seat)
     return (((const struct search *)arg)->seat[seat] & SEAT_OPEN) != 0;
 }
 
-/* Selects blocks of seats by the isolated free seat that taking the block would leave next to it:
+/* A filter for blocks of adjacent seats. Booking a block can leave an isolated free seat beside the
+ * block. Each value accepts the following blocks:
  *
  * - SINGLES_NEVER: blocks that leave no such seat.
  * - SINGLES_AT_ENDS: blocks that leave such seats only at an aisle or row end.
@@ -101,8 +102,8 @@ static bool is_open(const void *arg, uint32_t seat)
 enum singles { SINGLES_NEVER, SINGLES_AT_ENDS, SINGLES_INSIDE, SINGLES_ANYWHERE, SINGLES_EITHER };
 
 /* Returns whether the block of seats [first, end) passes the filter `singles`. The filter specifies
- * whether, and where, a block may leave an isolated free seat next to it. Sets s->single_seen if
- * the block would leave one, unless the filter accepts all blocks. */
+ * where a block is allowed to leave an isolated free seat. Unless the filter is SINGLES_EITHER,
+ * the function also sets s->single_seen if the block leaves an isolated free seat. */
 static bool is_in_tier(struct search *s, const struct chart_row *row, uint32_t first, uint32_t end,
                        enum singles singles)
 {
@@ -115,11 +116,11 @@ static bool is_in_tier(struct search *s, const struct chart_row *row, uint32_t f
     case SINGLES_NEVER: return single == SINGLE_NOT;
     case SINGLES_AT_ENDS: return single == SINGLE_AT_END;
     case SINGLES_INSIDE: return single == SINGLE_INSIDE;
-    default: return single != SINGLE_NOT;
+    default: return single != SINGLE_NOT; /* SINGLES_ANYWHERE */
     }
 }
 
-/* Finds the best block of seats in the row that has not been returned yet. A lower rank is better.
+/* Finds the row's next block of seats, going from best to worst. A lower rank is better.
  * `*last_rank` is the rank of the block that the previous call returned, or 0 at first. Sets
  * `*best` to the block's first seat and `*last_rank` to its rank. Returns false if there are no
  * more blocks. */
@@ -170,6 +171,7 @@ static bool try_ordered_blocks(struct search *s, enum singles singles)
         /* For each run [at, end) of available seats, consider every block that fits into it. */
         while (row.count >= s->count && next_run(s, &row, s->count, &at, &end)) {
             for (uint32_t first = at; first + s->count <= end; first++) {
+                /* Keep the block only if it passes the `singles` filter. */
                 if (is_in_tier(s, &row, first, first + s->count, singles)) {
                     struct best_block block;
                     best_key(&s->order, s->chart, r, first, s->count, end - at, &block);
@@ -258,10 +260,10 @@ static uint32_t fill_row(struct search *s, const struct chart_row *row, uint32_t
     return seated;
 }
 
-/* Tries to split a party of four or more people over consecutive rows, and returns true if the
- * search is over. A smaller party cannot be split, because nobody may sit alone. If
- * `across_sections` is true, the rows may be in different sections. If `avoid_single` is true, no
- * isolated free seat may be left. */
+/* Tries to split a party over consecutive rows. The party must have at least four people, because
+ * nobody is seated alone. Returns true if seats were found or the limit on tries was reached.
+ * `across_sections` allows rows of different sections. `avoid_single` forbids leaving an isolated
+ * free seat. */
 static bool try_parts(struct search *s, bool across_sections, bool avoid_single)
 {
     uint32_t rows = chart_rows(s->chart);
@@ -276,7 +278,7 @@ static bool try_parts(struct search *s, bool across_sections, bool avoid_single)
             sandbox_charge(s->L, row.count / 8 + 1);
             seated = fill_row(s, &row, seated, avoid_single);
             if (r == start_row && seated == 0) {
-                break; /* Nobody fits in `start_row`, so start from the next row instead. */
+                break; /* No seats were chosen in `start_row`, so start from the next row. */
             }
         }
         if (seated == s->count && best_try(s)) {
@@ -293,7 +295,8 @@ static bool try_all_parts(struct search *s, int orphans)
 {
     /* Pass 0 keeps all groups in one section, and pass 1 allows several sections. */
     for (int across_sections = 0; across_sections < 2; across_sections++) {
-        /* First try without leaving single free seats, and then try allowing them. */
+        /* The first attempt avoids leaving single free seats, and the second attempt allows them.
+         * If `orphans` is 0, make only the first attempt. If it is 1, make only the second. */
         if ((orphans != 1 && best_finish_tier(s, try_parts(s, across_sections == 1, true))) ||
             (orphans != 0 && best_finish_tier(s, try_parts(s, across_sections == 1, false)))) {
             return true;
@@ -302,10 +305,9 @@ static bool try_all_parts(struct search *s, int orphans)
     return false;
 }
 
-/* Tries the blocks that would leave an isolated free seat, and returns true if the search is over.
- * If there are rules, blocks whose isolated seat is at an aisle or row end are tried first. The
- * reason is that a rule may forbid isolated seats anywhere else. Blocks that such a rule rejects
- * could otherwise use up the limited number of tries. */
+/* Tries the groups of adjacent seats that would leave an isolated free seat. Returns true if the
+ * search is over. A policy's rule might allow an isolated seat only at an aisle or at the end of a
+ * row. If there are rules, those groups are tried first, because the number of tries is limited. */
 static bool try_with_singles(struct search *s)
 {
     if (!s->verb_has_rules) {
@@ -320,11 +322,12 @@ static bool try_with_singles(struct search *s)
 bool best_search(struct search *s, int orphans)
 {
     /* Each best_finish_tier() call ends one stage of the search. Later stages accept worse seats,
-     * and the last ones split the party into groups. */
+     * and the last ones split the party into groups. A "single" is an isolated free seat. */
     bool done;
     if (orphans == 1) {
         done = best_finish_tier(s, try_blocks(s, SINGLES_EITHER));
     } else {
+        /* First try the seats that leave no single. If `orphans` is -1, then try the others. */
         done = best_finish_tier(s, try_blocks(s, SINGLES_NEVER)) ||
                (orphans != 0 && best_finish_tier(s, try_with_singles(s)));
     }

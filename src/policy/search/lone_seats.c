@@ -141,8 +141,8 @@ static struct places *read_list(lua_State *L, const char *name)
 }
 
 /* Implements tx:single(ask[, aisles]). Returns a free seat that the request `ask` would leave
- * without a free neighbor, or nil. If `aisles` is true, seats at an aisle or at the end of a row do
- * not count. */
+ * without a free neighbor, or nil. If `aisles` is true, the function never returns a seat that is
+ * next to an aisle or at the end of a row. */
 int tx_single(lua_State *L)
 {
     static const struct places none = { 0 };
@@ -159,9 +159,9 @@ int tx_single(lua_State *L)
     struct places *leaves = exchange ? NULL : read_list(L, "leaves");
     v.gains = gains != NULL ? gains : &none;
     v.leaves = leaves;
-    int64_t seat = gains != NULL ? find_isolated(L, &v, gains, true, ignore_ends) : -1;
+    int64_t seat = gains != NULL ? find_isolated(L, &v, gains, /*gained=*/true, ignore_ends) : -1;
     if (seat < 0 && leaves != NULL) {
-        seat = find_isolated(L, &v, leaves, false, ignore_ends);
+        seat = find_isolated(L, &v, leaves, /*gained=*/false, ignore_ends);
     }
     if (seat < 0) {
         lua_pushnil(L);

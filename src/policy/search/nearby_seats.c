@@ -32,8 +32,8 @@ struct near {
         wheelchairs; /* The wheelchair spaces that a block must have, or 0 for any number. */
     lua_Integer results_max;
     bool any, far, one_section;
-    /* Where a block may leave an isolated free seat next to it: nowhere (SINGLE_NOT), only at an
-     * aisle or the end of a row (SINGLE_AT_END), or anywhere (SINGLE_INSIDE). */
+    /* Whether the chosen seats are allowed to leave a single free seat beside them: never
+     * (SINGLE_NOT), only at an aisle or a row's end (SINGLE_AT_END), or always (SINGLE_INSIDE). */
     enum single worst;
     /* Which of the flags CHART_ACCESSIBLE and CHART_COMPANION are allowed on the seats that are
      * found. */
@@ -66,7 +66,8 @@ static bool is_eligible(const struct near *n, uint32_t seat)
         return false;
     }
     uint8_t flags = chart_seat_flags(c, seat) & (CHART_ACCESSIBLE | CHART_COMPANION);
-    /* n->special has the allowed flags, and the option `any` accepts every category. */
+    /* Each of these flags must also be set in n->special. If n->any is true, the seat's category
+     * does not matter. */
     return (flags & ~n->special) == 0 && (n->any || chart_seat_category(c, seat) == n->category);
 }
 
@@ -90,9 +91,9 @@ static bool is_block(const struct near *n, const struct chart_row *row, uint32_t
     if (n->wheelchairs > 0 && wheelchairs != n->wheelchairs) {
         return false;
     }
-    /* Check whether the block would leave an isolated free seat next to it. The values of enum
-     * single run from harmless to worst, and n->worst is the highest value allowed. SINGLE_INSIDE
-     * allows everything, so the check is skipped. */
+    /* Check whether the block would leave an isolated free seat next to it. single_left_by_block()
+     * returns a severity, and n->worst is the highest severity allowed. SINGLE_INSIDE is the
+     * maximum, so that limit needs no check. */
     return n->worst == SINGLE_INSIDE ||
            single_left_by_block(n->ev->chart, row, seat, seat + n->count, is_open, n) <= n->worst;
 }
@@ -181,13 +182,15 @@ static void read_options(lua_State *L, int index, struct near *n)
         return;
     }
     luaL_checktype(L, index, LUA_TTABLE);
-    /* The loop copies the option `leaves` to this stack slot, and it is parsed afterwards. */
+    /* The option `leaves` lists the seats that the request gives up. The loop copies the list to
+     * this stack slot. The list is parsed after the loop. */
     int leaves_slot = index + 1;
     lua_settop(L, leaves_slot);
     lua_pushnil(L);
     for (int i; (i = vm_fields_next(L, index, names, "tx:near")) >= 0; lua_pop(L, 1)) {
         switch (i) {
         case OPTION_MOST: n->results_max = vm_check_integer(L, -1, "most"); break;
+        /* The option `singles` says where the result is allowed to leave a single free seat. */
         case OPTION_SINGLES: n->worst = check_singles(L); break;
         case OPTION_SECTION: n->one_section = lua_toboolean(L, -1); break;
         case OPTION_FAR: n->far = lua_toboolean(L, -1); break;
@@ -204,7 +207,8 @@ static void read_options(lua_State *L, int index, struct near *n)
 
 /* ---- Areas ------------------------------------------------------------------------------- */
 
-/* Collects areas with enough free places, separated by whether they have the requested category. */
+/* The standing areas that have space for `count` people. `same` lists the areas in the requested
+ * category, and `other` lists the rest. */
 struct near_areas {
     const struct store *store;
     const struct event *ev;
@@ -290,7 +294,7 @@ int tx_near(lua_State *L)
     struct near n = { .store = vm_store(L), .ev = vm_event(L, event) };
     n.count = (uint32_t)count;
     n.results_max = NEAR_BLOCKS_MAX;
-    n.worst = SINGLE_INSIDE; /* By default, a block may leave any isolated seat. */
+    n.worst = SINGLE_INSIDE; /* By default, accept blocks that isolate a free seat anywhere. */
     n.category = chart_seat_category(n.ev->chart, seat);
     n.section = chart_row(n.ev->chart, chart_seat_row(n.ev->chart, seat)).section;
     /* Wheelchair and companion seats are offered only if `seat` is such a seat. */
@@ -302,7 +306,8 @@ int tx_near(lua_State *L)
     }
     luaL_argcheck(L, n.results_max >= 1 && n.results_max <= NEAR_BLOCKS_MAX, 4,
                   "1 to 16 blocks expected");
-    /* Skip the search if the whole event has too few free seats. */
+    /* Skip the search if the whole event has too few free seats. The seats that the request gives
+     * up (`leaves`) count as free. */
     if (n.ev->counts[SEAT_FREE] + (n.leaves != NULL ? n.leaves->count : 0) >= n.count) {
         search_nearby_rows(&n, seat);
     }

@@ -234,10 +234,11 @@ struct policy_user *house_check_user(lua_State *L, int index)
          * role. */
         u->user.access = ACCESS_PUBLIC;
         u->user.staff_role = staff_role_parse(span_of(lua_tostring(L, -1)));
+        /* An unknown name gives -1. STAFF_NONE is valid only for commands and routes. */
         luaL_argcheck(L, u->user.staff_role > 0 && u->user.staff_role != STAFF_NONE, index,
                       "unknown staff role");
     }
-    lua_pop(L, 6); /* The six fields that were read. */
+    lua_pop(L, 6); /* Pop name, access, roles, guest, guest_share and staff_role. */
     return &u->user;
 }
 
@@ -439,20 +440,22 @@ static int store_expire(lua_State *L)
      * minute as the store's current time. */
     bool tick_done = now_ms / POLICY_TICK_MS == store_time_ms(b->store) / POLICY_TICK_MS;
     b->expired = 0;
-    (void)policy_load_plugins(vm->policy, b->store, false);
+    (void)policy_load_plugins(vm->policy, b->store, /*reload=*/false);
+    /* Expire the holds that are due. */
     do {
         begin_entry(b, now_ms);
         transactions = policy_expire(vm->policy, b->store, now_ms, b->index, HOLDS_PER_ENTRY_MAX,
                                      record_transaction, b);
         end_entry(b);
     } while (transactions > 0); /* A hook may have created holds that have already expired. */
-    /* The first call starts the minute's work, and later calls resume it. */
+    /* Run the policy's once-a-minute tasks. They can take several calls of policy_tick(). */
     for (bool first = true; !tick_done; first = false) {
         begin_entry(b, now_ms);
         tick_done =
             policy_tick(vm->policy, b->store, now_ms, b->index, first, record_transaction, b);
         end_entry(b);
     }
+    /* Advance the waiting rooms until none is due or none makes progress. */
     for (bool advanced = true; advanced && policy_rooms_due_ms(b->store) <= now_ms;) {
         begin_entry(b, now_ms);
         advanced =
@@ -527,7 +530,8 @@ static int store_value(lua_State *L)
     return 1;
 }
 
-/* Verifies the store's invariants. Returns true, or nil, a message and a hint. */
+/* Verifies the store's invariants. On success, returns true to Lua. On failure, returns nil, a
+ * message and a hint. */
 static int store_check_all(lua_State *L)
 {
     struct store_box *b = store_check_box(L);

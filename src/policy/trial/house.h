@@ -1,6 +1,6 @@
-/* A Lua library that exposes the policy VM and the store to policy specs. lua/usher/test is built
+/* A Lua library that exposes the policy VM and the store to policy tests. lua/usher/test is built
  * on it. The library is linked into `usher policy test`. It is also built as usher_house.so, so
- * that the test runner busted can load it directly. A bundle is a policy's files in one string.
+ * that the `busted` test runner can load it directly. A bundle is a policy's files in one string.
  *
  * Functions of `require "usher.house"`:
  * - json is the json library that policies use.
@@ -48,8 +48,9 @@ struct span *house_check_words(lua_State *L, int index, size_t *count);
  * exists. [-0, +1] */
 struct policy_user *house_check_user(lua_State *L, int index);
 /* Pushes a command's outcome and returns the number of values. A success has four values: true, the
- * JSON response and two order IDs. A rejection has six: false, the code, the message, the hint, the
- * extra JSON fields, and whether the command is unknown. */
+ * JSON response, and the IDs of the first two orders in the response ("" for a missing order). A
+ * rejection has six: false, the code, the message, the hint, the extra JSON fields, and whether the
+ * command is unknown. */
 int house_push_response(lua_State *L, const struct policy_response *a);
 /* Registers a metatable that has these methods and is its own __index. */
 void house_new_class(lua_State *L, const char *name, const luaL_Reg *methods);

@@ -17,8 +17,8 @@ static bool has_prefix(struct span name, const char *prefix)
 }
 
 /* Gives the user the staff role `role`, and lowers the user's access level to public, because a
- * role replaces the level. Does nothing if `role` is unknown (-1), STAFF_UNSET, or STAFF_NONE,
- * which only commands and routes can have. */
+ * role replaces the level. Does nothing if `role` is -1 (unknown), STAFF_UNSET or STAFF_NONE.
+ * STAFF_NONE is valid only for commands and routes. */
 static void set_staff_role(struct policy_user *user, int role)
 {
     if (role > STAFF_UNSET && role != STAFF_NONE) {
@@ -73,7 +73,7 @@ struct policy_user recorded_user(const struct rehearse_options *o, const struct 
         user.access = ACCESS_OPERATOR;
         user.roles = plugin_roles;
     } else if (span_is(name, "jobs") || span_is(name, "script") || span_is(name, "webhooks")) {
-        user.access = ACCESS_ADMIN; /* The node uses these three user names for its own requests. */
+        user.access = ACCESS_ADMIN; /* The node itself made the request. */
     }
     return user;
 }

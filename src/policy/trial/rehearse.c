@@ -73,6 +73,7 @@ static void evaluate_call(struct rehearsal *h, const struct policy_user *user, u
         (void)memcpy(out->message, h->parse_error.message, sizeof out->message);
         return;
     }
+    /* h->s is the rehearsal's store, and h->p is the candidate policy. */
     store_tx_begin(h->s);
     policy_evaluate(h->p, h->s, &h->call, user, time_ms, index, &h->response);
     out->code = h->response.code;
@@ -133,7 +134,7 @@ static void reload_plugins(void *arg)
 static int visit_requests(struct rehearsal *h, struct span entries, uint64_t *count,
                           struct error *e)
 {
-    /* Counting does not need the store, so in that case the log entries are not applied to it. */
+    /* If `count` is set, the requests are only counted, so no store is needed. */
     const struct request_log_options o = { .store = count == NULL ? h->s : NULL,
                                            .entries = entries,
                                            .rejections = h->o->refusals,

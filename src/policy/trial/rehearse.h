@@ -15,7 +15,7 @@
 struct rehearse_user {
     struct span name;
     int access;
-    int staff_role; /* An enum staff_role. Unless it is STAFF_UNSET, it replaces `access`. */
+    int staff_role; /* An enum staff_role. If it is STAFF_UNSET, `access` applies instead. */
     const char *const *roles;
 };
 

@@ -8,7 +8,7 @@
 #include "base/hash.h"
 #include "store/effects/effect.h"
 
-/* Returns the total number of seats and standing places in a list of places. */
+/* Returns the total number of seats and standing tickets in `places`. */
 static int64_t seats_of(const struct place *places, uint32_t count)
 {
     int64_t n = 0;
@@ -24,8 +24,7 @@ static void hash_places(struct outcome *out, const struct effect *f)
 {
     for (uint32_t i = 0; i < f->places_count; i++) {
         const struct place *p = &f->places[i];
-        /* An effect gives its ticket types either as text in `types`, or as numbers in the
-         * places. */
+        /* The ticket type is either a name in f->types[i] or a number in p->type. */
         uint64_t type = f->types != NULL ? hash64(f->types[i].data, f->types[i].len) : p->type;
         out->places_hash += hash_mix(hash_mix(p->event, p->number), hash_mix(p->count, type));
     }
@@ -45,11 +44,10 @@ static struct order_totals *totals_of(struct outcome_reader *o, struct span id)
         }
     }
     const struct order *stored = store_order(o->s, id);
-    /* If the order is not live in the store, the transaction creates it. Its totals start at zero,
-     * so the changes that follow add all its seats and its full price to the outcome. It is marked
-     * `counted` so that a confirmation does not add them again. */
+    /* A new order starts with totals of zero. Its creation will add its seats and price to the
+     * outcome, so `counted` is set to keep a confirmation from adding them a second time. */
     struct order_totals initial = { .order = id_hash, .counted = true };
-    if (stored != NULL && order_live(stored)) {
+    if (stored != NULL && order_live(stored)) { /* The order is already held or booked. */
         initial = (struct order_totals){ .order = id_hash,
                                          .seats = seats_of(stored->places, stored->places_count),
                                          .price = stored->price,
@@ -76,9 +74,9 @@ static void update_totals(struct outcome_reader *o, struct span id, int64_t seat
     totals->price = price;
 }
 
-/* Adds all seats and the whole price of a confirmed order to the outcome, unless they are already
- * counted. The whole order counts, because a policy that rejected the confirmation would lose the
- * entire sale. */
+/* Adds all seats and the whole price of a confirmed order to the request's summary `out`, unless
+ * they are already counted. The whole order counts, because rejecting the confirmation would lose
+ * the entire sale. */
 static void count_whole_order(struct order_totals *totals, struct outcome *out)
 {
     if (!totals->counted) {
@@ -102,9 +100,8 @@ static void update_order_totals(struct outcome_reader *o, const struct effect *f
     }
 }
 
-/* Updates the running price of an order for an effect that splits or ends the order. This price
- * change is deliberately not added to the request's outcome. The running price must still be right,
- * because a hook may change the price later, and that change is measured from it. */
+/* Records an order's new price after the state change `f` has split or ended the order. Later price
+ * changes are computed relative to the recorded price. The request's summary is not changed. */
 static void track_split_or_finish(struct outcome_reader *o, const struct effect *f)
 {
     struct order_totals *totals = totals_of(o, f->id);
@@ -116,8 +113,8 @@ static void track_split_or_finish(struct outcome_reader *o, const struct effect 
     }
 }
 
-/* Reads a transaction's encoded effects, and adds their seats, money and hold expiry time to the
- * summary `out`. */
+/* Adds a transaction's encoded state changes (`effects`) to the summary `out`. The summary has the
+ * number of seats, a hash of the seats, the amount of money and the hold's expiry time. */
 void outcome_add(struct outcome_reader *o, struct span effects, struct outcome *out)
 {
     struct reader r;
@@ -132,6 +129,7 @@ void outcome_add(struct outcome_reader *o, struct span effects, struct outcome *
         case EFFECT_RESEAT:
             hash_places(out, &f);
             update_order_totals(o, &f, out);
+            /* If the transaction has several holds, keep the latest expiry time. */
             out->hold_ms = f.until_ms > out->hold_ms ? f.until_ms : out->hold_ms;
             break;
         case EFFECT_AMEND:
@@ -143,7 +141,7 @@ void outcome_add(struct outcome_reader *o, struct span effects, struct outcome *
         case EFFECT_EXTEND: out->hold_ms = f.until_ms; break;
         case EFFECT_FINISH:
         case EFFECT_SPLIT:
-            /* For these effects, the hash covers only the kind and the number of places. */
+            /* Hash only the kind of change and how many seats or standing areas it lists. */
             out->places_hash += hash_mix((uint64_t)f.kind, f.places_count);
             track_split_or_finish(o, &f);
             break;

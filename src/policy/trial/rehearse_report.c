@@ -49,16 +49,15 @@ static void put_command(struct span argv, struct buf *out)
     struct masker masker = { 0 };
     for (uint64_t i = 0; i < n && !r.failed && text.len < 200; i++) {
         struct span word = reader_bytes(&r);
-        /* The number of leading bytes of this argument to show. For a secret argument,
-         * masker_hides() sets it to the length of the harmless part, such as "--code=". */
-        size_t shown = 0;
-        bool secret = i > 0 && masker_hides(&masker, word, &shown);
+        /* A secret argument can have a harmless prefix, such as "--code=", which is still shown. */
+        size_t prefix_len = 0;
+        bool secret = i > 0 && masker_hides(&masker, word, &prefix_len);
         if (i > 0) {
             buf_put_u8(&text, ' ');
         } else { /* The first word is the command's name. */
             masker_init(&masker, NULL, word);
         }
-        shown = secret ? shown : word.len;
+        size_t shown = secret ? prefix_len : word.len;
         buf_put(&text, word.data, shown < 100 ? shown : 100);
         buf_put_str(&text, secret ? "***" : "");
     }
@@ -94,8 +93,8 @@ static void put_example(struct report *r, struct span argv, uint64_t index,
     if (now->code != 0) {
         json_field_string(b, "message", span_of(now->message));
     }
-    /* If the candidate policy rejects the request, its original seats and money are lost. Otherwise
-     * "money" is the change in price. */
+    /* "money" is the change in revenue under the new policy. If the new policy rejects the request,
+     * report the original number of seats, and count the whole original price as a loss. */
     json_field_int(b, "seats", now->code == 0 ? now->seats : was->seats);
     json_field_int(b, "money", now->code == 0 ? now->money - was->money : -was->money);
     buf_put_u8(b, '}');
@@ -122,7 +121,7 @@ static bool compare_decisions(struct report *r, const struct outcome *was,
         r->other_code++;
         return true;
     }
-    if (was->code != 0) { /* Rejected both times with the same code. */
+    if (was->code != 0) { /* The original request and its replay failed with the same error. */
         return false;
     }
     if (was->places_hash != now->places_hash) {

@@ -25,9 +25,9 @@ struct outcome {
 struct order_totals {
     uint64_t order; /* A hash of the order's ID. */
     int64_t seats, price;
-    /* True if the transaction created or confirmed the order. The request's outcome then includes
-     * all of the order's seats and its whole price. Otherwise the outcome includes only the amounts
-     * by which the transaction changed them. */
+    /* True if the transaction created or confirmed the order. The request's outcome then counts all
+     * of the order's seats and its whole price. Otherwise the outcome counts only the change in the
+     * number of seats and the change in price. */
     bool counted;
 };
 
@@ -36,14 +36,14 @@ struct outcome_reader {
     const struct store *s;
     struct buf scratch;
     struct buf totals;         /* An array of struct order_totals. */
-    struct order_totals spare; /* Used as a placeholder when memory runs out. */
+    struct order_totals spare; /* A dummy element, used if `totals` cannot grow. */
     bool no_memory;            /* Memory ran out, so the outcomes are unreliable. */
 };
 void outcome_reader_free(struct outcome_reader *o);
 
-/* Decodes `effects`, the state changes that one transaction recorded in the log, and adds their
- * seats, money and hold expiry time to `out`. The store o->s must be in the state from before that
- * transaction. The outcome does not depend on order IDs, which are random. */
+/* Adds one transaction's seats, money and hold expiry time to the summary `out`. `effects` holds
+ * the transaction's encoded state changes, which must not have been applied to the store o->s yet.
+ * The summary does not depend on order IDs, which are random. */
 void outcome_add(struct outcome_reader *o, struct span effects, struct outcome *out);
 
 /* Records a rejection in `out`. `message` must point to ERROR_MESSAGE_BYTES bytes. */

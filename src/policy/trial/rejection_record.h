@@ -2,9 +2,15 @@
  * new policy. A rejected request that has a request ID is not recorded this way, because it is
  * already in the log.
  *
- * A record consists of a u32 length of the rest, a u64 checksum (XXH3 of what follows), the varints
- * index, position and time in ms, a u64 digest, a u8 error code, and the length-prefixed user and
- * argv (as in entry_tx).
+ * A record has these fields:
+ *   u32      length of the rest of the record
+ *   u64      checksum (XXH3) of the fields below
+ *   varint   index
+ *   varint   position
+ *   varint   time in milliseconds
+ *   u64      digest
+ *   u8       error code
+ *   bytes    user and argv, each with a length prefix (as in entry_tx)
  *
  * The request saw the state before transaction `position` of log entry `index`. The digest verifies
  * that a rebuilt state is the same. */

@@ -109,6 +109,8 @@ static int new_replay(lua_State *L)
             return luaL_error(L, "cannot load the state: %s", e.message);
         }
         load_current_policy(r);
+        /* Make the iterator apply each log entry to the loaded store. An entry can deploy a policy,
+         * so the current policy is loaded after each entry. */
         r->reader.s = o.store = r->copy.store;
         o.entry_applied = load_current_policy;
         o.arg = r;
@@ -152,7 +154,8 @@ static void push_request(lua_State *L, struct request_replay *r)
     struct span id;
     lua_createtable(L, 0, 8);
     /* The ID is "INDEX.NUMBER": the log index, and the request's position among the requests with
-     * that index. A rejected request that was recorded outside the log gets "INDEX.rNUMBER". */
+     * that index. Some rejected requests are stored in a separate file instead of the log. Their ID
+     * is "INDEX.rNUMBER". */
     lua_pushfstring(L, "%I.%s%d", (lua_Integer)request->index, request->logged ? "" : "r",
                     (int)request->number);
     lua_setfield(L, -2, "id");
@@ -245,8 +248,8 @@ static bool evaluate_request(struct request_replay *r, const struct policy_user 
            recorded.money == replayed.money && recorded.hold_ms == replayed.hold_ms;
 }
 
-/* Implements replay:run(user), which evaluates the current request again. Its first result says
- * whether the outcome matches the recorded one, and the other results are the response. */
+/* Implements replay:run(user), which evaluates the current request again. Returns to Lua whether
+ * the new outcome matches the recorded outcome, followed by the values of the response. */
 static int replay_run(lua_State *L)
 {
     struct request_replay *r = check_state(L);
@@ -332,11 +335,12 @@ static int new_trace(lua_State *L)
     const struct line_trace_options o = { .builtins = lua_toboolean(L, 2),
                                           .stop = (uint64_t)luaL_optinteger(L, 3, 0),
                                           .query = optional_span(L, 4) };
+    /* The result is a userdata that holds a pointer to the trace. */
     struct line_trace **box = lua_newuserdatauv(L, sizeof(struct line_trace *), 1);
     *box = NULL;
     luaL_setmetatable(L, TRACE_TYPE);
     lua_pushvalue(L, 1);
-    lua_setiuservalue(L, -2, 1); /* The VM must outlive the trace. */
+    lua_setiuservalue(L, -2, 1); /* Keep `owner` alive for as long as the trace exists. */
     *box = line_trace_start(p, &o);
     return *box != NULL ? 1 : luaL_error(L, "out of memory");
 }

@@ -1,9 +1,8 @@
-/* Merges the log's transactions with the recorded rejections, and applies the recorded effects.
+/* Rebuilds the state that each past request saw. It merges the log's transactions with the records
+ * of rejected requests, and applies the logged state changes.
  *
- * The store's digest (a hash of its state) verifies that the state is rebuilt correctly. The state
- * for a rejected request counts as rebuilt only if the store's digest equals the digest recorded
- * with the rejection. Before a log entry is applied, the store's digest must equal the digest
- * recorded in that entry. */
+ * Each log entry and each record of a rejected request contains a digest (a hash) of the state at
+ * that time. The rebuilt state is accepted only if it has the same digest. */
 #include "policy/trial/request_log.h"
 
 #include <stdlib.h>
@@ -23,7 +22,7 @@ struct request_log {
     uint64_t index;
     struct entry_head head;
     uint32_t position; /* How many of the current entry's transactions the iterator has returned. */
-    struct span effects; /* The effects of the last request, until they are applied. */
+    struct span effects; /* The last request's state changes, if they are not applied yet. */
     /* The recorded rejections, as an array of struct rejection_record in log order. */
     struct buf rejections;
     size_t next_rejection; /* The position in `rejections` of the next one to return. */
@@ -95,7 +94,8 @@ static const struct rejection_record *due_rejection(const struct request_log *lo
         return NULL;
     }
     r += log->next_rejection;
-    /* The rejection happened just before transaction `r->position` of log entry `r->index`. */
+    /* The rejection happened just before transaction `r->position` of log entry `r->index`. The
+     * rejection is due once `log` has reached that transaction. */
     bool due = r->index < log->index || (r->index == log->index && r->position <= log->position);
     return due ? r : NULL;
 }
@@ -109,8 +109,8 @@ static void yield_rejection(struct request_log *log, const struct rejection_reco
     /* Number the rejections that have the same log index, starting from 1. */
     log->rejections_at_index = r->index == log->rejection_index ? log->rejections_at_index + 1 : 1;
     log->rejection_index = r->index;
-    /* The caller needs an open transaction group in the store to evaluate the request. Between two
-     * log entries there is none, so open a temporary one. That is possible only if the store's log
+    /* The store can evaluate a request only inside a group, which holds the transactions of one log
+     * entry. If no group is open, open a temporary group. This is possible only if the store's log
      * index and time have not yet moved past the rejection. */
     if (s != NULL && log->group == NO_GROUP && r->index > store_index(s) &&
         r->time_ms >= store_time_ms(s)) {
@@ -135,7 +135,7 @@ static void yield_rejection(struct request_log *log, const struct rejection_reco
  * the log, sets `log->index` to UINT64_MAX. */
 static int read_entry(struct request_log *log, struct error *e)
 {
-    log->position = 0;
+    log->position = 0; /* Start at the entry's first transaction. */
     while (reader_left(&log->entries) > 0) {
         log->index = reader_varint(&log->entries);
         struct span bytes = reader_bytes(&log->entries);
@@ -150,9 +150,8 @@ static int read_entry(struct request_log *log, struct error *e)
     return 0;
 }
 
-/* Checks that the store has the state that the next log entry expects, and opens a transaction
- * group for that entry. If the iterator has no store, it only marks the entry as begun. Returns 0
- * or ERR_CORRUPT. */
+/* Begins the next log entry. If `log` has a store, checks that the store is in the state that the
+ * entry expects, and prepares the store for the entry's transactions. Returns 0 or ERR_CORRUPT. */
 static int begin_entry(struct request_log *log, struct error *e)
 {
     if (log->o.store != NULL) {
@@ -166,8 +165,8 @@ static int begin_entry(struct request_log *log, struct error *e)
     return 0;
 }
 
-/* Finishes the current log entry by committing its transaction group and calling the optional
- * callback `entry_applied`. Then reads the header of the next entry. */
+/* Commits the current log entry's changes to the store, and calls the optional callback
+ * `entry_applied`. Then reads the header of the next entry. */
 static int end_entry(struct request_log *log, struct error *e)
 {
     log->group = NO_GROUP;
@@ -188,6 +187,8 @@ static int yield_transaction(struct request_log *log, struct recorded_request *o
     int rc = entry_next(&log->transactions, &tx, e);
     if (rc == 0) {
         log->effects = tx.effects;
+        /* `logged` means that the request comes from the Raft log. `rebuilt` means that a store
+         * holds the state in which the request originally ran. */
         *out = (struct recorded_request){ .index = log->index,
                                           .time_ms = log->head.time_ms,
                                           .logged = true,
@@ -273,6 +274,8 @@ bool request_log_next(struct request_log *log, struct recorded_request *out, str
         if (log->index == UINT64_MAX) { /* The end of the log. */
             return false;
         }
+        /* Each log entry goes through three steps: begin the entry, return its transactions (one
+         * per call), and end the entry. `position` counts the transactions read so far. */
         if (log->group == NO_GROUP) {
             rc = begin_entry(log, e);
         } else if (log->position == log->head.transactions) {

@@ -57,7 +57,7 @@ static void put_statuses(const struct description *d)
     }
 }
 
-/* Appends one changed seat or standing area to the struct description `arg`. Consecutive places
+/* Appends one changed seat or standing area to the description in `arg`. Consecutive places
  * with the same old and new status form one group, as in "gala:A1 gala:A2 free -> held". An area is
  * followed by its number of tickets, as in "gala:pit*2". */
 static void put_change(void *arg, const struct change *change)
@@ -70,12 +70,12 @@ static void put_change(void *arg, const struct change *change)
     uint32_t number = change->number & ~PLACE_AREA;
     bool is_area = number != change->number;
     if (number >= (is_area ? chart_areas(chart) : chart_seats(chart))) {
-        return; /* The command replaced the event's chart, which no longer has this place. */
+        return; /* The command replaced the seating chart, and this seat or area is gone. */
     }
     /* The statuses differ from those of the current group, so finish it and start a new one. */
     if (d->from != change->from || d->to != change->to) {
         put_statuses(d);
-        buf_put_str(d->out, d->from >= 0 ? ", " : "");
+        buf_put_str(d->out, d->from >= 0 ? ", " : ""); /* `from` is -1 before the first group. */
         d->from = change->from;
         d->to = change->to;
     }
@@ -89,8 +89,7 @@ static void put_change(void *arg, const struct change *change)
 
 /* ---- Running a command ---- */
 
-/* The callback for policy_expire(). A copy of the state has no log to write and no time limit, so
- * this always returns true, which means "continue". */
+/* The callback for policy_expire(). Always returns true, so that all due holds expire. */
 static bool keep_expiring(void *arg, const char *command, struct span effects)
 {
     (void)arg, (void)command, (void)effects;
@@ -112,9 +111,9 @@ static void expire_holds(struct state_copy *c, uint64_t now_ms)
     } while (expired > 0);
 }
 
-/* Checks whether the user has sent the current request ID before, and returns false if not.
- * Otherwise writes the outcome to c->response and returns true. The outcome is a CONFLICT error if
- * the arguments differ, and else the earlier request's error code or rebuilt response. */
+/* Returns true if the user has sent the current request ID before. In that case, c->response
+ * receives the earlier request's outcome. If the two requests have different arguments, c->response
+ * receives a CONFLICT error instead. */
 static bool repeat_result(struct state_copy *c, const struct policy_user *user, uint64_t index)
 {
     struct result known;
@@ -139,6 +138,7 @@ static bool repeat_result(struct state_copy *c, const struct policy_user *user, 
 static void store_call_result(struct state_copy *c, const struct policy_user *user)
 {
     struct policy_response *response = &c->response;
+    /* In this kind of state change, `id2` and `id3` hold the two order IDs. */
     struct effect f = { .kind = EFFECT_RESULT,
                         .user = user->name,
                         .request = c->call.request,
@@ -177,8 +177,8 @@ static void run_write(struct state_copy *c, const struct policy_user *user, uint
     store_group_commit(c->store);
 }
 
-/* Runs a command on a private copy of the state, and stores the outcome in c->response. Holds that
- * are due expire first. */
+/* Runs a command on a private copy of the state, and stores the outcome in c->response. Any overdue
+ * holds are expired before the command runs. */
 void state_copy_run(struct state_copy *c, const struct span *argv, size_t argc,
                     const struct policy_user *user, uint64_t now_ms)
 {

@@ -27,9 +27,9 @@ enum event_field {
 static const char *const event_names[] = { "id",       "chart", "attributes", "ruleset",
                                            "currency", "open",  NULL };
 
-/* Reads an event's description, the table {id=, chart=, ...} at stack index `index`, into `f`,
- * which describes a change to the store. The chart's ID goes into f->id2. The bits of f->set record
- * which fields were present. `what` is the calling method's name, for error messages. */
+/* Copies an event's settings from a Lua table to the state change `f`. The table is at stack index
+ * `index` and has the form {id=, chart=, ...}. The chart's ID goes into f->id2. The bits of f->set
+ * show which fields were present. `what` is the calling method's name, for error messages. */
 static void read_event(lua_State *L, int index, struct effect *f, const char *what)
 {
     luaL_checktype(L, index, LUA_TTABLE);
@@ -80,10 +80,10 @@ static int tx_event_put(lua_State *L)
     struct effect f = { .kind = EFFECT_EVENT_PUT, .open = true };
     read_event(L, 2, &f, "tx:event_put");
     check_ruleset(L, f.ruleset);
-    f.set = 0; /* These bits matter only when an existing event is changed. */
+    f.set = 0; /* `set` selects the fields to update. It is not used for a new event. */
     f.number = store_next_event(s);
-    /* Start recording which chart each Lua seat object refers to. If the creation is undone, an
-     * event with another chart may get the same event number. */
+    /* Start recording the seating chart of each Lua seat object, so that stale objects can be
+     * detected. If this event is rolled back, an event with another chart can reuse its number. */
     object_charts_track(L, NULL);
     do_effect(L, &f);
     object_push_event(L, store_event(s, f.id));
@@ -116,7 +116,8 @@ static int tx_event_set(lua_State *L)
 static int tx_event_remove(lua_State *L)
 {
     object_check_tx(L);
-    /* With `typed`, the store saves the names of the event's seats in its orders. */
+    /* If `typed` is true, the store copies the seat names into the event's orders. `typed` is false
+     * while any node is too old to support that. */
     struct effect f = { .kind = EFFECT_EVENT_REMOVE, .typed = fields_are_typed(L) };
     /* Copy the ID to a Lua string, so that it stays valid while the event is removed. */
     vm_push_span(L, vm_check_event(L, 2)->id);
@@ -127,8 +128,8 @@ static int tx_event_remove(lua_State *L)
 
 /* ---- Orders and customers ----------------------------------------------------------------- */
 
-/* Implements tx:order_drop(order), which deletes an order. If the order's fields are in a separate
- * key-value entry, as at feature levels less than 3, that entry is deleted too. */
+/* Implements tx:order_drop(order), which deletes an order. Below feature level 3, the order's
+ * optional fields are in a separate key-value entry. notes_drop() deletes that entry. */
 static int tx_order_drop(lua_State *L)
 {
     object_check_tx(L);
@@ -205,10 +206,10 @@ static int tx_forget_kept(lua_State *L)
     bool found = false;
     object_check_tx(L);
     lua_settop(L, 3);
-    /* Turn 0 is the policy's hook, and the following turns are the plugins' hooks. Each hook
+    /* Hook 0 belongs to the policy, and the other hooks belong to the plugins. Each hook
      * receives this method's three arguments: tx, customer and replacement. */
-    for (size_t turn = 0; turn <= vm_of(L)->plugins.hooks_count[HOOK_FORGET]; turn++) {
-        if (hooks_push_global(L, HOOK_FORGET, turn)) {
+    for (size_t hook = 0; hook <= vm_of(L)->plugins.hooks_count[HOOK_FORGET]; hook++) {
+        if (hooks_push_global(L, HOOK_FORGET, hook)) {
             for (int i = 1; i <= 3; i++) {
                 lua_pushvalue(L, i);
             }

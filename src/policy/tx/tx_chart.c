@@ -183,6 +183,7 @@ static void add_numbered(lua_State *L, struct chart_box *box, uint32_t row, stru
     seat.row = row;
     seat.table = -1; /* The seats are not at a table. */
     seat.category = find_or_add_category(L, box, text_field(L, "category"));
+    /* The value of `aisles` stays on top of the stack until the end of the function. */
     bool has_aisles = lua_getfield(L, -1, "aisles") == LUA_TTABLE;
     lua_Integer next_aisle = 1; /* An index into the list `aisles`. */
     sandbox_charge(L, (uint64_t)count);
@@ -284,7 +285,7 @@ int tx_chart_put(lua_State *L)
                           (int)f.id.len, f.id.data);
     }
     struct chart_box *box = new_box(L);
-    lua_newtable(L); /* SLOT_TEXTS */
+    lua_newtable(L); /* At SLOT_TEXTS: keeps the strings that text_field() returns alive. */
     lua_pushvalue(L, SLOT_LAYOUT);
     struct span encoded = text_field(L, "encoded");
     lua_pop(L, 1);
@@ -293,9 +294,9 @@ int tx_chart_put(lua_State *L)
         do_effect(L, &f);
         return 0;
     }
-    lua_newtable(L); /* The sections seen so far. */
-    lua_newtable(L); /* The seating tables seen so far. */
-    /* lua_getfield() pushes the list of rows, and later the list of areas, at SLOT_LIST. */
+    lua_newtable(L); /* At SLOT_SECTIONS: the sections seen so far. */
+    lua_newtable(L); /* At SLOT_TABLES: the seating tables seen so far. */
+    /* Add the rows, and then the areas. The list being read is at stack index SLOT_LIST. */
     if (lua_getfield(L, SLOT_LAYOUT, "rows") == LUA_TTABLE) {
         for (lua_Integer i = 1; lua_rawgeti(L, SLOT_LIST, i) != LUA_TNIL; i++) {
             add_row(L, box, SLOT_SECTIONS, SLOT_TABLES);

@@ -107,13 +107,14 @@ static bool add_usage(void *arg, const struct job_queue *q)
     return true;
 }
 
-/* Rejects the request if one more job of `bytes` bytes would exceed a limit. */
+/* Rejects the request if one more job of `bytes` bytes would exceed a limit. Otherwise counts the
+ * job toward the transaction's limit. */
 static void check_limits(lua_State *L, const struct job_queue *q, size_t bytes)
 {
     struct policy *p = vm_of(L);
     struct owner_usage usage = { .jobs = 1, .bytes = bytes };
     struct error e;
-    if (p->jobs.epoch != p->epoch) { /* The first job of this call. */
+    if (p->jobs.epoch != p->epoch) { /* A new call has begun, so restart the count. */
         p->jobs.epoch = p->epoch;
         p->jobs.enqueued = 0;
     }
@@ -212,8 +213,8 @@ static struct job_queue check_queue(lua_State *L, bool allow_groups)
         q.name = span_make(slash + 1, q.owner.len - owner_len - 1);
         q.owner.len = owner_len;
     }
-    /* Validate the owner and the name. With `allow_groups`, a string without a slash has no name to
-     * validate, and the empty string has no owner either. */
+    /* Validate both parts of "OWNER/NAME". If `allow_groups` is true, the string may also be just
+     * "OWNER", or empty. The missing parts are then not validated. */
     if (!allow_groups || slash != NULL || q.owner.len > 0) {
         check_name(L, q.owner);
     }
@@ -246,7 +247,7 @@ static int push_scratch(lua_State *L)
  * or of the policy. */
 static int tx_job_add(lua_State *L)
 {
-    const struct job_queue q = check_queue(L, false);
+    const struct job_queue q = check_queue(L, /*allow_groups=*/false);
     return enqueue(L, &q);
 }
 
@@ -298,8 +299,8 @@ static int tx_job_list(lua_State *L)
 
 /* Implements tx:job_change(queue, action, ...), which drops, retries, pauses or resumes jobs.
  * "drop" and "retry" take a job ID, or a state and a number of jobs. "pause" and "resume" take no
- * further arguments. For these two, `queue` may also name an owner (the policy or a plugin) to
- * select all of its queues, or be "" to select every queue. */
+ * further arguments. "pause" and "resume" can also act on several queues. If `queue` names an owner
+ * (the policy or a plugin), they act on that owner's queues. If it is "", they act on all. */
 static int tx_job_change(lua_State *L)
 {
     static const char *const names[] = { "drop", "retry", "pause", "resume", NULL };

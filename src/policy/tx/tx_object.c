@@ -19,8 +19,8 @@ static void push_user(lua_State *L)
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->user_table.ref);
         return;
     }
-    /* While a command acts for a customer on a waiting list, it runs as an anonymous client. Any
-     * other call without a user, such as the expiry of a hold, runs as an admin. */
+    /* Code that acts for a customer on a waiting list runs as an anonymous client. Internal work
+     * that has no user, such as the expiry of a hold, runs as an admin. */
     const struct policy_user *user = p->serves_waiting_list ? NULL : p->user;
     int anonymous_access = p->serves_waiting_list ? ACCESS_CLIENT : ACCESS_ADMIN;
     lua_createtable(L, 0, 3);
@@ -65,11 +65,13 @@ static void push_policy(lua_State *L)
     if (lua_getfield(L, -1, "rules") == LUA_TTABLE) {
         int rules = lua_gettop(L);
         for (lua_Integer i = 1; lua_rawgeti(L, rules, i) == LUA_TTABLE; i++) {
+            /* In Lua terms: names[i] = rules[i].name. */
             lua_getfield(L, -1, "name");
             lua_rawseti(L, names, i);
             lua_pop(L, 1);
         }
     }
+    /* Pop everything above the list of names, and store that list in the result's field `rules`. */
     lua_settop(L, names);
     lua_json_mark_list(L);
     lua_setfield(L, -2, "rules");
@@ -147,9 +149,9 @@ void tx_open(lua_State *L, const luaL_Reg *more)
 
 /* ---- Managing the budget --------------------------------------------------------------------- */
 
-/* tx:attempt(f, ...) calls f(...), and returns true followed by f's results. If f raises an error,
- * or the call's budget usage reaches POLICY_ATTEMPT_PERCENT, f's state changes are undone. The
- * results are then false and the error. */
+/* tx:attempt(f, ...) calls f(...), and returns true followed by f's results. The attempt fails if f
+ * raises an error, or if the transaction has used POLICY_ATTEMPT_PERCENT of its budget. On failure,
+ * tx:attempt undoes f's state changes and returns `false, error`. */
 static int tx_attempt(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -168,7 +170,7 @@ static int tx_attempt(lua_State *L)
         return 2;
     }
     lua_pushboolean(L, 1);
-    lua_replace(L, 1); /* `true` takes the slot of tx, directly below f's results. */
+    lua_replace(L, 1); /* Replace the argument `tx` with `true`, which becomes the first result. */
     return lua_gettop(L);
 }
 

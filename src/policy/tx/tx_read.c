@@ -173,8 +173,8 @@ static bool collect_order(void *arg, const struct order *o) { return collect_id(
 
 static bool collect_key(void *arg, const struct kv *kv) { return collect_id(arg, kv->key); }
 
-/* Prepares `c` to collect up to `limit` IDs. It uses the VM's scratch buffer, so that a Lua error
- * cannot leak memory. */
+/* Prepares `c` to collect up to `limit` IDs. `c` borrows the VM's scratch buffer, so that a Lua
+ * error cannot leak memory. push_collected() returns the buffer to the VM. */
 static void collect_begin(lua_State *L, struct collect *c, lua_Integer limit)
 {
     buf_clear(&vm_of(L)->scratch);
@@ -203,9 +203,8 @@ static void push_collected(lua_State *L, const struct collect *c,
     }
 }
 
-/* Returns the order status that the string on top of the stack names. For "live" (held or booked),
- * returns -2, which is how struct order_filter represents it. Rejects the request if the string is
- * not a status. */
+/* Parses the string on top of the stack as an order status for struct order_filter. Returns -2 for
+ * "live", which means held or booked. Rejects the request if the string is not a status. */
 static int order_status_arg(lua_State *L)
 {
     struct span name = vm_check_span(L, -1, "status");
@@ -250,7 +249,8 @@ static int tx_orders(lua_State *L)
     if (n <= limit) {
         return 1;
     }
-    lua_pushnil(L); /* Remove the extra order that was read to detect further results. */
+    /* Set the list's last element to nil. That order was read only to detect further results. */
+    lua_pushnil(L);
     lua_rawseti(L, -2, n);
     lua_pushboolean(L, 1);
     return 2;
@@ -270,9 +270,9 @@ static int next_order(lua_State *L)
         lua_pushvalue(L, lua_upvalueindex(FILTER));
         (void)lua_rawgeti(L, lua_upvalueindex(PAGE), at - 1); /* The page's last order. */
         vm_push_span(L, order_id(object_order(L, -1)));
-        lua_setfield(L, -3, "after"); /* The filter is below that order and its ID. */
+        lua_setfield(L, -3, "after"); /* Sets filter.after to that order's ID. */
         lua_pop(L, 1);
-        lua_call(L, 2, 1);
+        lua_call(L, 2, 1); /* Pushes the next page. */
         lua_copy(L, -1, lua_upvalueindex(PAGE));
         at = 1;
         (void)lua_rawgeti(L, -1, at);

@@ -126,6 +126,7 @@ static uint32_t *push_seat_mapping(lua_State *L, const struct chart *from, const
     uint32_t *mapping = lua_newuserdatauv(L, sizeof *mapping * ((size_t)count + 1), 0);
     bool *taken = lua_newuserdatauv(L, (size_t)new_count + 1, 0);
     bool aliases = has_aliases(to);
+    /* An index of the new seats by the section, row and number that are printed on a ticket. */
     const struct printed *printed = push_printed(L, to);
     memset(taken, 0, (size_t)new_count + 1);
     for (uint32_t i = 0; i < count; i++) {
@@ -139,8 +140,8 @@ static uint32_t *push_seat_mapping(lua_State *L, const struct chart *from, const
             match = find_printed(printed, new_count, printed_key(from, i));
             match = match >= 0 ? match : find_label(to, chart_label(from, i));
         }
-        /* Each new seat is used only once. The extra last element of `taken` is a dummy for seats
-         * without a match. */
+        /* Each new seat is used only once. If there is no match, the write to `taken` goes to a
+         * spare element at the end. */
         mapping[i] = match >= 0 && !taken[match] ? (uint32_t)match + 1 : 0;
         taken[match >= 0 ? match : new_count] = true;
     }
@@ -242,7 +243,7 @@ int tx_event_rechart(lua_State *L)
     }
     const struct event *ev = vm_check_event(L, 2);
     struct effect f = { .kind = EFFECT_EVENT_RECHART, .id2 = vm_check_span(L, 3, "chart") };
-    const struct chart *to = store_chart(s, f.id2);
+    const struct chart *to = store_chart(s, f.id2); /* f.id2 is the new chart's ID. */
     if (to == NULL) {
         return vm_rejectf(L, ERR_NOTFOUND, "there is no chart '%.*s'", SPAN_ARG(f.id2));
     }
@@ -250,7 +251,7 @@ int tx_event_rechart(lua_State *L)
     sandbox_charge(L, (uint64_t)chart_seats(ev->chart) + chart_seats(to));
     const uint32_t *mapping = push_seat_mapping(L, ev->chart, to);
     uint32_t count = chart_seats(ev->chart);
-    uint32_t lost = push_changes(L, ev, to, mapping);
+    uint32_t lost = push_changes(L, ev, to, mapping); /* Pushes the result table. */
     if (lost == 0) {
         luaL_Buffer encoded;
         object_charts_track(L, ev);
@@ -270,7 +271,7 @@ int tx_event_rechart(lua_State *L)
         luaL_pushresultsize(&encoded, (size_t)(p - bytes));
         f.text = vm_to_span(L, -1);
         do_effect(L, &f);
-        lua_pop(L, 2); /* Pop the two strings, which leaves the result table on top. */
+        lua_pop(L, 2); /* Pop the event's ID and the encoded mapping. */
     }
     return 1;
 }

@@ -21,7 +21,7 @@ void diagnostics_begin(struct policy *p)
      * SAMPLE_INTERVAL real write requests is measured for the metrics. */
     d->in_response = p->dry_run && p->user != NULL && p->user->access >= ACCESS_OPERATOR;
     d->is_sample = !p->dry_run && !p->read_only && d->requests++ % SAMPLE_INTERVAL == 0;
-    /* Count every Lua instruction in both cases, and also if a profiler has set `on_count`. */
+    /* Count Lua instructions exactly if the response, the metrics or a profiler needs the count. */
     p->sb.counts_exactly = d->in_response || d->is_sample || p->sb.on_count != NULL;
     buf_clear(&d->printed);
     buf_clear(&d->traceback);
@@ -39,7 +39,7 @@ static struct rule_total *total_of(struct diagnostics *d, const struct rule_cost
             return &d->totals[i];
         }
     }
-    d->totals_count %= RULE_TOTALS_MAX; /* Empties a full table. */
+    d->totals_count %= RULE_TOTALS_MAX; /* If the table is full, reset its count to 0. */
     struct rule_total *total = &d->totals[d->totals_count++];
     *total = (struct rule_total){ .cost = *cost };
     total->cost.instructions = 0;
@@ -68,15 +68,16 @@ void diagnostics_free(struct policy *p)
 
 /* ---- Printed text and tracebacks ---- */
 
-/* Handles one line that a policy prints. While a test (spec) runs outside the debugger, the line
- * goes to standard output. In an operator's dry run and in the debugger, the line is appended to
- * `printed`, until that buffer would exceed PRINTED_BYTES_MAX bytes. */
+/* Handles one line that a policy prints. In a test without the debugger, the line goes to standard
+ * output. In a dry run or in the debugger, the line is appended to the buffer `printed`, which is
+ * limited to about PRINTED_BYTES_MAX bytes. */
 void diagnostics_print(struct policy *p, struct span line)
 {
     struct diagnostics *d = &p->diagnostics;
     if (d->in_spec && !d->is_traced) {
         (void)printf("%.*s\n", SPAN_ARG(line));
     }
+    /* `in_response` is set in an operator's dry run, and `is_traced` is set in the debugger. */
     if (!(d->in_response || d->is_traced) || d->truncated) {
         return;
     }
@@ -91,9 +92,8 @@ int diagnostics_on_error(lua_State *L)
 {
     struct diagnostics *d = &vm_of(L)->diagnostics;
     const char *message = lua_type(L, 1) == LUA_TSTRING ? lua_tostring(L, 1) : NULL;
-    /* The engine rethrows caught errors, sometimes with a prefix added to the message. If this
-     * message contains the previous one (`d->error`), treat it as rethrown and keep the traceback
-     * that is already recorded. An error that is not a string gets no traceback. */
+    /* Record no traceback if the error is not a string (`message` is NULL) or was rethrown. An
+     * error counts as rethrown if its message contains the previous message, `d->error`. */
     if (message == NULL || (d->error[0] != 0 && strstr(message, d->error) != NULL)) {
         return 1;
     }
@@ -178,8 +178,8 @@ static void add_to_hint(struct error *e, const char *label, struct span lines)
 {
     static const char more[] = " ...";
     size_t len = strlen(e->hint);
-    /* The format is "OLD HINT; LABEL: LINE | LINE ...". Each size check reserves space for `more`
-     * and its NUL, so that it always fits. */
+    /* The format is "OLD HINT; LABEL: LINE | LINE ...". The size checks always leave space for the
+     * final " ..." (`more`) and a NUL byte. */
     if (lines.len == 0 || len + strlen("; :") + strlen(label) + sizeof more > sizeof e->hint) {
         return;
     }

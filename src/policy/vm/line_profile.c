@@ -51,9 +51,8 @@ static struct line_count *find_line(struct line_profile *profile, const lua_Debu
     return slot;
 }
 
-/* Takes one sample. The sandbox calls this hook periodically during profiling. The instructions
- * executed since the previous sample are attributed to the source line that the previous sample
- * found. */
+/* Takes one profiling sample. The sandbox calls this hook periodically. Each sample records the
+ * running source line. All instructions until the next sample are counted for that line. */
 static void on_count(lua_State *L, void *arg)
 {
     struct line_profile *profile = arg;
@@ -71,6 +70,7 @@ static void on_count(lua_State *L, void *arg)
     }
     profile->running->instructions += p->sb.spent - profile->spent;
     profile->spent = p->sb.spent;
+    /* `other` counts the instructions for which no source line is found. */
     profile->running = &profile->other;
     /* Find the innermost running line that is not in the engine's own files. */
     lua_Debug frame;

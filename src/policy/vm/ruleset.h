@@ -58,12 +58,12 @@ struct rule_flags {
     bool overbook;     /* Some rule lets areas exceed their capacity. */
 };
 
-/* Limits, such as a maximum order size, within which a ruleset's first `rules` rules are known to
- * allow a new order. Those rules need not run for an order within the limits. The class Bounds in
+/* Limits for a new order, such as a maximum size. The first few rules of a ruleset are known to
+ * allow any order within these limits, so such an order skips those rules. The class Bounds in
  * lua/engine/shortcuts.lua describes the fields. */
 struct take_bounds {
     int rules;     /* The number of rules that these bounds cover. */
-    bool complete; /* The bounds cover all of the ruleset's rules for new orders. */
+    bool complete; /* True if no rule at all needs to run for a new order within these limits. */
     bool untyped;
     lua_Integer size_min, size_max, customer_max, held_max;
 };
@@ -108,7 +108,7 @@ struct loaded_policy {
     size_t sets_count;    /* At least 1. */
 };
 
-/* The enabled plugins. They run after the policy, sorted by name. */
+/* The enabled plugins. The policy runs first, and then the plugins run in order of name. */
 struct loaded_plugins {
     uint64_t generation; /* See plugins_generation(). */
     /* hooks[h] is a Lua registry reference to the list of functions that the plugins define for

@@ -50,9 +50,8 @@ struct rule_costs {
     struct rule_cost {
         char name[64];
         uint64_t instructions;
-        /* In `list`, `instructions` is the rule's total cost. `running` names the rule that is
-         * running now. `running.instructions` is not a cost, but the value that the VM's
-         * instruction counter had when `list` was last updated. */
+        /* `list` holds the total cost of each rule. `running` holds the name of the current rule,
+         * and the value of the VM's instruction counter at the last update of `list`. */
     } running, list[RULE_COSTS_MAX];
     size_t count;
 };
@@ -70,7 +69,7 @@ struct diagnostics {
     /* The collected output of `print`, and the traceback of the latest error. Every line ends with
      * a newline. */
     struct buf printed, traceback;
-    /* The first bytes of the message of the error that `traceback` describes. */
+    /* The error message that belongs to `traceback`. A long message is truncated. */
     char error[128];
     uint64_t requests;
     struct rule_total {
@@ -84,18 +83,18 @@ struct diagnostics {
  * engine/rule_runner.lua, and the current nesting depths of rules and hooks. */
 struct rule_state {
     int judge, complete, filter, alternative, charges;
-    /* True if C code may run in place of built-in Lua code (see shortcuts.c). False if files in the
-     * directory `lua_dir` may have replaced the built-in code. The three registry references below
-     * are set only if this flag is true. */
+    /* Enables the C fast paths that bypass built-in Lua code (see shortcuts.c). It is false if
+     * files in the directory `lua_dir` can override that Lua code. The three registry references
+     * below are set only if this flag is true. */
     bool has_shortcuts;
     int ask_metatable, denial_of, read_charges;
     int depth, hook_depth;
     struct rule_costs costs;
 };
 
-/* The events at which the current call has released seats. These seats must be offered to the
- * events' waiting lists. At most FREED_EVENTS_MAX events are recorded. The waiting list of any
- * further event is served the next time a seat of that event is released. */
+/* Lists the events whose seats the current call has released. These seats must be offered to the
+ * events' waiting lists. If more than FREED_EVENTS_MAX events are affected, the extra events are
+ * left out. Their seats are offered the next time one of their seats is released. */
 #define FREED_EVENTS_MAX 64
 struct freed_events {
     uint32_t event[FREED_EVENTS_MAX];
@@ -119,16 +118,16 @@ struct pregenerated_ids {
 /* The counters with which tx:enqueue generates job IDs and limits the jobs per transaction. */
 struct job_counters {
     /* `sequence` is the number for the next job ID within the log entry `index`. `enqueued` counts
-     * the jobs added so far by the call that `epoch` identifies. */
+     * the jobs that one call into the policy has added. `epoch` is the number of that call. */
     uint64_t index, epoch;
     uint32_t sequence, enqueued;
 };
 
-/* Records the most recent split of an order that did not run the `split` hook. To release only some
- * seats of a hold, the engine splits them off into a new order without the hook, and then releases
- * the new order. */
+/* Records the last time that an order was split without running the `split` hook. This happens when
+ * only some seats of a hold are released. The engine moves those seats to a new order, and then
+ * releases the new order. */
 struct unhooked_split {
-    uint64_t epoch; /* Identifies the call that made the split. */
+    uint64_t epoch; /* Identifies the call into Lua during which the order was split. */
     char from[ID_BYTES_MAX], to[ID_BYTES_MAX];
     size_t from_len, to_len;
 };
@@ -136,17 +135,17 @@ struct unhooked_split {
 /* Selects the discount and presale codes that tx:codes currently omits. */
 enum hidden_codes {
     HIDE_NO_CODES,
-    /* Omit the codes in the Lua table of code_effects.hidden, even those stored with the order. */
+    /* tx:codes omits every code that code_effects.hidden lists, even if the order has that code. */
     HIDE_LISTED_CODES,
     /* Omit the request's discount and presale codes, except those that the order already has. */
     HIDE_REQUEST_CODES,
 };
 
-/* Tracks which of the request's discount and presale codes made a difference to its outcome
- * (tx/orders/code_effects.c). The members `applied` and `hidden` hold no data. Their addresses
- * serve as Lua registry keys for two tables of the form {code = true}. */
+/* Tracks which discount and presale codes changed the outcome of a request (see
+ * tx/orders/code_effects.c). Only the addresses of `applied` and `hidden` are used. Each address is
+ * the Lua registry key of a table of the form {code = true}. */
 struct code_effects {
-    uint64_t epoch; /* Identifies the call that `applied` belongs to. */
+    uint64_t epoch; /* Identifies the policy call during which the table `applied` was created. */
     char applied, hidden;
     enum hidden_codes hiding;
 };
@@ -187,7 +186,7 @@ struct policy {
     const struct call *call;        /* NULL while expiring an order or serving a waiting list. */
     const struct policy_user *user; /* The requesting user; NULL whenever `call` is. */
     uint64_t now_ms;                /* The log entry's time, which is equal on all nodes. */
-    uint64_t index;                 /* Index of the log entry that the call may write. */
+    uint64_t index;                 /* The log index for the call's state changes, if any. */
     struct policy_response *out;
     char response_ids[2][ID_BYTES_MAX]; /* Storage for out->order and out->order2. */
     bool read_only;                     /* The command must not change the state. */
@@ -196,8 +195,8 @@ struct policy {
     /* The command is acting for a customer on a waiting list, with that customer's discount and
      * presale codes. tx:with_codes() sets this flag. */
     bool serves_waiting_list;
-    /* The time at which the customer joined the waiting list, or -1 if tx:with_codes() was not
-     * given that time. Valid only while `serves_waiting_list` is set. */
+    /* The time at which the customer joined the waiting list, as passed to tx:with_codes(), or -1
+     * if no time was passed. Valid only while `serves_waiting_list` is set. */
     int64_t waiting_ms;
     struct freed_events freed;
     struct diagnostics diagnostics;

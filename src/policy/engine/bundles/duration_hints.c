@@ -51,7 +51,7 @@ static bool read_number(struct span line, size_t at, uint64_t *value)
     /* The number must be the whole expression, unlike in `10 * 60`. A '-' is accepted because it
      * may start a comment. */
     bool ends_expression = next >= line.len || strchr(",;})-", line.data[next]) != NULL;
-    /* A letter or a further digit must not follow the digits directly, as in `0x10`. */
+    /* Reject digits that are only the start of a longer token, such as the 0 in `0x10`. */
     return digits > 0 && ends_expression && (at >= line.len || !is_name_char(line.data[at]));
 }
 
@@ -72,7 +72,7 @@ static void check_line(struct span file, size_t line_number, struct span line,
             continue;
         }
         uint64_t ms = value * setting->unit_ms;
-        /* Zero is never reported, because it is the same in every unit. */
+        /* Do not warn about a duration of 0, which needs no unit. */
         if (value > 0 && (ms < setting->min_ms || ms > setting->max_ms)) {
             char text[160];
             (void)snprintf(text, sizeof text,

@@ -16,12 +16,9 @@
 
 /* ---- History --------------------------------------------------------------------------------- */
 
-/* Records the name of each retained policy version and, for a rollback, the version that it
- * restored.
- *
- * The store keeps only a version's files and author. These extra details live in the cluster record
- * "policy-history" (docs/internals/storage-formats.md), so a data directory from an older release
- * can still be read. Its policy versions have no such details. */
+/* The cluster record "policy-history" holds the name of each stored policy version. For a rollback,
+ * the record also holds the number of the restored version. A policy version that an older Usher
+ * release stored is not listed. docs/internals/storage-formats.md describes the format. */
 
 #define HISTORY_RECORD "policy-history"
 #define RECORD_VERSION 1
@@ -121,7 +118,7 @@ static void check_commands(lua_State *L, const struct loaded_policy *candidate)
                        lua_tostring(L, -2));
         }
         lua_pushliteral(L, "group");
-        lua_rawget(L, -2); /* Pushes the definition's group, which moves the name to index -3. */
+        lua_rawget(L, -2); /* The stack now ends with: name, definition, definition.group. */
         if (span_is(lua_isstring(L, -1) ? vm_to_span(L, -1) : span_of(""), "policy")) {
             luaL_error(L,
                        "command '%s': the group `policy` is reserved for built-in commands; choose "
@@ -177,8 +174,8 @@ static void validate_bundle(lua_State *L, struct span bundle)
 
 /* ---- Methods --------------------------------------------------------------------------------- */
 
-/* Implements tx:policy_record([version]), which describes a stored policy version, by default the
- * newest, or returns nil. */
+/* Implements tx:policy_record([version]). Returns a table that describes a stored policy version,
+ * by default the newest. Returns nil if there is no such version. */
 static int tx_policy_record(lua_State *L)
 {
     object_check_tx(L);
@@ -234,8 +231,8 @@ static int tx_policy_default(lua_State *L)
     object_check_tx(L);
     lua_newtable(L);
     for (const struct embed_file *f = embed_files; f->name != NULL; f++) {
-        /* The file's name without the prefix "commands/". It is used only if the file has that
-         * prefix. Files in subfolders are skipped. */
+        /* For a file in the folder "commands/", `name` is the rest of the path. For any other file,
+         * `name` is unused. */
         const char *name = f->name + sizeof commands - 1;
         if (strcmp(f->name, "policy/default/policy") == 0) {
             lua_pushliteral(L, "policy.lua");
@@ -269,7 +266,7 @@ struct span bundle_push(lua_State *L, int files)
         lua_pushvalue(L, iterator);
         lua_pushvalue(L, iterator + 1);
         lua_pushvalue(L, iterator + 2);
-        lua_call(L, 2, 2);
+        lua_call(L, 2, 2); /* Pushes the next file's name and text. The name is nil at the end. */
         if (lua_isnil(L, -2)) {
             break;
         }
@@ -337,6 +334,7 @@ static int tx_policy_put(lua_State *L)
     struct policy *p = vm_of(L);
     struct effect f = { .kind = EFFECT_POLICY_PUT, .version = 1 };
     struct policy_record newest;
+    /* `restored` is -1 unless this is a rollback. */
     struct history_entry h = { .restored = luaL_optinteger(L, ARG_RESTORED, -1) };
     f.text = bundle_push(L, ARG_FILES);
     if (f.text.len > POLICY_BUNDLE_BYTES_MAX) {
@@ -345,9 +343,10 @@ static int tx_policy_put(lua_State *L)
     }
     lua_pushcfunction(L, validate_bundle_entry);
     lua_pushvalue(L, -2); /* The bundle string. */
-    /* On success, the loaded policy is at stack index -3 and its name is at -1. Index -2 holds nil,
-     * or the ID of an event that uses a ruleset which the policy does not define. */
     int status = lua_pcall(L, 1, 3, 0);
+    /* On success, the call leaves three values on the stack. The second is nil, or the ID of an
+     * event whose ruleset is missing from the policy. The third is the policy's name. */
+    const int policy_index = lua_gettop(L) - 2, event_index = policy_index + 1;
     if (status == LUA_ERRMEM) {
         vm_rejectf(L, ERR_BADARG, "%s: the policy ran out of memory while loading",
                    vm_out_of_memory_location(L));
@@ -355,12 +354,12 @@ static int tx_policy_put(lua_State *L)
         size_t len;
         const char *why = sandbox_tostring(L, -1, &len);
         vm_rejectf(L, ERR_BADARG, "%.*s", (int)len, why);
-    } else if (!lua_isnil(L, -2)) {
-        reject_missing_ruleset(L, vm_to_span(L, -2));
+    } else if (!lua_isnil(L, event_index)) {
+        reject_missing_ruleset(L, vm_to_span(L, event_index));
     }
     if (lua_isfunction(L, ARG_INSPECT)) { /* inspect(policy) */
         lua_pushvalue(L, ARG_INSPECT);
-        lua_pushvalue(L, -4); /* The loaded policy. */
+        lua_pushvalue(L, policy_index);
         lua_call(L, 1, 0);
     }
     /* h.name points into the policy's name on top of the Lua stack. That string stays on the stack,

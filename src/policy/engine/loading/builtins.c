@@ -87,23 +87,24 @@ int builtins_where(lua_State *L)
 }
 
 /* Copies the `guest` declaration (what shop guests may do) from a built-in command to a policy's
- * copy of that command. This happens only if the copy has no declaration, and the built-in command
- * is older than `guest` declarations. `copy` is the stack index of the copy, and `originals` is the
- * stack index of a table of the built-in commands by name. */
+ * copy of that command. Does nothing if the copy has its own declaration, or if the built-in
+ * command was introduced after Usher 0.2.0. `copy` is the stack index of the copy. `originals` is
+ * the stack index of a table that maps names to built-in commands. */
 void builtins_inherit_guest(lua_State *L, int copy, int originals)
 {
     int top = lua_gettop(L);
     copy = lua_absindex(L, copy);
     originals = lua_absindex(L, originals);
-    /* Look up the built-in command by the copy's name. Its field `since` is the version of Usher
-     * that introduced it. If all conditions hold, its `guest` table is on top of the stack. */
+    /* Find the built-in command that has the same name as the policy's command, `copy`. `since` is
+     * the Usher version that introduced the built-in command. The last condition pushes the
+     * built-in command's `guest` table. */
     if (lua_getfield(L, copy, "guest") == LUA_TNIL &&
         lua_getfield(L, copy, "name") == LUA_TSTRING && lua_rawget(L, originals) == LUA_TTABLE &&
         lua_getfield(L, -1, "since") == LUA_TSTRING &&
         guest_declaration_is_inherited(lua_tostring(L, -1)) &&
         lua_getfield(L, -2, "guest") == LUA_TTABLE) {
-        /* An old copy may have other arguments than the built-in command. The flag `inherited`
-         * turns off the check that the declaration matches the arguments. */
+        /* Set `inherited`, so that the `guest` table is not validated against the command's
+         * arguments. The policy's command can have different arguments from the built-in one. */
         lua_pushboolean(L, 1);
         lua_setfield(L, -2, "inherited");
         lua_setfield(L, copy, "guest");
@@ -111,11 +112,12 @@ void builtins_inherit_guest(lua_State *L, int copy, int originals)
     lua_settop(L, top);
 }
 
-/* Fills in missing fields of commands whose file in lua_dir overrides the compiled-in `file`. The
- * overriding commands are in the table at stack index `to`. An override that was copied from a
- * release before 0.3.0 lacks `since` (the version that introduced the command) and `guest` (what
- * shop guests may do). Both are copied from the compiled-in command. Without `since`, the override
- * would take precedence over a user's command with the same name. [-0, +0] MAY_RAISE */
+/* Copies the fields `since` and `guest` from the built-in commands in `file` to their overrides
+ * from lua_dir. The overrides are in the table at stack index `to`.
+ *
+ * An override lacks these fields if it is based on a release before 0.3.0. An override needs
+ * `since` to count as built-in. Otherwise it would hide a user's command with the same name.
+ * [-0, +0] MAY_RAISE */
 static void inherit_declarations(lua_State *L, int to, const struct embed_file *file)
 {
     struct error e;
@@ -127,16 +129,17 @@ static void inherit_declarations(lua_State *L, int to, const struct embed_file *
     }
     lua_call(L, 0, 1);
     command_table_add(L, originals, file->name, COMMAND_LIST_DEPTH);
-    /* In the loop, the stack above `originals` holds a command's name (+1), the original command
-     * (+2) and its override (+3). */
-    for (lua_pushnil(L); lua_next(L, originals) != 0; lua_settop(L, originals + 1)) {
-        lua_pushvalue(L, -2);
-        if (lua_rawget(L, to) == LUA_TTABLE && lua_getfield(L, -1, "since") == LUA_TNIL) {
-            lua_getfield(L, -3, "since"); /* Read from the original. */
-            lua_setfield(L, -3, "since"); /* Write to the override. */
+    /* The stack indexes of a command's name, the original command and its override in the loop. */
+    int name = originals + 1, original = originals + 2, override = originals + 3;
+    for (lua_pushnil(L); lua_next(L, originals) != 0; lua_settop(L, name)) {
+        lua_pushvalue(L, name);
+        if (lua_rawget(L, to) == LUA_TTABLE && lua_getfield(L, override, "since") == LUA_TNIL) {
+            /* Copy the field `since` from the original command to the command that overrides it. */
+            lua_getfield(L, original, "since");
+            lua_setfield(L, override, "since");
         }
-        if (lua_istable(L, originals + 3)) {
-            builtins_inherit_guest(L, originals + 3, originals);
+        if (lua_istable(L, override)) {
+            builtins_inherit_guest(L, override, originals);
         }
     }
     lua_pop(L, 1);
@@ -154,7 +157,8 @@ static void open_commands(lua_State *L)
             modules_push_builtin(L, f->name);
             lua_call(L, 0, 1);
             command_table_add(L, commands, f->name, COMMAND_LIST_DEPTH);
-            /* A file in lua_dir may have replaced `f`, and its commands may lack newer fields. */
+            /* A file in lua_dir can override the built-in file `f`. If the overriding commands lack
+             * the field `since` or `guest`, copy that field from the built-in commands. */
             if (engine_of(vm_of(L))->lua_dir != NULL) {
                 inherit_declarations(L, commands, f);
             }
@@ -185,6 +189,7 @@ void builtins_open(lua_State *L)
 {
     lua_pushcfunction(L, print_line);
     sandbox_set_global(L, "print");
+    /* Each modules_require() call pushes the loaded module. */
     modules_require(L, "engine.print_line");
     lua_pop(L, 1);
     open_constructors(L);
@@ -211,7 +216,7 @@ void builtins_open(lua_State *L)
         luaL_error(L, "engine/house_seats.lua has no function 'release_due'");
     }
     engine_of(vm_of(L))->release_due = luaL_ref(L, LUA_REGISTRYINDEX);
-    lua_pop(L, 3); /* The modules rule_runner, waiting_list and house_seats. */
+    lua_pop(L, 3); /* Pop the remaining modules: rule_runner, waiting_list and house_seats. */
     plugins_open(L);
     open_commands(L);
 }

@@ -15,8 +15,8 @@ void command_table_push(lua_State *L, const char *name)
 {
     struct policy *p = vm_of(L);
     /* A client can write usher:NAME to call a built-in command even if the policy or a plugin
-     * overrides it. `call->shadowed` is then true. This applies only to the requested command
-     * itself, which is recognized by the address of its name. */
+     * overrides it. `call->shadowed` is then true. The pointer comparison checks that `name` is the
+     * command that the client called. Other lookups still use the overrides. */
     bool builtin_only = p->call != NULL && p->call->shadowed && name == p->call->def->name;
     if (p->active.any_command && !builtin_only) {
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->active.commands);
@@ -54,6 +54,7 @@ bool command_is_unmodified(lua_State *L, const char *name)
  * command's source in error messages. [-1, +0] */
 static void add_command(lua_State *L, int to, const char *from)
 {
+    /* This check also pushes the command's name. */
     if (lua_type(L, -1) != LUA_TTABLE || lua_getfield(L, -1, "name") != LUA_TSTRING) {
         luaL_error(L, "%s: expected command{...} or a list of commands", from);
     }
@@ -94,15 +95,15 @@ static bool push_completion(lua_State *L, int list, const char *name)
              * function. */
             continue;
         }
-        /* The declaration is at index -1, and its key in `list` is at -2. In {name = {...}}, that
-         * key is the argument's name. In {{"name", ...}}, the name is the declaration's first item,
-         * which is pushed for the comparison. */
-        bool key_is_name = lua_type(L, -2) == LUA_TSTRING;
-        if (!key_is_name) {
-            (void)lua_rawgeti(L, -1, 1);
+        int key = lua_absindex(L, -2), declaration = lua_absindex(L, -1);
+        bool found;
+        if (lua_type(L, key) == LUA_TSTRING) { /* In {name = {...}}, the key is the name. */
+            found = strcmp(lua_tostring(L, key), name) == 0;
+        } else { /* In {{"name", ...}}, the declaration's first item is the name. */
+            (void)lua_rawgeti(L, declaration, 1);
+            found = strcmp(lua_tostring(L, -1), name) == 0;
+            lua_pop(L, 1);
         }
-        bool found = strcmp(lua_tostring(L, key_is_name ? -2 : -1), name) == 0;
-        lua_pop(L, key_is_name ? 0 : 1);
         if (found) {
             return lua_getfield(L, -1, "complete") == LUA_TFUNCTION;
         }

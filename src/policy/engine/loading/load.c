@@ -60,14 +60,14 @@ void load_rule_flags(lua_State *L, int list, struct rule_flags *out)
             out->verbs[v] = out->verbs[v] || lua_toboolean(L, -1);
             lua_pop(L, 1);
         }
-        lua_pop(L, 1);
+        lua_pop(L, 1); /* Pop the table `on`. The rule is on top again. */
         lua_getfield(L, -1, "seat");
         out->seat = out->seat || lua_isfunction(L, -1);
-        lua_getfield(L, -2, "overbook");
+        lua_getfield(L, -2, "overbook"); /* The rule is now at -2, below the value of `seat`. */
         out->overbook = out->overbook || lua_toboolean(L, -1);
         lua_pop(L, 3); /* Pop the rule and the values of its fields `seat` and `overbook`. */
     }
-    lua_pop(L, 1);
+    lua_pop(L, 1); /* Pop the value that ended the loop. */
 }
 
 /* Records in `set` what kinds of rules the ruleset at index `table` has. */
@@ -148,6 +148,7 @@ static void read_rulesets(lua_State *L, int policy, struct loaded_policy *out)
         luaL_error(L, "out of memory while loading the policy");
         return; /* Unreachable. */
     }
+    /* Each call of read_ruleset() pops the ruleset's table from the stack. */
     lua_pushvalue(L, policy);
     read_ruleset(L, &out->sets[out->sets_count++], span_of(""));
     if (n > 0) {
@@ -251,8 +252,8 @@ static void push_main_name(lua_State *L, int files)
     if (!lua_next(L, files)) {
         luaL_error(L, "the bundle is empty");
     }
-    /* The stack has the first file's name and text. The name stays there as the result. Overwrite
-     * the text with a copy of the name, which lua_next() consumes to look for a second file. */
+    /* Check that there is no second file. lua_copy() changes the stack from (name, text) to
+     * (name, name). lua_next() pops one name, and the other name is the result. */
     lua_copy(L, -2, -1);
     if (lua_next(L, files)) {
         luaL_error(L, "the bundle has no policy.lua");

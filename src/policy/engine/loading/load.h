@@ -36,12 +36,12 @@ void load_defs(lua_State *L, int commands, struct load_defs *out);
 /* Runs the compiled-in files, defines the globals that policies use, and stores the built-in
  * commands. [-0, +0] */
 void builtins_open(lua_State *L);
-/* Copies the field `guest` (what the shop's guests may do with a command) from a built-in command
- * to a policy's copy of that command. `copy` is the stack index of the copy, and `originals` is the
- * stack index of a table of the built-in commands by name.
+/* Adds the missing field `guest` (the permissions of shop guests) to a policy's copy of a built-in
+ * command. The value comes from the current built-in command. This applies only to commands that
+ * had no such field in an older release.
  *
- * The field is copied only if the copy lacks it, and only for built-in commands that an older
- * release shipped without it. Stored policies may contain copies from that release. [-0, +0] */
+ * `copy` is the stack index of the policy's command. `originals` is the stack index of a table that
+ * maps names to built-in commands. [-0, +0] */
 void builtins_inherit_guest(lua_State *L, int copy, int originals);
 /* Implements the Lua function where(f), which returns the location of the definition of the
  * function f, such as "policy.lua:5". */
@@ -77,12 +77,12 @@ void modules_push_builtin(lua_State *L, const char *name);
 /* The functions below look up the Lua tables that define transaction commands. The policy's
  * commands take precedence over those of plugins, and both over the built-in ones. */
 
-/* Pushes the table that defines the command `name`, with temporary values below it. Raises NOTFOUND
- * if there is no such command. Never pass the table to a script, which could modify it.
+/* Pushes some temporary values, and then the table that defines the command `name`. Raises NOTFOUND
+ * if there is no such command. The table is writable, so never pass it to a script.
  * [-0, +2 to 6] */
 void command_table_push(lua_State *L, const char *name);
 /* Returns true if the built-in command `name` is certainly not overridden: the policy does not
- * define it, and no lua_dir is set. [-0, +0] */
+ * define it, and no directory of replacement Lua files (`lua_dir`) is configured. [-0, +0] */
 bool command_is_unmodified(lua_State *L, const char *name);
 
 /* Pops a command or a list of commands and adds them to the table at index `to`. Lists may be

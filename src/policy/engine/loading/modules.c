@@ -139,27 +139,29 @@ static int require(lua_State *L)
     if (!make_path(name, path, sizeof(path) - 4)) { /* Leave 4 bytes for ".lua". */
         return luaL_error(L, "require: invalid module name");
     }
-    lua_pushvalue(L, lua_upvalueindex(1));
-    /* Use the module's current name as the cache key. If the module was renamed, its old and new
-     * names then load the same instance. */
+    lua_pushvalue(L, lua_upvalueindex(1)); /* Push LOADED. */
+    /* Push KEY. embed_present_name() maps the old name of a renamed module to its new name, so both
+     * names load the same instance. */
     lua_pushstring(L, embed_present_name(path));
     lua_pushvalue(L, KEY);
-    int found = lua_rawget(L, LOADED);
+    int found = lua_rawget(L, LOADED); /* Push LOADED[KEY]. */
     if (found == LUA_TLIGHTUSERDATA) {
         return luaL_error(L, "module '%s' requires itself", name.data);
     }
     if (found != LUA_TNIL) {
-        return 1;
+        return 1; /* Return the cached module. */
     }
-    lua_pop(L, 1);
+    lua_pop(L, 1); /* Pop the nil. */
     check_module(L, name.data, embed_present_name(path));
-    modules_push_builtin(L, embed_present_name(path));
+    modules_push_builtin(L, embed_present_name(path)); /* Push CHUNK. */
     /* Make this same `require` function available to the module's code. */
     lua_rawgeti(L, LOADED, CACHE_REQUIRE_KEY);
     sandbox_chunk_global(L, CHUNK, "require");
+    /* Set LOADED[KEY] to a placeholder that means "the module is still loading". */
     lua_pushvalue(L, KEY);
-    lua_pushlightuserdata(L, NULL); /* This placeholder means "the module is still loading". */
+    lua_pushlightuserdata(L, NULL);
     lua_rawset(L, LOADED);
+    /* Call CHUNK(NAME). */
     lua_pushvalue(L, NAME);
     if (lua_pcall(L, 1, 1, 0) != LUA_OK) {
         /* Remove the placeholder from the cache, and raise the module's error again. */
@@ -184,8 +186,9 @@ void modules_push_require(lua_State *L)
 {
     /* The cache starts with the modules that are written in C. */
     lua_newtable(L);
+    const int cache = lua_gettop(L);
     lua_time_zone_open(L, vm_of(L)->venue_zone);
-    lua_setfield(L, -2, "engine/tzdata");
+    lua_setfield(L, cache, "engine/tzdata");
     lua_codecs_open(L);
     /* Remove crypto.secret(). It returns its own kind of userdata, but this VM assumes that every
      * userdata is a `struct object`. */
@@ -193,14 +196,14 @@ void modules_push_require(lua_State *L)
     lua_pushnil(L);
     lua_setfield(L, -2, "secret");
     lua_pop(L, 1);
-    lua_setfield(L, -2, "engine/codecs");
+    lua_setfield(L, cache, "engine/codecs");
     /* Create the function, with the cache as its upvalue. */
-    lua_pushvalue(L, -1);
+    lua_pushvalue(L, cache);
     lua_pushcclosure(L, require, 1);
     /* Store the function in the cache, and leave only the function on the stack. */
     lua_pushvalue(L, -1);
-    lua_rawseti(L, -3, CACHE_REQUIRE_KEY);
-    lua_remove(L, -2);
+    lua_rawseti(L, cache, CACHE_REQUIRE_KEY);
+    lua_remove(L, cache);
 }
 
 /* Creates a `require` function for the built-in modules, and stores it as a Lua global. */

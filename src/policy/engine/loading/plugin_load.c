@@ -29,24 +29,24 @@ enum {
 };
 
 /* Rethrows the error on top of the stack, which a plugin's function raised, and attributes the
- * error to the plugin. `status` is the result of the failed protected call. Only call_guarded() may
- * call this function, because it reads that closure's upvalues. Never returns. */
+ * error to the plugin. `status` is the result of the failed protected call. This function reads the
+ * upvalues of call_guarded(), so it must have no other caller. Never returns. */
 static int raise_from_plugin(lua_State *L, int status)
 {
     struct policy *p = vm_of(L);
     const struct object *tx = lua_touserdata(L, lua_upvalueindex(UPVALUE_TX));
     /* p->sb.over is true if the instruction budget has run out. */
     if (status == LUA_ERRRUN && !p->sb.over && lua_istable(L, -1)) {
-        /* An error that is a table means that the plugin rejected the request. If a hook raised it
-         * without the field `rule`, set that field to "<plugin>/<description of the hook>". A
-         * read-only table is left unchanged. */
+        /* The plugin has rejected the request by raising a table. If the table comes from a hook
+         * and has no field `rule`, set that field to "<plugin>/<description of the hook>". Leave a
+         * read-only table unchanged. */
         lua_pushliteral(L, "rule");
         if (lua_rawget(L, -2) == LUA_TNIL && lua_toboolean(L, lua_upvalueindex(UPVALUE_IS_HOOK)) &&
             !sandbox_is_locked(L, -2)) {
             lua_pushliteral(L, "rule");
             lua_pushfstring(L, "%s/%s", tx->id,
                             lua_tostring(L, lua_upvalueindex(UPVALUE_DESCRIPTION)));
-            lua_rawset(L, -4);
+            lua_rawset(L, -4); /* The stack ends with: the table, nil, "rule", the new value. */
         }
         lua_pop(L, 1);
         return lua_error(L);
@@ -228,12 +228,14 @@ void plugins_open(lua_State *L)
         { NULL, NULL },
     };
     modules_require(L, "engine.plugin_runner");
+    int module = lua_gettop(L);
     luaL_newlib(L, functions);
+    int native = lua_gettop(L);
     chunks_open(L);
-    lua_setfield(L, -2, "chunks");
+    lua_setfield(L, native, "chunks");
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
-    lua_setfield(L, -2, "tx");
-    lua_setfield(L, -2, "native");
+    lua_setfield(L, native, "tx");
+    lua_setfield(L, module, "native");
     lua_pop(L, 1);
 }
 
@@ -277,9 +279,8 @@ static int begin_loading(lua_State *L)
 static int load_current(lua_State *L)
 {
     const struct sandbox *sb = sandbox_of(L);
-    /* Set aside the memory that one loaded policy may use. The code that is loaded may use half of
-     * the rest, so that enough stays free to run requests, such as the `plugin disable` that an
-     * operator needs to recover. */
+    /* Limit the memory of the policy and the plugins. Enough memory must stay free to load another
+     * policy and to run requests, such as `plugin disable`. */
     size_t limit = (sb->memory_max - POLICY_LOADED_BYTES_MAX) / 2;
     plugins_push_function(L, "load");
     lua_pushinteger(L, loading_of(L)->current);
@@ -316,12 +317,11 @@ static int finish_loading(lua_State *L)
 {
     struct loaded_plugins *plugins = &vm_of(L)->plugins;
     plugins_push_function(L, "finish");
-    /* finish() returns four values, and these are their stack indexes. Each luaL_ref() below pops
-     * the value on top: first the price function, and at the end the commands. */
+    /* The stack indexes of the four values that finish() returns. */
     enum { HOOKS_INDEX = 1, RULES_INDEX, COMMANDS_INDEX, PRICE_INDEX };
     lua_call(L, 0, 4);
     bool has_price = lua_isfunction(L, -1);
-    plugins->price = luaL_ref(L, LUA_REGISTRYINDEX);
+    plugins->price = luaL_ref(L, LUA_REGISTRYINDEX); /* Pops the price function. */
     plugins->has_price = has_price;
     for (int h = 0; h < HOOKS; h++) {
         if (lua_getfield(L, HOOKS_INDEX, hook_names[h]) == LUA_TTABLE) {
@@ -329,10 +329,10 @@ static int finish_loading(lua_State *L)
             plugins->hooks[h] = luaL_ref(L, LUA_REGISTRYINDEX);
             plugins->hooks_count[h] = count;
         }
-        lua_settop(L, COMMANDS_INDEX);
+        lua_settop(L, COMMANDS_INDEX); /* Pops the field if it was not a table. */
     }
     load_rule_flags(L, RULES_INDEX, &plugins->rules);
-    plugins->commands = luaL_ref(L, LUA_REGISTRYINDEX);
+    plugins->commands = luaL_ref(L, LUA_REGISTRYINDEX); /* Pops the commands. */
     return 0;
 }
 
@@ -386,15 +386,14 @@ void plugins_load_defs(lua_State *L, struct load_defs *out)
     for (size_t i = first; i < out->count; i++) {
         lua_getfield(L, -1, out->def[i]->name);
         lua_getfield(L, -1, "run");
-        /* The command's function `run` is a call_guarded() closure. The plugin's name is in the
-         * `tx` object that is one of the closure's upvalues. */
+        /* The function `run` has a `tx` object as an upvalue. tx->id is the plugin's name. */
         (void)lua_getupvalue(L, -1, UPVALUE_TX);
         const struct object *tx = lua_touserdata(L, -1);
         out->def[i]->plugin = mem_strndup(tx->id, tx->id_len);
         if (out->def[i]->plugin == NULL) {
             luaL_error(L, "out of memory while loading the plugins");
         }
-        lua_pop(L, 3);
+        lua_pop(L, 3); /* Pop the command's table, `run` and `tx`. */
     }
     lua_pop(L, 1);
 }

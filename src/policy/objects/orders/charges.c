@@ -26,21 +26,22 @@ uint32_t charge_tickets(const struct charge *c, const struct place *places, uint
 static int64_t share_of(int64_t price, int64_t rate, int64_t whole)
 {
     int64_t magnitude = rate < 0 ? -rate : rate;
-    /* Divide the price first, so that the product cannot overflow. Only the share of the remainder
-     * needs rounding, and (2 * x + whole) / (2 * whole) is x / whole with halves rounded up. */
+    /* To avoid overflow, split the price into a multiple of `whole` and a remainder. The first term
+     * is the exact share of the multiple. The second term is the share of the remainder, rounded to
+     * the nearest integer. */
     int64_t share =
         price / whole * magnitude + (price % whole * magnitude * 2 + whole) / (whole * 2);
     return rate < 0 ? -share : share;
 }
 
-/* Charge `i` must be an included charge, which is already part of the price, like VAT. Returns the
- * sum of its rate and the rates of the included charges of the same event that are next to it in
- * the list. Such a group is, for example, several taxes on one net amount. */
+/* Returns the total rate of the group that contains charge `i`. A group is a run of consecutive
+ * charges that are included in the price of one event, such as several taxes on one net amount.
+ * Charge `i` must be included in the price. */
 static int64_t included_rate(const struct charges *c, uint32_t i)
 {
     uint32_t event = c->list[i].event;
     int64_t rate = 0;
-    /* Go back to the first charge of the group. */
+    /* Move back over the preceding charges that are included in the price of the same event. */
     while (i > 0 && c->list[i - 1].included && c->list[i - 1].event == event) {
         i--;
     }
@@ -50,18 +51,18 @@ static int64_t included_rate(const struct charges *c, uint32_t i)
     return rate;
 }
 
-/* Computes the amount of each charge (fee, tax or discount) for these priced places into `out`.
- * Returns the sum that the charges add to the price. */
+/* Computes each charge (fee, tax or discount) for the tickets in `places`, and stores the amounts
+ * in `out`. Returns the sum that the charges add to the price. */
 int64_t charges_amounts(const struct charges *c, const struct place *places, uint32_t count,
                         int64_t out[ORDER_CHARGES_MAX])
 {
-    /* `base` is the price of the places plus the charges so far. `percent_base` is the amount that
+    /* `base` is the price of the tickets plus the charges so far. `percent_base` is the amount that
      * the current percentage applies to. */
     int64_t sum = 0, base = 0, percent_base = 0;
     for (uint32_t i = 0; i < c->count; i++) {
         const struct charge *charge = &c->list[i];
         /* The list is grouped by event. For the first charge of each group, reset `base` to the
-         * price of that event's places. Event 0 stands for all events. */
+         * price of that event's tickets. Event 0 stands for all events. */
         if (i == 0 || charge->event != charge[-1].event) {
             base = 0;
             for (uint32_t k = 0; k < count; k++) {
@@ -71,14 +72,15 @@ int64_t charges_amounts(const struct charges *c, const struct place *places, uin
             base = base < 0 ? 0 : base; /* Older releases could leave negative prices. */
             percent_base = base;
         }
-        /* With `same_base`, a percentage applies to the same amount as the preceding charge. */
+        /* If `same_base` is set, reuse the subtotal that the previous charge was computed from. */
         percent_base = charge->same_base ? percent_base : base;
         uint32_t tickets = charge_tickets(charge, places, count);
-        /* A fixed charge is due per ticket, or once if it applies to any ticket. */
+        /* A fixed charge is multiplied by the number of tickets if `per_ticket` is set. Otherwise
+         * it is multiplied by 1, or by 0 if it applies to no ticket. */
         int64_t amount = charge->price * (charge->per_ticket ? tickets : tickets > 0);
         if (charge->rate != 0) {
-            /* For an included percentage, such as VAT, `percent_base` is the gross amount: 100%
-             * plus all included rates. For example, 20% VAT is 20/120 of the gross amount. */
+            /* If the price already includes the charge, divide by 100% plus all included rates. For
+             * example, an included VAT of 20% is 20/120 of the price. */
             amount = share_of(percent_base, charge->rate,
                               FULL_RATE + (charge->included ? included_rate(c, i) : 0));
         }
@@ -168,7 +170,10 @@ void charges_keep_split_off(struct charges *computed, const struct charges *stor
         struct charge *charge = &computed->list[i];
         /* Skip percentages and per-ticket charges, because `split_off` applies only to fixed
          * per-order charges. */
-        for (uint32_t k = 0; k < stored->count && charge->rate == 0 && !charge->per_ticket; k++) {
+        if (charge->rate != 0 || charge->per_ticket) {
+            continue;
+        }
+        for (uint32_t k = 0; k < stored->count; k++) {
             if (stored->list[k].split_off && have_same_text(charge, &stored->list[k])) {
                 charge->split_off = true;
                 charge->price = 0;
@@ -224,8 +229,8 @@ bool charges_apply_difference(struct charges *stored, const struct charges *prev
                     (stored->count - k) * sizeof stored->list[k]);
         }
     }
-    /* For each charge in `after`: if it is also in both `previous` and `stored`, adjust the stored
-     * price and rate. If it is in neither, add it to `stored`, unless that list is full. */
+    /* Update the stored charges whose price or rate has changed. Also add the charges that apply
+     * only to the new seats, unless `stored` already has them or is full. */
     for (uint32_t i = 0; i < after->count; i++) {
         const struct charge *now = &after->list[i];
         uint32_t previous_index = find_charge(previous, now), k = find_charge(stored, now);

@@ -1,8 +1,8 @@
-/* Charges are amounts that an order costs in addition to its places, such as a booking fee, a tax
- * or a discount.
+/* A charge is an amount that is added to an order's ticket prices, such as a booking fee, a tax or
+ * a discount.
  *
- * An order stores how its charges are calculated, and the amounts are derived from its current
- * places. The order's price includes them. None of these functions raises. */
+ * An order stores how to calculate each charge. The amount is computed from the order's current
+ * tickets. The order's price includes the charges. No function here raises a Lua error. */
 #ifndef USHER_POLICY_CHARGES_H
 #define USHER_POLICY_CHARGES_H
 
@@ -20,11 +20,11 @@ struct charge {
     bool per_ticket;
     bool included;  /* The charge is already part of the price, like VAT, and adds nothing. */
     bool kept;      /* The charge is not refundable. */
-    bool same_base; /* The percentage applies to the same amount as the preceding charge. */
+    bool same_base; /* This charge and the previous one are computed from the same subtotal. */
     bool skip_free; /* The charge does not count tickets that cost nothing. */
-    /* True if this order was split off another order, and the other order still pays this fixed
-     * per-order charge. In this order the charge has a price of 0. It is stored only to prevent the
-     * charge from being added a second time. */
+    /* True if the charge is a placeholder with a price of 0. When an order is split, the original
+     * order keeps each fixed per-order charge. The new order gets a placeholder, so that the buyer
+     * does not pay the charge twice. */
     bool split_off;
     uint8_t text_len;
     char text[CHARGE_TEXT_BYTES_MAX];
@@ -51,10 +51,10 @@ int64_t charges_amounts(const struct charges *c, const struct place *places, uin
 void charges_of_order(const struct store *s, const struct order *o, struct charges *out);
 /* Appends the charges as a value of the field ORDER_CHARGES. */
 void charges_put(struct buf *out, const struct charges *c);
-/* Prevents charging a per-order fee, such as a booking fee, again for an order that was split off
- * another order. `computed` has the newly computed charges, and `stored` has the charges that are
- * stored in the order. If a stored charge is marked `split_off`, the fixed per-order charge with
- * the same text in `computed` is marked too, and its price is set to 0. */
+/* Makes sure that a fixed per-order fee, such as a booking fee, is not charged twice after an order
+ * is split. `stored` has the order's existing charges, and `computed` has its new ones. For each
+ * stored charge that is marked `split_off`, the function finds the fee with the same text in
+ * `computed`. It marks that fee too, and sets its price to 0. */
 void charges_keep_split_off(struct charges *computed, const struct charges *stored);
 /* Updates `stored`, the charges of an order, after the order's seats have changed. `previous` and
  * `after` are the charges that the policy computes for the old and the new seats. Only their

@@ -5,11 +5,12 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
-/* Pushes one column of an order field's record, or nil if it is absent. [-0, +1] */
+/* Pushes the value of one column in a stored record. Pushes nil if the column has no value.
+ * [-0, +1] */
 static void push_column(lua_State *L, enum order_column_type type, int64_t number, struct span text)
 {
-    /* `number` is 0 in text and JSON columns. In a COLUMN_OPTIONAL_INT, 0 means that the value is
-     * absent. `text` is then empty, so nil is pushed. */
+    /* Only a COLUMN_INT can hold the number 0. In any other column, a `number` of 0 means that the
+     * value is in `text`, or is absent if `text` is empty. */
     if (type == COLUMN_INT || number != 0) {
         lua_pushinteger(L, number);
     } else if (text.len == 0) {
@@ -40,7 +41,8 @@ static void push_next_row(lua_State *L, enum order_field tag, struct span *value
     }
 }
 
-/* Pushes a list with each ticket's record, or false for a ticket without one. [-0, +1] */
+/* Decodes the order field `tag`, which has separate data for each ticket. `value` is the encoded
+ * field. Pushes a list with one element per ticket: the ticket's data, or false. [-0, +1] */
 static void push_ticket_rows(lua_State *L, enum order_field tag, struct span value,
                              uint32_t tickets)
 {

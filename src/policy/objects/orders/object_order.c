@@ -23,7 +23,7 @@ static void push_line(lua_State *L, const struct order_line *line)
         vm_push_span(L, line->event_id);
         lua_setfield(L, -2, "event");
     }
-    if (line->text.len > 0) { /* Only the line of a charge has a text. */
+    if (line->text.len > 0) { /* This receipt line is a charge, such as a fee, and not a ticket. */
         vm_push_span(L, line->text);
         lua_setfield(L, -2, "text");
     } else if (line->event_id.len > 0) {

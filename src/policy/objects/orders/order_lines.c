@@ -8,16 +8,16 @@
  * removed. These strings were saved in the order when the event was removed. */
 struct place_names removed_place_names(const struct store *s, const struct order *o, uint32_t i)
 {
-    /* The names are saved in the order only when the event is removed. `o` may be a copy from
-     * before that time, such as the copy that a webhook made when the order was cancelled. So read
-     * the names from the stored order, provided that it still has the same number of places. */
+    /* Prefer the stored order if it has the same number of places as `o`. `o` might be a copy made
+     * before the event was removed, for example by a webhook. Such a copy lacks the event ID and
+     * the seat labels, which are saved in the order only when the event is removed. */
     const struct order *newest = store_order(s, order_id(o));
     if (newest != NULL && newest->places_count == o->places_count) {
         o = newest;
     }
     struct order_row row;
-    /* The field has one record per ticket. The number of tickets before o->places[i] is the index
-     * of the record that is needed. */
+    /* The order's field ORDER_REMOVED_PLACES has one record per ticket. Read the record of the
+     * first ticket in o->places[i]. */
     struct span names = order_ticket_row(store_order_field(s, o, ORDER_REMOVED_PLACES),
                                          places_tickets(o->places, i));
     (void)order_row_next(ORDER_REMOVED_PLACES, &names, &row);
@@ -38,7 +38,9 @@ static uint32_t only_event_number(const struct order *o)
 {
     uint32_t event = o->places_count > 0 ? o->places[0].event : 0;
     for (uint32_t i = 1; i < o->places_count; i++) {
-        event = o->places[i].event == event ? event : 0;
+        if (o->places[i].event != event) {
+            return 0;
+        }
     }
     return event;
 }
@@ -97,9 +99,8 @@ static int64_t add_charges(const struct store *s, const struct order *o, struct 
     return sum;
 }
 
-/* Returns the ID of the event with this number, or an empty span. The first `count` price lines are
- * searched before the store is. The lines have the ID even if the event has been removed from the
- * store. */
+/* Returns the ID of the event with this number, or an empty span. Searches the first `count` price
+ * lines, and then the store. A price line keeps the ID even after the event has been removed. */
 static struct span find_event_id(const struct store *s, const struct order_lines *lines,
                                  uint32_t count, uint32_t event)
 {

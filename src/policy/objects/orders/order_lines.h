@@ -37,11 +37,11 @@ int64_t order_refund(const struct store *s, const struct order *o);
 struct place_names {
     struct span event, seat, category, currency;
 };
-/* Returns the names (event ID, seat label and so on) that were saved for place `i` of an order when
- * the place's event was removed. They are empty if the cluster was below feature level 3 at that
- * time. */
+/* Returns the saved names (event ID, seat label and so on) of the order item o->places[i]. The
+ * names were saved when the event was removed. They are empty if the cluster was below feature
+ * level 3 at that time. */
 struct place_names removed_place_names(const struct store *s, const struct order *o, uint32_t i);
-/* Returns the currency of the order's first event, or an empty span if it has none. */
+/* Returns the currency of the order's first event, or an empty span if no currency is known. */
 struct span order_currency(const struct store *s, const struct order *o);
 
 #endif

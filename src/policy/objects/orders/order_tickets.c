@@ -31,8 +31,8 @@ bool tickets_enabled(const struct store *s, const struct order *o)
 static bool tickets_id_admits(const struct store *s, const struct order *o)
 {
     struct order_row state;
-    /* An order that is in the old storage format, or cannot have ticket codes, is checked in by its
-     * ID. */
+    /* The order ID serves as the ticket if the order is in the old storage format or cannot have
+     * ticket codes. */
     if (!order_typed(o) || !tickets_enabled(s, o)) {
         return true;
     }
@@ -53,7 +53,7 @@ static void read_ticket(const struct order *o, struct span encoded, struct ticke
     ticket->id.serial = has_stored_id ? row.number[TICKET_SERIAL] : ++all->last_serial;
     ticket->scanned_ms = row.number[TICKET_SCANNED_AT];
     ticket->door = row.text[TICKET_DOOR];
-    all->stored = all->stored && has_stored_id;
+    all->stored = all->stored && has_stored_id; /* Stays true only if every ticket ID is stored. */
 }
 
 /* Returns the tickets of an order, in a userdata that is left on the stack. */
@@ -63,10 +63,12 @@ struct tickets *tickets_read(lua_State *L, const struct order *o)
     uint32_t count = places_tickets(o->places, o->places_count);
     sandbox_charge(L, (uint64_t)count * INSTRUCTIONS_PER_TICKET);
     struct tickets *all = lua_newuserdatauv(L, sizeof *all + count * sizeof all->ticket[0], 0);
+    /* A temporary array that receives the encoded record of each ticket. */
     struct span *records = lua_newuserdatauv(L, count * sizeof *records, 0);
     struct order_row state;
     (void)store_order_row(s, o, ORDER_TICKET_STATE, &state);
-    /* read_ticket() clears `stored` if it finds a ticket whose ID is not stored in the order. */
+    /* read_ticket() clears `stored` if it finds a ticket whose ID is not stored in the order.
+     * `id_admits` is true if the order's ID can be scanned as a ticket. */
     *all = (struct tickets){ .last_serial = state.number[TICKET_STATE_SERIAL] & TICKET_SERIAL_MAX,
                              .stored = true,
                              .id_admits = tickets_id_admits(s, o) };
@@ -147,7 +149,7 @@ static uint32_t position_in(lua_State *L, const struct order *o, const struct ti
             break;
         }
     }
-    lua_pop(L, 1);
+    lua_pop(L, 1); /* Pop the userdata that tickets_read() pushed. */
     return position;
 }
 
@@ -163,8 +165,8 @@ static bool keep_first_key(void *arg, const struct kv *kv)
  * first. */
 static const struct order *next_holder(const struct store *s, const char *issuer, struct span *key)
 {
-    /* Each such order has a key in the store that consists of TICKET_HOLDER_PREFIX, the issuer's ID
-     * and the receiving order's ID. */
+    /* The store has a key for each order that received tickets from the order `issuer`. The key
+     * consists of TICKET_HOLDER_PREFIX, `issuer` and the receiving order's ID. */
     char prefix[sizeof TICKET_HOLDER_PREFIX - 1 + ORDER_ID_BYTES];
     memcpy(prefix, TICKET_HOLDER_PREFIX, sizeof TICKET_HOLDER_PREFIX - 1);
     memcpy(prefix + sizeof TICKET_HOLDER_PREFIX - 1, issuer, ORDER_ID_BYTES);
@@ -183,24 +185,27 @@ static const struct order *next_holder(const struct store *s, const char *issuer
     }
 }
 
-/* Implements tx:ticket(code). For a valid ticket code, it returns the order that has the ticket,
- * and the ticket's position in that order. `code` may also be an order ID. If check-in accepts that
- * ID, or the order is not booked, only the order is returned. In all other cases the results are
- * nil and a reason: "order_id" (this order needs ticket codes), "void" (no order has the ticket any
- * more) or "unknown". */
+/* Implements tx:ticket(code). The results depend on `code`:
+ * - A valid ticket code: the order that has the ticket, and the ticket's position in that order.
+ * - The ID of a booked order that needs ticket codes for check-in: nil and "order_id".
+ * - The ID of any other order: only the order.
+ * - The code of a ticket that no order has any more: nil and "void".
+ * - Anything else: nil and "unknown". */
 int tx_ticket(lua_State *L)
 {
     object_check_tx(L);
     struct span code = vm_check_span(L, 2, "the code"), cursor = SPAN_EMPTY;
     const struct store *s = vm_store(L);
-    const struct order *o = store_order(s, code);
-    if (o != NULL && (o->status != ORDER_BOOKED || tickets_id_admits(s, o))) {
+    /* First try `code` as an order ID. */
+    const struct order *by_id = store_order(s, code);
+    if (by_id != NULL && (by_id->status != ORDER_BOOKED || tickets_id_admits(s, by_id))) {
         object_push_order(L, code);
         return 1;
     }
-    const char *problem = o != NULL ? "order_id" : "unknown";
+    const char *problem = by_id != NULL ? "order_id" : "unknown";
+    /* Then try `code` as a ticket code, which contains the ID of the issuing order. */
     struct ticket_id id;
-    o = NULL;
+    const struct order *o = NULL;
     if (cluster_key(s) != NULL && ticket_decrypt(cluster_key(s), code, &id)) {
         o = store_order(s, span_make(id.order, ORDER_ID_BYTES));
         o = o != NULL ? o : next_holder(s, id.order, &cursor);
@@ -208,7 +213,7 @@ int tx_ticket(lua_State *L)
     /* Look for the ticket in the order that issued it. Then look in each order that received
      * tickets from the issuing order, for example by a split. */
     for (; o != NULL; o = next_holder(s, id.order, &cursor)) {
-        problem = "void";
+        problem = "void"; /* The code is valid, so this is the reason if no order has the ticket. */
         uint32_t position = position_in(L, o, &id);
         if (position > 0) {
             object_push_order(L, order_id(o));

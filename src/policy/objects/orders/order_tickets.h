@@ -1,10 +1,10 @@
 /* The tickets of an order. Each ticket's code is derived from its identity, which consists of the
  * ID of the order that issued it and a serial number.
  *
- * A booking stores no identities. Tickets without a stored identity are numbered as they appear in
- * the order's list of seats and standing tickets, starting at the next unused serial number. Just
- * before that list changes in a booked order, rules/ticket_changes.c stores the identities, so that
- * each ticket keeps its own. Serial numbers are never reused, so a code that is void stays void.
+ * Identities are not stored when an order is booked. Tickets without a stored identity are numbered
+ * by their position in the order, starting at the next unused serial number. Before the tickets of
+ * a booked order change, rules/ticket_changes.c stores the identities, so that no ticket is
+ * renumbered. Serial numbers are never reused, so a void code stays void.
  *
  * A ticket that is split off into another order keeps its identity. To find the order that now
  * holds the ticket, look up the keys that start with TICKET_HOLDER_PREFIX and the ID of the issuing
@@ -39,7 +39,8 @@ struct tickets {
     struct ticket ticket[];
 };
 
-/* Returns whether the cluster issues ticket codes and the order can have them. Does not raise. */
+/* Returns whether the cluster issues ticket codes and the order can have such codes. Never raises a
+ * Lua error. */
 bool tickets_enabled(const struct store *s, const struct order *o);
 /* Returns the tickets of an order for which tickets_enabled() is true. The result is a userdata,
  * which is left on the stack. [-0, +1] */

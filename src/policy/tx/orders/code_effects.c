@@ -10,9 +10,9 @@
 #include "policy/tx/orders/order_changes.h"
 #include "policy/vm/vm_values.h"
 
-/* Each discount or presale code of a request is tested by evaluating the request without it. The
- * tests stop once the request has used this percentage of its instruction budget, so that they
- * never make a valid request fail. Untested codes are reported as applied. */
+/* To find out whether a discount or presale code had an effect, the request is evaluated again
+ * without that code. These trials stop once this percentage of the instruction budget is used, so
+ * that they never make a valid request fail. The remaining codes are reported as applied. */
 #define TRIAL_BUDGET_PERCENT 50
 
 /* The special results of run_trial(), which otherwise returns a price. */
@@ -41,8 +41,8 @@ static void push_applied(lua_State *L)
 {
     struct policy *p = vm_of(L);
     if (p->code_effects.epoch != p->epoch) {
-        /* p->epoch identifies the current call. The stored set is from an earlier call, so start a
-         * new one. */
+        /* The stored set of applied codes belongs to an earlier policy call. Replace it with an
+         * empty set. p->epoch identifies the current call. */
         lua_newtable(L);
         lua_rawsetp(L, LUA_REGISTRYINDEX, &p->code_effects.applied);
         p->code_effects.epoch = p->epoch;
@@ -63,8 +63,9 @@ static void set_member(lua_State *L, int set, struct span code, bool member)
     lua_rawset(L, set);
 }
 
-/* Removes the discount and presale codes that are being tested for their effect from the set on top
- * of the stack, so that the policy does not see them. */
+/* Hides some discount and presale codes from the policy, to test whether those codes make a
+ * difference. The table on top of the stack is a set of codes. This function removes the hidden
+ * codes from that set. */
 void code_effects_hide(lua_State *L)
 {
     struct code_effects *effects = &vm_of(L)->code_effects;
@@ -105,9 +106,10 @@ static int64_t quote_total(const struct quote *q)
     return total;
 }
 
-/* Evaluates and prices a request without applying it, for use with pcall. Argument 1 points to its
- * struct ask, argument 2 says whether to evaluate the rules, and argument 3 is the order, if any.
- * Returns the total price, or OUTCOME_REJECTED if a rule rejects it. */
+/* Evaluates and prices a booking request without applying it. Call this function with pcall.
+ * Argument 1 points to the request (a struct ask). Argument 2 says whether to evaluate the rules.
+ * Argument 3 is the order, if any. Returns the total price, or OUTCOME_REJECTED if a rule rejects
+ * the request. */
 static int trial_entry(lua_State *L)
 {
     enum { ASK_INDEX = 1, RUN_RULES_INDEX, ORDER_INDEX }; /* Stack indexes. */
@@ -122,14 +124,14 @@ static int trial_entry(lua_State *L)
             return 1;
         }
     }
-    /* Price a copy of the places, so that the real request keeps its prices. */
+    /* Copy the seats and standing tickets, because rules_price() overwrites their prices. */
     struct places priced = *ask.seats;
     priced.place = places_new(L, priced.count)->place;
     memcpy(priced.place, ask.seats->place, priced.count * sizeof *priced.place);
     if (ask.verb == VERB_CONFIRM) {
-        /* A confirmation has no price of its own, so price its seats as a new sale. */
+        /* The request confirms a hold. Price the held seats as if they were being sold now. */
         ask.verb = VERB_TAKE;
-        ask.gains = ask.seats;
+        ask.gains = ask.seats; /* `gains` lists the seats that the request adds. */
     }
     struct quote quote = { .places = &priced };
     rules_push_ask(L, &ask);
@@ -155,8 +157,8 @@ static int64_t run_trial(lua_State *L, const struct ask *ask, bool rules)
     lua_pushcfunction(L, trial_entry);
     lua_pushlightuserdata(L, &copy);
     lua_pushboolean(L, rules);
-    /* The third argument is the order. If there is no order yet, trial_entry() ignores that
-     * argument, so just duplicate the top of the stack. */
+    /* Push the order as the third argument of trial_entry(). If there is no order yet, push a copy
+     * of the top value as a placeholder. */
     lua_pushvalue(L, ask->order != 0 ? ask->order : -1);
     p->code_effects.hiding = HIDE_LISTED_CODES;
     int status = sandbox_pcall(L, 3, TRIAL_BUDGET_PERCENT);
@@ -171,9 +173,9 @@ static int64_t run_trial(lua_State *L, const struct ask *ask, bool rules)
     return outcome;
 }
 
-/* Determines which of the request's discount and presale codes change the request's outcome, and
- * adds them to the call's set of applied codes. The outcome is the total price, and also whether
- * the rules accept the request if `rules` is true. */
+/* Finds the discount and presale codes that affect the booking request, and records them as
+ * applied. A code affects the request if it changes the total price. If `rules` is true, a code
+ * also counts if it changes whether the rules accept the request. */
 void code_effects_find(lua_State *L, const struct ask *ask, bool rules)
 {
     const struct policy *p = vm_of(L);
@@ -181,6 +183,8 @@ void code_effects_find(lua_State *L, const struct ask *ask, bool rules)
         return;
     }
     push_applied(L);
+    /* `applied` and `hidden` are the stack indexes of two sets of codes. run_trial() evaluates the
+     * request without the codes in `hidden`. It finds that set in the Lua registry. */
     int applied = lua_gettop(L), hidden = applied + 1;
     lua_newtable(L);
     lua_pushvalue(L, hidden);
@@ -195,6 +199,7 @@ void code_effects_find(lua_State *L, const struct ask *ask, bool rules)
             continue;
         }
         set_member(L, hidden, v->text, true);
+        /* If the first evaluation gave no result, assume that every code applies. */
         if (with_all_codes == OUTCOME_UNKNOWN || run_trial(L, ask, rules) != with_all_codes) {
             set_member(L, hidden, v->text, false);
             set_member(L, applied, v->text, true);
@@ -235,16 +240,17 @@ static void quote_without_new_codes(lua_State *L, int order, struct places *seat
     }
 }
 
-/* Applies the request's discount codes to the price of the hold `id`. A changed price is treated
- * like a move to other seats, because a policy checks codes in its "reseat" rules and counts their
- * uses in its "reseat" hooks. The rules are skipped if `rules` is false. [-0, +n] */
+/* Applies the request's discount codes to the price of the hold `id`. If the price changes, the
+ * function runs the policy's "reseat" rules, which validate the codes. It then runs the "reseat"
+ * hooks, which count the uses of the codes. The rules are skipped if `rules` is false. [-0, +n] */
 static void reprice_hold(lua_State *L, struct span id, struct ask *ask, struct places *seats,
                          bool rules)
 {
     struct quote before, after;
     quote_without_new_codes(L, ask->order, seats, &before);
     if (before.places == NULL) {
-        /* Without the new codes, the policy gives no price, so there is nothing to compare. */
+        /* The policy returned no price for the hold as it was before the new discount codes.
+         * The price difference therefore cannot be computed. */
         return;
     }
     party_quote(L, ask->order, seats, &after);

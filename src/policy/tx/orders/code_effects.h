@@ -6,9 +6,9 @@
 
 #include "policy/rules/rules.h"
 
-/* Records which discount and presale codes change the price of the request `ask`. If `rules` is
- * true, a code also counts if it changes whether the rules accept the request. Call it before the
- * request is applied. [-0, +0] */
+/* Records which discount and presale codes affect the price of the booking request `ask`. If
+ * `rules` is true, also records the codes that affect the rules' decision. Call this function
+ * before the request is applied. [-0, +0] */
 void code_effects_find(lua_State *L, const struct ask *ask, bool rules);
 
 /* Applies the request's discount codes to the hold `id` before it is confirmed. The price changes
@@ -17,17 +17,17 @@ void code_effects_find(lua_State *L, const struct ask *ask, bool rules);
  * metadata, and may be empty. [-0, +0] */
 void code_effects_confirm(lua_State *L, struct span id, struct span metadata, bool rules);
 
-/* Returns which discount and presale codes tx:codes must currently omit. The field `hiding` counts
- * only if the current call has set it. An earlier call may have been aborted for exceeding its
- * budget before it could reset the field. */
+/* Returns which discount and presale codes are currently hidden from the policy. The field `hiding`
+ * is valid only if the epochs match. Otherwise it holds a stale value from an earlier call into
+ * Lua. */
 static inline enum hidden_codes code_effects_hiding(const struct policy *p)
 {
     return p->code_effects.epoch == p->epoch ? p->code_effects.hiding : HIDE_NO_CODES;
 }
 
-/* Removes the discount and presale codes that are being tested from the table {code = true} on top
- * of the stack. The policy then runs without these codes, which shows whether they have an effect.
- * [-0, +0] */
+/* To find out whether discount or presale codes have an effect, the engine runs the policy without
+ * them. This function removes those codes from the set on top of the stack, which is a table of the
+ * form {[code] = true}. [-0, +0] */
 void code_effects_hide(lua_State *L);
 
 /* tx:code_applied(code) records that this discount or presale code of the request had an effect. */

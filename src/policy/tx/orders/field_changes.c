@@ -33,8 +33,8 @@ static struct buf *empty_scratch(lua_State *L)
 
 /* ---- Notes, below feature level 3 ---- */
 
-/* Rejects the request if `patch` sets a field that cannot be stored below feature level 3, where an
- * order's fields are kept in a JSON value called its note. */
+/* Rejects the request if `patch` sets a field that an order's note cannot store. The note is the
+ * JSON value that holds an order's fields below feature level 3. */
 static void check_fits_in_note(lua_State *L, struct span patch)
 {
     for (unsigned tag = ORDER_NOTE_LAST + 1; tag < ORDER_FIELDS_END; tag++) {
@@ -46,8 +46,9 @@ static void check_fits_in_note(lua_State *L, struct span patch)
     }
 }
 
-/* Applies the field changes in `patch` to the order's note. The note is the JSON value that holds
- * an order's fields below feature level 3. Also sets the booking time, unless `booked_ms` is 0. */
+/* Applies the field changes in `patch` to the order's note. While the cluster's feature level is
+ * below 3, an order's fields are stored in a separate JSON value, called the note. This function
+ * also sets the booking time, unless `booked_ms` is 0. */
 static void save_in_note(lua_State *L, struct span id, struct span patch, uint64_t booked_ms)
 {
     int top = lua_gettop(L);
@@ -72,8 +73,9 @@ static void save_in_note(lua_State *L, struct span id, struct span patch, uint64
     lua_settop(L, top);
 }
 
-/* Copies an order's fields, except its refunds, to the order `to` that was split off it. This
- * applies below feature level 3, where the fields are a separate JSON value called the note. */
+/* Copies all fields except the refunds from the order `from` to the order `to`, after a split. This
+ * function handles the format of feature levels 1 and 2, which stores the fields of an order as a
+ * separate JSON value (the note). */
 void notes_copy(lua_State *L, struct span from, struct span to)
 {
     char key[ORDER_NOTE_KEY_BYTES];
@@ -85,21 +87,22 @@ void notes_copy(lua_State *L, struct span from, struct span to)
     }
 }
 
-/* Deletes the separate JSON value (the note) that holds an order's fields below feature level 3. */
+/* Deletes an order's note. The note is a JSON value in the key-value store. It holds the order's
+ * fields in the old data format (before feature level 3). */
 void notes_drop(lua_State *L, struct span id)
 {
     char key[ORDER_NOTE_KEY_BYTES];
     struct span value;
-    /* Setting no value deletes the key. */
+    /* This EFFECT_KV_SET has an empty value, so it deletes the key. */
     struct effect f = { .kind = EFFECT_KV_SET, .id = order_note_key(id, key) };
     if (store_kv(vm_store(L), f.id, &value)) {
         do_effect(L, &f);
     }
 }
 
-/* Returns the order that `key` belongs to, if `key` is the legacy key for an order's fields and the
- * order now stores those fields itself. Otherwise returns NULL. (Below feature level 3, the fields
- * are stored as JSON under a separate key.) */
+/* Returns the order that the legacy key `key` names, if that order is "typed". Otherwise returns
+ * NULL. A typed order stores its fields itself. An untyped order stores its fields as JSON under
+ * the legacy key. */
 static const struct order *typed_order_of_key(lua_State *L, struct span key)
 {
     size_t prefix_len = sizeof ORDER_NOTE_PREFIX - 1;
@@ -111,10 +114,11 @@ static const struct order *typed_order_of_key(lua_State *L, struct span key)
     return o != NULL && order_typed(o) ? o : NULL;
 }
 
-/* Emulates tx:get for the legacy key under which an order's fields were stored as JSON below
- * feature level 3. If `key` is such a key and the order now stores its fields itself, pushes the
- * fields as a table (nil if there are none) and returns true. Otherwise pushes nothing and returns
- * false. */
+/* Lets tx:get read an order's fields through their legacy key. The old storage format keeps the
+ * fields as JSON under that key, and the new format keeps them inside the order.
+ *
+ * If `key` belongs to an order in the new format, pushes the fields as a table (nil if there are
+ * none) and returns true. Otherwise pushes nothing and returns false. */
 bool order_key_push(lua_State *L, struct span key)
 {
     const struct order *o = typed_order_of_key(L, key);
@@ -131,13 +135,13 @@ bool order_key_push(lua_State *L, struct span key)
     } else {
         lua_pushnil(L);
     }
-    lua_remove(L, -2);
+    lua_remove(L, -2); /* Remove the JSON text that push_copy() pushed. */
     return true;
 }
 
-/* Emulates tx:set for the legacy key under which an order's fields were stored as JSON below
- * feature level 3. If `key` is such a key and the order now stores its fields itself, sets the
- * fields from `json` and returns true. Otherwise does nothing and returns false. */
+/* Emulates tx:set for an order's legacy key. The legacy format stores an order's fields as JSON
+ * under a separate key. If `key` is the legacy key of an order in the current format, sets that
+ * order's fields from `json` and returns true. Otherwise does nothing and returns false. */
 bool order_key_set(lua_State *L, struct span key, struct span json)
 {
     const struct order *o = typed_order_of_key(L, key);
@@ -170,12 +174,13 @@ void field_save(lua_State *L, struct span id, enum order_field tag, struct span 
     if (span_eq(value, store_order_field(vm_store(L), vm_order(L, id), tag))) {
         return;
     }
-    value = push_copy(L, value); /* `value` may point into the scratch buffer. */
+    /* Copy `value` to the Lua stack, because it may point into the scratch buffer. */
+    value = push_copy(L, value);
     struct buf *patch = empty_scratch(L);
     buf_put_u8(patch, (uint8_t)tag);
     buf_put_span(patch, value);
-    fields_save(L, id, fields_built(L, patch), 0);
-    lua_pop(L, 1);
+    fields_save(L, id, fields_built(L, patch), /*booked_ms=*/0);
+    lua_pop(L, 1); /* Pop the copy of `value`. */
 }
 
 /* Stores the charges (fees, taxes and discounts) in the order `id`. */
@@ -188,8 +193,8 @@ void charges_save(lua_State *L, struct span id, const struct charges *c)
 /* ---- Takes and reseats ---- */
 
 /* Finishes writing a field to `patch`, a list of changes to an order's fields. The field's value
- * begins at offset `start`. An empty value means "delete this field". If the value is empty and
- * `deletes` is false, the field is therefore left out of the patch. */
+ * begins at offset `start`. If the value is empty and `deletes` is true, the patch deletes the
+ * field from the order. If the value is empty and `deletes` is false, the patch omits the field. */
 static void end_field(struct buf *patch, size_t start, bool deletes)
 {
     if (patch->len == start && !deletes && !patch->failed) {
@@ -227,25 +232,26 @@ static void put_ticket_data(struct buf *patch, const struct places *places)
  * order's charges, discount codes and ticket data. */
 void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale)
 {
-    /* `typed` means that orders store their own fields. Below feature level 3, the fields are kept
-     * in a separate JSON value, the order's note. */
+    /* `typed` is true if fields such as the charges are stored in the order itself. Below feature
+     * level 3, they are stored in a separate JSON value. */
     bool typed = fields_are_typed(L);
-    /* f->late means that an expired hold is being confirmed. The order then exists already, but the
-     * charges and codes of this sale replace the hold's, even if the sale has none. */
-    bool is_new = f->kind == EFFECT_TAKE && !f->late;
+    /* When an expired hold is confirmed, the order exists already. The charges and codes of this
+     * sale then replace those of the hold, even if the sale has none. */
+    bool confirms_expired_hold = f->late;
+    bool is_new = f->kind == EFFECT_TAKE && !confirms_expired_hold;
     int top = lua_gettop(L);
     /* An order that moves to other seats keeps its stored codes, in addition to the request's. */
     struct span codes = codes_encode(L, f->kind == EFFECT_RESEAT ? vm_order(L, f->id) : NULL);
     struct buf *patch = empty_scratch(L);
-    if (sale->charges != NULL || f->late) {
+    if (sale->charges != NULL || confirms_expired_hold) {
         size_t start = order_field_begin(patch, ORDER_CHARGES);
         if (sale->charges != NULL) {
             charges_put(patch, sale->charges);
         }
-        /* For an existing order, an empty field deletes the old charges. */
+        /* If no charges were written above, the patch deletes an existing order's old charges. */
         end_field(patch, start, /*deletes=*/!is_new);
     }
-    if (codes.len > 0 || f->late) {
+    if (codes.len > 0 || confirms_expired_hold) {
         buf_put_u8(patch, ORDER_CODES);
         buf_put_span(patch, codes);
     }
@@ -253,8 +259,8 @@ void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale)
     if (typed && is_new && f->text.len > 0) {
         (void)order_put_guest_contact(patch, f->customer, f->text);
     }
-    /* If the order has too many tickets, omit their custom data. The store then reports that the
-     * order is too large. With the data, it would report a malformed field, which is less clear. */
+    /* Omit the tickets' custom data if the order has too many tickets. The store then rejects the
+     * order as too large, instead of giving a confusing error about a malformed field. */
     if (typed && sale->places->data != NULL &&
         places_tickets(sale->places->place, sale->places->count) <= ORDER_SEATS_MAX) {
         put_ticket_data(patch, sale->places);
@@ -269,24 +275,24 @@ void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale)
     lua_settop(L, top);
 }
 
-/* When an order moves to other seats, its new tickets are matched with its old tickets in these
- * passes. The strictest comparison comes first. A place is a seat or a standing area. */
+/* When an order moves to other seats, its new tickets are matched with its old tickets in several
+ * rounds. This enum lists the rounds, strictest first. A place is a seat or a standing area. */
 enum data_pass { OWN_DATA, SAME_PLACE_AND_TYPE, SAME_PLACE, ANY_PLACE, DATA_PASSES };
 
-/* Returns whether entry `i` of `after` may inherit the custom data of entry `k` of `before`. The
- * two lists hold the seats and standing tickets of an order after and before a move. `pass` selects
- * how closely the entries must match. */
+/* Returns whether entry `i` of `after` matches entry `k` of `before`. The lists hold an order's
+ * seats and standing tickets after and before a move. The caller uses the matches to carry over the
+ * tickets' custom data. `pass` selects how closely the entries must match. */
 static bool may_inherit_data(const struct places *after, uint32_t i, const struct places *before,
                              uint32_t k, enum data_pass pass)
 {
     const struct place *a = &after->place[i], *b = &before->place[k];
     bool same_place = a->event == b->event && a->number == b->number;
     switch (pass) {
-    /* OWN_DATA matches if the new entry already has the same data as the old entry. */
+    /* In this pass, the new and the old ticket match if they have the same custom data. */
     case OWN_DATA: return after->data[i].len > 0 && span_eq(after->data[i], before->data[k]);
     case SAME_PLACE_AND_TYPE: return same_place && span_eq(after->type[i], before->type[k]);
     case SAME_PLACE: return same_place;
-    default: return true;
+    default: return true; /* With ANY_PLACE, any two entries match. */
     }
 }
 
@@ -385,8 +391,8 @@ void give_apply(lua_State *L, const struct effect *f)
 {
     const struct order *o = vm_order(L, f->id);
     /* Check whether the metadata has personal details of the previous customer, which must be
-     * removed after the transfer. Only the result of order_put_guest_contact() is used, not its
-     * output. */
+     * removed after the transfer. order_put_guest_contact() returns true if it finds a guest's
+     * contact details. The bytes that it writes to the scratch buffer are ignored. */
     bool must_clean_metadata =
         order_put_guest_contact(empty_scratch(L), order_customer(o), order_metadata(o)) ||
         (fields_are_typed(L) && has_personal_details(order_metadata(o)));

@@ -39,18 +39,18 @@ struct sale_details {
  * stores the order's charges, the request's discount codes and the tickets' custom data. If
  * fields_are_typed() is true, these details are stored as part of `f`. [-0, +0] */
 void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale);
-/* Preserves the custom JSON data of tickets when an order moves to other seats. Each place of
- * `after` that has no data gets the data of the corresponding place of `before`. Pushes the
+/* Preserves the custom JSON data of tickets when an order moves to other seats. Each ticket in
+ * `after` that has no data gets the data of the matching ticket in `before`. Pushes the
  * userdata that owns the new array after->data, or nil if `before` has no data. [-0, +1] */
 void places_inherit_data(lua_State *L, struct places *after, const struct places *before);
 /* Applies an EFFECT_GIVE, and removes the previous customer's contact details from the metadata.
  * [-0, +0] */
 void give_apply(lua_State *L, const struct effect *f);
 
-/* These functions keep old policies working that access an order's fields with tx:get and tx:set.
- * Before feature level 3, those fields were stored as JSON under a separate key. If `key` is such a
- * key, and the fields are now in the order itself, the functions emulate the read or the write.
- * Otherwise they do nothing and return false. */
+/* These functions emulate tx:get and tx:set for old policies. Below feature level 3, an order's
+ * fields are stored as JSON under a separate key, and old policies use that key directly. If `key`
+ * is such a key but the fields are stored in the order, the functions read or write the order's
+ * fields. Otherwise the functions do nothing and return false. */
 bool order_key_push(lua_State *L, struct span key); /* [-0, +1 or 0] */
 bool order_key_set(lua_State *L, struct span key, struct span json);
 

@@ -27,9 +27,9 @@ struct span codes_encode(lua_State *L, const struct order *o);
 
 /* ---- Booking time and refunds (purchase.c) --------------------------------------------------- */
 
-/* Stores an order's booking time explicitly, if the cluster's feature level is less than 3. At
- * those levels, an order without a stored booking time uses the time of its last change instead.
- * Call this before changing the order, because the change would overwrite that time. [-0, +0] */
+/* Saves an order's booking time. Call this function before changing the order. It is needed only
+ * below feature level 3, where the booking time defaults to the time of the order's last change.
+ * [-0, +0] */
 void purchase_save_booking_time(lua_State *L, struct span id);
 
 /* An order's state just before a cancellation. The refund is computed from it. */
@@ -46,7 +46,7 @@ struct refundable purchase_value(lua_State *L, const struct order *o);
  * The refund is what the customer has paid beyond the order's new price, minus two deductions:
  *
  * - The non-refundable charges of the cancelled places, unless `refund_fees` is true.
- * - An extra fee of up to `keep`.
+ * - A cancellation fee. `keep` is the maximum amount of this fee.
  *
  * Returns the change in the amount that the venue keeps. [-0, +0] */
 int64_t purchase_save_refund(lua_State *L, struct span id, const struct refundable *before,
@@ -54,14 +54,14 @@ int64_t purchase_save_refund(lua_State *L, struct span id, const struct refundab
 
 /* ---- Partial releases and splits (order_parts.c) --------------------------------------------- */
 
-/* Moves the places listed in `want` to the front of the order's list of places. A partial release
- * or split that follows then removes exactly these places, with the right ticket types. Returns
- * their total price. Raises NOTFOUND for a ticket type that the order lacks. [-0, +0] */
+/* Moves the seats and standing tickets in `want` to the front of the order's list, and returns
+ * their total price. Call this function before a partial release or a split, so that the right
+ * ticket types are removed. Raises NOTFOUND for a ticket type that the order lacks. [-0, +0] */
 int64_t parts_move_to_front(lua_State *L, struct span id, const struct places *want);
-/* Replaces the order's list of places with `all`, and sets its price. `all` must have the same
- * seats, but their sequence, ticket types and prices may differ. The change is recorded as a change
- * of seats (EFFECT_RESEAT), but no rules or price functions run. `all` must specify ticket types by
- * their numbers, not by their names. [-0, +0] */
+/* Replaces the order's seats and standing tickets with `all`, and sets the order's price. `all`
+ * must have the same seats as the order, but their sequence, ticket types and prices can differ.
+ * `all` must specify ticket types by number, not by name. The change is recorded as EFFECT_RESEAT.
+ * No rules or price functions run. [-0, +0] */
 void parts_rewrite(lua_State *L, struct span id, const struct places *all, int64_t price);
 
 /* ---- Repricing after a change of seats (party_price.c) --------------------------------------- */
@@ -109,9 +109,9 @@ void party_reprice_remaining(lua_State *L, struct span id, struct places *before
                              int64_t adjustment);
 
 /* Divides `total`, the price of the order `id` before a split, between that order and the new order
- * `part`. The order `id` costs what its remaining places and charges cost, including fixed
- * per-order charges, plus its manual price `adjustment`. The order `part` costs the rest of
- * `total`, so the two prices add up exactly. [-0, +0] */
+ * `part`. The new price of `id` is the sum of its remaining tickets, its charges (including fixed
+ * per-order charges) and the manual `adjustment`. The price of `part` is the rest of `total`.
+ * [-0, +0] */
 void party_divide_price(lua_State *L, struct span id, struct span part, int64_t total,
                         int64_t adjustment);
 

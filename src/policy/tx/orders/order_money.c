@@ -69,7 +69,7 @@ static bool is_guest(const struct policy *p) { return p->user != NULL && p->user
 
 /* Returns a state change (an effect) that, when applied, writes a ledger entry of this kind for the
  * order `id`. The entry records the current user's name. The name is left empty if the user is a
- * guest of the shop, or if seats are being offered to a waiting list. */
+ * guest of the shop, or if the command is acting for a customer on a waiting list. */
 struct effect money_effect(lua_State *L, struct span id, enum ledger_kind kind)
 {
     const struct policy *p = vm_of(L);
@@ -114,10 +114,10 @@ void money_begin_booking(lua_State *L, struct span id, const struct payment_deta
     }
 }
 
-/* Records a newly booked order in the ledger. Normally this is a payment of the order's balance. If
- * the booking is unpaid or nothing is due, only a sale is recorded. Bookings by guests of the shop
- * count as unpaid. If more than the price has already been paid, the surplus is refunded. Does
- * nothing if the order is not booked or the cluster has no ledger. */
+/* Adds a ledger entry for a newly booked order. The entry is normally a LEDGER_PAYMENT for the
+ * amount due. It is a LEDGER_SALE, which has no payment, if the booking is unpaid or nothing is
+ * due. Bookings by shop guests count as unpaid. Any overpayment is refunded. Does nothing if the
+ * order is not booked or the cluster has no ledger. */
 void money_pay_booking(lua_State *L, struct span id, const struct payment_details *details)
 {
     struct store *s = vm_store(L);
@@ -206,11 +206,10 @@ struct payment_shares *money_shares(lua_State *L, uint32_t newest)
     struct payment_shares *shares =
         lua_newuserdatauv(L, sizeof *shares + max_shares * sizeof shares->list[0], 0);
     shares->count = 0;
-    /* A ledger entry stores the order's running totals. The change that one entry made is therefore
-     * its totals minus the totals of the next older entry. The loop goes from newest to oldest, and
-     * computes this difference in two steps. It first adds an entry's totals to the share of that
-     * entry's payment, and remembers the share in `newer_share`. The next iteration then subtracts
-     * the older entry's totals from that share. */
+    /* Sum the amounts of the ledger entries for each payment, from the newest entry to the oldest.
+     * An entry stores only running totals, so its amount is its totals minus the totals of the next
+     * older entry. One iteration adds an entry's totals to the sum `newer_share`. The next
+     * iteration subtracts the older entry's totals from that sum. */
     struct payment_share *newer_share = NULL;
     for (uint32_t serial = newest; serial != 0; serial = entry.previous) {
         ledger_read(s, serial, &entry);
@@ -269,10 +268,11 @@ void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
         if (shares->list[i].share.paid == 0) {
             continue;
         }
-        /* Take the amounts from the ledger and not from `shares`, because the `refund` hook that
-         * ran in an earlier iteration may have changed them. */
+        /* `f` describes the refund. f.number identifies the payment, and f.price is the amount. */
         struct effect f = money_effect(L, id, LEDGER_REFUND_OWED);
         f.number = shares->list[i].payment;
+        /* Read the payment's amounts from the ledger again. A `refund` hook may have changed the
+         * amounts in an earlier iteration. */
         struct payment_share share = ledger_share(s, ledger_newest(s, id), f.number);
         f.price = smaller(surplus_of(s, id), share.paid);
         if (f.price <= 0) {
@@ -280,27 +280,26 @@ void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
         }
         (void)copy_method(L, &f);
         /* Usher has no money to pay back for a complimentary ticket or for a payment made outside
-         * Usher, so record such a refund as completed. Do not do so if an earlier refund of this
-         * payment is still owed (share.owed > 0). The ledger would then treat the amount as paying
-         * off that earlier refund. */
+         * Usher, so record such a refund as completed. This requires that no earlier refund of the
+         * payment is still owed, because a completed refund would settle that debt instead. */
         if (share.owed == 0 && (span_is(f.method, METHOD_COMPLIMENTARY) ||
                                 (span_is(f.method, LEDGER_ELSEWHERE) && !always_owed))) {
             f.code = LEDGER_REFUND;
         }
         money_record(L, &f);
-        /* Pop the strings that copy_method() pushed. The userdata that owns `shares` stays at top +
-         * 1. */
+        /* Pop the strings that copy_method() pushed, but keep the userdata that owns `shares`. */
         lua_settop(L, top + 1);
     }
     lua_settop(L, top);
 }
 
-/* Offsets an order's unpaid balance against refunds that the venue has not yet paid out. Such a
- * refund is cancelled, up to the amount of the balance, and that amount counts as paid again. */
+/* Pays an order's unpaid balance with refunds that the venue still owes on that order. Each such
+ * refund is reduced by the amount that is used. */
 void money_withdraw_refunds(lua_State *L, struct span id)
 {
     struct store *s = vm_store(L);
     int top = lua_gettop(L);
+    /* `shares` has one item for each payment. money_shares() pushes the userdata that owns it. */
     const struct payment_shares *shares = money_shares(L, ledger_newest(s, id));
     for (uint32_t i = 0; i < shares->count; i++) {
         const struct order *o = store_order(s, id);
@@ -321,9 +320,8 @@ void money_withdraw_refunds(lua_State *L, struct span id)
 }
 
 /* Records an order's new price in the ledger, and refunds any amount that was paid beyond that
- * price. Some booked orders are marked as paid outside Usher (`elsewhere`). If the price of such an
- * order rose above `price_before`, the increase is assumed to be paid outside Usher too, and is
- * recorded as a payment. */
+ * price. If a booked order was paid outside Usher, the function assumes that a price increase is
+ * paid in the same way. It then records the increase over `price_before` as a payment. */
 void money_settle(lua_State *L, struct span id, int64_t price_before)
 {
     struct store *s = vm_store(L);
@@ -337,7 +335,7 @@ void money_settle(lua_State *L, struct span id, int64_t price_before)
     struct effect f = money_effect(L, id, LEDGER_SALE);
     f.elsewhere = account.elsewhere;
     if (account.elsewhere && o->status == ORDER_BOOKED && rise > 0) {
-        f.code = LEDGER_PAYMENT;
+        f.code = LEDGER_PAYMENT; /* Record the increase as paid outside Usher. */
         f.price = rise;
     }
     money_record(L, &f);
@@ -351,6 +349,7 @@ void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_
     struct store *s = vm_store(L);
     int top = lua_gettop(L);
     int64_t left = smaller(surplus_of(s, id), most);
+    /* money_shares() pushes the userdata that owns `shares`, at stack index top + 1. */
     const struct payment_shares *shares = money_shares(L, ledger_newest(s, id));
     for (uint32_t i = 0; i < shares->count && left > 0; i++) {
         struct effect f = money_effect(L, id, LEDGER_TRANSFER_OUT);
@@ -377,11 +376,12 @@ void money_divide(lua_State *L, struct span id, struct span part)
     if (o == NULL) {
         return;
     }
-    /* Write a sale entry for each of the two orders, which records its tickets and price after the
-     * split. Then move what was paid beyond the new price of `id` to `part`. */
+    /* Record each order's new tickets and price in the ledger. If the original order was paid
+     * outside Usher (`elsewhere`), so is the new order. */
     struct effect sale = money_effect(L, part, LEDGER_SALE);
     sale.elsewhere = order_account(s, o).elsewhere;
-    money_record_sale(L, id, 0);
+    money_record_sale(L, id, /*kept=*/0);
     do_effect(L, &sale);
+    /* If the original order is now overpaid, transfer the surplus to the new order. */
     money_transfer_surplus(L, id, part, store_order(s, part)->price);
 }

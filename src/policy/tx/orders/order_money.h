@@ -24,8 +24,8 @@ static inline bool money_has_ledger(const struct store *s)
 /* Raises CONFLICT if the cluster's feature level is below 3, because the ledger of payments exists
  * only from that level on. */
 void money_need_ledger(lua_State *L);
-/* Returns the payment method on top of the stack. Copies the string to stack index `anchor` to keep
- * it alive. */
+/* Reads the payment method from the string on top of the Lua stack. Also stores the string at stack
+ * index `anchor`, so that Lua does not garbage-collect it. */
 struct span money_read_method(lua_State *L, int anchor);
 /* Reads the option `booked_at`, the original booking time of an imported order, from the top of the
  * stack. */
@@ -40,9 +40,9 @@ struct effect money_effect(lua_State *L, struct span id, enum ledger_kind kind);
  * `refund` hook. */
 void money_record(lua_State *L, const struct effect *f);
 
-/* money_begin_booking() records the sale of an order that has just been booked. It is needed only
- * before running hooks, so that they see the balance. money_pay_booking() must be called for every
- * new booking. It records any payment, and also the sale unless that is already recorded. */
+/* Call money_pay_booking() for every new booking. It records any payment, and also the sale unless
+ * the sale is already recorded. If hooks run before that call, first call money_begin_booking(). It
+ * records the sale early, so that the hooks see the order's balance. */
 void money_begin_booking(lua_State *L, struct span id, const struct payment_details *details);
 void money_pay_booking(lua_State *L, struct span id, const struct payment_details *details);
 /* Records in the ledger that the order's tickets or price have changed. `kept` is the amount that
@@ -66,8 +66,8 @@ void money_settle(lua_State *L, struct span id, int64_t price_before);
 /* Refunds whatever was paid beyond the order's price. A refund of a payment that was made outside
  * Usher is recorded as completed, or as still owed if `always_owed` is true. */
 void money_refund_surplus(lua_State *L, struct span id, bool always_owed);
-/* If the order has an unpaid balance, withdraws refunds that the customer is still owed, up to the
- * amount of that balance. */
+/* If an order has both an unpaid balance and outstanding refunds, offsets the refunds against the
+ * balance. */
 void money_withdraw_refunds(lua_State *L, struct span id);
 
 /* For each payment of an order, newest first: how much of it still counts as paid, and how much is

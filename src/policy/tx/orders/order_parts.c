@@ -21,13 +21,13 @@ struct division {
     /* The order's places in two lists: `selected` has the places to remove, and `remaining` has the
      * places to keep. The tickets of one standing area may be divided between the lists. */
     struct places *selected, *remaining;
-    /* True if the selected places must be moved to the front of the order's list, because the store
-     * would otherwise remove tickets of the wrong type. */
+    /* True if the selected tickets must be moved to the front of the order's list. The store
+     * removes the first tickets of a standing area, and ignores their ticket type. */
     bool needs_reorder;
 };
 
-/* Returns true if a place of an order has the requested ticket type. The result is always true if
- * the place is a numbered seat, or if `type` is empty. */
+/* Returns true if the order item `own` has the ticket type `type`. Only standing tickets are
+ * checked. For a numbered seat or an empty `type`, the result is always true. */
 static bool type_fits(lua_State *L, const struct place *own, struct span type)
 {
     if (type.len == 0 || !(own->number & PLACE_AREA)) {
@@ -36,8 +36,8 @@ static bool type_fits(lua_State *L, const struct place *own, struct span type)
     return own->type != 0 && span_eq(store_name(vm_store(L), own->type), type);
 }
 
-/* Moves `count` tickets of the place `from`, with their share of its price, into a new entry of the
- * list d->selected. */
+/* Moves `count` tickets and their share of the price out of `from`, into a new entry of the list
+ * d->selected. `from` is a seat or a group of standing tickets. */
 static void move_part(struct division *d, struct place *from, uint32_t count)
 {
     struct place *to = &d->selected->place[d->selected->count++];
@@ -48,7 +48,7 @@ static void move_part(struct division *d, struct place *from, uint32_t count)
     from->price -= to->price;
 }
 
-/* Finds the order's tickets for place `k` of d->want, and moves them from d->remaining to
+/* Moves the order's tickets for one seat or standing area, d->want->place[k], from d->remaining to
  * d->selected. Returns the number of requested tickets that the order does not have. */
 static uint32_t select_part(lua_State *L, struct division *d, uint32_t k)
 {
@@ -60,8 +60,9 @@ static uint32_t select_part(lua_State *L, struct division *d, uint32_t k)
             continue;
         }
         if (!type_fits(L, from, d->want->type[k])) {
-            /* This entry has the wrong ticket type. The store ignores types, and would remove it
-             * instead of a later entry that has the right type. */
+            /* `from` has the wrong ticket type. The store removes the first matching tickets,
+             * whatever their type. The selected tickets must therefore be moved to the front of the
+             * order's list. */
             d->needs_reorder = true;
             continue;
         }
@@ -72,8 +73,8 @@ static uint32_t select_part(lua_State *L, struct division *d, uint32_t k)
     return left;
 }
 
-/* Raises NOTFOUND because the order has too few tickets of the type that place `k` of d->want
- * requests. The store cannot detect this, because it ignores ticket types. */
+/* Raises NOTFOUND because the order has too few tickets of the type d->want->type[k]. The store
+ * cannot detect this, because it ignores ticket types. */
 static void reject_missing_type(lua_State *L, const struct division *d, uint32_t k)
 {
     const struct place *want = &d->want->place[k];
@@ -103,9 +104,9 @@ static bool over_capacity(lua_State *L, const struct order *o)
 void parts_rewrite(lua_State *L, struct span id, const struct places *all, int64_t price)
 {
     const struct order *o = store_order(vm_store(L), id);
-    /* Keep the order's policy version, and its flag for skipped rules (`unjudged`). If one of its
-     * areas is already overbooked, set `overbook` so that the store accepts the same places
-     * again. */
+    /* Keep the order's policy version and its flag for skipped rules (`unjudged`). Set `overbook`
+     * if the order has tickets in a standing area that is already over capacity. The store would
+     * otherwise reject those tickets. */
     struct effect f = { .kind = EFFECT_RESEAT,
                         .id = id,
                         .places = all->place,
@@ -122,7 +123,8 @@ void parts_rewrite(lua_State *L, struct span id, const struct places *all, int64
 static void write_selected_first(lua_State *L, struct span id, struct division *d)
 {
     const struct order *o = d->o;
-    /* Append the remaining places to the list of selected ones, which has space for them. */
+    /* Append the remaining places to d->selected, which has space for them. d->remaining has one
+     * entry for each of the order's places. A fully selected place has the count 0 there. */
     struct places *all = d->selected;
     for (uint32_t i = 0; i < o->places_count; i++) {
         if (d->remaining->place[i].count > 0) {
@@ -132,15 +134,17 @@ static void write_selected_first(lua_State *L, struct span id, struct division *
     parts_rewrite(L, id, all, o->price);
 }
 
-/* Prepares a partial release or a split of the places in `want`, and returns their total price. If
- * the store would otherwise remove the wrong ticket types, moves these places to the front of the
- * order's list. Returns 0 if the order is not held or booked. */
+/* Prepares to remove the tickets in `want` from an order, and returns their total price. Returns 0
+ * if the order is not held or booked.
+ *
+ * The store removes the first tickets of a standing area, whatever their ticket type. If necessary,
+ * this function therefore moves the wanted tickets to the front of the order's list. */
 int64_t parts_move_to_front(lua_State *L, struct span id, const struct places *want)
 {
     int top = lua_gettop(L);
     const struct order *o = store_order(vm_store(L), id);
     if (o == NULL || !order_live(o)) {
-        return 0; /* The store will reject the caller's release or split with the proper error. */
+        return 0; /* The store reports the error when the caller tries to change the order. */
     }
     struct division d = { .o = o, .want = want };
     /* d.selected needs at most one entry per requested place plus one per place of the order.

@@ -1,5 +1,5 @@
-/* Reprices an order after its seats change. New prices of places are logged as an EFFECT_RESEAT
- * that keeps the same seats, because every version of Usher can read that kind of log record. */
+/* Reprices an order after its seats change. The log records the new ticket prices as a move to the
+ * same seats (EFFECT_RESEAT), because every version of Usher can read that kind of record. */
 #include "policy/tx/orders/order_changes.h"
 
 #include <string.h>
@@ -51,8 +51,9 @@ static const struct ruleset *known_ruleset(lua_State *L, uint32_t event)
     return ev != NULL && ruleset_exists(&vm_of(L)->active, ev->ruleset) ? ruleset_of(L, ev) : NULL;
 }
 
-/* Returns true if two conditions hold for the places' events: the policy defines the ruleset of
- * every event, and at least one of those rulesets has a price function or a charges function. */
+/* Returns true if the policy can price the seats and standing tickets in `party`. The policy must
+ * define the ruleset of each ticket's event. At least one of those rulesets must have a price
+ * function or a charges function. */
 static bool is_priced(lua_State *L, const struct places *party)
 {
     bool any = false;
@@ -68,10 +69,11 @@ static bool is_priced(lua_State *L, const struct places *party)
     return any;
 }
 
-/* Computes what the places in `party` would cost as a new sale, and stores the result in `quote`.
- * The buyer is the customer of the order at stack index `order`. Sets `quote->places` to NULL if
- * is_priced() is false for the places, or if the policy rejects them. Pushes two values: the
- * userdata that owns the priced places, and the policy's rejection or nil. */
+/* Prices the tickets in `party` as a new sale, and stores the result in `quote`. The buyer is the
+ * customer of the order at stack index `order`. Sets `quote->places` to NULL if is_priced() is
+ * false or the policy rejects the sale.
+ *
+ * Pushes the userdata that owns `quote->places`. Then pushes the policy's rejection, or nil. */
 void party_quote(lua_State *L, int order, const struct places *party, struct quote *quote)
 {
     struct places *out = places_new(L, party->count);
@@ -101,14 +103,15 @@ void party_quote(lua_State *L, int order, const struct places *party, struct quo
     if (lua_isnil(L, -1)) {
         charges_try(L, &ask, &quote->charges);
     }
-    /* Remove the temporary values, so that the rejection or nil is directly above the userdata of
-     * `out`. */
+    /* The result (a rejection or nil) is on top of the stack. Keep the result, and remove the
+     * temporary values below it. */
     lua_replace(L, top + 1);
     lua_settop(L, top + 1);
     quote->places = lua_isnil(L, -1) ? out : NULL;
 }
 
-/* Returns the quoted unit price for this place and ticket type, or -1 if the quote lacks it. */
+/* Returns the quoted price of one ticket of this `type` for the seat or standing area `p`. Returns
+ * -1 if the quote has no such ticket. */
 static int64_t unit_price(const struct places *quote, const struct place *p, struct span type)
 {
     for (uint32_t i = 0; i < quote->count; i++) {
@@ -128,9 +131,9 @@ static int reject_negative_price(lua_State *L, struct span id, int64_t price)
         (int)id.len, id.data, (long long)price);
 }
 
-/* Copies the order's places to a new list `*out`, and pushes the userdata that owns it. Adds to
- * each place's price its price in `new_quote` minus its price in `old_quote`, but does not go below
- * 0. Either quote may be NULL. Returns whether the quotes differ for any place. [-0, +1] */
+/* Copies the order's places to a new list `*out`, and pushes the userdata that owns it. Adjusts
+ * each price in the copy by the difference from `old_quote` to `new_quote`. No price goes below 0.
+ * No price changes if either quote is NULL. Returns whether any difference was found. [-0, +1] */
 static bool reprice_places(lua_State *L, const struct order *o, const struct places *old_quote,
                            const struct places *new_quote, struct places **out)
 {
@@ -152,9 +155,9 @@ static bool reprice_places(lua_State *L, const struct order *o, const struct pla
     return differs;
 }
 
-/* Updates the order's charges (fees, taxes and discounts) by the difference between those in
- * `old_quote` and `new_quote`. Returns the sum of the updated charges, computed for the places in
- * the list `all`. */
+/* Compares the charges (fees, taxes and discounts) of `old_quote` and `new_quote`, and applies the
+ * difference to the order's stored charges. Returns the sum of the updated charges for the tickets
+ * in `all`. */
 static int64_t reprice_charges(lua_State *L, const struct order *o, const struct places *all,
                                const struct quote *old_quote, const struct quote *new_quote)
 {
@@ -171,14 +174,14 @@ static int64_t reprice_charges(lua_State *L, const struct order *o, const struct
 }
 
 /* Adjusts an order's prices by the difference between `old_quote` and `new_quote`. `adjustment` is
- * the order's manual price adjustment. The minimum for the new total is 0, or the previous total if
- * that was negative. For a total below the minimum, the request is rejected if `strict` is true.
- * Otherwise the total is raised to the minimum. */
+ * the order's manual price adjustment. The new total has a minimum: 0 or the previous total,
+ * whichever is lower. If `strict` is true, a total below the minimum rejects the request. If
+ * `strict` is false, such a total is raised to the minimum. */
 void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
                    const struct quote *new_quote, int64_t adjustment, bool strict)
 {
     int top = lua_gettop(L);
-    struct places *all;
+    struct places *all; /* Receives all tickets of the order, with their new prices. */
     bool place_prices_changed =
         reprice_places(L, store_order(vm_store(L), id), old_quote->places, new_quote->places, &all);
     int64_t price = sum_prices(all->place, all->count) + adjustment +
@@ -189,7 +192,7 @@ void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
     }
     price = price < price_min ? price_min : price;
     if (place_prices_changed) {
-        parts_rewrite(L, id, all, price);
+        parts_rewrite(L, id, all, price); /* Store the tickets' prices as well as the total. */
     } else {
         price_set(L, id, price);
     }
@@ -202,26 +205,27 @@ struct reprice_args {
     bool quote; /* Whether to call the policy's price functions. */
 };
 
-/* Reprices an order after some of its places were removed. Called through lua_pcall() with two
+/* Reprices an order after some of its tickets were removed. Called through lua_pcall() with two
  * arguments: the order, and a pointer to a struct reprice_args. */
 static int reprice_remaining_entry(lua_State *L)
 {
     const struct reprice_args *args = lua_touserdata(L, 2);
     const struct places *after = places_of_order(L, object_order(L, 1));
-    /* If args->quote is false, the price functions are not called. The places then keep their
+    /* If args->quote is false, the price functions are not called. The tickets then keep their
      * prices, and only the total is recomputed. */
     struct quote old_quote = { .places = NULL }, new_quote = { .places = NULL };
     if (args->quote) {
         party_quote(L, 1, args->before, &old_quote);
         party_quote(L, 1, after, &new_quote);
     }
-    party_reprice(L, order_id(object_order(L, 1)), &old_quote, &new_quote, args->adjustment, false);
+    party_reprice(L, order_id(object_order(L, 1)), &old_quote, &new_quote, args->adjustment,
+                  /*strict=*/false);
     return 0;
 }
 
-/* Reprices a held or booked order after some of its places were removed. `before` has its previous
- * places, and `adjustment` is its manual price adjustment. Errors of price functions are
- * ignored. */
+/* Reprices a held or booked order after some of its tickets were removed. `before` lists the
+ * order's previous tickets. `adjustment` is the order's manual price adjustment. If one of the
+ * policy's price functions raises an error, the error is ignored. */
 void party_reprice_remaining(lua_State *L, struct span id, struct places *before,
                              int64_t adjustment)
 {
@@ -235,25 +239,27 @@ void party_reprice_remaining(lua_State *L, struct span id, struct places *before
     struct reprice_args args = { .before = before,
                                  .adjustment = adjustment,
                                  .quote = is_priced(L, before) };
-    /* Make up to two attempts: one with the price functions, and one without if the first fails. An
-     * order that has neither charges nor price functions needs no attempt. */
+    /* Recalculate the order's price if the order has charges or the policy has price functions
+     * (`args.quote`). The loop runs at most twice. */
     for (bool done = charges.count == 0 && !args.quote; !done;) {
         lua_settop(L, top);
         lua_pushcfunction(L, reprice_remaining_entry);
         object_push_order(L, id);
         lua_pushlightuserdata(L, &args);
-        /* A failing price function must not prevent releasing seats. Retry without calling the
-         * price functions, so that the charges for the released seats are still removed. */
+        /* If the call fails while using the price functions (`args.quote`), and the order has
+         * charges, repeat the call without the price functions. The second call still removes the
+         * charges for the released seats. */
         done = lua_pcall(L, 2, 0, 0) == LUA_OK || !args.quote || charges.count == 0;
         args.quote = false;
     }
     lua_settop(L, top);
 }
 
-/* Keeps fixed per-order charges, such as a booking fee, from being paid twice after a split. Each
- * such charge that still applies to the original order `id` is removed from the new order `part`.
- * From feature level 3 on, the charge instead stays in `part` with a price of 0 and the flag
- * `split_off`, so that a later change of seats does not add it again. */
+/* Prevents a fixed per-order charge, such as a booking fee, from being paid twice after an order is
+ * split. If the original order `id` still pays the charge, the new order `part` does not pay it.
+ *
+ * Below feature level 3, the charge is removed from `part`. From level 3 on, `part` keeps the
+ * charge with a price of 0, so that a later change of seats does not add the charge again. */
 static void drop_shared_charges(lua_State *L, struct span id, struct span part)
 {
     const struct order *o = store_order(vm_store(L), id);
@@ -262,12 +268,14 @@ static void drop_shared_charges(lua_State *L, struct span id, struct span part)
     charges_of_order(vm_store(L), o, &all);
     for (uint32_t i = 0; i < all.count; i++) {
         struct charge c = all.list[i];
-        /* Check for a fixed (not percentage) per-order charge that still applies to at least one
-         * ticket of the original order. */
+        /* A fixed per-order charge must be paid only once. If the original order still pays the
+         * charge, the order that was split off must not pay it. */
         if (c.rate == 0 && !c.per_ticket && charge_tickets(&c, o->places, o->places_count) > 0) {
-            changed = c.split_off = true;
+            c.split_off = true;
             c.price = 0;
+            changed = true;
         }
+        /* Below feature level 3 (LEVEL_ORDERS_AND_PLUGINS), omit the charges marked `split_off`. */
         if (!c.split_off || store_feature_level(vm_store(L)) >= LEVEL_ORDERS_AND_PLUGINS) {
             for_part.list[for_part.count++] = c;
         }
@@ -285,8 +293,8 @@ void party_divide_price(lua_State *L, struct span id, struct span part, int64_t 
 {
     drop_shared_charges(L, id, part);
     const struct order *o = store_order(vm_store(L), id);
-    /* The original order's new price is the sum of its remaining places, its charges and
-     * `adjustment`. This price is clamped to the range 0 to `total`. `part` gets the rest. */
+    /* Replace the original order's current manual adjustment with `adjustment`. Clamp the resulting
+     * price to the range 0 to `total`. The new order gets the rest of `total`. */
     int64_t price = o->price - price_adjustment(L, o) + adjustment;
     price = price < 0 ? 0 : price;
     price = price < total ? price : total;
@@ -294,8 +302,8 @@ void party_divide_price(lua_State *L, struct span id, struct span part, int64_t 
     price_set(L, part, total - price);
 }
 
-/* Removes up to `count` tickets from the place `from`, and adds their share of its price to the
- * price of `to`. Returns the number of tickets removed. */
+/* Removes up to `count` tickets from `from`, and adds the price of those tickets to to->price.
+ * Returns the number of tickets removed. */
 static uint32_t take_share(struct place *from, struct place *to, uint32_t count)
 {
     count = count < from->count ? count : from->count;
@@ -314,8 +322,8 @@ void party_spread_price(lua_State *L, struct places *places, int64_t total)
     if (total < 0 || total > PRICE_MAX) {
         vm_rejectf(L, ERR_BADARG, "the price must be between 0 and %lld", PRICE_MAX);
     }
-    /* Pool all tickets and the whole price in `all`. Each place then takes its share from the
-     * pool. */
+    /* Pool all tickets and the whole price in `all`. Each seat or standing area then takes its
+     * share from the pool. */
     struct place all = { .price = total };
     for (uint32_t i = 0; i < places->count; i++) {
         all.count += places->place[i].count;
@@ -326,23 +334,24 @@ void party_spread_price(lua_State *L, struct places *places, int64_t total)
     }
 }
 
-/* Carries the prices that were paid over from an order's old places, `before`, to its new places,
- * `after`. A new place whose event has a price function gets the price 0 instead, because that
- * function will price it. */
+/* Transfers the prices of an order's old places (`before`) to its new places (`after`). If a new
+ * place's event has a price function, the place gets the price 0 and is priced later. */
 void party_keep_prices(lua_State *L, struct places *after, const struct places *before)
 {
     struct places *old_places = places_new(L, before->count);
-    /* unmatched[i] is the number of tickets of new place i that still need an old price. */
+    /* unmatched[i] counts the tickets in after->place[i] that have not yet been matched with a
+     * ticket in `before`. */
     uint32_t *unmatched = lua_newuserdatauv(L, (after->count + 1) * sizeof(*unmatched), 0);
     memcpy(old_places->place, before->place, before->count * sizeof(*old_places->place));
     /* First match the seats that the order has both before and after the move. Then match the
      * remaining old and new places in list order. */
-    for (int same_seat = 1; same_seat >= 0; same_seat--) {
+    for (int pass = 0; pass < 2; pass++) {
+        bool same_seat = pass == 0;
         for (uint32_t i = 0; i < after->count; i++) {
             struct place *to = &after->place[i];
-            /* The first pass also initializes the price and unmatched[i]. If the event has a price
-             * function, none of the tickets needs an old price. */
-            if (same_seat) {
+            /* Initialize to->price and unmatched[i] in the first pass. If the event has a price
+             * function, that function prices the tickets later, so no old price is copied. */
+            if (pass == 0) {
                 bool priced = ruleset_of(L, vm_event(L, to->event))->price != LUA_NOREF;
                 unmatched[i] = priced ? 0 : to->count;
                 to->price = 0;

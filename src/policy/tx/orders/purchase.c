@@ -18,9 +18,8 @@
 void purchase_save_booking_time(lua_State *L, struct span id)
 {
     const struct order *o = store_order(vm_store(L), id);
-    /* The booking time defaults to o->changed_ms, so save it before that field is overwritten. This
-     * is unnecessary if changed_ms is already the current time. It is also unnecessary if the
-     * booking time differs from changed_ms, because it must then have been saved earlier. */
+    /* Nothing needs saving if changed_ms is already the current time. If the booking time differs
+     * from changed_ms, the booking time has already been saved. */
     if (o != NULL && o->status == ORDER_BOOKED && o->changed_ms != vm_of(L)->now_ms &&
         !fields_are_typed(L) && store_order_booked_ms(vm_store(L), o) == o->changed_ms) {
         fields_save(L, id, SPAN_EMPTY, o->changed_ms);
@@ -104,24 +103,27 @@ static void put_refunds(struct buf *out, struct span earlier, struct order_row *
 
 /* Computes the refund for a cancellation, appends it to the order's `refunds`, and returns the
  * change in the amount that the venue retains. `before` is the order's state before the
- * cancellation, and `removed` has the cancelled places, or is NULL for all. If `refund_fees` is
- * true, non-refundable fees are refunded too. `extra_fee` is an additional amount that the venue
- * retains. */
+ * cancellation. `removed` lists the cancelled tickets, or is NULL if the whole order is cancelled.
+ * If `refund_fees` is true, non-refundable fees are refunded too. `extra_fee` is an additional
+ * amount that the venue retains. */
 int64_t purchase_save_refund(lua_State *L, struct span id, const struct refundable *before,
                              const struct places *removed, bool refund_fees, int64_t extra_fee)
 {
     const struct order *o = store_order(vm_store(L), id);
-    /* `waived` is the fees from earlier cancellations that the venue now gives up. `surplus` is how
-     * much more the customer has paid than they now owe, which is the most that can be refunded. */
+    /* If `refund_fees` is true, the venue waives the fees that it kept from earlier cancellations.
+     * `surplus` is the amount that the customer has overpaid. No more than that can be refunded. */
     int64_t waived = refund_fees ? before->account.kept : 0;
-    int64_t surplus = waived - order_balance(o, &before->account);
+    int64_t amount_due = order_balance(o, &before->account); /* Negative if overpaid. */
+    int64_t surplus = waived - amount_due;
     if (before->booked_ms == 0 || surplus <= 0) { /* Not a booking, or nothing to refund. */
         return -waived;
     }
     /* Compute the amount that the venue retains. It starts as the non-refundable charges of the
      * cancelled tickets, or as 0 if `refund_fees` is true. Then `extra_fee` is added, and the sum
      * is capped at `surplus`. */
-    int64_t cancelled_charges = before->kept - (order_live(o) ? purchase_value(L, o).kept : 0);
+    int64_t nonrefundable_before = before->kept;
+    int64_t nonrefundable_after = order_live(o) ? purchase_value(L, o).kept : 0;
+    int64_t cancelled_charges = nonrefundable_before - nonrefundable_after;
     int64_t kept = (refund_fees || cancelled_charges < 0 ? 0 : cancelled_charges) + extra_fee;
     kept = kept < surplus ? kept : surplus;
     int64_t refund = surplus - kept;

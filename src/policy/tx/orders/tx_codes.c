@@ -15,12 +15,13 @@
  * codes. */
 static const char codes_key;
 
-/* Returns whether the request may have discount or presale codes, either from --code or from
- * tx:with_codes(). */
+/* Returns true if the request has a discount or presale code from --code, or if tx:with_codes()
+ * might have supplied one. */
 static bool request_has_codes(const struct policy *p)
 {
     const struct call *call = p->call;
-    bool any = p->serves_waiting_list; /* This flag is set while tx:with_codes() is active. */
+    /* tx:with_codes() supplies the codes of a customer on a waiting list, and sets this flag. */
+    bool any = p->serves_waiting_list;
     for (size_t i = 0; call != NULL && i < call->values_count && !any; i++) {
         any = call_value_is_code(&call->values[i]);
     }
@@ -34,21 +35,21 @@ static void add_codes(lua_State *L)
     int from = lua_gettop(L), to = from - 1;
     lua_pushnil(L);
     while (lua_istable(L, from) && lua_next(L, from)) {
-        /* Store the pair, and keep the key on the stack for lua_next(). */
-        lua_pushvalue(L, -2);
-        lua_insert(L, -2);
-        lua_rawset(L, to);
+        /* Set to[code] = value, and keep the code on the stack for lua_next(). */
+        lua_pushvalue(L, -2); /* Stack: code, value, code. */
+        lua_insert(L, -2);    /* Stack: code, code, value. */
+        lua_rawset(L, to);    /* Stack: code. */
     }
     lua_settop(L, to);
 }
 
-/* Pushes the request's discount and presale codes as a new table {code = true}. They come from
- * tx:with_codes() if that is active, and otherwise from the option --code. [-0, +1] */
+/* Pushes a new table whose keys are the request's discount and presale codes. Inside a call of
+ * tx:with_codes(), the codes come from that call. Otherwise they come from --code. [-0, +1] */
 static void push_request_codes(lua_State *L)
 {
     const struct call *call = vm_of(L)->call;
     lua_newtable(L);
-    if (vm_of(L)->serves_waiting_list) {
+    if (vm_of(L)->serves_waiting_list) { /* This flag is set while tx:with_codes() is active. */
         lua_rawgetp(L, LUA_REGISTRYINDEX, &codes_key);
         add_codes(L);
         return;
@@ -84,8 +85,8 @@ static int compare_codes(const void *a, const void *b)
     return order != 0 ? order : (x->len > y->len) - (x->len < y->len);
 }
 
-/* Encodes the request's discount and presale codes as a sorted list. Unless `o` is NULL, the list
- * includes the codes stored in that order. Returns an empty span if the request has no codes. The
+/* Encodes the request's discount and presale codes as a sorted list. If `o` is not NULL, the list
+ * also includes the codes stored in `o`. Returns an empty span if the request has no codes. The
  * result points into values that are left on the Lua stack, which the caller must pop. */
 struct span codes_encode(lua_State *L, const struct order *o)
 {
@@ -96,8 +97,8 @@ struct span codes_encode(lua_State *L, const struct order *o)
     if (o != NULL) {
         add_stored_codes(L, o);
     }
-    int set = lua_gettop(L);
-    /* Count the keys of the set, and then copy them to an array for sorting. */
+    int set = lua_gettop(L); /* A table whose keys are the codes. */
+    /* Count the codes, and then copy them to an array for sorting. */
     size_t count = 0;
     for (lua_pushnil(L); lua_next(L, set); lua_pop(L, 1)) {
         count++;
@@ -112,6 +113,7 @@ struct span codes_encode(lua_State *L, const struct order *o)
     for (size_t i = 0; i < count; i++) {
         order_row_put(out, ORDER_CODES, &(struct order_row){ .text = { codes[i] } });
     }
+    /* Copy the result from the scratch buffer into a Lua string, and return that string. */
     vm_push_span(L, fields_built(L, out));
     return vm_to_span(L, -1);
 }
@@ -124,7 +126,7 @@ static int tx_codes(lua_State *L)
     object_check_tx(L);
     lua_settop(L, 2);
     if (code_effects_hiding(vm_of(L)) == HIDE_REQUEST_CODES) {
-        lua_newtable(L);
+        lua_newtable(L); /* All of the request's codes are hidden, so start with an empty set. */
     } else {
         push_request_codes(L);
     }
@@ -132,26 +134,25 @@ static int tx_codes(lua_State *L)
     if (o != NULL) {
         add_stored_codes(L, o);
     }
-    code_effects_hide(L);
+    code_effects_hide(L); /* If only specific codes are hidden, remove those from the set. */
     return 1;
 }
 
 /* Implements tx:with_codes(list|nil[, since]), which a command calls before it reserves seats for a
  * customer on a waiting list.
  *
- * Until the method is called with nil, `list` replaces the request's discount and presale codes,
- * and tx.user is anonymous. The waiting customer therefore does not get the privileges of the
- * caller, who may be box office staff. `since` tells the rules when the customer started
- * waiting. */
+ * `list` replaces the request's discount and presale codes. tx.user becomes anonymous, so that the
+ * waiting customer does not get the caller's privileges. `since` tells the rules when the customer
+ * started waiting. Calling tx:with_codes(nil) restores the original codes and user. */
 static int tx_with_codes(lua_State *L)
 {
-    /* Stack indexes. The set of codes takes the slot of `since` after that has been read. */
+    /* The stack indexes of the two arguments, and of the set of codes that is built below. */
     enum { SLOT_LIST = 2, SLOT_SINCE = 3, SLOT_SET = 3 };
     struct policy *p = vm_of(L);
     object_check_tx(L);
     lua_settop(L, SLOT_SINCE);
     p->waiting_ms = lua_isnil(L, SLOT_SINCE) ? -1 : luaL_checkinteger(L, SLOT_SINCE);
-    lua_settop(L, SLOT_LIST);
+    lua_settop(L, SLOT_LIST); /* Pop `since`, so that the set can reuse its stack index. */
     p->serves_waiting_list = !lua_isnil(L, SLOT_LIST);
     tx_invalidate_user(p);
     if (!p->serves_waiting_list) {
@@ -165,7 +166,7 @@ static int tx_with_codes(lua_State *L)
         lua_pushboolean(L, 1);
         lua_rawset(L, SLOT_SET);
     }
-    lua_settop(L, SLOT_SET);
+    lua_settop(L, SLOT_SET); /* Pop the nil that ended the loop. */
     lua_rawsetp(L, LUA_REGISTRYINDEX, &codes_key);
     return 0;
 }

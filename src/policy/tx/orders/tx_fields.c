@@ -25,9 +25,9 @@ static struct span replace_with_scratch(lua_State *L)
     return vm_to_span(L, -1);
 }
 
-/* Stores the Lua value on top of the stack in column `i` of `row`, which is one record of an
- * order's optional field. nil leaves the column unchanged. For a text or JSON column, `row` points
- * into a string that stays on top of the stack. [-1, +1] */
+/* Sets column `i` of `row` to the Lua value on top of the stack. Does nothing if the value is nil.
+ * Text and JSON are not copied: row->text[i] points to a Lua string, which is left on top of the
+ * stack. [-1, +1] */
 static void read_column(lua_State *L, const struct order_column *column, struct order_row *row,
                         unsigned i)
 {
@@ -49,11 +49,12 @@ static void read_column(lua_State *L, const struct order_column *column, struct 
  * `def`. */
 static void check_column_names(lua_State *L, int index, const struct order_field_def *def)
 {
-    const char *names[ORDER_COLUMNS_MAX + 1];
+    const char *names[ORDER_COLUMNS_MAX + 1]; /* The column names, followed by NULL. */
     for (unsigned i = 0; i <= ORDER_COLUMNS_MAX; i++) {
         names[i] = def->columns[i].name;
     }
     vm_check_type(L, index, LUA_TTABLE, def->name);
+    /* Visit every key. vm_fields_next() raises the error if a key is not in `names`. */
     lua_pushnil(L);
     while (vm_fields_next(L, index, names, def->name) >= 0) {
         lua_pop(L, 1);
@@ -127,6 +128,8 @@ static void encode_rows(lua_State *L, int index, enum order_field tag, uint32_t 
     lua_newtable(L); /* Keeps the encoded records alive. */
     for (size_t i = 0; i < count; i++) {
         lua_rawgeti(L, index, (lua_Integer)i + 1);
+        /* encode_row() replaces the record on the stack with its encoded string. Store that string
+         * in the new table, so that rows[i] stays valid. */
         rows[i] = per_ticket && is_nothing(L, -1) ? SPAN_EMPTY : encode_row(L, tag);
         lua_rawseti(L, -2, (lua_Integer)i + 1);
     }
@@ -159,7 +162,7 @@ static struct span push_encoded(lua_State *L, int index, enum order_field tag)
         value = encode_row(L, tag);
     } else {
         encode_rows(L, index, tag, places_tickets(o->places, o->places_count));
-        lua_settop(L, top + 1);
+        lua_settop(L, top + 1); /* Pop the temporary values that encode_rows() left. */
         value = replace_with_scratch(L);
     }
     if (value.len > FIELD_BYTES_MAX) {
@@ -205,9 +208,10 @@ static int tx_order_field(lua_State *L)
 static int tx_set_order_field(lua_State *L)
 {
     object_check_tx(L);
-    lua_settop(L, 4);
+    lua_settop(L, 4); /* Stack: 1 = tx, 2 = order, 3 = name, 4 = value. */
     enum order_field tag = check_field_name(L, 3);
-    save_and_push_order(L, tag, push_encoded(L, 4, tag));
+    struct span encoded_value = push_encoded(L, 4, tag);
+    save_and_push_order(L, tag, encoded_value);
     return 1;
 }
 

@@ -20,10 +20,10 @@ enum { SLOT_ORDER_ARG = 2, SLOT_NEW_CUSTOMER, SLOT_OPTIONS };
  * object must be at SLOT_ORDER_ARG, and the new customer at SLOT_NEW_CUSTOMER. */
 static void enforce_give_rules(lua_State *L, const struct order *o)
 {
-    bool has_rules, has_prices;
+    bool has_rules, unused_has_prices;
     int top = lua_gettop(L);
     const struct places *seats = places_of_order(L, o);
-    rules_applicable(L, seats, VERB_GIVE, &has_rules, &has_prices);
+    rules_applicable(L, seats, VERB_GIVE, &has_rules, &unused_has_prices);
     if (has_rules) {
         /* The new customer gains all of the order's seats. */
         struct ask ask = { .verb = VERB_GIVE,
@@ -78,7 +78,7 @@ static int do_give(lua_State *L)
     }
     purchase_save_booking_time(L, f.id);
     give_apply(L, &f);
-    object_push_order(L, f.id);
+    object_push_order(L, f.id); /* The return value, at SLOT_ORDER. */
     hooks_run(L, HOOK_GIVE, SLOT_ORDER, NULL, SLOT_OLD_CUSTOMER);
     return 1;
 }

@@ -47,7 +47,7 @@ static struct places *read_waiting(lua_State *L, struct ask *ask, const struct e
         luaL_error(L, "tx:judge: \"%s\" takes no seats, leaves or order", verb);
     }
     ask->wait_event = ev;
-    /* The rules see a request to wait as a request for a hold. */
+    /* The rules treat joining a waiting list like holding seats. */
     ask->after = "held";
     return places_new(L, 0);
 }
@@ -58,8 +58,9 @@ struct judge_call {
     bool rules, price, trace;
 };
 
-/* Reads the argument table of tx:judge at stack index 2 into `j`. Options that are needed
- * later, or whose strings must stay alive, are copied to the JUDGE_ stack indexes. [-0, +6] */
+/* Reads the options of tx:judge from the table at stack index 2 into `j`. Pushes six stack slots
+ * (JUDGE_SEATS and so on). The slots keep options for later use, and protect their strings from
+ * garbage collection. [-0, +6] */
 static void read_judge_arguments(lua_State *L, struct judge_call *j)
 {
     enum {
@@ -109,8 +110,8 @@ static void read_judge_arguments(lua_State *L, struct judge_call *j)
     }
 }
 
-/* Fills in the lists of places in `ask`, the description of a request, from the arguments of
- * tx:judge:
+/* Reads the places (seats or standing tickets) from the arguments of tx:judge into the booking
+ * request `ask`:
  *
  * - ask->seats gets all places that the order would have. This list is also returned.
  * - ask->gains gets the places that the request adds.
@@ -123,6 +124,7 @@ static struct places *read_judge_places(lua_State *L, struct ask *ask)
     if (ask->verb != VERB_WAIT && ask->size != 0) {
         luaL_error(L, "tx:judge: count is only valid for \"wait\"; other verbs count their seats");
     }
+    /* ask->order is the order's stack index, or 0 if no order was given. */
     ask->order = lua_isnil(L, JUDGE_ORDER) ? 0 : JUDGE_ORDER;
     struct places *seats = ask->verb == VERB_WAIT || ask->verb == VERB_JOIN
                                ? read_waiting(L, ask, ev)
@@ -131,7 +133,8 @@ static struct places *read_judge_places(lua_State *L, struct ask *ask)
     if (!lua_isnil(L, JUDGE_LEAVES)) {
         ask->leaves = places_read(L, JUDGE_LEAVES, ev);
     }
-    /* For a change to an existing order, compare the new places with the current ones. */
+    /* For a change to an existing order, compare the new places with the current ones. For
+     * VERB_TAKE, all places count as added, even if an order was given. */
     if (ask->order != 0 && ask->verb != VERB_TAKE) {
         const struct places *before = places_of_order(L, object_order(L, JUDGE_ORDER));
         ask->gains = places_minus(L, seats, before);
@@ -155,6 +158,7 @@ int tx_judge(lua_State *L)
 {
     struct judge_call j;
     read_judge_arguments(L, &j);
+    /* j.ask is the hypothetical request. Its field `after` is the order's resulting status. */
     if (j.ask.verb == VERB_TAKE) {
         j.ask.after = j.ask.until_ms != 0 ? "held" : "booked";
     }
@@ -174,7 +178,7 @@ int tx_judge(lua_State *L)
     if (lua_isnil(L, -1) && j.price) {
         charges_try(L, &j.ask, &charges);
     }
-    if (!lua_isnil(L, -1)) {
+    if (!lua_isnil(L, -1)) { /* Return nil and the rejection. */
         lua_pushnil(L);
         lua_insert(L, -2);
         return 2;

@@ -17,9 +17,9 @@ void money_push_entry(lua_State *L, uint32_t serial)
     struct buf *json = &vm_of(L)->scratch;
     buf_clear(json);
     render_ledger_entry(json, vm_store(L), serial);
-    vm_push_span(L, fields_built(L, json));
+    vm_push_span(L, fields_built(L, json)); /* Raises an error if memory ran out. */
     lua_json_decode(L, vm_to_span(L, -1));
-    lua_remove(L, -2);
+    lua_remove(L, -2); /* Remove the JSON string, and keep the decoded table. */
 }
 
 /* ---- Paying and refunding ---- */
@@ -33,8 +33,8 @@ struct money_request {
 };
 
 /* Returns the ID of the order at stack index 2, or raises NOTFOUND. The ID of a deleted order is
- * accepted if that order still has ledger entries. An order object at index 2 is replaced by its ID
- * string, which keeps the result alive. */
+ * accepted if that order still has ledger entries. If index 2 holds an order object, the ID string
+ * replaces that object. The returned span points into the string at index 2. */
 static struct span check_order_id(lua_State *L)
 {
     if (lua_type(L, 2) != LUA_TSTRING) {
@@ -68,8 +68,8 @@ static void read_request(lua_State *L, const char *const *names, const char *wha
     enum { SLOT_METHOD = 4, SLOT_REFERENCE }; /* Lua stack indexes. */
     object_check_tx(L);
     lua_settop(L, 3);
-    /* Add two empty stack slots. The method and reference strings are copied there below, so that
-     * the garbage collector does not free them. */
+    /* Reserve two stack slots for the strings of the options `method` and `reference`. The garbage
+     * collector does not free a string that is on the stack. */
     lua_settop(L, SLOT_REFERENCE);
     *r = (struct money_request){ .id = check_order_id(L) };
     money_need_ledger(L);
@@ -97,10 +97,10 @@ static void read_request(lua_State *L, const char *const *names, const char *wha
     }
 }
 
-/* Prepares a held or booked order for a new ledger entry. Does nothing for any other order. It
- * updates the order's modification time, so that clients that watch for changed orders notice the
- * entry. An order that was booked before the cluster had a ledger (feature level 3) also gets a
- * ledger entry for its original payment. */
+/* Prepares a held or booked order for a new ledger entry. Other orders are ignored.
+ *
+ * Updates the order's modification time, so that watching clients notice the new entry. If the
+ * order was booked before the cluster had a ledger, also records the order's original payment. */
 static void begin_change(lua_State *L, struct span id)
 {
     const struct order *o = store_order(vm_store(L), id);
@@ -210,12 +210,12 @@ static struct payment_share sum_shares(const struct payment_shares *shares, uint
 
 /* Validates r->amount, the amount to refund. An amount of 0 is replaced by the total of the refunds
  * that the customer is still owed. Rejects the request if there is nothing to refund, or if the
- * amount exceeds the payments in `sum`. Returns how much of the amount goes toward refunds that
+ * amount is more than can be refunded. Returns how much of the amount goes toward refunds that
  * were already owed. */
 static int64_t check_refund(lua_State *L, struct money_request *r, struct payment_share sum)
 {
-    /* A refund normally pays out money, starting with what the customer is already owed. With the
-     * option `owed`, it only records a new debt to the customer, so existing debts are ignored. */
+    /* A refund normally pays off the existing debt to the customer (sum.owed) first. If the option
+     * r->owed is set, the refund only records a new debt, so the existing debt is ignored. */
     int64_t owed = r->owed ? 0 : sum.owed;
     if (r->amount == 0 && owed == 0) {
         struct error e = { 0 };
@@ -262,8 +262,8 @@ static int do_refund(lua_State *L)
     const struct payment_shares *shares = money_shares(L, ledger_newest(s, r.id));
     /* The amount first settles refunds that the customer is already owed (`from_owed`). The rest is
      * taken from money that still counts as paid for the order (`from_paid`). */
-    int64_t from_owed = check_refund(L, &r, sum_shares(shares, r.payment)),
-            from_paid = r.amount - from_owed;
+    int64_t from_owed = check_refund(L, &r, sum_shares(shares, r.payment));
+    int64_t from_paid = r.amount - from_owed;
     for (uint32_t i = 0; i < shares->count; i++) {
         const struct numbered_share *numbered = &shares->list[i];
         if (r.payment != 0 && numbered->payment != r.payment) {
@@ -276,6 +276,8 @@ static int do_refund(lua_State *L)
         if (f.price > 0) {
             struct ledger_entry payment;
             ledger_read(s, numbered->payment, &payment);
+            /* The refund uses the payment's method by default. Copy the method to the Lua stack, so
+             * that the string stays valid while the ledger changes. */
             vm_push_span(L, r.method.len > 0 ? r.method : payment.method);
             f.method = vm_to_span(L, -1);
             f.text = r.reference;
@@ -362,7 +364,7 @@ static uint32_t next_listed(const struct store *s, const struct page_request *r,
 
 /* tx:ledger_page{from=, to=, after=, limit=, owed=} returns one page of ledger entries. `from` and
  * `to` are times in milliseconds. `owed` selects only the newest entry of each order with an
- * outstanding refund. If there are more, it also returns the value to pass as `after` for the next
+ * outstanding refund. If another page follows, a second result gives the `after` value for that
  * page. */
 static int tx_ledger_page(lua_State *L)
 {
@@ -376,7 +378,8 @@ static int tx_ledger_page(lua_State *L)
     for (int i; (i = vm_fields_next(L, 2, names, "tx:ledger_page")) >= 0; lua_pop(L, 1)) {
         if (i == OPTION_FROM || i == OPTION_TO) {
             lua_Integer ms = vm_check_integer(L, -1, names[i]);
-            *(i == OPTION_FROM ? &r.from_ms : &r.until_ms) = ms > 0 ? (uint64_t)ms : 0;
+            uint64_t *bound = i == OPTION_FROM ? &r.from_ms : &r.until_ms;
+            *bound = ms > 0 ? (uint64_t)ms : 0;
         } else if (i == OPTION_LIMIT) {
             r.limit = vm_check_integer(L, -1, "limit");
         } else if (i == OPTION_AFTER) {
@@ -397,18 +400,17 @@ static int tx_ledger_page(lua_State *L)
         r.after = serial;
         serial = next_listed(vm_store(L), &r, serial);
     }
-    lua_pushinteger(L, r.after);
-    /* If no entry follows, this is the last page. Drop the second result, the next `after`. */
-    if (serial == 0) {
-        lua_pop(L, 1);
+    if (serial == 0) { /* This is the last page. */
+        return 1;
     }
-    return serial != 0 ? 2 : 1;
+    lua_pushinteger(L, r.after);
+    return 2;
 }
 
 /* tx:waive(order, amount[, to]) waives up to `amount` of the fees that the venue kept when the
- * order was cancelled, and returns the amount waived. If the order `to` is given, the waived money
- * first pays that order's unpaid balance. The rest is recorded as a refund that the customer is
- * owed. */
+ * order was cancelled, and returns the amount waived. `to` is an optional second order, whose
+ * unpaid balance is paid first from the waived money. The rest is recorded as a refund that the
+ * customer is owed. */
 static int do_waive(lua_State *L)
 {
     struct store *s = vm_store(L);
@@ -423,7 +425,7 @@ static int do_waive(lua_State *L)
     struct span id = check_order_id(L);
     amount = amount < kept ? amount : kept;
     begin_change(L, id);
-    money_record_sale(L, id, -amount); /* A negative amount reduces the fees that are kept. */
+    money_record_sale(L, id, -amount); /* Reduce the cancelled order's fees by `amount`. */
     if (!lua_isnil(L, 4)) {
         const struct order *to = object_order(L, 4);
         struct ledger_account account = order_account(s, to);
@@ -454,8 +456,8 @@ static void notify_hook(lua_State *L, enum hook hook, struct span id)
 
 /* Implements tx:reinstate(order, event, kept), which undoes a cancellation that the command
  * `remove-event` made. A cancelled order is booked again. `kept` is the amount that the venue
- * retained as cancellation fees. These fees count as a payment for the order again. So does any
- * refund that has not been paid out yet. */
+ * retained as cancellation fees. Those fees and any unpaid refund are credited to the order as
+ * payment. */
 static int do_reinstate(lua_State *L)
 {
     object_check_tx(L);
@@ -464,6 +466,7 @@ static int do_reinstate(lua_State *L)
     bool cancelled = o->status != ORDER_BOOKED;
     lua_Integer kept = luaL_checkinteger(L, 4);
     luaL_argcheck(L, kept >= 0 && kept <= PRICE_MAX, 4, "out of range");
+    /* Copy the order ID and the event ID to Lua strings, which stay valid if the store changes. */
     vm_push_span(L, order_id(o));
     vm_push_span(L, vm_check_event(L, 3)->id);
     const struct effect f = { .kind = EFFECT_REINSTATE,
@@ -474,8 +477,8 @@ static int do_reinstate(lua_State *L)
     }
     money_record_sale(L, f.id, -kept); /* A negative amount waives the fees. */
     money_withdraw_refunds(L, f.id);
-    /* Refund any overpayment. The previous price is given as 0, so that an order that is paid
-     * outside Usher has its remaining balance recorded as paid. */
+    /* Refund any overpayment. If the order is paid outside Usher, passing 0 as the previous price
+     * also records the unpaid balance as paid. */
     money_settle(L, f.id, 0);
     if (cancelled) {
         notify_hook(L, HOOK_TAKE, f.id);

@@ -82,6 +82,7 @@ static bool read_extend_options(lua_State *L, int index)
     bool rules = true;
     if (!lua_isnoneornil(L, index)) {
         luaL_checktype(L, index, LUA_TTABLE);
+        /* `rules` is the only valid field. vm_fields_next() raises an error for any other. */
         for (lua_pushnil(L); vm_fields_next(L, index, names, "tx:extend") >= 0; lua_pop(L, 1)) {
             rules = lua_toboolean(L, -1);
         }
@@ -185,8 +186,8 @@ static struct finish_options read_finish_options(lua_State *L, int index)
 /* Reprices an order after some of its places (seats or standing tickets) were removed. `before`,
  * `old_price` and `adjustment` are the order's previous places, price and manual price adjustment.
  *
- * A cluster that has not been upgraded to feature level 3 cannot record an unpaid balance. In such
- * a cluster, the new price of a booking is therefore at most `old_price`. */
+ * A cluster below feature level 3 has no ledger, so it cannot record an unpaid balance. In such a
+ * cluster, the new price of a booking is at most `old_price`. */
 static void reprice_after_finish(lua_State *L, struct span id, struct places *before,
                                  int64_t old_price, int64_t adjustment)
 {
@@ -216,22 +217,25 @@ static int do_finish(lua_State *L)
     struct effect f = { .kind = EFFECT_FINISH, .id = id, .code = final_status };
     int64_t price = o->price, adjustment = price_adjustment(L, o);
     struct refundable refundable_before = purchase_value(L, o);
-    struct places *before = lua_isnil(L, SEATS_ARG) ? NULL : places_of_order(L, o);
-    const struct places *removed = NULL, *selected = NULL;
-    if (before != NULL) { /* Only some seats are to be removed. */
+    bool has_seats_arg = !lua_isnil(L, SEATS_ARG);
+    struct places *before = has_seats_arg ? places_of_order(L, o) : NULL;
+    const struct places *selected = NULL; /* The seats that the caller wants to remove. */
+    const struct places *removed = NULL;  /* The removed seats, or NULL if the whole order ends. */
+    if (has_seats_arg) {
         purchase_save_booking_time(L, id);
-        o = store_order(vm_store(L), id);
+        o = store_order(vm_store(L), id); /* The previous call can move the order in memory. */
         const struct event *ev =
             o->places_count > 0 ? store_event_number(vm_store(L), o->places[0].event) : NULL;
         selected = places_read(L, SEATS_ARG, ev);
-        /* Make sure that the store removes exactly these seats, with the right ticket types. */
+        /* The store removes the first matching tickets. If necessary, move the selected tickets to
+         * the front of the order, so that the store removes the right ticket types. */
         (void)parts_move_to_front(L, id, selected);
         f.places = selected->place;
         f.places_count = selected->count;
     }
     do_effect(L, &f);
     clamp_price(L, id, price);
-    if (before != NULL && order_live(store_order(vm_store(L), id))) {
+    if (has_seats_arg && order_live(store_order(vm_store(L), id))) {
         reprice_after_finish(L, id, before, price, adjustment);
         removed = lost_places(L, id, before);
     }
@@ -269,8 +273,7 @@ static bool push_split_rejection(lua_State *L, struct span id)
                                .seats = seats };
         request.gains = places_new(L, 0); /* The request adds no seats to the order. */
         rules_push_ask(L, &request);
-        rules_try(L, -1,
-                  true); /* Pushes the error or nil. `true` lets a dry run trace the rules. */
+        rules_try(L, -1, /*traced=*/true); /* Pushes the rejection, or nil. */
         if (!lua_isnil(L, -1)) {
             return true;
         }
@@ -290,15 +293,17 @@ static void divide_order(lua_State *L, struct effect *f, const struct places *mo
     const struct order *o = store_order(vm_store(L), f->id);
     bool held = o->status == ORDER_HELD;
     int64_t total = o->price, adjustment = price_adjustment(L, o);
+    /* Prepare the order's list of places for the split, and get the price of the moved places. */
     int64_t moved_price = parts_move_to_front(L, f->id, moved);
+    /* The new order can cost at most `total`, or 0 if `total` is negative. */
     int64_t price_max = total - lowest_price(total);
     f->places = moved->place;
     f->places_count = moved->count;
-    /* Limit the new order's price, so that the price left for the old order is not negative. */
     f->price = moved_price < price_max ? moved_price : price_max;
     do_effect(L, f);
     notes_copy(L, f->id, f->id2); /* Copy the order's optional fields to the new order. */
     party_divide_price(L, f->id, f->id2, total, adjustment);
+    /* For a hold, reprice the old order and then the new order. */
     for (int i = 0; held && i < 2; i++) {
         struct span id = i == 0 ? f->id : f->id2;
         party_reprice_remaining(L, id, before, price_adjustment(L, store_order(vm_store(L), id)));
@@ -334,7 +339,7 @@ static int do_split(lua_State *L)
     char new_id[ORDER_ID_BYTES];
     vm_new_order_id(vm_of(L), new_id);
     struct effect f = { .kind = EFFECT_SPLIT, .id = id, .id2 = span_make(new_id, ORDER_ID_BYTES) };
-    /* The rules check the two resulting orders, so split first, and undo that if a rule fails. */
+    /* Split the order, and then run the rules on both parts. Undo the split if a rule fails. */
     size_t savepoint = store_tx_mark(vm_store(L));
     divide_order(L, &f, moved, before);
     if (enabled[OPTION_RULES] && (push_split_rejection(L, id) || push_split_rejection(L, f.id2))) {
@@ -385,7 +390,8 @@ static int do_amend(lua_State *L)
     }
     int64_t price_before = o->price;
     if (f.set != 0) {
-        purchase_save_booking_time(L, f.id); /* The change could otherwise overwrite that time. */
+        /* Save the order's booking time first, because the change could overwrite it. */
+        purchase_save_booking_time(L, f.id);
         do_effect(L, &f);
     }
     if (f.set & SET_PRICE) {
@@ -454,8 +460,8 @@ static int tx_set(lua_State *L)
     if (!lua_isnil(L, VALUE_ARG)) {
         f.text = encode_value(L, "the value");
     }
-    /* Older policies may write an order's optional fields through a special key. For such a key,
-     * order_key_set() changes the order itself and returns true. Any other key is stored here. */
+    /* Some older policies write an order's optional fields through a special key. For such a key,
+     * order_key_set() updates the order and returns true. Other keys go to the key-value store. */
     if (!order_key_set(L, f.id, f.text)) {
         do_effect(L, &f);
     }

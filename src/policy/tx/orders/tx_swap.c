@@ -2,12 +2,11 @@
  *
  * The swap is applied first, and the rules then evaluate both orders in the new state. If the rules
  * ran before the swap, they would see the other order's seats as taken, or the order's own seats as
- * becoming free. A rejection undoes the effects before it is raised, so a script that catches it
- * sees the orders unchanged.
+ * becoming free. If a rule rejects the swap, tx:swap undoes the swap and then raises an error.
  *
- * Each order must keep its own ticket types. However, the log record (effect) for a swap moves each
- * ticket type and price to the other order together with its seat. Existing logs depend on that
- * behavior. Further effects therefore restore the types and reprice both orders. */
+ * Each order must keep its own ticket types. However, the store moves a seat's ticket type and
+ * price together with the seat, and existing logs depend on that. After the swap, tx:swap therefore
+ * restores the ticket types and reprices both orders. */
 #include <lauxlib.h>
 #include <string.h>
 
@@ -21,7 +20,7 @@ struct side {
     int order;             /* Stack index of the order. */
     char id[ID_BYTES_MAX]; /* A copy of the ID, because effects can move orders in memory. */
     size_t id_len;
-    /* The seats that the order hands over, with their prices and ticket types. */
+    /* The seats that this order gives up in the swap, with their prices and ticket types. */
     struct places *seats;
     /* The seats that the order receives in the swap. Each new seat gets the ticket type of a seat
      * that the order gives up. */
@@ -61,11 +60,12 @@ static void read_side(lua_State *L, int order, int seats, struct side *side)
     side->id_len = order_id(o).len;
     memcpy(side->id, order_id(o).data, side->id_len);
     side->seats = places_read(L, seats, ev);
-    o = object_order(L, order); /* Do not rely on the pointer from before places_read(). */
+    o = object_order(L, order); /* Look it up again, in case places_read() invalidated `o`. */
     for (uint32_t i = 0; i < side->seats->count; i++) {
         if (side->seats->place[i].number & PLACE_AREA) {
             vm_rejectf(L, ERR_BADARG, "only numbered seats can be swapped");
         }
+        /* Use the order's own record of this seat, which has the price and the ticket type. */
         side->seats->place[i] = *own_place(L, o, &side->seats->place[i]);
         uint32_t type = side->seats->place[i].type;
         side->seats->type[i] = type != 0 ? store_name(vm_store(L), type) : span_make(NULL, 0);
@@ -93,15 +93,15 @@ static uint32_t find_seat(const struct places *list, const struct place *seat)
     return i;
 }
 
-/* Sets side->old_quote to what the order's places from before the swap would cost today. If the
- * policy gives no current prices, the places keep the prices that were paid. [-0, +1] */
+/* Computes today's prices for the tickets that the order has before the swap, and stores them in
+ * side->old_quote. If the policy gives no prices, the prices that were paid are used. [-0, +1] */
 static void quote_old_places(lua_State *L, struct side *side)
 {
     struct places *old_places = places_of_order(L, object_order(L, side->order));
     int top = lua_gettop(L);
     party_quote(L, side->order, old_places, &side->old_quote);
-    /* party_quote() has left its list of priced places on the Lua stack, and lua_settop() is about
-     * to pop that list. Copy the prices to `old_places`, which stays on the stack. */
+    /* Copy the tickets' prices to `old_places`, which stays on the Lua stack. party_quote() has put
+     * the prices into a temporary list, which lua_settop() pops below. */
     if (side->old_quote.places != NULL) {
         memcpy(old_places->place, side->old_quote.places->place,
                old_places->count * sizeof(*old_places->place));
@@ -110,8 +110,9 @@ static void quote_old_places(lua_State *L, struct side *side)
     side->old_quote.places = old_places;
 }
 
-/* Sets side->gains to the seats that this order receives from the other order, `from`. Also
- * sets side->old_quote. [-0, +2] */
+/* `side` and `from` are the two orders of a seat swap. Sets side->gains to the seats that `side`
+ * receives, and side->old_quote to the prices of its old tickets. Pushes two Lua values, which own
+ * the memory of these lists. */
 static void read_gains(lua_State *L, struct side *side, const struct side *from)
 {
     const struct places *gives = side->seats;
@@ -167,7 +168,8 @@ static void check_hold_age(lua_State *L, const struct side *to, const struct sid
  * would make a price negative. */
 static void remove_discount(lua_State *L, const struct side *side)
 {
-    /* `extra_price` is the order's price minus the prices of its seats. */
+    /* `extra_price` is the order's price minus the prices of its seats. It is negative if there is
+     * a discount, so subtracting it raises the price. */
     if (side->extra_price < 0) {
         struct effect f = { .kind = EFFECT_AMEND,
                             .id = side_id(side),
@@ -177,8 +179,8 @@ static void remove_discount(lua_State *L, const struct side *side)
     }
 }
 
-/* Applies the effect that exchanges the seats of the two orders. `unjudged` is stored in the
- * effect, and is true if the policy's rules are skipped for this swap. [-0, +1] */
+/* Exchanges the seats of the two orders in the store. `unjudged` is true if this swap bypasses the
+ * policy's rules. Leaves a temporary userdata on the Lua stack. [-0, +1] */
 static void do_exchange(lua_State *L, const struct side *one, const struct side *two, bool unjudged)
 {
     remove_discount(L, one);
@@ -227,6 +229,7 @@ static void restore_tickets(lua_State *L, const struct side *side)
          * that list if the place is not in it. Standing areas are never swapped. */
         uint32_t k = p->number & PLACE_AREA ? side->gains->count : find_seat(side->gains, p);
         if (k < side->gains->count) {
+            /* This entry already has the type and price of the replaced seat. */
             *p = side->gains->place[k];
             differs = differs || p->type != o->places[i].type || p->price != o->places[i].price;
         }
@@ -238,20 +241,21 @@ static void restore_tickets(lua_State *L, const struct side *side)
     lua_settop(L, top);
 }
 
-/* Adjusts a swapped order's price by the price difference between its new and its old seats. Raises
- * the price function's rejection, if any. [-0, +0] */
+/* Adjusts a swapped order's price by the price difference between its new and its old seats. If the
+ * price function rejects the new seats, the rejection is raised as a Lua error. [-0, +0] */
 static void reprice_swapped(lua_State *L, const struct side *side)
 {
     int top = lua_gettop(L);
     struct places *after = places_of_order(L, object_order(L, side->order));
     struct quote now;
+    /* Price the order's new seats. This pushes the policy's rejection, or nil if there is none. */
     party_quote(L, side->order, after, &now);
     if (now.places == NULL && !lua_isnil(L, -1)) {
         lua_error(L);
     }
-    /* `old_quote` has today's prices of the old seats, and `now` has those of the new seats.
-     * party_reprice() matches the two lists by seat. So in `old_quote`, replace each seat that the
-     * order gave up with the seat that it received instead, and keep the price. */
+    /* In `old_quote`, replace each seat that the order gave up with the seat that the order
+     * received. Keep the prices. party_reprice() needs the same seats in both quotes, because it
+     * compares the prices seat by seat. */
     for (uint32_t i = 0; i < side->seats->count; i++) {
         uint32_t k = find_seat(side->old_quote.places, &side->seats->place[i]);
         move_ticket(&side->old_quote.places->place[k], &side->gains->place[i]);
@@ -298,7 +302,8 @@ static int exchange_entry(lua_State *L)
     bool rules = lua_toboolean(L, 7);
     purchase_save_booking_time(L, side_id(one));
     purchase_save_booking_time(L, side_id(two));
-    do_exchange(L, one, two, /* unjudged: */ !rules);
+    bool rules_skipped = !rules;
+    do_exchange(L, one, two, rules_skipped);
     restore_tickets(L, one);
     restore_tickets(L, two);
     if (rules && (push_rejection(L, one) || push_rejection(L, two))) {
@@ -315,9 +320,8 @@ static void exchange(lua_State *L, struct side *one, struct side *two, bool rule
 {
     size_t mark = store_tx_mark(vm_store(L));
     lua_pushcfunction(L, exchange_entry);
-    /* Pass on the first four arguments of tx:swap (tx, order, seats, order). `one` and `two` refer
-     * to the orders by stack index, so the orders must have the same indexes in
-     * exchange_entry(). */
+    /* Pass the first four arguments of tx:swap (tx, order, seats, order) to exchange_entry(). Each
+     * argument must keep its position, because `one` and `two` store the orders' stack indexes. */
     for (int i = 1; i <= 4; i++) {
         lua_pushvalue(L, i);
     }
@@ -348,9 +352,11 @@ static int do_swap(lua_State *L)
     read_side(L, 2, 3, &one);
     read_side(L, 4, 5, &two);
     if (rules) {
+        /* A seat must not move into a newer hold, because that would extend its time limit. */
         check_hold_age(L, &one, &two);
         check_hold_age(L, &two, &one);
     }
+    /* Determine the seats that each order receives from the other. */
     read_gains(L, &one, &two);
     read_gains(L, &two, &one);
     exchange(L, &one, &two, rules);

@@ -42,7 +42,7 @@ struct seat_request {
     struct places *places;
     struct payment_details payment;
     bool rules, priced;
-    bool has_price; /* The caller has set the price, as an import does. */
+    bool has_price; /* The caller supplied the total price, e.g. for an imported order. */
     int64_t price;
     char id[ORDER_ID_BYTES], old_id[ID_BYTES_MAX];
     struct places_storage storage;
@@ -76,18 +76,19 @@ static void evaluate_and_price(lua_State *L, struct seat_request *t)
     bool has_rules, has_prices;
     int top = lua_gettop(L);
     rules_applicable(L, t->places, t->ask.verb, &has_rules, &has_prices);
-    t->f.unjudged = !t->rules; /* The order remembers whether the rules were skipped. */
+    /* t->rules is false if the caller wants to skip the rules. The order records that choice. */
+    t->f.unjudged = !t->rules;
     t->f.version = vm_of(L)->active.version;
-    /* Keep the price if the caller has set one, or if a hold is being confirmed. */
+    /* Compute a price unless the caller has set one (t->has_price) or is confirming a hold. */
     t->priced = has_prices && !t->has_price && t->ask.verb != VERB_CONFIRM;
     bool runs_rules = has_rules && t->rules;
     if (!runs_rules && !t->priced) {
         return;
     }
-    /* Fast checks in C can prove that the first rules in the list allow the request. `passed` is
-     * the number of such rules, or ALL_RULES if no rule has to run in Lua. The Lua table that
-     * describes the request is built only if a rule or a price function will read it. */
+    /* The C fast path checks the first rules in the list. `passed` is the number of rules that it
+     * found satisfied, or ALL_RULES if no rule is left to run in Lua. */
     int passed = runs_rules ? shortcuts_passed_rules(L, &t->ask) : ALL_RULES;
+    /* Push the request as a Lua table, or push nil if no rule or price function needs the table. */
     if (passed != ALL_RULES || rules_price_reads_ask(L, t->places)) {
         rules_push_ask(L, &t->ask);
     } else {
@@ -178,8 +179,8 @@ static void reject_closed_events(lua_State *L, const struct places *seats)
 
 /* Prepares `t` to confirm an expired hold, which is at stack index `order`. Such a confirmation
  * books the same seats again under the same order ID. If the deadline has passed but the order
- * still has the status "held", this function expires it first. It replaces the value at stack index
- * SLOT_SEATS with the order's seats. */
+ * still has the status "held", this function expires the order first. The order's seats are stored
+ * at stack index SLOT_SEATS. */
 static void read_late_order(lua_State *L, struct seat_request *t, int order)
 {
     const struct order *o = object_order(L, order);
@@ -255,7 +256,7 @@ static void read_take(lua_State *L, struct seat_request *t, struct hold *hold)
         case TAKE_OVERBOOK: t->f.overbook = lua_toboolean(L, -1); break;
         case TAKE_SEATS: lua_copy(L, -1, SLOT_SEATS); break;
         case TAKE_EVENT: lua_copy(L, -1, SLOT_EVENT); break;
-        case TAKE_LATE: lua_copy(L, -1, SLOT_LATE); break;
+        case TAKE_LATE: lua_copy(L, -1, SLOT_LATE); break; /* An expired hold to confirm. */
         case TAKE_METHOD: t->payment.method = money_read_method(L, SLOT_METHOD); break;
         case TAKE_REFERENCE:
             t->payment.reference = vm_check_span(L, -1, "reference");
@@ -301,8 +302,8 @@ static void set_hold(lua_State *L, struct seat_request *t, const struct hold *ho
     }
 }
 
-/* Evaluates the rules for a new order, prices it, and creates it in the store. If an expired hold
- * is being confirmed (t->f.late), the expired order must be at stack index SLOT_LATE. */
+/* Evaluates the rules for a new order, prices it, and creates it in the store. If the request
+ * confirms an expired hold (t->f.late), that hold must be at stack index SLOT_LATE. */
 static void make_order(lua_State *L, struct seat_request *t)
 {
     bool is_hold = t->f.until_ms != 0; /* Only a hold has an expiry time. */
@@ -311,6 +312,8 @@ static void make_order(lua_State *L, struct seat_request *t)
         vm_new_order_id(vm_of(L), t->id);
         t->f.id = span_make(t->id, ORDER_ID_BYTES);
     }
+    /* Describe the request for the policy's rules. `after` is the order's resulting status. `gains`
+     * lists the seats that the order acquires, which here are all of its seats. */
     t->ask = (struct ask){ .verb = VERB_TAKE,
                            .after = is_hold ? "held" : "booked",
                            .customer = t->f.customer,
@@ -319,7 +322,8 @@ static void make_order(lua_State *L, struct seat_request *t)
                            .seats = t->places,
                            .gains = t->places,
                            .until_ms = t->f.until_ms };
-    /* If a seat is taken, skip the rules and prices, because the store will reject the order. */
+    /* Run the rules and compute prices only if all seats are free. Otherwise the store will reject
+     * the order anyway. */
     if (are_free(L, t->places, NULL)) {
         evaluate_and_price(L, t);
         code_effects_find(L, &t->ask, t->rules);
@@ -351,11 +355,11 @@ static void complete_order(lua_State *L, const struct seat_request *t, enum hook
         lua_pop(L, 1);
     }
     if (!booked) {
-        /* A hold has no payment to record. Even if a hook above has called tx:confirm on the hold,
-         * that call has already recorded the payment. */
+        /* A hold has no payment to record. tx:confirm records the payment when it is called. */
         return;
     }
     money_pay_booking(L, t->f.id, &t->payment);
+    /* Run the `booked` hooks, if there are any and the order is still booked. */
     const struct order *o =
         hooks_exist(vm_of(L), HOOK_BOOKED) ? store_order(vm_store(L), t->f.id) : NULL;
     if (o != NULL && o->status == ORDER_BOOKED) {
@@ -365,13 +369,13 @@ static void complete_order(lua_State *L, const struct seat_request *t, enum hook
     }
 }
 
-/* Reads the seats argument of tx:take into t->places. It also sets the prices that apply if the
- * policy has no price function: the original prices when an expired hold is confirmed, and 0
- * otherwise. */
+/* Reads the seats argument of tx:take into t->places. Also sets default prices, which apply if the
+ * policy has no price function. The default is normally 0. If the request books the seats of an
+ * expired hold, the defaults are that hold's prices. */
 static void read_places(lua_State *L, struct seat_request *t)
 {
     const struct event *ev = lua_isnil(L, SLOT_EVENT) ? NULL : vm_check_event(L, SLOT_EVENT);
-    if (!lua_isnil(L, SLOT_LATE)) {
+    if (!lua_isnil(L, SLOT_LATE)) { /* The option `late` names an expired hold to confirm. */
         read_late_order(L, t, SLOT_LATE);
     }
     t->places = places_read_into(L, SLOT_SEATS, ev, &t->storage);
@@ -382,8 +386,8 @@ static void read_places(lua_State *L, struct seat_request *t)
     }
 }
 
-/* tx:take{...} creates an order and returns it. read_take() copies the arguments to the stack,
- * because a rule could clear the table while its strings are still in use. */
+/* Implements tx:take{...}, which creates an order and returns it. read_take() copies the fields of
+ * the argument table to the Lua stack. The strings then stay valid if a rule clears that table. */
 static int do_take(lua_State *L)
 {
     struct seat_request t;
@@ -408,7 +412,8 @@ static int do_take(lua_State *L)
     return 1;
 }
 
-/* Creates a hold or a booking as tx:take does, including rules, prices and hooks, and sets `id`. */
+/* Creates a hold or a booking, and writes the new order's ID to `id`. Like the Lua method tx:take,
+ * this function checks the rules, computes the prices and runs the hooks. */
 void take_new_order(lua_State *L, const struct new_order *order, char id[ORDER_ID_BYTES])
 {
     struct seat_request t;
@@ -495,6 +500,8 @@ static int do_confirm(lua_State *L)
     read_options(L, OPTIONS_INDEX, &t, "tx:confirm");
     money_check_details(L, &t.payment, false); /* false: the result is not a hold. */
     copy_order_id(&t, o);
+    /* `t.f` is the state change to apply, and t.f.text is the order's new metadata, if any.
+     * `t.rules` is false if the policy's rules must be skipped. */
     code_effects_confirm(L, t.f.id, t.f.text, t.rules);
     /* Look the order up again, because a write to the store may have moved it in memory. */
     o = object_order(L, ORDER_INDEX);
@@ -507,6 +514,7 @@ static int do_confirm(lua_State *L)
         places_push_order(L, o);
         t.places = places_read(L, -1, NULL);
         struct places *no_places = places_new(L, 0); /* A confirmation adds no seats. */
+        /* Build the request that the rules evaluate. */
         t.ask = (struct ask){ .verb = VERB_CONFIRM,
                               .after = "booked",
                               .customer = order_customer(o),
@@ -531,7 +539,7 @@ static int do_confirm(lua_State *L)
     return 1;
 }
 
-/* Returns how many of the places in `list` are at `event`. */
+/* Returns how many tickets in `list` are for `event`. One element can hold several tickets. */
 static uint32_t count_at(const struct place *list, uint32_t n, uint32_t event)
 {
     uint32_t count = 0;
@@ -558,20 +566,19 @@ static void reject_growth_at_closed_events(lua_State *L, const struct places *af
     }
 }
 
-/* Returns the manual price adjustment (tx:amend) that the order `o` keeps when it moves away from
- * the places `before`. The order must also be at stack index 2.
+/* Returns the manual price adjustment (tx:amend) that the order `o` keeps after a move. `before`
+ * lists the order's old seats and standing tickets. The order must also be at stack index 2.
  *
- * The adjustment is the order's total minus the prices of its places and charges. Some orders store
- * a total but no prices for their places, so the whole total looks like an adjustment. For such an
- * order, the result is 0 unless the policy really charges nothing for the places. */
+ * The adjustment is the order's total minus its ticket prices and charges. Some orders store only a
+ * total. That total counts as an adjustment only if the policy prices the old tickets at 0. */
 static int64_t adjustment_to_keep(lua_State *L, const struct order *o, const struct places *before)
 {
     int64_t adjustment = price_adjustment(L, o), quoted_price = 0;
     if (adjustment == 0 || adjustment != o->price) {
         return adjustment;
     }
-    /* The order stores no prices for its places. Ask the policy what they cost, because the total
-     * is a manual adjustment only if they cost nothing. */
+    /* The order stores only a total, and no ticket prices. Get the ticket prices from the policy.
+     * If the tickets cost nothing, the whole total must be a manual adjustment. */
     int top = lua_gettop(L);
     struct quote quote;
     party_quote(L, 2, before, &quote);
@@ -582,8 +589,8 @@ static int64_t adjustment_to_keep(lua_State *L, const struct order *o, const str
     return quoted_price == 0 ? adjustment : 0;
 }
 
-/* Adds the manual price adjustment (tx:amend) to an order again after a move to other seats has
- * repriced the order. Does nothing if a hook has changed the price since the move. */
+/* Reapplies an order's manual price adjustment (tx:amend), which was lost when the order moved to
+ * other seats. Does nothing if a hook has changed the price since the move. */
 static void restore_adjustment(lua_State *L, const struct seat_request *t, int64_t adjustment)
 {
     const struct order *o = store_order(vm_store(L), t->f.id);
@@ -620,9 +627,12 @@ static int do_reseat(lua_State *L)
     int64_t price_before = o->price;
     t.f.price = price_before;
     const struct places *before = places_of_order(L, o);
+    /* Remember any manual price adjustment, to apply it again after the order is repriced. */
     int64_t adjustment = adjustment_to_keep(L, o, before);
     party_keep_prices(L, t.places, before);
     places_inherit_data(L, t.places, before);
+    /* Describe the request for the rules. The order gets the seats in `gains`, and gives up the
+     * seats in `leaves`. */
     const struct places *gains = places_minus(L, t.places, before);
     const struct places *leaves = places_minus(L, before, t.places);
     t.ask = (struct ask){ .verb = VERB_RESEAT,
@@ -632,7 +642,8 @@ static int do_reseat(lua_State *L)
                           .seats = t.places,
                           .gains = gains,
                           .leaves = leaves };
-    /* If a seat is taken, skip the rules and prices, because the store will reject the move. */
+    /* Run the rules and compute prices only if the new seats are free. Otherwise the store will
+     * reject the request anyway. */
     if (are_free(L, t.places, o)) {
         evaluate_and_price(L, &t);
         code_effects_find(L, &t.ask, t.rules);
