@@ -10,7 +10,7 @@ struct stage_clock {
     uint64_t until_ns; /* End of the measurement, or 0 if profiling is off. */
     enum stage now;
     struct stage_times at;       /* Clock values when the current stage began. */
-    struct stage_times overhead; /* Cost of reading both clocks once. */
+    struct stage_times overhead; /* The time that one call of read_clocks() takes. */
     uint64_t began_ns;           /* Monotonic time at which the measurement began. */
     uint64_t slept_ns;           /* Total time that the event loop has slept. */
     struct stage_report sum;
@@ -81,13 +81,16 @@ void stages_measure(uint64_t ms, struct stage_report *out)
     *out = c->sum;
     c->sum = (struct stage_report){ 0 };
     c->until_ns = clock_ns(CLOCK_MONOTONIC) + ms * 1000000;
-    stages_measured = false; /* stages_turn() turns this on again in the next loop iteration. */
+    /* Do not measure the rest of this event loop iteration. stages_turn() starts the new
+     * measurement in the next iteration. */
+    stages_measured = false;
 }
 
 /* Resets the profiler and starts measuring. `slept_ns` is the event loop's total idle time so
  * far. */
 static void begin_measurement(struct stage_clock *c, uint64_t slept_ns)
 {
+    /* Keep `until_ns`, the time at which the measurement will end. */
     *c = (struct stage_clock){ .until_ns = c->until_ns,
                                .overhead = measure_overhead(),
                                .slept_ns = slept_ns };

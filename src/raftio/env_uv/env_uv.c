@@ -161,8 +161,8 @@ static void run_queued_work(struct env_uv *u)
         } else if (u->deferred[true].first == NULL) {
             break;
         } else {
-            /* Empty this lowest-priority queue before returning to the other queues, so that the
-             * work that its callbacks add is handled as one batch. */
+            /* deferred[true] holds the callbacks with the lowest priority. Run all of them before
+             * checking the other queues again. Any work that they queue then forms one batch. */
             while (u->deferred[true].first != NULL) {
                 run_deferred(u, u->deferred[true].first);
             }
@@ -258,11 +258,13 @@ int env_uv_new(uv_loop_t *loop, struct env **out, struct error *e)
         free_memory(u);
         return error_set(e, ERR_IO, "cannot create a file descriptor for the event loop's workers");
     }
-    (void)uv_loop_configure(loop, UV_METRICS_IDLE_TIME); /* stages_turn() needs the idle time. */
-    /* These four calls cannot fail, because they need no file descriptor. Their results are
-     * combined with | so that one assertion checks them all. */
-    int rc = uv_prepare_init(loop, &u->prepare) | uv_prepare_start(&u->prepare, on_prepare) |
-             uv_check_init(loop, &u->check) | uv_check_start(&u->check, on_check);
+    /* Make libuv measure the loop's idle time, which stages_turn() reads. */
+    (void)uv_loop_configure(loop, UV_METRICS_IDLE_TIME);
+    /* These four calls cannot fail, because they need no file descriptor. */
+    int rc = uv_prepare_init(loop, &u->prepare);
+    rc |= uv_prepare_start(&u->prepare, on_prepare);
+    rc |= uv_check_init(loop, &u->check);
+    rc |= uv_check_start(&u->check, on_check);
     ASSERT(rc == 0);
     /* Count the handles `prepare`, `check` and `async` (which env_uv_jobs_open() has opened). */
     u->handles = 3;

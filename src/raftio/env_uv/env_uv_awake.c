@@ -17,12 +17,12 @@
 #include "raftio/stages.h"
 
 /* If sched_yield() takes longer than this, another thread is competing for the CPU. A client or
- * another node on the same machine normally goes back to sleep sooner, and so does not reach this
- * threshold. */
+ * another node on the same machine normally runs for less than this time, so it does not count as
+ * competing. */
 #define CONTENDED_NS (UINT64_C(1000) * 1000)
 /* After a slow sched_yield(), busy polling is suspended for PAUSE_FACTOR times the duration of that
- * call. A slow sched_yield() delays the commit that is in progress, and the suspension limits this
- * to one commit in several hundred. */
+ * call. Each slow call delays a commit. The pause ensures that only one commit in several hundred
+ * is delayed. */
 #define PAUSE_FACTOR 200
 #define PAUSE_NS_MAX (UINT64_C(1000) * 1000 * 1000)
 

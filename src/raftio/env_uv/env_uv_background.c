@@ -21,8 +21,9 @@
 #include "raftio/env_uv/env_uv_impl.h"
 
 #define NICE            10
-/* Load thresholds, in thousandths of a core used by the other threads. The node counts as idle up
- * to IDLE_PERMILLE and as busy from BUSY_PERMILLE. */
+/* Thresholds for the node's CPU usage, in thousandths of a core. The background job's own usage
+ * does not count. The node is idle at or below IDLE_PERMILLE, and busy at or above
+ * BUSY_PERMILLE. */
 #define IDLE_PERMILLE   20
 #define BUSY_PERMILLE   60
 #define AVERAGE_SAMPLES 16
@@ -81,7 +82,8 @@ void env_uv_background_run(struct env_job *job)
 {
     struct env_uv_background throttle;
     pthread_t thread;
-    /* env_uv_rest() uses this state to decide when the job sleeps, and for how long. */
+    /* The job limits its CPU use by sleeping in env_uv_rest(). That function reads job->naps to
+     * decide when to sleep, and for how long. */
     job->naps = &throttle;
     if (pthread_create(&thread, NULL, run_background_thread, job) == 0) {
         (void)pthread_join(thread, NULL);

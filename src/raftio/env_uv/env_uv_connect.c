@@ -19,9 +19,8 @@ struct connecting {
     env_connect_cb cb; /* The caller's callback. It is set to NULL once it has been called. */
     void *arg;
     uv_getaddrinfo_t lookup;
-    /* The timeout for the name lookup or the current connection attempt. After an error in
-     * env_uv_connect(), it is started with a delay of 0, so that the error is reported from the
-     * event loop. */
+    /* Limits the duration of the name lookup or of the current connection attempt. env_uv_connect()
+     * also uses this timer, with a delay of 0, to report its own errors from the event loop. */
     uv_timer_t timer;
     struct addrinfo *addresses,
         *next_address;         /* The resolved addresses, and the next one to try. */

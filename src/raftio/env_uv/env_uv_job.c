@@ -200,8 +200,8 @@ void env_uv_job(struct env *env, struct env_job *job)
     u->jobs_pending++;
 }
 
-/* Runs an urgent job on the dedicated thread if that thread is available, and any other job in the
- * thread pool. */
+/* Runs a job on the dedicated thread if the job is urgent and that thread is available. Otherwise
+ * runs the job in the thread pool. */
 void env_uv_job_run_on_worker(struct env_uv *u, struct env_job *job)
 {
     if (job->urgent && thread_ready(u)) {
@@ -239,7 +239,7 @@ void env_uv_when_idle(struct env *env, void (*cb)(void *arg), void *arg)
     uv_ref((uv_handle_t *)&u->prepare); /* Makes even an idle loop run one more iteration. */
 }
 
-/* If no job is pending, unregisters and calls the callback that env_uv_when_idle() registered. */
+/* Calls the callback from env_uv_when_idle() if no job is pending. The callback runs only once. */
 void env_uv_notify_if_idle(struct env_uv *u)
 {
     void (*cb)(void *arg) = u->idle;

@@ -144,7 +144,9 @@ void env_uv_receive(struct env_uv *u)
     while (count < SOCKET_CALLS_MAX && u->readable.first != NULL && may_read(u->readable.first)) {
         streams[count++] = next_readable(u);
     }
-    if (count == 0) { /* The first stream is paused or has buffered data. */
+    /* If no stream was taken from the queue, the stream at its front must not be read now. That
+     * stream is closing, is paused, or has buffered data to deliver first. */
+    if (count == 0) {
         struct env_stream *s = next_readable(u);
         if (!s->paused) {
             deliver_buffered(s);
@@ -362,8 +364,8 @@ void env_uv_flush(struct env_uv *u)
 {
     struct env_stream *streams[SOCKET_CALLS_MAX];
     size_t count = 0;
-    /* Choose a queue. dirty[true] holds the connections that this node opened to other nodes, and
-     * has priority. dirty[false] holds the connections that this node accepted. */
+    /* Each call serves one of two queues of streams with unsent output. dirty[true] holds the
+     * outgoing connections, and has priority. dirty[false] holds the incoming connections. */
     bool outgoing = u->dirty[true].first != NULL;
     enum stage before = stage_enter(outgoing ? STAGE_SEND : STAGE_ANSWER);
     for (; count < SOCKET_CALLS_MAX && u->dirty[outgoing].first != NULL; count++) {

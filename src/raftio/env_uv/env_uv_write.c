@@ -181,6 +181,7 @@ bool env_uv_write_start(struct env_uv *u, struct env_job *job)
     int rc = io_submit(u->writes, 1, &cb);
     uint64_t now_ns = uv_hrtime();
     if (now_ns - began_ns > SLOW_NS) {
+        /* io_submit() blocked the event loop, so use worker threads for a while. */
         u->writes_paused_until_ns = now_ns + SLOW_PAUSE_NS;
     }
     if (rc != 1) {

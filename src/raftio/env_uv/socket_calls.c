@@ -1,6 +1,6 @@
-/* Batches socket reads and writes with io_uring. Because of MSG_DONTWAIT, the kernel completes each
- * call during submission. The ring is therefore empty between batches and never holds on to a
- * buffer or a socket. */
+/* Batches socket reads and writes with io_uring. Every call has the flag MSG_DONTWAIT, so the
+ * kernel completes the call during submission. Between batches, the ring is therefore empty and
+ * refers to no buffer or socket. */
 #include "raftio/env_uv/socket_calls.h"
 
 #include <errno.h>

@@ -98,9 +98,9 @@ static void truncate_samples(struct journal *j, uint64_t index)
     }
 }
 
-/* Stops counting the entries below `index` toward the size of the log. Each sample holds an entry's
- * index and the total bytes before that entry. The last sample at or below `index` thus gives
- * j->bytes_base, the number of bytes that no longer count. */
+/* Excludes the entries below `index` from the estimated size of the log. j->samples records the
+ * byte offsets of some entries. The last recorded entry at or below `index` becomes the start of
+ * the log, and its offset is stored in j->bytes_base. */
 static void compact_samples(struct journal *j, uint64_t index)
 {
     size_t drop = 0;
@@ -315,7 +315,7 @@ static bool dequeue_batch(struct journal *j, bool *direct)
         QUEUE_POP(&j->waiting, next);
         j->running->next = NULL;
         *direct = false;
-        j->spare_wanted = false;
+        j->spare_wanted = false; /* The segment switch no longer waits for a new file. */
         return true;
     }
     /* Take operations while they fit into the available space. After the first one, also stop at
@@ -332,9 +332,9 @@ static bool dequeue_batch(struct journal *j, bool *direct)
     }
     *direct = !has_vote && log_is_direct(&j->log, bytes);
     if (batch.first == NULL) {
-        /* Not even the first operation fits. Request a segment that is large enough for this
-         * operation, the segment header and the empty record that ends every segment. Until that
-         * segment exists, only votes can be written. */
+        /* The first queued write does not fit. Request a new log segment with space for that write,
+         * the segment header and the empty record that ends every segment. Meanwhile, write only
+         * the queued Raft votes. */
         journal_request_spare(j, j->waiting.first->bytes + SEGMENT_HEADER_BYTES + record_bytes(0));
         *direct = false;
         return dequeue_votes(j);
@@ -343,9 +343,9 @@ static bool dequeue_batch(struct journal *j, bool *direct)
     return true;
 }
 
-/* Encodes the batch on the event loop and returns the job for its direct write. If encoding fails,
- * the returned job only reports the error. The write is marked as urgent because requests are
- * waiting for it. */
+/* Encodes the current batch of records on the event loop, and returns the job that writes the
+ * encoded bytes. If encoding fails, the returned job only reports the error. The write is marked as
+ * urgent because requests are waiting for it. */
 static struct env_job direct_job(struct journal *j)
 {
     struct error *e = &j->write.error;
@@ -379,8 +379,8 @@ static void start_write(struct journal *j, bool direct)
     }
 }
 
-/* Starts writing the next batch of queued operations, unless a write is running. After a fatal
- * error, it fails them instead. */
+/* Starts writing the next batch of queued operations, unless a write is running. If the journal
+ * has had a fatal error, the queued operations fail with that error instead. */
 void journal_pump(struct journal *j)
 {
     bool direct;
@@ -618,7 +618,8 @@ void journal_continue_close(struct journal *j)
     cb(arg);
 }
 
-/* Stops the periodic tick of a closing journal, and continues writing and closing. */
+/* Runs after journal_close(). Stops the journal's periodic timer, and starts any queued writes. The
+ * journal closes once all of its work has finished. */
 static void on_deferred_close(void *arg)
 {
     struct journal *j = arg;

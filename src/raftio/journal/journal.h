@@ -117,15 +117,14 @@ void journal_compact(struct journal *j, uint64_t index);
  * installing a snapshot from the leader, with the index of the last entry that the snapshot
  * covers. */
 void journal_restart(struct journal *j, uint64_t index, journal_cb cb, void *arg);
-/* Starts a new segment after all queued operations, so that the entries so far can be deleted
- * without waiting for their segment to fill. Appends are never delayed by the switch. If the next
- * segment's file does not exist yet, the call starts creating it, and cb gets ERR_BUSY. The caller
- * can try again once cb has run. */
+/* Queues a switch to a new segment file. The current segment can then be deleted even though it is
+ * not full. The switch never delays appends. If the new file does not exist yet, the call starts
+ * creating it, and cb gets ERR_BUSY. The caller can try again once cb has run. */
 void journal_new_segment(struct journal *j, journal_cb cb, void *arg);
-/* Durably deletes old files: all segments that precede the one started by the last
- * journal_new_segment(), and all snapshots whose index is less than `snapshot_index`. A snapshot
- * must cover all entries of the deleted segments. cb gets the status 0 only if every such file is
- * gone. Only one purge may run at a time. */
+/* Durably deletes old segments and snapshots. A segment is old if it was written before the last
+ * call of journal_new_segment(). A snapshot is old if its index is less than `snapshot_index`. The
+ * caller must already have a snapshot that covers the old segments. cb gets the status 0 only if
+ * all old files are gone. Only one purge may run at a time. */
 void journal_purge(struct journal *j, uint64_t snapshot_index, journal_cb cb, void *arg);
 
 /* Returns false if the disk is nearly full, in which case requests that grow the state must be
@@ -153,7 +152,7 @@ struct journal_snapshot_writer;
 struct journal_snapshot_writer *journal_snapshot_create(struct journal *j, uint64_t index,
                                                         uint64_t term, struct span meta);
 /* Queues a chunk, taking over b's memory and leaving b empty. Calls cb when the chunk has been
- * written, which the caller can use for flow control. */
+ * written. The caller can use this callback for flow control. */
 void journal_snapshot_write(struct journal_snapshot_writer *w, struct buf *b, journal_cb cb,
                             void *arg);
 /* Syncs the snapshot file, gives it its final name, calls cb and frees w. It also deletes old

@@ -145,11 +145,10 @@ static void spare_done(struct env_job *job)
     journal_continue_close(j);
 }
 
-/* Starts creating the next log segment (the spare) in the background, unless a large enough one
- * exists. Its size is at least `bytes`, and at least the configured segment size. The required size
- * is remembered for a later call, but nothing is started, if any of these holds: a spare is already
- * being created, a failed attempt is waiting for its retry, a log write is running, or the journal
- * has failed. */
+/* Starts creating the next log segment (the spare) in the background, unless a large enough spare
+ * exists. The spare's size is at least `bytes`, and at least the configured segment size. In four
+ * cases, the function only records the size for a later call: a spare is being created, a failed
+ * attempt is waiting for its retry, a log write is running, or the journal has failed. */
 void journal_request_spare(struct journal *j, uint64_t bytes)
 {
     struct log_writer *w = &j->log;
@@ -235,13 +234,12 @@ static void tick_done(struct env_job *job)
  * synced. */
 void journal_start_tick(struct journal *j)
 {
-    /* The file `mark` records the position up to which the log has been synced (`log.durable`).
-     * Update the file only while the log is idle, because during a write that field belongs to the
-     * worker thread. A busy log does not need the file, because each log record also stores the
-     * position. */
+    /* `log.durable` is the position up to which the log has been synced. Save it in the file named
+     * "mark" only while the log is idle. During a write, the worker thread owns `log.durable`, and
+     * saves the position in each log record instead. */
     bool idle = !j->write.running && j->waiting.first == NULL && j->failed == 0;
     j->tick_mark = idle ? j->log.durable : 0;
-    /* current_mark.a is the position that the file already contains. */
+    /* Skip the write if the `mark` file already stores this log position (current_mark.a). */
     j->tick_writes_mark = idle && j->tick_mark != j->slots.current_mark.a;
     j->tick.running = true;
     j->tick.job = (struct env_job){ .run = tick_run, .done = tick_done, .arg = j };

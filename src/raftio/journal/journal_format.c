@@ -21,7 +21,7 @@ enum { SEGMENT_NODE_AT = 16, SEGMENT_NUMBER_AT = 24, SEGMENT_FIRST_INDEX_AT = 32
 /* Log record. Its checksum is at offset 0, and covers everything from RECORD_LEN_AT on. */
 enum { RECORD_LEN_AT = 8, RECORD_KIND_AT = 12, RECORD_TYPE_AT = 13, RECORD_MAGIC_AT = 14 };
 enum { RECORD_TERM_AT = 16, RECORD_INDEX_AT = 24, RECORD_DURABLE_AT = 32 };
-/* Record in a vote file or in the file `mark`. */
+/* Field offsets of the record that is stored in a vote file or in the file named "mark". */
 enum { SLOT_NODE_AT = 16, SLOT_SEQUENCE_AT = 24, SLOT_A_AT = 32, SLOT_B_AT = 40 };
 /* Identity file. */
 enum { IDENTITY_NODE_AT = 16, IDENTITY_CLUSTER_AT = 24, IDENTITY_ADDRESS_AT = 32 };
@@ -215,8 +215,8 @@ void slot_encode(uint8_t out[SLOT_BYTES], enum slot_kind kind, uint64_t node_id,
     fixed_record_begin(out, SLOT_BYTES, slot_magic[kind]);
     put64(out + SLOT_NODE_AT, node_id);
     put64(out + SLOT_SEQUENCE_AT, s->sequence);
-    /* In a vote file, `a` is the term and `b` is the node voted for. In the file `mark`, `a` is the
-     * position up to which the log has been synced and `b` is 0. */
+    /* In a vote file, s->a is the term, and s->b is the node voted for. In the file named "mark",
+     * s->a is the position up to which the log has been synced, and s->b is 0. */
     put64(out + SLOT_A_AT, s->a);
     put64(out + SLOT_B_AT, s->b);
     fixed_record_end(out, SLOT_BYTES);
@@ -231,6 +231,8 @@ enum format_status slot_decode(const uint8_t *p, size_t len, enum slot_kind kind
     if (s != FORMAT_OK) {
         return s;
     }
+    /* For SLOT_VOTE, `a` is the term and `b` is the ID of the node voted for. For SLOT_MARK, `a` is
+     * the position up to which the log has been synced, and `b` is 0. */
     *out = (struct file_slot){ .sequence = get64(p + SLOT_SEQUENCE_AT),
                                .a = get64(p + SLOT_A_AT),
                                .b = get64(p + SLOT_B_AT) };

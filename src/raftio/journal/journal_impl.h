@@ -67,8 +67,8 @@ struct log_writer {
     uint64_t next_index; /* Index that the next appended entry must have. */
     /* The log has been synced up to this position (a segment number and an offset). */
     uint64_t durable;
-    /* File offset up to which the current segment has been written. The buffered records belong
-     * between `range_at` and the field `offset`. */
+    /* File offset up to which the current segment has been written. The buffered records will be
+     * written at this offset. */
     uint64_t range_at;
     /* The buffered records, preceded by the existing bytes of the block that contains range_at. */
     struct buf range;
@@ -159,9 +159,9 @@ struct opening {
     size_t begin;            /* The log consists of the segments numbers[begin..count). */
     uint64_t number, offset; /* Segment and offset where the next record goes. */
     bool dirty_tail;         /* The bytes after the end of the log must be zeroed. */
-    /* The end of the log that may not be on disk yet and must be written again: the bytes
-     * [rewrite_from, rewrite_end) of segment rewrite_number. rewrite_data is that segment's
-     * content. */
+    /* The last bytes of the log might not be on disk yet, so they must be written again. They are
+     * the range [rewrite_from, rewrite_end) of segment rewrite_number. rewrite_data is that
+     * segment's content. */
     uint64_t rewrite_number, rewrite_from, rewrite_end;
     const uint8_t *rewrite_data;
 };
@@ -296,8 +296,7 @@ struct journal {
     uint64_t compact_index;
     uint64_t removal_first, removal_end;
 
-    /* True if journal_new_segment() is waiting to switch to the next segment, which must therefore
-     * be created. */
+    /* True if journal_new_segment() is waiting for the next segment file to be created. */
     bool spare_wanted;
     uint64_t new_segment;    /* Number of the segment that journal_new_segment() last started. */
     struct background purge; /* The job of journal_purge(). */
@@ -360,9 +359,8 @@ void journal_destroy(struct journal *j);
 
 /* Starts deleting the log segments that contain only entries below compact_index. */
 void journal_remove_old_segments(struct journal *j);
-/* Requests the creation of the next log segment, with a size of at least `bytes`. The log writer
- * stays in the current segment until the new one is ready, because batch_limit() holds back any
- * batch of records that does not fit. */
+/* Requests the creation of the next log segment, with a size of at least `bytes`. Until the new
+ * segment is ready, batch_limit() holds back any records that do not fit in the current segment. */
 void journal_request_spare(struct journal *j, uint64_t bytes);
 void journal_start_tick(struct journal *j);
 void journal_on_timer(void *arg);

@@ -118,27 +118,29 @@ static int no_memory(struct error *e)
 
 static uint64_t range_begin(const struct log_writer *w) { return round_down_to_block(w->range_at); }
 
-/* Returns the file offset at which the write of the buffered records ends. Writes are padded to the
- * next block boundary, but the padding must not extend the file. That matters for segments from
- * older versions, whose size may not be a multiple of the block size. */
+/* Returns the end offset in the file for writing the buffered records. A write is padded to the
+ * next block boundary, but the padding must not extend the file. A segment file from an older
+ * version can end in the middle of a block. */
 static uint64_t range_end(const struct log_writer *w)
 {
     uint64_t end = round_up_to_block(w->offset);
     if (end <= w->capacity) {
         return end;
     }
-    /* Stop at the end of the file, unless the segment's final (seal) record reaches beyond it. */
+    /* Return the file size (`capacity`), or the end of the records if that is larger. Only the
+     * segment's final record can extend the file. */
     return w->offset > w->capacity ? w->offset : w->capacity;
 }
 
 /* Allocates the log writer's buffers. `segment` is the content of the current segment file. If the
- * log ends in the middle of a block, the used part of that block is copied into the write buffer,
+ * log ends in the middle of a block, the used part of that block is copied into w->range,
  * because the next write must rewrite the whole block. */
 int log_open_range(struct log_writer *w, const uint8_t *segment, struct error *e)
 {
-    /* The number of bytes in the last block that come before the end of the log. */
+    /* The number of used bytes in the log's last block. */
     size_t before = (size_t)(w->offset - round_down_to_block(w->offset));
-    /* The two extra blocks leave space for the existing bytes, a segment header and padding. */
+    /* A write also includes the used part of the log's last block, a segment header and padding.
+     * Allocate two extra blocks for these. */
     w->direct = mem_alloc_aligned(ENV_BLOCK_BYTES, (size_t)round_up_to_block(LOG_DIRECT_BYTES) +
                                                        2 * ENV_BLOCK_BYTES);
     if (before > 0) {
@@ -147,8 +149,8 @@ int log_open_range(struct log_writer *w, const uint8_t *segment, struct error *e
     return w->direct == NULL || w->range.failed ? no_memory(e) : 0;
 }
 
-/* Returns true if a batch of `bytes` bytes is small enough for a single direct write, and fits into
- * the current segment. */
+/* Returns true if a batch of `bytes` bytes can be written directly, without a worker thread. The
+ * batch must be small, and must fit into the current segment. */
 bool log_is_direct(const struct log_writer *w, uint64_t bytes)
 {
     /* The last condition checks that the write still ends inside the file after a segment header
@@ -166,8 +168,8 @@ int log_prepare(struct log_writer *w, struct env_write *out, struct error *e)
         return no_memory(e);
     }
     size_t used = w->range.len, len = (size_t)(range_end(w) - range_begin(w));
-    /* The buffer holds at most one batch, a segment header and the earlier part of the first
-     * block. */
+    /* The buffer w->range holds at most one batch of records, a segment header, and the bytes that
+     * were already on disk in the first block to be written. */
     ASSERT(used <= LOG_DIRECT_BYTES + SEGMENT_HEADER_BYTES + ENV_BLOCK_BYTES);
     memcpy(w->direct, w->range.data, used);
     memset(w->direct + used, 0, len - used);
@@ -185,7 +187,7 @@ void log_written(struct log_writer *w)
     if (keep > 0) {
         memcpy(last, w->range.data + w->range.len - keep, keep);
     }
-    if (w->range.cap > RANGE_KEEP_BYTES) {
+    if (w->range.cap > RANGE_KEEP_BYTES) { /* Release a write buffer that has grown very large. */
         buf_free(&w->range);
     }
     buf_clear(&w->range);
@@ -201,6 +203,8 @@ int log_flush(struct log_writer *w, struct error *e)
     if (w->offset == w->range_at) {
         return 0; /* Nothing is buffered. */
     }
+    /* w->range is the write buffer. range_begin() and range_end() are the block-aligned file
+     * offsets at which the write starts and ends. */
     size_t used = w->range.len, len = (size_t)(range_end(w) - range_begin(w));
     buf_put(&w->range, zeros, len - used);
     if (w->range.failed) {
@@ -225,7 +229,7 @@ static void buffer_record(struct log_writer *w, const struct log_record *r)
 {
     struct log_record placed = *r;
     /* Each record stores the position up to which the log has been synced. That position is
-     * w->range_at, the file offset of the first record that has not been written yet. */
+     * w->range_at, where the buffered records begin. */
     placed.durable = position_make(w->number, w->range_at);
     record_encode(&w->range, w->node_id, position_make(w->number, w->offset), &placed);
     w->offset += record_bytes(r->len);
@@ -297,8 +301,8 @@ int log_put(struct log_writer *w, const struct log_record *r, struct error *e)
     case RECORD_RESTART:
         w->next_index = r->index + 1;
         /* A restart record discards the whole log, so all earlier segments are obsolete.
-         * journal_remove_old_segments() deletes every segment that precedes one whose first index
-         * has been compacted. A first index of 0 always meets that condition. */
+         * Setting this segment's first index to 0 lets journal_remove_old_segments() delete
+         * them. */
         w->segments[w->segments_count - 1].first_index = 0;
         break;
     default: break;

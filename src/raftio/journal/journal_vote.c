@@ -80,7 +80,8 @@ static int open_slot_files(struct slots *s, const char *dir, int flags, struct e
     return rc != 0 ? rc : open_named(s->env, dir, "mark", flags, &s->mark, e);
 }
 
-/* Writes a vote or mark record at offset `at` of a file, and syncs it. */
+/* Writes one record at offset `at` of a file, and syncs the file. The record holds either the Raft
+ * term and vote, or the position up to which the log has been synced. */
 static int write_slot(struct slots *s, struct env_file *f, uint64_t at, enum slot_kind kind,
                       const struct file_slot *slot, struct error *e)
 {
@@ -109,7 +110,7 @@ int slots_write_vote(struct slots *s, uint64_t term, uint64_t vote, struct error
  * are written alternately. */
 int slots_write_mark(struct slots *s, uint64_t position, struct error *e)
 {
-    /* In a mark record, `a` holds the position. */
+    /* `a` is a general-purpose field. Here it stores how far the log has been synced. */
     struct file_slot next = { .sequence = s->current_mark.sequence + 1, .a = position };
     uint64_t at = (next.sequence & 1) * MARK_SLOT_STRIDE;
     int rc = write_slot(s, s->mark, at, SLOT_MARK, &next, e);
@@ -119,7 +120,8 @@ int slots_write_mark(struct slots *s, uint64_t position, struct error *e)
     return rc;
 }
 
-/* Creates the two vote files and the `mark` file of a new data directory, with zero values. */
+/* Creates the two vote files and the file `mark` in a new data directory. The file `mark` records
+ * how far the log has been synced. All stored values start at zero. */
 int slots_create(struct slots *s, const char *dir, struct error *e)
 {
     int rc = open_slot_files(s, dir, ENV_READ | ENV_WRITE | ENV_CREATE | ENV_TRUNCATE, e);
@@ -149,9 +151,9 @@ static int read_slot(struct slots *s, struct env_file *f, uint64_t at, enum slot
     return rc;
 }
 
-/* Returns ERR_CORRUPT if `status` shows that a vote or mark record belongs to another node or has
- * an unknown version, and 0 otherwise. Neither can result from an incomplete write or from disk
- * damage, so both are errors even if the record's other copy is valid. */
+/* Checks the `status` of a record that was read from the file `name`. Returns ERR_CORRUPT if the
+ * record belongs to another node or has an unknown version. An incomplete write or disk damage
+ * cannot cause these two problems, so they are errors even if the record's other copy is valid. */
 static int reject_foreign_slot(const char *dir, const char *name, uint64_t at,
                                enum format_status status, struct error *e)
 {
@@ -193,10 +195,9 @@ static int read_vote(struct slots *s, const char *dir, struct error *e)
     }
     s->current_vote = slot[best];
     int other = !best;
-    /* Set `vote_bad` to the index of the other file if that file is damaged. Set `vote_stale` to
-     * its index if it needs repair, because it is damaged or has an older vote. Each is -1
-     * otherwise. */
+    /* `vote_bad` is the index of the damaged file, or -1. */
     s->vote_bad = status[other] == FORMAT_OK ? -1 : other;
+    /* `vote_stale` is the index of the file to repair, or -1. That file is damaged or outdated. */
     s->vote_stale =
         status[other] == FORMAT_OK && slot[other].sequence == slot[best].sequence ? -1 : other;
     return 0;
@@ -209,7 +210,7 @@ static int repair_vote(struct slots *s, const char *dir, struct error *e)
     if (stale < 0) {
         return 0;
     }
-    if (s->vote_bad >= 0) {
+    if (s->vote_bad >= 0) { /* Warn only if the file is damaged, and not merely outdated. */
         /* vote_names[!stale] is the other file. */
         log_warn("%s/%s was damaged; repaired from %s", dir, vote_names[stale], vote_names[!stale]);
     }
@@ -246,7 +247,8 @@ static int read_mark(struct slots *s, const char *dir, struct error *e)
     return 0;
 }
 
-/* Reads the vote files and the `mark` file without changing them. */
+/* Reads the vote files and the file named "mark", which records how far the log has been synced.
+ * The files are not changed. */
 int slots_read(struct slots *s, const char *dir, struct error *e)
 {
     int rc = open_slot_files(s, dir, ENV_READ, e);

@@ -1,9 +1,9 @@
 /* Manages a node's outgoing links and incoming peer connections, and logs their state changes.
  *
- * transport_connect() creates one link per address. When its connection fails, the link redials
- * after a randomized delay. The delay doubles with each failure, from LINK_RETRY_MIN_MS up to
- * LINK_RETRY_MAX_MS. After a rejection, the longest delay is used immediately. Frames for a link
- * that is not up are dropped.
+ * transport_connect() creates one link per address. When a link's connection fails, the link
+ * redials after a randomized delay. The delay doubles with each failure, from LINK_RETRY_MIN_MS up
+ * to LINK_RETRY_MAX_MS. If either node rejects the other, the longest delay is used immediately.
+ * Frames for a link that is not up are dropped.
  *
  * transport_accept() gives an incoming connection HANDSHAKE_MS to authenticate. If HANDSHAKES_MAX
  * handshakes are in progress, the oldest is closed. A second authenticated connection from the same

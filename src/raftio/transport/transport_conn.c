@@ -184,7 +184,6 @@ static void send_frame(struct peer_conn *c, uint8_t channel, struct buf *b)
     buf_put_u32(&head, (uint32_t)b->len);
     buf_put_u8(&head, channel);
     buf_put_u64(&head, c->shared->cluster_id(c->shared->arg));
-    struct buf *payload_buf = small ? &head : b;
     uint8_t *out = small ? head.data + head.len : b->data;
     if (head.failed || b->failed ||
         !frame_cipher_seal(c->cipher_out, buf_span(&head), b->data, b->len, out)) {
@@ -193,12 +192,13 @@ static void send_frame(struct peer_conn *c, uint8_t channel, struct buf *b)
         conn_out_of_memory(c);
         return;
     }
-    payload_buf->len = (small ? FRAME_HEAD_BYTES : 0) + payload_and_mac_len;
-    if (small) {
+    if (small) { /* `head` holds the whole frame. */
+        head.len = FRAME_HEAD_BYTES + payload_and_mac_len;
         buf_free(b);
-    }
-    conn_write(c, &head);
-    if (!small) {
+        conn_write(c, &head);
+    } else { /* `head` holds the header, and `b` holds the payload and the MAC. */
+        b->len = payload_and_mac_len;
+        conn_write(c, &head);
         conn_write(c, b);
     }
 }
@@ -482,8 +482,8 @@ static bool frame_is_overdue(const struct peer_conn *c, uint64_t now)
 {
     /* Time since the first byte of the frame arrived. */
     uint64_t ms = now - c->in_since_ms;
-    /* After a grace period of LINK_PACE_MS, the frame must have arrived at an average of at least
-     * LINK_PACE_BYTES_PER_S. It must be complete within LINK_FRAME_MS. */
+    /* A frame is never overdue in its first LINK_PACE_MS. After that, it is overdue if
+     * LINK_FRAME_MS has passed, or if its average transfer rate is below LINK_PACE_BYTES_PER_S. */
     return c->in.len > 0 && ms >= LINK_PACE_MS &&
            (ms >= LINK_FRAME_MS || c->in.len < ms * LINK_PACE_BYTES_PER_S / 1000);
 }

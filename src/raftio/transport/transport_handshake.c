@@ -222,7 +222,8 @@ static void handle_hello(struct peer_conn *c, const uint8_t *body, size_t len)
         fail_malformed(c);
         return;
     }
-    /* Keep the whole message, including the magic bytes and the header, as input to the proofs. */
+    /* Keep the whole message, including the magic bytes and the header. Both nodes use these bytes
+     * later to prove that they know the cluster secret. */
     memcpy(c->hello, c->handshake_in, TRANSPORT_MAGIC_BYTES + HEAD_BYTES + len);
     c->hello_len = TRANSPORT_MAGIC_BYTES + HEAD_BYTES + len;
     c->answer_len = put_identity(c, c->answer);
@@ -441,6 +442,7 @@ size_t handshake_feed(struct peer_conn *c, const uint8_t *bytes, size_t len)
         if (used == len) {
             return used;
         }
+        /* Buffer more input, until the buffer has `want` bytes or the input runs out. */
         size_t n = want - c->handshake_in_len;
         n = n < len - used ? n : len - used;
         memcpy(c->handshake_in + c->handshake_in_len, bytes + used, n);
@@ -457,17 +459,17 @@ size_t handshake_feed(struct peer_conn *c, const uint8_t *bytes, size_t len)
 
 /* ---- Rotating the secret ---- */
 
-/* Returns the HMAC label for the proof of a new cluster secret. The two sides of a connection use
- * different labels, so that a peer cannot pass off this node's proof as its own. */
+/* Returns the label for the HMAC with which a node proves that it knows a new cluster secret. Each
+ * side of a connection has its own label, so that a peer cannot simply echo this node's HMAC. */
 static const char *new_proof_label(bool of_dialer)
 {
     return of_dialer ? "dialer's new proof" : "acceptor's new proof";
 }
 
-/* Updates an established connection after this node's two cluster secrets have changed. Closes the
- * connection if the peer uses neither of them. Otherwise, if this node now authenticates itself
- * with a different secret and the peer supports switching, sends the peer a proof of that
- * secret. */
+/* Updates an established connection after this node's cluster secrets have changed. A node accepts
+ * up to two secrets, and authenticates itself with the first. Closes the connection if the peer
+ * uses neither secret. Otherwise, if the first secret has changed and the peer supports switching,
+ * sends the peer a proof of the new secret. */
 void handshake_renew(struct peer_conn *c)
 {
     const struct conn_shared *s = c->shared;
@@ -491,8 +493,8 @@ void handshake_renew(struct peer_conn *c)
 /* Records the cluster secret that a peer has switched to, as shown by its `proof`. */
 void handshake_on_new_proof(struct peer_conn *c, const uint8_t proof[PROOF_BYTES])
 {
-    /* Ignore a proof of a secret that this node does not have. The connection stays authenticated
-     * by the peer's earlier proof. */
+    /* Ignore the proof if it matches none of this node's secrets. The connection stays
+     * authenticated by the peer's earlier proof. */
     const uint8_t *key = proved_key(c, new_proof_label(!c->dialer), proof);
     if (key != NULL) {
         memcpy(c->peer_key, key, KEY_BYTES);

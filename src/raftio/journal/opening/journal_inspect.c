@@ -83,8 +83,8 @@ static int compare_snapshots(const void *a, const void *b)
 }
 
 /* Reads a whole snapshot file in order to verify the checksum of every block. Sets s->bytes to the
- * payload size read, and s->whole if there was no error. Damage is recorded in `inspection` rather
- * than returned. */
+ * number of payload bytes read. Sets s->whole to true if there was no error. Damage is recorded in
+ * `inspection` rather than returned. */
 static int read_snapshot(struct journal_inspection *inspection, struct inspected_snapshot *s,
                          struct error *e)
 {
@@ -179,14 +179,14 @@ static int inspect_files(struct opening *o, struct journal_inspection *inspectio
     }
     inspection->has_identity = rc == 0;
     inspection->found.identity = j->identity;
+    /* note_damage() records a damaged file and returns 0, so that the inspection continues. */
     rc = note_damage(inspection, rc, o->e);
     j->slots.node_id = j->identity.node_id;
     if (rc == 0 && inspection->has_identity) {
         rc = slots_read(&j->slots, j->dir, o->e);
         inspection->has_votes = rc == 0;
-        inspection->vote_bad = rc == 0 ? j->slots.vote_bad : -1;
-        /* A vote file stores the term in `a` and the vote in `b`. The mark file stores in `a` the
-         * position up to which the log has been synced. */
+        inspection->vote_bad = rc == 0 ? j->slots.vote_bad : -1; /* A file's index, or -1. */
+        /* `current_vote` and `current_mark` are generic records of two numbers, `a` and `b`. */
         inspection->found.term = j->slots.current_vote.a;
         inspection->found.vote = j->slots.current_vote.b;
         uint64_t synced_position = j->slots.current_mark.a;
@@ -207,6 +207,7 @@ static int inspect_files(struct opening *o, struct journal_inspection *inspectio
 int journal_inspect(struct env *env, const char *dir, struct journal_inspection *out,
                     struct error *e)
 {
+    /* `vote_bad` is the index of a damaged vote file, or -1 for none. */
     *out = (struct journal_inspection){ .env = env, .vote_bad = -1 };
     struct error ignored_error = { 0 };
     e = e != NULL ? e : &ignored_error;

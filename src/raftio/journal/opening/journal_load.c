@@ -56,9 +56,9 @@ static int read_segment(struct opening *o, size_t i, struct replay_segment *s, u
 }
 
 /* Replays one log segment and adds it to the log writer's list of segments. `first` is true for the
- * log's first segment, and `last` is true for its last non-empty one. If the segment contains
- * RECORD_RESTART, all earlier segments are obsolete. It is then listed with a first_index of 0,
- * which lets journal_remove_old_segments() delete them. */
+ * first segment, and `last` is true for the last non-empty segment. A segment that contains
+ * RECORD_RESTART makes all earlier segments obsolete. Such a segment gets a first_index of 0, so
+ * that journal_remove_old_segments() deletes the earlier segments. */
 static int replay_one(struct opening *o, struct replay_segment *s, bool first, bool last)
 {
     char *path = journal_segment_path(o->j->dir, s->number);
@@ -91,8 +91,9 @@ static int confirm_torn_write(struct opening *o, size_t i, const struct replay_s
 {
     struct replay_segment again;
     uint8_t *data = NULL;
+    /* `cut_bytes` is the size of the torn write. If it is 0, nothing is read and `data` stays
+     * NULL. */
     int rc = s->cut_bytes > 0 ? read_segment(o, i, &again, &data) : 0;
-    /* `data` is NULL if no second read was needed. */
     if (rc == 0 && data != NULL &&
         (again.size != s->size || memcmp(again.data, s->data, s->size) != 0)) {
         rc = error_set(o->e, ERR_IO,
@@ -117,8 +118,8 @@ static int find_end(struct opening *o, const struct replay_segment *s, size_t la
     o->offset = s->end;
     o->dirty_tail = s->cut_bytes > 0;
     o->rec->cut_bytes = s->cut_bytes;
-    /* The records after `mark` may not have been synced, so load_writer() writes them again. If
-     * `mark` is in a different segment, this applies to all records of `s`. */
+    /* The log is known to be synced only up to the position `mark`, so load_writer() rewrites the
+     * later records. If `mark` is in a different segment, all records of `s` are rewritten. */
     o->rewrite_number = s->number;
     o->rewrite_data = s->data;
     o->rewrite_end = s->end;
@@ -131,7 +132,7 @@ static int find_end(struct opening *o, const struct replay_segment *s, size_t la
         o->number++;
         o->offset = 0;
     }
-    /* The log was once synced beyond the end that was found, so data has been lost. */
+    /* The log was synced to disk up to `mark`. If the log now ends earlier, data has been lost. */
     if (mark > position_make(o->number, o->offset)) {
         return fail_missing_segment(
             o, position_segment(mark),
@@ -183,9 +184,10 @@ int load_segments(struct opening *o)
         }
         o->number = segments[0].number;
     } else if (rc == 0) {
-        rc = confirm_torn_write(o, o->begin + used_count - 1, &segments[used_count - 1]);
+        size_t last = used_count - 1; /* The last non-empty segment, in which the log ends. */
+        rc = confirm_torn_write(o, o->begin + last, &segments[last]);
         if (rc == 0) {
-            rc = find_end(o, &segments[used_count - 1], o->begin + used_count - 1);
+            rc = find_end(o, &segments[last], o->begin + last);
         }
     }
     if (rc == 0 && o->replay.next_index == 0) { /* No segment has a valid header yet. */
@@ -294,7 +296,7 @@ static int clear_tail(struct opening *o)
     struct log_writer *w = &o->j->log;
     /* First rewrite the block that contains o->offset, keeping its bytes before o->offset and
      * zeroing the rest. Then zero all following blocks. */
-    int rc = write_blocks(o, w->file, o->offset, o->offset, w->capacity);
+    int rc = write_blocks(o, w->file, /*from=*/o->offset, /*to=*/o->offset, w->capacity);
     return rc != 0
                ? rc
                : zero_range(o->j->env, w->file, round_up_to_block(o->offset), w->capacity, o->e);
@@ -339,6 +341,7 @@ int load_writer(struct opening *o)
             return rc;
         }
         w->capacity = size > j->options.segment_bytes ? size : j->options.segment_bytes;
+        /* Write the end of the log again, because it might exist only in the page cache. */
         rc = rewrite_end(o);
         /* Write zeros to erase an incomplete write, or to extend a file that is too short. */
         if (rc == 0 && (o->dirty_tail || size < w->capacity)) {
@@ -355,8 +358,8 @@ int load_writer(struct opening *o)
     w->env = j->env;
     w->dir = j->dir;
     w->node_id = j->identity.node_id;
-    /* Unless the offset is 0, log_open_range() needs the current segment's content in
-     * rewrite_data. */
+    /* `rewrite_data` holds the contents of segment `rewrite_number`. This must be the current
+     * segment, unless the offset is 0. log_open_range() below reads these contents. */
     ASSERT(o->offset == 0 || o->rewrite_number == o->number);
     w->number = o->number;
     w->offset = w->range_at = o->offset;

@@ -160,7 +160,8 @@ static int check_no_data(struct opening *o)
     int rc = 0;
     /* Check each of the o->count log segments, and then the two vote files. */
     for (size_t i = 0; i < o->count + 2 && rc == 0 && !has_data; i++) {
-        if (i < o->count) {
+        bool is_segment = i < o->count;
+        if (is_segment) {
             (void)snprintf(name, sizeof name, "log-%016" PRIx64, o->numbers[i]);
         } else {
             (void)snprintf(name, sizeof name, "vote-%zu", i - o->count);
@@ -171,13 +172,14 @@ static int check_no_data(struct opening *o)
         rc = path == NULL ? error_set(o->e, ERR_NOMEM, "out of memory while opening %s", j->dir)
                           : journal_read_file(j->env, path, &data, &len, o->e);
         struct file_slot s = { 0 };
-        if (rc == 0 && i < o->count) {
+        if (rc == 0 && is_segment) {
             has_data = !bytes_are_zero(data, len);
         } else if (rc == 0) {
-            /* Without an identity file the node ID is unknown, so pass 0 and accept
-             * FORMAT_FOREIGN. */
+            /* The node ID is unknown, so pass 0. A valid file then gives FORMAT_FOREIGN, which
+             * means that it has another node ID. */
             enum format_status status = slot_decode(data, len, SLOT_VOTE, 0, &s);
-            /* A vote file counts as data if its format is unknown or its term (s.a) is above 0. */
+            /* A vote file counts as data if its format version is unknown (FORMAT_VERSION), or if
+             * its Raft term (s.a) is above 0. */
             has_data = status == FORMAT_VERSION ||
                        ((status == FORMAT_OK || status == FORMAT_FOREIGN) && s.a > 0);
         }
@@ -271,8 +273,8 @@ static int restart_log(struct opening *o)
     struct journal *j = o->j;
     struct log_writer *w = &j->log;
     int rc = 0;
-    /* The entries are discarded by appending a RECORD_RESTART record. Create the next segment first
-     * if the record does not fit in the current one. */
+    /* The entries are discarded by appending a RECORD_RESTART record. If that record does not fit
+     * in the current segment, first create the next segment (w->spare). */
     if (w->spare == NULL && record_bytes(0) > log_space_left(w->capacity, w->offset)) {
         rc = segment_create(j->env, j->dir, w->number + 1, j->options.segment_bytes, &w->spare,
                             o->e);
@@ -307,7 +309,7 @@ static int open_files(struct opening *o)
     if (rc != 0) {
         return rc;
     }
-    bool restart = false;
+    bool restart = false; /* True if the log must be discarded and continue after the snapshot. */
     if (!o->has_identity) {
         rc = create_files(o);
     } else {

@@ -74,8 +74,8 @@ static int replay_record(struct replay *r, struct replay_segment *s, uint64_t of
                                    "truncation at %" PRIu64 " is past the end of the log",
                                    rec->index);
         }
-        /* The record discards the entries from rec->index on. That index can lie in a segment that
-         * has since been deleted. All entries read so far are then discarded. */
+        /* Truncate the log, so that rec->index is the next index. If rec->index lies in a deleted
+         * segment, it precedes all entries read so far, and the log becomes empty. */
         if (rec->index < r->first_index) {
             r->first_index = rec->index;
         }
@@ -101,8 +101,8 @@ static int replay_record(struct replay *r, struct replay_segment *s, uint64_t of
 static uint64_t find_durability_proof(const struct replay *r, const struct replay_segment *s,
                                       uint64_t bad)
 {
-    /* Search in steps of 8 bytes, because records are aligned to 8 bytes. If `bad` is 0, the
-     * segment's header is invalid, so start right after the header. */
+    /* Search in steps of 8 bytes, because records are aligned to 8 bytes. Start after the invalid
+     * bytes at offset `bad`. At offset 0, those bytes are the segment's header. */
     uint64_t at = bad == 0 ? SEGMENT_HEADER_BYTES : bad + 8;
     while (at + RECORD_HEADER_BYTES <= s->size) {
         struct log_record rec;
@@ -134,7 +134,8 @@ static int check_tail(const struct replay *r, struct replay_segment *s, struct e
         return journal_corrupt(e, s->path, bad, "a record is damaged in a finished segment");
     }
     bool zero = bytes_are_zero(rest, left);
-    /* The offset of a later record which shows that the invalid bytes had been synced, or 0. */
+    /* A later record might prove that the damaged bytes had already been synced to disk. `proof` is
+     * the offset of that record, or 0 if there is none. */
     uint64_t proof = zero ? 0 : find_durability_proof(r, s, bad);
     if (proof != 0) {
         return journal_corrupt(e, s->path, bad,

@@ -121,7 +121,8 @@ struct found_snapshots {
     size_t n;
 };
 
-/* Records the index and term of a directory entry that is a snapshot file. */
+/* If `name` is the name of a snapshot file, adds that snapshot's log index and Raft term to the
+ * list in `arg`. */
 static void find_snapshot(void *arg, const char *name)
 {
     struct found_snapshots *f = arg;
@@ -281,8 +282,8 @@ static void writer_done(struct env_job *job)
 {
     struct journal_snapshot_writer *w = job->arg;
     struct journal *j = w->j;
-    /* `was_last` is true if the job ended the work that journal_snapshot_finish() requested, either
-     * by trying to complete the file or by deleting it after an earlier error. */
+    /* After journal_snapshot_finish(), the last job either completes the file (w->last) or deletes
+     * it (w->discard). `was_last` is true in both cases. */
     bool was_last = w->last || (w->discard && w->finishing);
     bool was_discard = w->discard;
     if (w->job.status != 0 && w->failed == 0) {
@@ -300,7 +301,7 @@ static void writer_done(struct env_job *job)
     struct snapshot_chunk *done = w->running;
     w->running = NULL;
     /* Run the chunks' callbacks while job.running is still set, so that a callback cannot start
-     * another job. Chunks that were discarded without an error are reported as canceled. */
+     * another job. If the snapshot was discarded and no error occurred, they get ERR_CANCELED. */
     complete_chunks(done, was_discard && w->failed == 0 ? ERR_CANCELED : w->failed);
     w->job.running = false;
     if (was_last && w->waiting.first == NULL) {

@@ -13,7 +13,7 @@
 /* Parses a file name of the form snapshot-INDEX-TERM. Returns false for any other name. */
 bool snapshot_parse_name(const char *name, uint64_t *index, uint64_t *term)
 {
-    /* %n stores the number of characters read in `end`. A valid name consists of "snapshot-" (9
+    /* %n sets `end` to the number of characters read. A valid name consists of "snapshot-" (9
      * characters), 16 hex digits, "-" and 16 more hex digits. */
     int end = 0;
     return sscanf(name, "snapshot-%16" SCNx64 "-%16" SCNx64 "%n", index, term, &end) == 2 &&
