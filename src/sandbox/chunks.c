@@ -76,8 +76,8 @@ static int chunks_raising(lua_State *L)
     return 1;
 }
 
-/* Pushes the table of functions with which built-in Lua code loads the files of a policy or a
- * plugin. */
+/* Pushes a table of functions for loading Lua files. Usher's own Lua code uses these functions to
+ * load policies and plugins. */
 void chunks_open(lua_State *L)
 {
     static const luaL_Reg functions[] = {

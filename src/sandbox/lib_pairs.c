@@ -191,14 +191,14 @@ int sandbox_next(lua_State *L)
     luaL_checktype(L, TABLE, LUA_TTABLE);
     lua_settop(L, 2);
     bool key_is_object = !lua_isnil(L, KEY) && rank_type(lua_type(L, KEY)) == RANK_OBJECT;
-    /* Whether lua_next() has already returned `key`. If `key` is a table, function or userdata, it
-     * has no sort order, so its successor is the next such key that lua_next() returns. */
+    /* Tables, functions and userdata cannot be sorted, so such keys keep the order of lua_next().
+     * If KEY is such a key, `key_seen` becomes true once the loop has passed KEY. */
     bool key_seen = false;
-    lua_pushnil(L); /* BEST starts as nil. */
+    lua_pushnil(L); /* Creates the stack slot BEST. It is nil until a candidate key is found. */
     uint64_t keys_scanned = 0;
-    lua_pushnil(L);
+    lua_pushnil(L); /* CURRENT starts as nil, so lua_next() begins at the first key. */
     while (lua_next(L, TABLE)) {
-        lua_pop(L, 1);
+        lua_pop(L, 1); /* Discard the value. */
         keys_scanned++;
         bool is_object = rank_type(lua_type(L, CURRENT)) == RANK_OBJECT;
         bool follows_key;

@@ -223,7 +223,8 @@ static void add_replacement(struct pattern *m, luaL_Buffer *b, const char *s, co
     }
 }
 
-/* Implements string.gsub with the pattern matcher that the budget can interrupt. */
+/* Implements string.gsub. Unlike Lua's own version, it stops when the script's instruction budget
+ * runs out. */
 static int s_gsub(lua_State *L)
 {
     size_t len, plen;

@@ -179,8 +179,8 @@ static void merge_halves(lua_State *L, int from, int to, lua_Integer low, lua_In
         if (a < mid && b < high) {
             lua_rawgeti(L, from, b);
             lua_rawgeti(L, from, a);
-            /* less() tests right < left, so on a tie the left element comes first and the sort is
-             * stable. */
+            /* Take the left element unless the right one is smaller. Equal elements thus keep
+             * their order. */
             take_left = !less(L);
             lua_pop(L, 2);
         }
@@ -251,7 +251,8 @@ int sandbox_sort(lua_State *L)
         lua_rawgeti(L, 1, i);
         lua_rawseti(L, 3, i);
     }
-    sandbox_merge_sort(L, n, value_less, true);
+    sandbox_merge_sort(L, n, value_less, /*charge=*/true);
+    /* Copy the sorted values back into the caller's table, at stack index 1. */
     for (lua_Integer i = 1; i <= n; i++) {
         lua_rawgeti(L, 3, i);
         lua_rawseti(L, 1, i);

@@ -53,7 +53,7 @@ static int push_buffer(lua_State *L)
 static bool return_buffer(lua_State *L, struct buf *b, bool valid)
 {
     /* Push the string in a protected call, so that an error cannot skip buf_free(). If `valid` is
-     * false, these two values stay on the stack unused. */
+     * false, the call is skipped, and the function and its argument stay on the stack. */
     lua_pushcfunction(L, push_buffer);
     lua_pushlightuserdata(L, b);
     int status = valid ? lua_pcall(L, 1, 1, 0) : LUA_OK;
@@ -245,7 +245,8 @@ static int xml_gc(lua_State *L)
     return 0;
 }
 
-/* Parses the next chunk of the document and replaces the buffered events. */
+/* Parses the next chunk of the XML document. Clears s->events first, and then fills it with the
+ * tags and text found in the chunk. */
 static void xml_feed(struct xml_scanner *s, struct span document)
 {
     size_t left = document.len - s->offset;
@@ -382,8 +383,8 @@ static int codec_qr(lua_State *L)
     lua_Integer scale = luaL_checkinteger(L, 2);
     luaL_argcheck(L, text.len > 0 && text.len <= QR_TEXT_BYTES_MAX, 1, "out of range");
     luaL_argcheck(L, scale >= 0 && scale <= QR_SCALE_MAX, 2, "out of range");
-    /* Charge the script's budget an estimate of the work. The first factor stands for the number of
-     * dots in the code. The second is the cost per dot, which grows with its area in pixels. */
+    /* Count the estimated work toward the script's instruction budget. The first factor grows with
+     * the number of squares in the QR code. The second factor grows with the pixels per square. */
     lua_codecs_charge(L, (text.len + 64) * (size_t)(200 + 4 * scale * scale));
     struct buf image = BUF_INIT;
     bool done = scale == 0 ? qr_svg_put(&image, text) : qr_png_put(&image, text, (int)scale);

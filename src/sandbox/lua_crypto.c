@@ -196,7 +196,8 @@ static int crypto_sign(lua_State *L)
     return done; /* The number of Lua results: 1 or 0. */
 }
 
-/* Implements verify(public_key, data, signature), which returns nothing if the key is unusable. */
+/* Implements verify(public_key, data, signature), which returns whether the signature is valid.
+ * Returns nothing if the key is unusable. */
 static int crypto_verify(lua_State *L)
 {
     struct span pem = check_bytes(L, 1), data = check_bytes(L, 2), signature = check_bytes(L, 3);

@@ -110,7 +110,7 @@ struct encoder {
  * memory. */
 static void charge_encoder(struct encoder *c)
 {
-    size_t bytes = c->out->len - c->bytes_paid;
+    size_t bytes = c->out->len - c->bytes_paid; /* The output since the previous check. */
     if (++c->values < CHARGE_EVERY_VALUES && bytes < CHARGE_EVERY_BYTES) {
         return;
     }
@@ -127,7 +127,7 @@ static void charge_encoder(struct encoder *c)
     if (c->values_paid > JSON_VALUES_MAX) {
         (void)luaL_error(c->L, "JSON: more than %d values", JSON_VALUES_MAX);
     }
-    if (c->guarded) {
+    if (c->guarded) { /* The encoder runs in a sandbox. */
         sandbox_charge(c->L, cost);
     }
 }
@@ -286,7 +286,8 @@ static size_t read_few_members(lua_State *L, int index, struct member *members)
     size_t n = 0;
     lua_pushnil(L);
     for (; n < FEW_MEMBERS && lua_next(L, index); n++) {
-        /* The value is now on top of the stack, but lua_insert() below moves it down by one. */
+        /* The stack ends with: key, value. lua_insert() below swaps the two, so the value's final
+         * index is one below the top. */
         struct member member = { .value = lua_gettop(L) - 1 };
         member.key.data = lua_tolstring(L, -2, &member.key.len);
         lua_insert(L, -2); /* lua_next() needs the key on top. */
@@ -309,7 +310,7 @@ static struct member *push_many_members(lua_State *L, int index, size_t *count)
     lua_pushnil(L);
     for (; lua_next(L, index) && n < *count; n++) {
         lua_pop(L, 1);
-        members[n].value = 0; /* The value is not kept on the stack. */
+        members[n].value = 0; /* 0 tells the caller to look up the value by its key. */
         members[n].key.data = lua_tolstring(L, -1, &members[n].key.len);
     }
     qsort(members, n, sizeof *members, compare_members);
@@ -323,6 +324,7 @@ static void encode_object(struct encoder *c, int index, size_t count, const stru
 {
     lua_State *L = c->L;
     int top = lua_gettop(L);
+    /* Collect the members in sorted order. A small object fits into the local array `few`. */
     struct member few[FEW_MEMBERS], *members = few;
     if (count <= FEW_MEMBERS) {
         count = read_few_members(L, index, few);
@@ -338,7 +340,7 @@ static void encode_object(struct encoder *c, int index, size_t count, const stru
         }
         put_text(c, members[i].key, at, "a key that is not UTF-8");
         buf_put_u8(c->out, ':');
-        if (members[i].value != 0) {
+        if (members[i].value != 0) { /* `value` is the value's index on the Lua stack. */
             encode_value(c, members[i].value, &here);
         } else {
             /* The value is not on the stack, so look it up by its key. */
@@ -387,7 +389,7 @@ static void encode_mixed(struct encoder *c, int index, const struct frame *at)
          * after the loop, so that it does not depend on the order of the keys. */
         collides = lua_rawget(L, copy) != LUA_TNIL || collides;
         lua_pop(L, 1);
-        /* copy[key as a string] = value */
+        /* Set copy[key as a string] = value. The original key stays on the stack for lua_next(). */
         lua_insert(L, -2);
         lua_rawset(L, copy);
         count++;
@@ -399,8 +401,9 @@ static void encode_mixed(struct encoder *c, int index, const struct frame *at)
     lua_pop(L, 1);
 }
 
-/* Returns true if a list has too many holes to be encoded as an array. `cjson` holds the lua-cjson
- * limits. If it is NULL, the highest index may be at most twice the number of elements plus 64. */
+/* Returns true if a list has too many holes to be encoded as an array. The test compares the
+ * highest index (k->max) with the number of elements (k->integers). `cjson` holds the limits of a
+ * lua-cjson instance, or is NULL for the default limits. */
 static bool is_too_sparse(const struct cjson_settings *cjson, const struct keys *k)
 {
     if (cjson == NULL) {
@@ -446,7 +449,7 @@ static void encode_value(struct encoder *c, int index, const struct frame *at)
     case LUA_TNIL: buf_put_str(c->out, "null"); break;
     case LUA_TBOOLEAN: buf_put_str(c->out, lua_toboolean(L, index) ? "true" : "false"); break;
     case LUA_TNUMBER:
-        /* A cjson precision applies to integers too, so they are then formatted as floats. */
+        /* Write an integer exactly, unless the script has set a number precision in `cjson`. */
         if (lua_isinteger(L, index) && (c->cjson == NULL || c->cjson->precision == 0)) {
             json_put_int(c->out, lua_tointeger(L, index));
         } else {
@@ -582,10 +585,10 @@ static bool decode_value(lua_State *L, struct json_scan *s, bool nulls)
 {
     /* For the open table at each depth: the next index if it is a list, or 0 if it is an object. */
     lua_Integer next_index[JSON_DEPTH_MAX + 1] = { 0 };
-    const char *charged_to = s->p;
+    const char *charged_to = s->p; /* The script's budget has paid for the input up to here. */
     for (;;) {
         charge_input(L, s, &charged_to);
-        unsigned depth = s->depth;
+        unsigned depth = s->depth; /* The depth before the token. json_next() updates s->depth. */
         enum json_token token = json_next(s);
         switch (token) {
         case JSON_FAILED: return false;
@@ -663,6 +666,7 @@ static int l_decode(lua_State *L)
     if (decode_text(L, text, lua_toboolean(L, 2))) {
         return 1;
     }
+    /* decode_text() has pushed the error message. Insert nil below that message. */
     lua_pushnil(L);
     lua_insert(L, -2);
     lua_pushliteral(L, "BADARG");

@@ -67,7 +67,7 @@ static const char *class_end(struct pattern *m, const char *p)
         p++;
     }
     /* Find the ']' that closes the set. The first character is always consumed, because a ']' there
-     * is a literal. If the pattern ends first, the loop continues and raises the error. */
+     * is a literal. Raise an error if the pattern has no closing ']'. */
     do {
         charge_step(m);
         if (p >= m->pat_end) {

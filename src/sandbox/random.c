@@ -33,7 +33,8 @@ static inline void quarter_rounds(lanes x[4])
  * if `back` is set. */
 static inline void rotate_rows(lanes x[4], bool back)
 {
-    /* Rows 1 and 3, each rotated by one word to the left and to the right. */
+    /* `left1` is x[1] rotated left by one word, and `right1` is x[1] rotated right by one word.
+     * `left3` and `right3` are the same rotations of x[3]. */
     lanes left1 = __builtin_shufflevector(x[1], x[1], 1, 2, 3, 0);
     lanes right1 = __builtin_shufflevector(x[1], x[1], 3, 0, 1, 2);
     lanes left3 = __builtin_shufflevector(x[3], x[3], 1, 2, 3, 0);

@@ -169,9 +169,8 @@ void sandbox_where(lua_State *L, char where[SANDBOX_WHERE_BYTES])
     }
 }
 
-/* Records the source line at which the budget ran out, unless a line is already recorded. This
- * function may be called again while the error unwinds the stack, but the first line is the
- * cause. */
+/* Records the source line at which the script's budget ran out. Only the first call has an effect,
+ * because later calls occur while the error unwinds the stack. */
 static void record_overrun_location(struct sandbox *sb, lua_State *L)
 {
     if (sb->where[0] == 0) {
@@ -204,6 +203,7 @@ static void budget_hook(lua_State *L, lua_Debug *ar)
         }
         return;
     }
+    /* `quantum_armed` is the number of instructions between two calls of this hook. */
     sb->spent += (uint64_t)sb->quantum_armed;
     if (sb->on_count != NULL) {
         sb->on_count(L, sb->on_count_arg);
@@ -304,12 +304,13 @@ int sandbox_pcall(lua_State *L, int args, unsigned percent)
     int status = lua_pcall(L, args, LUA_MULTRET, 0);
     sb->budget = full_budget;
     sb->cpu_ms_max = full_cpu_ms_max;
-    /* If the call exceeded the reduced budget, forget that overrun and its location. Then check the
-     * full budget at once. Without this check, a script could run forever by repeating such
-     * calls. */
+    /* If the call used up its share of the budget, clear the error so that the caller can continue.
+     * Then check the full budget at once. Otherwise a script could run forever by repeating the
+     * call. */
     if (sb->over) {
         sb->over = false;
         sb->where[0] = 0;
+        /* If the full budget is used up too, the hook stops the script after 1 instruction. */
         arm_hook(sb, L, over_budget(sb) ? 1 : sb->quantum);
     }
     return status;
@@ -495,6 +496,7 @@ static void open_base(lua_State *L)
         { "rawset", base_rawset },     { "setmetatable", base_setmetatable },
         { "tostring", base_tostring }, { NULL, NULL },
     };
+    /* Push Lua's full base library. copy_allowed() copies from it and then pops it. */
     luaL_requiref(L, LUA_GNAME, luaopen_base, 0);
     copy_allowed(L, allowed);
     luaL_setfuncs(L, own, 0);
@@ -509,13 +511,13 @@ static void open_math(lua_State *L)
         "fmod", "huge", "log",  "max",  "maxinteger", "min",  "mininteger", "modf", "pi",
         "rad",  "sin",  "sqrt", "tan",  "tointeger",  "type", "ult",        NULL
     };
-    lua_newtable(L);
+    lua_newtable(L); /* The new library. */
     luaL_requiref(L, LUA_MATHLIBNAME, luaopen_math, 0);
-    copy_allowed(L, allowed);
+    copy_allowed(L, allowed); /* Fills the new library from Lua's own, and pops Lua's own. */
     lua_pushcfunction(L, sandbox_random);
-    lua_setfield(L, -2, "random");
-    sandbox_lock(L);
-    lua_setfield(L, -2, "math");
+    lua_setfield(L, -2, "random"); /* library.random = sandbox_random */
+    sandbox_lock(L);               /* Replaces the library with a read-only view. */
+    lua_setfield(L, -2, "math");   /* Stores the view in the caller's table. */
 }
 
 /* Adds a read-only `utf8` library to the table on top of the stack. */
@@ -531,12 +533,13 @@ static void open_utf8(lua_State *L)
 }
 
 /* Makes method calls on strings use the sandbox's string library, and hides the string metatable
- * from scripts. */
+ * from scripts. The library must be on top of the stack, and stays there. */
 static void lock_strings(lua_State *L)
 {
     lua_pushliteral(L, "");
     lua_getmetatable(L, -1);
-    lua_pushvalue(L, -3); /* The sandbox's string table. */
+    /* The stack is now: library, "", metatable. Set metatable.__index to the library. */
+    lua_pushvalue(L, -3);
     lua_setfield(L, -2, "__index");
     /* Set __metatable to false, so that getmetatable("") returns false. */
     lua_pushboolean(L, 0);
@@ -552,6 +555,8 @@ static int open_protected(lua_State *L)
     open_base(L);
     open_math(L);
     open_utf8(L);
+    /* Push the `string` library, make it read-only, and store it in the globals. Then do the same
+     * for the `table` library. */
     sandbox_string_lib(L);
     lock_strings(L);
     sandbox_lock(L);
@@ -560,8 +565,8 @@ static int open_protected(lua_State *L)
     sandbox_lock(L);
     lua_setfield(L, -2, "table");
 
-    /* Build the metatable of every _ENV. It reads from the table of globals, which is below it on
-     * the stack, and rejects writes. */
+    /* Build the metatable of every _ENV. The metatable rejects writes, and forwards reads to the
+     * table of globals. That table is now on top of the stack. */
     lua_newtable(L);
     lua_pushvalue(L, -2);
     lua_setfield(L, -2, "__index");
@@ -736,7 +741,7 @@ void sandbox_chunk_global(lua_State *L, int function, const char *name)
         return;
     }
     /* The upvalue is the chunk's _ENV. Set _ENV[name] = value, bypassing its write protection. */
-    lua_insert(L, -2);
+    lua_insert(L, -2); /* Stack: _ENV, value. */
     lua_pushstring(L, name);
     lua_insert(L, -2); /* Stack: _ENV, name, value. */
     lua_rawset(L, -3);

@@ -28,8 +28,8 @@
 
 struct sandbox_pool;
 
-/* If sb->counts_exactly is set, this many instructions at the start of a run are counted one by
- * one. Counting this many adds a few milliseconds to the run. */
+/* If sb->counts_exactly is set, the sandbox counts a script's first SANDBOX_EXACT_MAX instructions
+ * one by one. This counting takes a few milliseconds. */
 #define SANDBOX_EXACT_MAX     20000
 #define SANDBOX_QUANTUM       1000 /* The maximum number of instructions between two budget checks. */
 #define SANDBOX_WHERE_BYTES   (LUA_IDSIZE + 16) /* The buffer size for "FILE:LINE". */

@@ -2,12 +2,13 @@
  *
  * Lua allocates many small blocks, about 30 per booking, and malloc would take a third of a
  * booking's time. Lua passes the size when it frees a block, so small blocks come from free lists
- * by size class. They are cut from chunks that live as long as the state. Larger blocks come from
- * mem_alloc().
+ * by size class. New small blocks are cut from large chunks, which are freed only with the Lua
+ * state. Larger blocks come from mem_alloc().
  *
- * Every byte counts against the memory limit. Every allocation is also charged to the run's budget,
- * because a few instructions that concatenate long strings could otherwise take seconds. The size
- * of the largest block determines how often the budget is checked (see sandbox.h).
+ * Every byte counts against the memory limit. Every allocation also counts against the script's
+ * instruction budget, because a few instructions that concatenate long strings could otherwise take
+ * seconds. The size of the largest block determines how often the budget is checked (see
+ * sandbox.h).
  *
  * These invariants hold:
  * P1: memory_bytes equals the sum of the sizes that Lua requested for the live blocks.
@@ -107,10 +108,10 @@ static void free_block(struct sandbox *sb, void *ptr, size_t bytes)
     }
 }
 
-/* Shrinks a block to a small size when no new block could be allocated. Lua requires that shrinking
- * never fails. If the old block is small too, its unused end goes to a free list. If the old block
- * came from mem_alloc(), it is added to the pool's list of chunks, so that it is freed with the
- * pool. Its contents then move up to make room for the chunk header. */
+/* Shrinks a block in place, so that it becomes one of the pool's small blocks. This is the fallback
+ * if no new block can be allocated, because Lua requires that shrinking never fails. If the block
+ * is already in the pool, its unused end goes to a free list. A block from mem_alloc() becomes a
+ * new chunk of the pool, and its contents move to just after the chunk header. */
 static void *shrink_in_place(struct sandbox *sb, void *ptr, size_t osize, size_t nsize)
 {
     struct sandbox_pool *pool = sb->pool;
@@ -119,8 +120,8 @@ static void *shrink_in_place(struct sandbox *sb, void *ptr, size_t osize, size_t
         small_free(pool, (char *)ptr + kept_bytes, class_of(osize) * CLASS_BYTES - kept_bytes);
         return ptr;
     }
-    /* The block must hold a chunk header of CLASS_BYTES bytes as well as the kept bytes. In the
-     * rare case that it is too short for both, enlarge it. */
+    /* The memory must hold a chunk header (CLASS_BYTES) followed by the shrunken block
+     * (`kept_bytes`). Enlarge the memory if it is too small for both. */
     if (osize < CLASS_BYTES + kept_bytes) {
         ptr = mem_must_realloc(ptr, CLASS_BYTES + kept_bytes);
     }
@@ -154,17 +155,17 @@ static void *resize_block(struct sandbox *sb, void *ptr, size_t osize, size_t ns
 
 /* ---- Large blocks ---------------------------------------------------------------------------- */
 
-/* Returns the number of instructions between budget checks. One instruction may scan the largest
- * allocated block, so the interval is chosen such that at most 64 MiB are scanned between two
- * checks. The interval is never below QUANTUM_MIN. */
+/* Returns the number of instructions between budget checks, which is at least QUANTUM_MIN. The
+ * interval is shorter while large memory blocks are allocated, because a single instruction can
+ * scan a whole block. The aim is to scan at most 64 MiB between two checks. */
 static int quantum_of(const struct sandbox *sb)
 {
     int largest_class = SANDBOX_LARGE_CLASSES - 1;
     while (largest_class >= 0 && sb->large_blocks[largest_class] == 0) {
         largest_class--;
     }
-    /* Halve the interval once for each size class up to the largest one in use, because the block
-     * size, and with it the time to scan a block, doubles from class to class. */
+    /* `quantum` is the number of instructions between budget checks. Each size class doubles the
+     * time that one instruction can spend on a memory block, so each class halves `quantum`. */
     int quantum = SANDBOX_QUANTUM >> (largest_class + 1);
     return quantum > QUANTUM_MIN ? quantum : QUANTUM_MIN;
 }
@@ -227,9 +228,8 @@ void *sandbox_alloc(void *arg, void *ptr, size_t osize, size_t nsize)
 {
     struct sandbox *sb = arg;
     if (ptr == NULL) {
-        /* Allocate a new block. `osize` is ignored, because here Lua passes a type tag in it. A
-         * request for 0 bytes goes to alloc_any(), because the free list of size class 0 is always
-         * empty. */
+        /* Allocate a new block. Ignore `osize`, which holds a Lua type tag in this case. If `nsize`
+         * is 0, `block` is always NULL, so alloc_any() handles the request. */
         void *block = is_small(nsize) ? sb->pool->free[class_of(nsize)] : NULL;
         if (block == NULL || sb->memory_bytes + nsize > sb->memory_max) {
             return alloc_any(sb, NULL, 0, nsize);

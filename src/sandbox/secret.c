@@ -6,7 +6,7 @@
 #include <string.h>
 
 #define SECRET_TYPE      "secret"
-/* The registry key of the table that maps the bytes of each pushed secret to its name. */
+/* The Lua registry key of a table that maps each secret's bytes to the secret's name. */
 #define SECRET_NAMES     "secret names"
 #define REDACT_BYTES_MIN 8
 
@@ -50,7 +50,8 @@ static int secret_concat(lua_State *L)
     return 1;
 }
 
-/* Replaces the bytes and the name on top of the stack with a secret. [-2, +1] */
+/* Pops two strings, and pushes a new secret object. The top string is the secret's name, and the
+ * string below it is the secret's value. [-2, +1] */
 static void make_secret(lua_State *L)
 {
     static const luaL_Reg methods[] = { { "__tostring", secret_tostring },
@@ -86,12 +87,12 @@ void secret_push(lua_State *L, const char *name, struct span bytes)
     if (bytes.len >= REDACT_BYTES_MIN) {
         /* registry[SECRET_NAMES][bytes] = name */
         (void)luaL_getsubtable(L, LUA_REGISTRYINDEX, SECRET_NAMES);
-        lua_pushvalue(L, -3);
-        lua_pushvalue(L, -3);
+        lua_pushvalue(L, -3); /* Stack: bytes, name, table, bytes. */
+        lua_pushvalue(L, -3); /* Stack: bytes, name, table, bytes, name. */
         lua_rawset(L, -3);
-        lua_pop(L, 1);
+        lua_pop(L, 1); /* Stack: bytes, name. */
     }
-    make_secret(L);
+    make_secret(L); /* Replaces the bytes and the name with the secret. */
 }
 
 /* Replaces every occurrence of `bytes` in the string at stack index `index` with the secret's
