@@ -276,8 +276,8 @@ static void run_file(lua_State *L, const struct config_source *source)
     lua_call(L, 0, 1);
 }
 
-/* Rejects an unknown `web.shop.time_zone`. Missing tzdata is not an error here, because clients
- * read the configuration too; `doctor` reports it for nodes. MAY_RAISE */
+/* Raises an error if `web.shop.time_zone` names an unknown zone. A missing time zone database is
+ * not an error, because clients also run this check and do not need the database. MAY_RAISE */
 static void check_time_zone(lua_State *L, const struct config *config)
 {
     const char *zone = config->web.shop.time_zone;
@@ -346,9 +346,9 @@ static bool has_json_beside(char out[PATH_MAX])
 }
 
 /* Returns the path of the configuration file to load, or NULL if that file is not readable. If
- * `file` is NULL, it searches the current directory, CONFIG_INSTALLED and the executable's
- * directory, and returns CONFIG_BUILT_IN if it finds nothing. `beside` is a buffer for the path of
- * a config.json next to the executable, and the result may point into it. */
+ * `file` is NULL, searches the current directory, CONFIG_INSTALLED and the executable's directory.
+ * If the search finds nothing, returns CONFIG_BUILT_IN. The result can point into `beside`, a
+ * buffer for the path of a config.json next to the executable. */
 static const char *find_file(const char *file, char beside[PATH_MAX], struct error *e)
 {
     if (file != NULL) {
@@ -427,7 +427,7 @@ static int load(struct config_source source, struct config *out, struct error *e
     return code;
 }
 
-/* Loads a profile from the configuration file, without changing any of its settings. */
+/* Loads a profile from the configuration file. No setting is overridden. */
 int config_load(const char *file, const char *profile, struct config *out, struct error *e)
 {
     return config_load_changed(file, profile, (struct config_changes){ 0 }, out, e);

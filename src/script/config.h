@@ -165,7 +165,7 @@ struct config {
      * `alike_hash`, which must keep the value that older versions compute for it. */
     uint64_t users_hash, limits_hash;
     struct config_changes changes;
-    char *source; /* The validated profile as a Lua expression, for config_reload(). */
+    char *source; /* The validated settings as a Lua expression, for config_reload(). */
     /* Set by config_reload(). `reloaded` lists the keys whose new values were taken from the file.
      * `need_restart` lists the keys that have changed in the file but need a restart. */
     char **reloaded, **need_restart;

@@ -169,7 +169,7 @@ static void push_path(lua_State *L, const char *path)
         } else {
             lua_pushnil(L);
         }
-        lua_remove(L, -2);
+        lua_remove(L, -2); /* Remove the parent, and keep the value that was just pushed. */
         path += len + (path[len] == '.'); /* Skip this key, and the dot after it if there is one. */
     }
 }
@@ -219,7 +219,8 @@ static void copy_list(lua_State *L, const struct config_field *field, char *reco
     }
 }
 
-/* Copies the keys of the table on top of the stack into `record`. [-0, +0] MAY_RAISE */
+/* Copies values from the Lua table on top of the stack into the C struct `record`. `fields` lists
+ * the values to copy. [-0, +0] MAY_RAISE */
 static void copy_record(lua_State *L, const struct config_field *fields, char *record)
 {
     for (const struct config_field *field = fields; field->path != NULL; field++) {
@@ -231,8 +232,7 @@ static void copy_record(lua_State *L, const struct config_field *fields, char *r
         case FIELD_DOUBLE: *(double *)member = lua_tonumber(L, -1); break;
         case FIELD_CHOICE: *(int *)member = choice_index(field->names, lua_tostring(L, -1)); break;
         case FIELD_PRESENT: *(bool *)member = !lua_isnil(L, -1); break;
-        /* Store 0 for nil. Otherwise, `2 - lua_toboolean()` gives 2 for false and 1 for any other
-         * value. */
+        /* Store 0 for nil, 1 for true and 2 for false. */
         case FIELD_SWITCH: *(int *)member = lua_isnil(L, -1) ? 0 : 2 - lua_toboolean(L, -1); break;
         case FIELD_STRINGS:
         case FIELD_RECORDS: copy_list(L, field, record); break;

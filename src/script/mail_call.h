@@ -1,5 +1,5 @@
-/* The interface through which scripts send mail. net/outgoing implements it; the script module may
- * not include that module directly. */
+/* The interface through which scripts send mail. net/outgoing implements it. The interface exists
+ * because the script module must not include headers from net/outgoing. */
 #ifndef USHER_SCRIPT_MAIL_CALL_H
 #define USHER_SCRIPT_MAIL_CALL_H
 
@@ -26,7 +26,8 @@ struct mail_sink {
      * ERR_TOOBIG or ERR_NOMEM, call->cb is never called. This pointer is NULL if the profile has no
      * mail relay. */
     int (*send)(void *arg, const struct mail_call *call, uint64_t *id, struct error *e);
-    /* Aborts a message, whose callback is then not called. The relay may still have received it. */
+    /* Stops sending a message. The message's callback is not called. The mail relay might already
+     * have received the message. */
     void (*cancel)(void *arg, uint64_t id);
 };
 

@@ -77,7 +77,7 @@ bool file_queue_read_number(const struct file_queue *q, const char *name, uint64
     }
     int code = ops->file_read(f, 0, text, sizeof text - 1, &got, NULL);
     ops->file_close(f);
-    text[code == 0 ? got : 0] = 0; /* A read error leaves the text empty, which is invalid. */
+    text[code == 0 ? got : 0] = 0; /* After a read error, parsing "" fails below. */
     text[strcspn(text, "\n")] = 0;
     if (!text_int64(span_of(text), &n) || n < 0) {
         return false;
@@ -112,10 +112,10 @@ static int rotate_files(const struct file_queue *q, const char *path, struct err
     for (int i = APPEND_FILES_KEPT; i > 0; i--) {
         (void)snprintf(to, sizeof to, "%s.%d", path, i);
         (void)snprintf(from, sizeof from, "%s.%d", path, i - 1);
-        int code = ops->rename(q->env, i == 1 ? path : from, to, e);
-        /* `i` is 1 for PATH itself. Ignore a missing file, and any failure to rename one of the
-         * older, numbered files. */
-        if (code != 0 && code != ERR_NOTFOUND && i == 1) {
+        bool is_current_file = i == 1; /* The last step renames PATH itself. */
+        int code = ops->rename(q->env, is_current_file ? path : from, to, e);
+        /* Ignore a missing file, and any failure to rename a numbered file. */
+        if (code != 0 && code != ERR_NOTFOUND && is_current_file) {
             return code;
         }
     }
@@ -171,8 +171,8 @@ static int replace_op(const struct file_queue *q, struct file_op *op, const char
     return code != 0 ? code : ops->rename(q->env, temp_path, path, &op->error);
 }
 
-/* Performs the oldest queued write on a background thread. A replacement goes to DIR/NAME, and an
- * append goes to DIR/files/NAME, where DIR is the data directory. */
+/* Performs the oldest queued write on a background thread. The write either replaces the file
+ * DIR/NAME or appends to the file DIR/files/NAME. DIR is the data directory. */
 static void job_run(struct env_job *job)
 {
     struct file_queue *q = job->arg;
@@ -270,7 +270,8 @@ static bool name_allowed(struct span name)
     return true;
 }
 
-/* Resumes the task after append() has written. Returns true to Lua, or nil, message, code. */
+/* Resumes the task after append() has finished writing to the file. Lua gets true on success. On
+ * failure, it gets nil, an error message and an error code. */
 static int append_done(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;

@@ -35,8 +35,8 @@ struct route_request {
     struct span site;               /* The node's public URL, without a trailing slash. */
     const struct policy_user *user; /* NULL unless the route needs a login. */
     const char *guest;              /* The guest's customer ID, or NULL. */
-    /* Extra capacity for this request. It is accepted if its plugin is serving fewer than
-     * PLUGIN_REQUESTS_MAX + `reserve` requests. */
+    /* Raises the plugin's concurrency limit for this request. The request is accepted if the plugin
+     * is serving fewer than PLUGIN_REQUESTS_MAX + `reserve` requests. */
     unsigned reserve;
 };
 
@@ -70,7 +70,8 @@ struct route_output {
 int route_call_new(struct scripts *s, struct span plugin, struct span method, struct span path,
                    struct route_call **out, char allow[ROUTE_ALLOW_BYTES]);
 const struct route_terms *route_call_terms(const struct route_call *c);
-/* Returns true if the plugin is already serving PLUGIN_REQUESTS_MAX requests. */
+/* Returns true if the plugin is already serving PLUGIN_REQUESTS_MAX requests. The call can then run
+ * only by using the extra capacity that is reserved for preferred callers. */
 bool route_call_needs_reserve(const struct route_call *c);
 /* Runs the route with a copy of `r`. The callbacks may run before this function returns. */
 void route_call_run(struct route_call *c, const struct route_request *r,

@@ -43,7 +43,8 @@ bool script_is_shipped(const char *path);
 int scripts_new(const struct scripts_options *o, struct scripts **out, struct error *e);
 /* Frees all scripts. Call it only when no background work (struct env_job) is in progress. */
 void scripts_free(struct scripts *s);
-uint64_t scripts_errors(const struct scripts *s); /* Counts errors in scripts, hooks and timers. */
+/* Returns the number of errors in scripts, hooks and timers so far. */
+uint64_t scripts_errors(const struct scripts *s);
 /* Appends the metrics of jobs, in the Prometheus text format. */
 void scripts_metrics(const struct scripts *s, struct buf *out);
 /* Connects the scripts to the service and the cluster. Call it before any task runs. */
@@ -66,8 +67,8 @@ void scripts_node_cancel(void *arg, struct request *r);
 /* Schedules loading, replacing or stopping plugins if the plugins in the store have changed. Call
  * it at startup, after each commit and after a restore. */
 void scripts_update_plugins(struct scripts *s);
-/* Returns bit flags for the problems that the plugins' routes and timers have on this node. This
- * node reports the flags to the other nodes in cluster_vitals.policy_state. */
+/* Returns one bit flag for each kind of plugin problem on this node, such as a failure to load.
+ * This node reports the flags to the other nodes in cluster_vitals.policy_state. */
 uint64_t scripts_plugin_flags(const struct scripts *s);
 
 /* ---- Hooks (docs/guides/scripts.md) --------------------------------------------------------- */
@@ -82,8 +83,8 @@ struct script_tap {
 };
 void scripts_tap(struct scripts *s, const struct script_tap *tap);
 
-/* Fires the `start` hook and starts the timers. Call it when the node begins serving, before any
- * commit or role event. */
+/* Fires the `start` hook and starts the timers. Call this function when the node begins serving,
+ * before notifying the scripts of any commit or any change of the node's Raft role. */
 void scripts_begin(struct scripts *s);
 /* Starts the scripts' timers. It does not fire the `start` hook, so it works without a cluster.
  * Loading a script does not start its timers, because an active timer would prevent the process
@@ -100,8 +101,8 @@ void scripts_policy(struct scripts *s, uint32_t version);
 /* Records, for `doctor`, that a client resent a write without a request ID after losing its
  * connection. */
 void scripts_resent(struct scripts *s);
-/* Stores a JSON list of the files that a purge did not delete, such as backups. The `purge` command
- * reports this list. */
+/* Stores a JSON list of files for the `purge` command to report. That command removes erased
+ * personal data from disk, but leaves the listed files, such as backups, in place. */
 void scripts_kept_files(struct scripts *s, struct span list);
 /* Handles SIGHUP: runs the commands `reload` and `scripts reload`, and logs their outcomes. */
 void scripts_reload(struct scripts *s);

@@ -38,7 +38,7 @@ struct scripts {
 
     struct vm *vms;     /* The list of all VMs (Lua states). */
     struct vm *shipped; /* The VM that runs the built-in commands. */
-    /* Set when a VM that is marked for closing may no longer be in use. */
+    /* True if vm_sweep() should run, to close the retired VMs that are no longer in use. */
     bool sweep;
     size_t sessions;   /* Number of open sessions. */
     unsigned dry_runs; /* Number of copies of the store that exist for dry runs. */
@@ -51,7 +51,7 @@ struct scripts {
     size_t script_tasks;          /* Number of tasks that do not belong to a plugin. */
     uint64_t next_id;             /* The most recently assigned task ID. */
     struct env_timer *turn;       /* Runs the tasks in the run queue. */
-    /* A deferred callback that makes the timer `turn` fire in the next event loop iteration,
+    /* A deferred callback that makes the queued tasks run in the next event loop iteration,
      * without the usual pause of 1 ms. */
     struct env_defer skip_pause;
     bool computing; /* A task was still ready to run after the last pass over the run queue. */

@@ -129,9 +129,9 @@ static void on_output(void *arg, const char *kind, struct span text, struct span
     }
 }
 
-/* Handles the end of one call of a script's function (a `doctor` check or tab completion).
- * If the call failed, stores its error. If no other call of the group is still running, passes the
- * group's results to the waiting task. */
+/* Runs when a script's `doctor` check or tab completion function has finished, and stores its
+ * error, if any. Several such calls run together as a group. The last call to finish passes all
+ * results to the waiting task. */
 static void on_done(void *arg, int status, const struct error *e, struct span traceback)
 {
     struct script_call *q = arg;
@@ -184,15 +184,16 @@ static struct call_group *call_group_new(lua_State *L, size_t count, bool checks
     *p = (struct call_group){
         .s = s, .await = a, .calls = calls, .capacity = count, .checks = checks
     };
+    /* Checks run as the user of the node scripts. Tab completion runs as the calling user. */
     user_copy_init(&p->user, checks ? &s->user : &t->user);
     p->timer = s->env->ops->timer_new(s->env, on_timeout, p);
     s->env->ops->timer_start(p->timer, SCRIPT_CHECK_MS);
     return p;
 }
 
-/* Starts a task that runs a script's function with the argument `text`. `fn` is the registry
- * reference of that function, and `wrapper` names the function of the script runtime that calls it.
- * The new task runs to completion even if the calling task is killed. */
+/* Starts a task that calls a script's function with the argument `text`, and adds the call to the
+ * group `p`. `fn` is the function's Lua registry reference. The task calls `fn` through the runtime
+ * function named `wrapper`. The new task keeps running even if the calling task is killed. */
 static void start_call(struct call_group *p, struct vm *vm, const char *task_name,
                        const char *wrapper, int fn, struct span text)
 {
@@ -223,6 +224,7 @@ static int wait_for(lua_State *L, struct call_group *group)
 {
     struct await *a = group->await;
     if (group->running == 0) {
+        /* There is nothing to wait for. This frees `group` and marks `a` as complete. */
         call_group_finish(group);
     }
     return await_yield(L, a, call_group_done);
@@ -305,6 +307,7 @@ int node_complete(lua_State *L)
     if (vm_protected(vm, find_complete, &f, &e) != 0 || f.fn == LUA_NOREF) {
         return 0;
     }
+    /* Run the completion function (f.fn) in a new task, and wait for its result. */
     struct call_group *p = call_group_new(L, /*count=*/1, /*checks=*/false);
     start_call(p, vm, /*task_name=*/"complete", /*wrapper=*/"complete_run", f.fn, prefix);
     return wait_for(L, p);

@@ -83,8 +83,8 @@ static int begin_protected(lua_State *L)
     push_script_globals(L);
     lua_setupvalue(L, -2, 1); /* A chunk's first upvalue is _ENV, its table of globals. */
     l->co = sandbox_new_thread(L);
-    lua_setfield(L, LUA_REGISTRYINDEX, "loading");
-    lua_xmove(L, l->co, 1);
+    lua_setfield(L, LUA_REGISTRYINDEX, "loading"); /* Pop the new coroutine into the registry. */
+    lua_xmove(L, l->co, 1); /* Move the compiled chunk onto the coroutine's stack. */
     return 0;
 }
 
@@ -112,20 +112,18 @@ static int end_protected(lua_State *L)
         command_register(L, l->vm->name);
         return 0;
     }
-    /* The list is at stack index 1, and there is a nil at index 2 before each iteration. Each
-     * command replaces that nil, so that command_register() finds the command on top of the
-     * stack. */
+    /* Register each command of the list. The stack is now: list, nil. */
     for (lua_Integer i = 1; lua_rawgeti(L, 1, i) != LUA_TNIL; i++) {
         lua_replace(L, 2);
-        lua_settop(L, 2);
+        lua_settop(L, 2); /* Stack: list, command. */
         command_register(L, l->vm->name);
         lua_settop(L, 1);
-        lua_pushnil(L);
+        lua_pushnil(L); /* Stack: list, nil. */
     }
     return 0;
 }
 
-/* Converts the Lua error of a script that failed to load to `e`, and returns its code. */
+/* Sets `e` to the reason why a script failed to load. Returns the error code. */
 static int load_failed(struct script_load *l, struct error *e)
 {
     struct sandbox *sb = &l->vm->sandbox;
@@ -197,12 +195,12 @@ int script_load_begin(struct scripts *s, const struct script_file *file, struct 
  * NULL if memory runs out. */
 struct script_file *script_files_new(const char *const *paths, size_t *count)
 {
-    size_t built_in_count = sizeof shipped_scripts / sizeof *shipped_scripts,
-           total = built_in_count;
-    /* Add the number of entries in `paths`, which is NULL or a NULL-terminated array. */
-    while (paths != NULL && paths[total - built_in_count] != NULL) {
-        total++;
+    size_t built_in_count = sizeof shipped_scripts / sizeof *shipped_scripts;
+    size_t path_count = 0; /* `paths` is NULL or a NULL-terminated array. */
+    while (paths != NULL && paths[path_count] != NULL) {
+        path_count++;
     }
+    size_t total = built_in_count + path_count;
     struct script_file *files = mem_zalloc(total * sizeof *files);
     for (size_t i = 0; files != NULL && i < total; i++) {
         const char *path = i < built_in_count ? shipped_scripts[i] : paths[i - built_in_count];

@@ -28,7 +28,7 @@ void files_free(struct scripts *s);
 /* Frees the state of an unfinished reload. No background thread may still be working on that
  * reload. */
 void reload_free(struct scripts *s);
-/* Frees a configuration that a reload has read. `config` may be NULL. */
+/* Frees a heap-allocated configuration and its contents. `config` may be NULL. */
 void profile_free(struct config *config);
 /* The Lua functions node.scripts() and node.reload(). */
 int node_scripts(lua_State *L);

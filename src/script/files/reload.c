@@ -34,7 +34,7 @@ struct reload {
     struct buf *texts; /* The text of each new script. */
     size_t texts_count;
     enum config_part part;
-    struct config *profile;     /* The newly read profile, or NULL if none was read. */
+    struct config *profile;     /* The node's new configuration, or NULL if none was read. */
     struct error profile_error; /* Why the profile could not be read, if its code is not 0. */
     struct script_load load;
     uint64_t owner; /* ID of the task that started the reload. */
@@ -218,6 +218,7 @@ static int settings_done(lua_State *L, int status, lua_KContext context)
     struct scripts *s = script_vm(L)->scripts;
     struct reload *r = s->reload;
     size_t closed = 0;
+    /* The profile is the section of the configuration file that this node uses. */
     a->error = r->profile_error;
     a->code = a->error.code;
     if (a->code == 0) {
@@ -252,8 +253,8 @@ static bool task_exists(const struct scripts *s, uint64_t id)
     return false;
 }
 
-/* Returns a new array with one entry for the path of each running script, and sets *count to its
- * length. The entries are not loaded. Returns NULL if memory runs out. */
+/* Returns a new array that lists the running scripts, and sets *count to the array's length. The
+ * script files are not read. Returns NULL if memory runs out. */
 static struct script_file *copy_script_list(const struct scripts *s, size_t *count)
 {
     const char **paths = mem_zalloc((s->files_count + 1) * sizeof *paths), **next = paths;
@@ -268,8 +269,8 @@ static struct script_file *copy_script_list(const struct scripts *s, size_t *cou
     return files;
 }
 
-/* Starts reading the files in the background, and suspends the task `t` until that is done. If
- * another reload is in progress, the Lua caller gets false and must call again later. */
+/* Starts a reload, and suspends the task `t` while a background job reads from disk. If another
+ * reload is in progress, the Lua caller gets false and must call again later. */
 static int reload_begin(lua_State *L, struct scripts *s, struct task *t, enum config_part part)
 {
     /* An earlier reload is still in progress if its background job is reading files (`busy`), or if
@@ -372,8 +373,8 @@ static int exchange_scripts(struct scripts *s, struct reload *r, struct error *e
     s->files_count = r->count;
     r->files = files;
     r->count = count;
-    /* The commands and handlers of a script are ignored while its `loading` flag is set. Use that
-     * flag to deactivate the outgoing scripts, and to activate the incoming ones. */
+    /* Deactivate the scripts in `r`, and activate the scripts in `s`. A script is inactive while
+     * its `loading` flag is set. */
     set_loading(r->files, r->count, true);
     set_loading(s->files, s->files_count, false);
     return commands_publish(s, e);
@@ -390,7 +391,7 @@ static int reload_swap(lua_State *L, struct scripts *s)
     if (code != 0) {
         (void)exchange_scripts(s, r, NULL); /* Swap them back. */
     } else {
-        /* After the exchange, `s` holds the new scripts and `r` holds the old ones. */
+        /* `s` now holds the new scripts, and `r` holds the old scripts. */
         for (size_t i = 0; i < s->files_count; i++) {
             hooks_activate(s->files[i].vm);
         }

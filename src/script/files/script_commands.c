@@ -75,9 +75,9 @@ static int publish_vm(struct scripts *s, const struct vm *vm, struct error *e)
         struct command_def *def = vm->defs[i];
         const struct command_def *old = registry_find(s->registry, span_of(def->name));
         const struct vm *other = old != NULL ? command_vm(s, old) : NULL;
-        /* A script may override a built-in command (from s->shipped), but two scripts may not
-         * define the same name. The names are compared because registry_find() also matches
-         * aliases. */
+        /* A script may override a built-in command (from s->shipped), but not another script's
+         * command. registry_find() also matches aliases, so strcmp() checks that the names
+         * themselves are equal. */
         if (vm->kind == VM_SCRIPT && other != NULL && other != s->shipped &&
             strcmp(old->name, def->name) == 0) {
             return error_set(e, ERR_CONFLICT, "%s: the command '%s' is already defined by %s",
@@ -138,26 +138,28 @@ static void push_value(lua_State *L, const struct call_value *v)
 static void push_request(lua_State *L, const struct call *call)
 {
     lua_newtable(L);
+    int table = lua_gettop(L);
+    int key = table + 1, list = table + 2; /* Stack indexes of the loop's temporary values. */
     for (size_t i = 0; i < call->values_count; i++) {
         const struct call_value *v = &call->values[i];
-        luaL_gsub(L, v->def->name, "-", "_"); /* Stack: table, key. */
+        luaL_gsub(L, v->def->name, "-", "_"); /* Pushes the key. */
         if (!v->def->many) {
             push_value(L, v);
-            lua_settable(L, -3);
+            lua_settable(L, table);
             continue;
         }
         /* Append the value to the list table[key], creating that list for the first value. */
-        lua_pushvalue(L, -1);
-        if (lua_gettable(L, -3) == LUA_TNIL) {
+        lua_pushvalue(L, key);
+        if (lua_gettable(L, table) == LUA_TNIL) {
             lua_pop(L, 1);
-            lua_newtable(L); /* Stack: table, key, list. */
-            lua_pushvalue(L, -2);
-            lua_pushvalue(L, -2);
-            lua_settable(L, -5); /* table[key] = list */
+            lua_newtable(L);
+            lua_pushvalue(L, key);
+            lua_pushvalue(L, list);
+            lua_settable(L, table); /* table[key] = list */
         }
-        push_value(L, v); /* Stack: table, key, list, value. */
-        lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
-        lua_pop(L, 2);
+        push_value(L, v);
+        lua_rawseti(L, list, (lua_Integer)lua_rawlen(L, list) + 1);
+        lua_pop(L, 2); /* Pop the key and the list. */
     }
 }
 
@@ -170,6 +172,7 @@ static int build_command(lua_State *L)
     /* The coroutine calls the runtime's node_command(run, ctx, req), where `run` is the command's
      * function. */
     push_runtime(L, "node_command");
+    /* Push commands[name].run. Each lua_remove() drops the table that was just indexed. */
     lua_rawgeti(L, LUA_REGISTRYINDEX, t->vm->commands);
     lua_getfield(L, -1, t->node_call->def->name);
     lua_remove(L, -2);

@@ -49,15 +49,16 @@ struct hook_state *hook_state_new(void) { return mem_zalloc(sizeof(struct hook_s
 /* Selects the handlers that receive an event. */
 enum audience {
     EVERY_HANDLER,
-    /* Used on a node that is not the leader, and for a commit that another node proposed. */
+    /* Skips the handlers that run only on the leader. This applies if this node is not the leader,
+     * or if another node proposed the commit. */
     ALL_BUT_LEADER_ONLY,
-    /* Only the leader-only handlers. It is used for a commit that is applied again after a restart,
-     * because all other handlers received that commit before the restart. */
+    /* Used for a commit that is applied again after a restart. The handlers that run on every node
+     * already received that commit before the restart. */
     LEADER_ONLY_HANDLERS
 };
 
-/* Returns true if the handler is registered for `hook` and belongs to the audience `to`. The
- * audience is every handler, only the leader-only handlers, or all the others. */
+/* Returns true if the handler is registered for `hook` and passes the filter `to`. The filter can
+ * exclude the handlers that run only on the leader, or the handlers that run on every node. */
 static bool handler_matches(enum audience to, const struct handler *h, const char *hook)
 {
     if (strcmp(h->name, hook) != 0) {
@@ -86,8 +87,8 @@ static bool tap_wants(const struct scripts *s, const char *hook)
  * script handlers that `to` selects. */
 static bool has_subscriber(const struct scripts *s, const char *hook, enum audience to)
 {
-    /* The embedding program (the tap) gets every event except those meant only for leader-only
-     * handlers. */
+    /* A program that embeds this node can also subscribe to hooks. That program does not count as a
+     * leader-only handler. */
     if (to != LEADER_ONLY_HANDLERS && tap_wants(s, hook)) {
         return true;
     }
@@ -156,16 +157,16 @@ static void announce_leader(struct scripts *s)
 
 /* ---- Commits -------------------------------------------------------------------------------- */
 
-/* Fires the `commit` hook for a log entry, and lets the job runner look for due jobs. `mine` is
- * true if this node proposed the entry. */
+/* Handles a committed log entry. Lets the job runner look for due jobs, fires the `leader` hook if
+ * that is pending, and fires the `commit` hook. `mine` is true if this node proposed the entry. */
 void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct span entry,
                        bool mine)
 {
     struct hook_state *x = s->hooks;
-    /* A replayed entry is one that the commit hooks handled before this node restarted. */
+    /* x->cursor is the last log index that the commit hooks handled before this node restarted. */
     bool replayed = index <= x->cursor;
     enum audience to = mine ? EVERY_HANDLER : ALL_BUT_LEADER_ONLY;
-    x->seen = index > x->seen ? index : x->seen;
+    x->seen = index > x->seen ? index : x->seen; /* The highest log index so far. */
     if (x->jobs != NULL) {
         job_runner_committed(x->jobs);
     }
@@ -173,7 +174,8 @@ void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct 
         term == x->reported_term) { /* The first entry of this leader's term has committed. */
         announce_leader(s);
     }
-    /* A replayed entry goes only to leader-only handlers, and only if this node proposed it. */
+    /* If the entry was already handled before this node restarted, notify only the handlers that
+     * run on the leader alone. If another node proposed that entry, no handler is notified. */
     if (replayed) {
         to = LEADER_ONLY_HANDLERS;
     }
@@ -265,7 +267,7 @@ void scripts_restored(struct scripts *s, const struct store *store)
         cluster_status(s->cluster, &st);
         s->hooks->snapshot_seen = st.snapshot_index;
     }
-    /* The commits in the snapshot are never delivered, so let the commit cursor move past them. */
+    /* Mark the log entries that the snapshot covers as seen. No hook receives those entries. */
     s->hooks->seen = store_index(store) > s->hooks->seen ? store_index(store) : s->hooks->seen;
     buf_put_u8(&json, '{');
     json_field_int(&json, "index", (int64_t)store_index(store));
@@ -351,8 +353,8 @@ void scripts_begin(struct scripts *s)
     }
 }
 
-/* Returns true if no event handler has work left. Timer handlers (which have a period) and the
- * handlers of retired or loading VMs are ignored. */
+/* Returns true if no event handler has work left. Ignores timer handlers, which have a period. Also
+ * ignores VMs that are still loading or are about to be closed (`retired`). */
 static bool all_idle(const struct scripts *s)
 {
     for (const struct vm *vm = s->vms; vm != NULL; vm = vm->next) {
@@ -373,6 +375,7 @@ static void stop_if_idle(struct scripts *s)
     if (!past_deadline && !all_idle(s)) {
         return;
     }
+    /* Save the log index up to which commits have been handled. This can queue a file write. */
     save_cursor(s);
     if (past_deadline || file_queue_idle(s->out)) {
         void (*cb)(void *arg) = s->hooks->stopped;
@@ -393,7 +396,8 @@ void scripts_stop(struct scripts *s, void (*cb)(void *arg), void *arg)
     s->hooks->stopped_arg = arg;
     s->hooks->stop_deadline_ms = s->env->ops->mono_ms(s->env) + HOOK_STOP_MS;
     stop_if_idle(s);
-    if (s->hooks->stopped != NULL) { /* `cb` was not called yet, so let hooks_tick() check again. */
+    /* If the callback `stopped` is still pending, start the timer that checks again later. */
+    if (s->hooks->stopped != NULL) {
         s->env->ops->timer_start(s->tick, STOP_POLL_MS);
     }
 }
@@ -418,8 +422,8 @@ void scripts_metrics(const struct scripts *s, struct buf *out)
     }
 }
 
-/* Runs the periodic work of the hooks: it detects new snapshots and saves the commit cursor. During
- * shutdown, it checks whether the handlers have finished instead. */
+/* Runs periodically to detect new snapshots, and to save the log position that the commit hooks
+ * have reached. During shutdown, it only checks whether the hook handlers have finished. */
 void hooks_tick(struct scripts *s)
 {
     if (s->hooks->stopped != NULL) { /* The node is stopping. */

@@ -6,15 +6,15 @@
  * and never runs concurrently with itself. It runs in time slices like any script, so a slow
  * handler delays only itself.
  *
- * A full queue drops new events, and the handler gets their count (`missed`) with its next event.
- * An error in a handler is counted and logged, and the next event is still delivered. A handler
- * that exceeds its budget or is killed gets a new coroutine.
+ * A full queue drops new events. The handler's next event then has the number of dropped events in
+ * `missed`. An error in a handler is counted and logged, and the next event is still delivered. A
+ * handler that exceeds its budget or is killed gets a new coroutine.
  *
- * A handler's option `where` selects the nodes that receive commits. With "leader", a commit is
- * delivered at most once, on the node that proposed it. With "each", commits are delivered on every
- * node, in order, at least once. For this purpose, the file `hooks` stores a log index that is
- * lower than that of every commit still queued or being handled. When a restarted node applies its
- * log again, it delivers only the commits after that index. */
+ * For commit events, a handler's option `where` selects the nodes that run the handler. With
+ * "leader", a commit is delivered at most once, on the node that proposed it. With "each", commits
+ * are delivered on every node, in order, at least once. For this purpose, the file `hooks` stores a
+ * log index. All commits up to that index have been handled. After a restart, the node delivers
+ * only the later commits. */
 #define LOG_MODULE "script"
 #include "script/hooks/hooks.h"
 
@@ -67,13 +67,13 @@ static void item_free(struct hook_item *it)
 
 static const struct task_events handler_events;
 
-/* Starts the task that calls the handler's Lua function for each queued event. The task runs the
- * loop `handler` of the Lua runtime, which ignores its text argument. If the task cannot be started
- * now, h->task stays NULL. */
+/* Starts a task that calls the Lua function h->fn for each queued event. If the task cannot be
+ * started now, h->task stays NULL. */
 static void start_runner(struct handler *h)
 {
     char name[64];
     (void)snprintf(name, sizeof name, "%s %s", h->name, h->vm->name);
+    /* "handler" names the Lua function that loops over the events. The empty span is unused. */
     h->task = task_call(h->vm, name, "handler", h->fn, span_make("", 0), &h->vm->scripts->user,
                         &handler_events, h);
     if (h->task != NULL) {
@@ -184,7 +184,9 @@ static void note_failure(struct handler *h, const char *message)
     struct scripts *s = h->vm->scripts;
     h->errors++;
     h->failing = true;
-    h->failed_now = h->working != NULL; /* True if the error occurred while handling an event. */
+    /* If the handler is processing an event (h->working), mark that call as failed. The mark
+     * keeps h->failing set when the call ends. */
+    h->failed_now = h->working != NULL;
     (void)snprintf(h->last_error, sizeof h->last_error, "%s", message);
     vm_redact(h->vm, h->last_error, strlen(h->last_error));
     /* Log at most one error per second for each handler. */
@@ -282,7 +284,8 @@ static bool leader_option(lua_State *L, int index)
     return leader;
 }
 
-/* Raises an error that names the function `what` unless a script's top-level code is running. */
+/* Raises an error unless a node script's top-level code is running. `what` is the function name to
+ * show in the error message. */
 void handler_require_loading(lua_State *L, const char *what)
 {
     if (script_vm(L)->kind == VM_SESSION) {
@@ -448,8 +451,8 @@ static void start_period(struct handler *h, bool just_fired)
     struct env *env = h->vm->scripts->env;
     uint64_t wait = h->period_ms;
     if (h->at_ms >= 0) {
-        /* The handler runs daily at a fixed time. If the timer fired slightly early, that time is
-         * still ahead today. Skip half a period, so that the handler does not run twice. */
+        /* The handler runs daily at a fixed time. After a run, look at least half a period ahead.
+         * Otherwise, a timer that fired slightly early would run the handler twice on one day. */
         uint64_t now = env->ops->wall_ms(env);
         uint64_t earliest = now + (just_fired ? h->period_ms / 2 : 0);
         wait = (uint64_t)next_daily_ms(h, (int64_t)earliest) - now;
@@ -472,7 +475,7 @@ static void on_every(void *arg)
     if (h->vm->retired || (h->leader_only && s->role != ROLE_LEADER)) {
         return;
     }
-    /* An event is queued, but the task limit kept the handler's task from starting. Try again. */
+    /* An earlier run is still queued, because too many tasks were running. Try to start it now. */
     if (h->task == NULL && h->events.first != NULL) {
         start_runner(h);
     }
@@ -523,8 +526,8 @@ void hooks_free_vm(struct vm *vm)
 static struct handler *find_successor(const struct vm *old_vm, const struct handler *old_handler,
                                       struct vm *new_vm)
 {
-    /* Count the old VM's earlier handlers for the same hook, and then skip as many in the new
-     * VM. */
+    /* Find the position of `old_handler` among the handlers of its hook. Then return the handler at
+     * the same position in the new VM. */
     size_t position = 0;
     for (const struct handler *h = old_vm->handlers; h != old_handler; h = h->next) {
         if (strcmp(h->name, old_handler->name) == 0) {
@@ -544,8 +547,8 @@ static struct handler *find_successor(const struct vm *old_vm, const struct hand
 void hooks_move(struct vm *old, struct vm *new_vm)
 {
     for (struct handler *h = old->handlers; h != NULL; h = h->next) {
-        /* A handler that was registered with every() has a nonzero period. Its timer is stopped,
-         * and its events are not moved. */
+        /* Periodic handlers, which come from every(), pass nothing on to the new VM. Their timers
+         * are just stopped. */
         struct handler *to = h->period_ms == 0 ? find_successor(old, h, new_vm) : NULL;
         if (h->timer != NULL) {
             old->scripts->env->ops->timer_stop(h->timer);
@@ -553,8 +556,8 @@ void hooks_move(struct vm *old, struct vm *new_vm)
         if (to == NULL) {
             continue;
         }
-        /* The reload interrupted the old handler during this event, so the new handler receives it
-         * again. */
+        /* `working` is the event that the old handler was processing when the reload interrupted
+         * it. Deliver that event again, to the new handler. */
         if (h->working != NULL) {
             handler_enqueue(to, h->working->payload);
         }

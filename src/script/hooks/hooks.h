@@ -23,7 +23,8 @@ int host_on(lua_State *L);
 int host_every(lua_State *L);
 int host_next(lua_State *L);
 int host_failed(lua_State *L);
-/* [-0, +n] The Lua functions host.on_job() and node.jobs(). MAY_RAISE */
+/* The Lua functions host.on_job(), which registers a job handler, and node.jobs(), which lists the
+ * job queues. [-0, +n] MAY_RAISE */
 int host_on_job(lua_State *L);
 int node_jobs(lua_State *L);
 /* [-0, +0] Describes the handlers that the VM has registered for `hook`, or all of its handlers if

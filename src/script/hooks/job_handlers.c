@@ -65,13 +65,13 @@ int host_on_job(lua_State *L)
     luaL_checktype(L, 2, LUA_TFUNCTION);
     handler_require_loading(L, "on_job()");
     for (const struct vm *vm = this_vm->scripts->vms; vm != NULL; vm = vm->next) {
-        /* A job name must be unique within this VM. If this VM runs a node script (VM_SCRIPT), the
-         * name must also be unique among the other node scripts that will run alongside it. During
-         * a reload, those are the new versions, which have `loading` set. At startup, they are the
-         * scripts that have already loaded, which have `loading` cleared. */
-        bool may_conflict =
-            vm == this_vm || (this_vm->kind == VM_SCRIPT && vm->kind == VM_SCRIPT && !vm->retired &&
-                              vm->loading == (this_vm->scripts->reload != NULL));
+        bool both_are_scripts = this_vm->kind == VM_SCRIPT && vm->kind == VM_SCRIPT;
+        bool is_reload = this_vm->scripts->reload != NULL;
+        /* After a reload, only the VMs that are loading now will run. At startup, the VMs that have
+         * already loaded will run. */
+        bool will_run = !vm->retired && (is_reload ? vm->loading : !vm->loading);
+        /* A job name must be unique within a VM, and among node scripts that run together. */
+        bool may_conflict = vm == this_vm || (both_are_scripts && will_run);
         const struct handler *other = may_conflict ? handler_in(vm, name) : NULL;
         if (other != NULL) {
             return luaL_error(L, "the job '%s' already has a handler at %s", name.data,
@@ -117,8 +117,8 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
     struct handler *h = j->handler;
     (void)traceback;
     if (status != 0 && e != NULL && e->code == ERR_CANCELED && (h->vm->retired || h->vm->loading)) {
-        /* The task was killed because a reload or a plugin change deactivated its VM (either flag
-         * can mean that). This does not count as a failure of the job. */
+        /* The task was killed because a reload or a plugin change deactivated its VM. This does not
+         * count as a failure of the job. */
         j->outcome.result = JOB_INTERRUPTED;
     } else if (status != 0) {
         j->outcome.result = JOB_FAILED;
@@ -205,9 +205,9 @@ int node_jobs(lua_State *L)
         /* Stack: the list, the queue's table, the "OWNER/NAME" string. */
         lua_pushboolean(L, find_handler(s, &q) != NULL);
         lua_setfield(L, -3, "handled");
-        lua_pop(L, 2);
+        lua_pop(L, 2); /* Leave only the list. */
     }
-    lua_pop(L, 1);
+    lua_pop(L, 1); /* Pop the nil that ended the loop. The list is the first result. */
     lua_createtable(L, 0, 2);
     script_set_integer(L, "jobs", JOBS_PER_OWNER_MAX);
     script_set_integer(L, "bytes", JOBS_BYTES_PER_OWNER_MAX);

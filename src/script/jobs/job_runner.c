@@ -25,7 +25,8 @@
 #define SOON_MS  1
 /* How long a job's outcome waits so that it can be sent in a batch with others. */
 #define BATCH_MS 5
-/* How often a leader that may not start jobs yet checks again (see cluster_is_ready_leader()). */
+/* A leader starts jobs only once cluster_is_ready_leader() is true. Until then, the leader repeats
+ * that check at this interval. */
 #define PAUSE_MS 20
 /* The longest delay between two searches for due jobs. A new handler or a clock change is noticed
  * within this time. */
@@ -140,7 +141,7 @@ static void on_recorded(struct request *request, const struct answer *response)
     } else if (log_allowed(&r->failure_log_limit, mono_ms(r), IDLE_MS)) {
         log_warn("cannot record the outcomes of jobs: %s", response->error->message);
     }
-    /* An attempt that is no longer running has an outcome that must still be sent. */
+    /* If some of the remaining attempts have finished, their outcomes must still be sent. */
     if (r->attempts_count > r->running) {
         schedule_send(r, retry ? IDLE_MS : BATCH_MS);
     }
@@ -211,7 +212,8 @@ void job_attempt_finish(struct job_attempt *a, const struct job_outcome *outcome
     r->running--;
     schedule_pass(r);
     encode_outcome(a, outcome);
-    /* Record nothing if the job was interrupted or memory ran out. The job then runs again. */
+    /* Record nothing if the job was interrupted, or if encode_outcome() ran out of memory for the
+     * buffer a->outcome. The job then runs again. */
     if (outcome->result == JOB_INTERRUPTED || a->outcome.failed) {
         free_attempt(a);
         return;
@@ -267,7 +269,8 @@ static void find_next(struct job_pass *p, struct due_queue *q, enum job_state st
 {
     struct job *job = &q->next[state];
     bool found = jobs_next_due(p->store, &q->queue, state, after, job);
-    /* Skip jobs that are running or whose outcome has not committed yet (JR3 in job_runner.h). */
+    /* Skip jobs that are running or whose outcome has not committed yet. See invariant JR3 in
+     * job_runner.h. */
     while (found && is_attempted(p->runner, job->id)) {
         found = jobs_next_due(p->store, &q->queue, state, job, job);
     }
@@ -277,8 +280,8 @@ static void find_next(struct job_pass *p, struct due_queue *q, enum job_state st
         found = false;
     }
     /* Start only jobs whose log entry has committed, because the leader's store also contains
-     * uncommitted entries. When such an entry commits, the runner looks for due jobs again. See JR1
-     * in job_runner.h. */
+     * uncommitted entries. When such an entry commits, the runner looks for due jobs again. See
+     * invariant JR1 in job_runner.h. */
     q->has_next[state] = found && job_id_index(job->id) <= p->committed;
 }
 
@@ -344,7 +347,7 @@ static bool start_attempt(struct job_runner *r, void *handler, const struct job 
     return true;
 }
 
-/* Starts the queue's job that has been due longest. Returns false if none can start. */
+/* Starts the job with the earliest due time in the queue. Returns false if no job can start. */
 static bool start_next(struct job_pass *p, struct due_queue *q)
 {
     /* Choose between the next job that has failed before and the next one that has not. */
@@ -415,8 +418,8 @@ static void run_pass(void *arg)
     if (ready) {
         start_due_jobs(&p);
     }
-    /* Schedule the next search, unless this leader may start jobs but has none. In that case, the
-     * commit that adds a job wakes the runner. */
+    /* Schedule the next search for due jobs. A runner that is ready and has no jobs needs no timer,
+     * because adding a job wakes the runner. */
     if (!ready || r->running > 0 || jobs_exist(p.store)) {
         r->o.env->ops->timer_start(r->pass_timer, p.wait_ms);
     }
@@ -440,8 +443,8 @@ void job_runner_role(struct job_runner *r, int role)
         schedule_pass(r);
         return;
     }
-    /* The next leader restarts the jobs that are running here. The outcomes of finished jobs are
-     * still sent to that leader. */
+    /* This node is not the leader, so cancel its running jobs. The next leader restarts those jobs.
+     * This node still sends the outcomes of its finished jobs to the next leader. */
     free_attempts_in(r, ATTEMPT_RUNNING);
     r->o.env->ops->timer_stop(r->pass_timer);
     r->pass_soon = false;

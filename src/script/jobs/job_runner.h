@@ -4,7 +4,7 @@
  * Invariants
  *   JR1 A job starts only after the entry that added it has committed.
  *   JR2 A job stays in the store until an attempt has succeeded, so it runs at least once.
- *   JR3 This node does not start a job again before its last outcome has committed. */
+ *   JR3 This node restarts a job only after the outcome of the previous attempt has committed. */
 #ifndef USHER_SCRIPT_JOB_RUNNER_H
 #define USHER_SCRIPT_JOB_RUNNER_H
 

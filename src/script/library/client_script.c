@@ -57,7 +57,8 @@ static int insert_preparation(lua_State *L)
                                           { NULL, NULL } };
     const struct preparation *p = lua_touserdata(L, 1);
     lua_State *co = p->t->co;
-    /* Push `prepare`, and then build the context table. */
+    /* Load the Lua module node.client_script, which returns a function. Then build the context
+     * table, which is that function's first argument. */
     push_runtime(L, "require_builtin");
     lua_pushliteral(L, "node.client_script");
     lua_call(L, 1, 1);
@@ -77,7 +78,7 @@ static int insert_preparation(lua_State *L)
     /* Move `prepare` and the context to the bottom of the coroutine's stack. */
     lua_xmove(L, co, 2);
     lua_rotate(co, 1, 2);
-    p->t->args += 2; /* The context and `run` are now arguments too. */
+    p->t->args += 2; /* `prepare` gets two more arguments: the context and `run`. */
     return 0;
 }
 
@@ -102,6 +103,7 @@ struct task *scripts_run_client(struct session *x, const struct client_script *s
         return NULL;
     }
     t->session = x; /* Replace the pointer to the temporary copy `run_session`. */
+    /* Make the task set up the modules and the dry run before it runs the script. */
     struct preparation preparation = { t, script };
     if (!t->failed_early && vm_protected(t->vm, insert_preparation, &preparation, &e) != 0) {
         task_kill(t, e.message);

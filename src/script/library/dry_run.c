@@ -1,5 +1,6 @@
-/* Gives a dry run its copy of the state. The log is copied in small slices. Background jobs load
- * the snapshot, apply the log, run each command and free the copy, so the node keeps serving. */
+/* Copies the node's state for a dry run, without blocking other requests. The log is copied a
+ * little at a time. Background jobs load the snapshot, apply the log, run each command and free the
+ * copy. */
 #include "base/json.h"
 #include "base/mem.h"
 #include "cluster/recovery/replay.h"
@@ -63,7 +64,8 @@ static void free_closed(struct env_job *job)
 /* Frees a dry run that has no operation in progress. */
 static void dry_run_free(struct dry_run *d)
 {
-    /* If the node is stopping, a new background job might never run, so free the copy now. */
+    /* A background job normally frees the dry run's copy of the state. If the node is stopping,
+     * that job might never run, so call the job's two functions directly. */
     if (d->s->halting) {
         d->job.arg = d;
         close_copy(&d->job);
@@ -150,9 +152,9 @@ static void begin_copying(struct dry_run *d)
 }
 
 /* Copies the next part of the log, and schedules itself to run again in 1 ms. Once all committed
- * entries are copied, loads the snapshot that they follow. If a new snapshot has removed entries
- * that are still needed (ERR_NOTFOUND), copying starts over, for at most ATTEMPTS_MAX attempts in
- * total. */
+ * entries are copied, loads the snapshot that precedes those entries. Copying starts over if the
+ * needed entries were deleted in the meantime (ERR_NOTFOUND). There are at most ATTEMPTS_MAX
+ * attempts. */
 static void copy_slice(void *arg)
 {
     struct dry_run *d = arg;
@@ -211,8 +213,8 @@ int dry_run_copy_state(lua_State *L)
         lua_pushliteral(L, "wait for one to end, or use another node");
         return 4;
     }
-    /* Create the userdata that represents the copy in Lua. It holds a pointer to the dry run, and
-     * frees the dry run when it is garbage-collected. */
+    /* Create a Lua userdata that points to the dry run. The userdata's __gc function frees the dry
+     * run. */
     struct dry_run **box = lua_newuserdatauv(L, sizeof(struct dry_run *), 0);
     *box = NULL;
     luaL_newmetatable(L, COPY_TYPE);
@@ -263,8 +265,8 @@ static void run_command(struct env_job *job)
     }
 }
 
-/* Resumes the task after a command has run on the copy. Lua gets the command's outcome, or nil,
- * message, code, hint. */
+/* Resumes the task after a command has run on the dry run's copy of the state. On success, the task
+ * receives the command's outcome. On failure, it receives nil, a message, a code and a hint. */
 static int return_outcome(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;

@@ -40,8 +40,8 @@ static void close_feed(struct script_feed *f)
     }
 }
 
-/* Closes a subscription that has missed items, and stores `why` as the error that feed:next() will
- * return. */
+/* Closes a subscription because some of its items were lost. feed:next() will return `why` as its
+ * error. */
 static void lose_feed(struct script_feed *f, const char *why)
 {
     f->lost = true;
@@ -60,8 +60,8 @@ static void on_item(void *arg, uint64_t index, struct span json)
     } else if (f->items.len - f->at + json.len > FEED_BYTES_MAX) {
         lose_feed(f, "the reader is too slow, so the buffer overflowed");
     } else {
-        /* Remove the items that were already read from the front of the buffer. To limit copying,
-         * wait until they take at least as much space as the unread items. */
+        /* Discard the items that have been read. To limit copying, wait until those items make up
+         * at least half of the buffered bytes. */
         size_t unread = f->items.len - f->at;
         if (f->at > 0 && f->at >= unread) {
             memmove(f->items.data, f->items.data + f->at, unread);
@@ -149,9 +149,9 @@ static bool push_oldest(lua_State *L, struct script_feed *f)
     return true;
 }
 
-/* Returns the result of feed:next() to Lua. That is the text and log index of the oldest unread
- * item. If there is no such item, the result is nil, or nil, a message and the error code "UNKNOWN"
- * if the feed has missed items. */
+/* Returns the result of feed:next() to Lua: the text and log index of the oldest unread item. If
+ * there is no unread item, Lua receives nil. If the feed has also missed items, a message and the
+ * error code "UNKNOWN" follow the nil. */
 static int next_done(lua_State *L, int status, lua_KContext context)
 {
     struct script_feed *f = check_feed(L);
@@ -189,8 +189,8 @@ static int feed_next(lua_State *L)
 
 /* Implements node.feed(kind [, event [, after]]), which subscribes the current task to a feed of
  * "changes", "requests" or "commits", and returns the feed object. `event` restricts a "changes"
- * feed to the event with that ID. For the changes of all events, `after` is the log index after
- * which the feed starts. */
+ * feed to the event with that ID. A "changes" feed without `event` starts after the log index
+ * `after`. */
 static int feed_new(lua_State *L)
 {
     static const char *const kinds[] = { "changes", "requests", "commits", NULL };

@@ -49,7 +49,7 @@ static void on_streamed_output(struct request *r, const char *kind, struct span 
 static bool accepts_output(struct request *r)
 {
     struct await *a = r->arg;
-    return a->task == NULL || !a->task->paused;
+    return a->task == NULL || !a->task->paused; /* a->task is NULL if the task was killed. */
 }
 
 static int call_done(lua_State *L, int status, lua_KContext context);
@@ -74,27 +74,27 @@ static int retry_call(lua_State *L, int status, lua_KContext context)
 
 /* Returns whether to retry a failed command. The error UNKNOWN means that the command may or may
  * not have run, for example because the leader died. The command is then retried with the same
- * request ID until the outcome is known or the deadline passes. A command that certainly had no
- * effect is not retried, and the script gets its error. */
+ * request ID until the outcome is known or the deadline passes. If no attempt can have run, the
+ * command is not retried, and the script gets the error. */
 static bool should_retry(struct task *t, struct await *a)
 {
     bool outcome_unknown = a->code == ERR_UNKNOWN;
     bool temporary = a->code == ERR_NOQUORUM || a->code == ERR_NOTREADY || a->code == ERR_BUSY;
     struct env *env = t->vm->scripts->env;
-    /* Retry after UNKNOWN. Retry after a temporary error only if an earlier attempt may have
-     * run. */
+    /* Retry only to find out whether the command took effect. That is in doubt after ERR_UNKNOWN,
+     * and it remains in doubt if a retry fails with a temporary error. */
     if (!a->retryable || !(outcome_unknown || (temporary && a->may_have_run))) {
         return false;
     }
     if (outcome_unknown) {
-        /* Save the error, so that it can be reported if no later attempt has a known outcome. */
+        /* The command may have run. Save this error, to report it if the retries time out. */
         a->may_have_run = true;
         a->first = a->error;
     }
     if (env->ops->mono_ms(env) + CALL_PAUSE_MS < a->deadline_ms) {
         return true;
     }
-    /* There is no time for another attempt, so report the saved UNKNOWN error. */
+    /* There is no time for another attempt. Report the UNKNOWN error that is saved in a->first. */
     a->error = a->first;
     a->code = ERR_UNKNOWN;
     return false;
@@ -112,8 +112,8 @@ static int call_done(lua_State *L, int status, lua_KContext context)
         return lua_yieldk(L, 0, 0, retry_call);
     }
     bool raw = a->raw, failed = a->code != 0;
-    /* On success, await_json() pushes the JSON text ("null" if the response is empty) and then the
-     * decoded value. Lua gets both values if `raw` is set, and otherwise only the decoded value. */
+    /* On success, await_json() leaves the JSON text and the decoded value on the stack, but counts
+     * only the decoded value as a result. If `raw` is set, return both. */
     int values = await_json(L, await_end(L), "null");
     return raw && !failed ? 2 : values;
 }
@@ -125,8 +125,9 @@ static int add_request_id(struct task *t, struct await *a, int argc)
     struct scripts *s = t->vm->scripts;
     const struct command_def *def = registry_find(s->registry, a->argv[0]);
     a->retryable = def != NULL && def->kind == COMMAND_TRANSACTION;
-    /* Only a transaction that writes needs an ID. READ_NONE marks a command that writes. */
-    if (!a->retryable || def->read != READ_NONE) {
+    /* Only a transaction that writes needs a request ID. */
+    bool is_write = a->retryable && def->read == READ_NONE;
+    if (!is_write) {
         return argc;
     }
     for (int i = 1; i < argc && !span_is(a->argv[i], "--"); i++) {
@@ -170,7 +171,7 @@ static int call_command(lua_State *L, bool raw)
     if (!lua_isyieldable(L)) {
         return luaL_error(L, "a command cannot be called from inside a sort or gsub callback");
     }
-    /* The argument array gets 4 spare entries. add_request_id() may use two of them to insert
+    /* Allocate spare entries in the argument array, so that add_request_id() can insert
      * `--request ID`. */
     struct await *a = await_new(t);
     if (a == NULL || (a->argv = mem_zalloc(((size_t)n + 4) * sizeof *a->argv)) == NULL) {
@@ -278,9 +279,9 @@ static int host_emit(lua_State *L)
     columns.data = luaL_optlstring(L, 3, "", &columns.len);
     /* Count the output against the script's instruction budget: one instruction per 16 bytes. */
     sandbox_charge(L, text.len / 16);
-    if (t->on != NULL) {
+    if (t->on != NULL) { /* The task's owner, such as a console session, has an output callback. */
         t->on->output(t->arg, kind, text, columns);
-    } else if (t->node_request != NULL) {
+    } else if (t->node_request != NULL) { /* The task runs a command for a client. */
         return emit_to_caller(L, t, kind, text);
     }
     /* The task is paused if its client is not keeping up with the output. */
@@ -384,9 +385,9 @@ static int guard_message(lua_State *L)
         luaL_traceback(L, L, NULL, /*level=*/1); /* Level 1 leaves out this handler. */
         /* Pack the message and the traceback, the top two values, into a list. */
         lua_createtable(L, 2, 0);
-        lua_insert(L, -3);
-        lua_rawseti(L, -3, 2);
-        lua_rawseti(L, -2, 1);
+        lua_insert(L, -3);     /* The stack now ends with: list, message, traceback. */
+        lua_rawseti(L, -3, 2); /* list[2] = traceback */
+        lua_rawseti(L, -2, 1); /* list[1] = message */
     }
     return 1;
 }

@@ -9,8 +9,8 @@
 #include "script/library/library.h"
 #include "script/tasks/task.h"
 
-/* Receives an HTTP response, and wakes the waiting task. The buffer await->json does not hold JSON
- * here, but the status, the length-prefixed headers, and the body. */
+/* Stores an HTTP response and wakes the waiting task. Despite its name, the buffer a->json receives
+ * binary data: the status, the length-prefixed headers, and the body. */
 static void on_reply(void *arg, const struct http_reply *r)
 {
     struct await *a = arg;

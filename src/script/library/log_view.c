@@ -66,9 +66,9 @@ static void set_arguments(lua_State *L, struct span args)
     lua_newtable(L);
     for (uint64_t i = 0; i < n && !r.failed && i <= ARGS_SHOWN; i++) {
         struct span argument = reader_bytes(&r);
-        /* Item 0 is the command name, from which the masker learns which arguments are secret. It
-         * is not shown. An item that could not be decoded is not shown either, and ends the
-         * loop. */
+        /* Skip item 0, the command name. The masker needs the name to know which arguments are
+         * secret. Also skip an item that could not be decoded. The loop then ends, so resetting the
+         * masker has no effect. */
         if (i == 0 || r.failed) {
             masker_init(&masker, script_vm(L)->scripts->registry, argument);
             continue;
@@ -118,8 +118,10 @@ static void push_effect(lua_State *L, const struct effect *f)
         id = text_beginning(id, (size_t)(address.data - id.data));
     }
     /* Append a space and the ID, if there is one. Add "..." if the ID was shortened. */
-    (void)snprintf(text + n, sizeof text - n, "%s%.*s%s", f->id.len > 0 ? " " : "", (int)id.len,
-                   id.len > 0 ? id.data : "", id.len < f->id.len ? "..." : "");
+    const char *space = f->id.len > 0 ? " " : "";
+    const char *ellipsis = id.len < f->id.len ? "..." : "";
+    (void)snprintf(text + n, sizeof text - n, "%s%.*s%s", space, (int)id.len,
+                   id.len > 0 ? id.data : "", ellipsis);
     lua_pushstring(L, text);
 }
 

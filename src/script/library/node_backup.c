@@ -85,8 +85,8 @@ static int finish_backup(lua_State *L, int status, lua_KContext context)
 
 /* Implements node.backup(name, local, keep), which writes a backup to backups/NAME in this node's
  * data directory. If `local` is true, the node backs up the state that it has applied, without
- * contacting the leader. If `keep` is not 0, only the newest `keep` backups remain among those
- * whose names differ from `name` only in digits. */
+ * contacting the leader. Backups whose names differ only in digits form a series. If `keep` is not
+ * 0, the node keeps the newest `keep` backups of this series and deletes the older ones. */
 int node_backup(lua_State *L)
 {
     struct cluster *c = script_cluster(L);

@@ -71,8 +71,8 @@ static int node_status(lua_State *L)
     script_set_integer(L, "backup_ms", cluster_backup_ms(script_cluster(L)));
     script_set_integer(L, "resent", scripts->resent);
     script_set_integer(L, "resent_ms", scripts->resent_ms);
-    /* The field `ready` tells whether the node can serve requests. A leader can once it has applied
-     * its whole log (s.ready). Any other node must know the leader and be up to date. */
+    /* The field `ready` is true if the node can serve requests. A leader must have applied its
+     * whole log (s.ready). Any other node must know the leader and be up to date. */
     struct error ignored = { 0 };
     lua_pushboolean(L, s.ready || (s.role != ROLE_LEADER && s.leader[0] != 0 &&
                                    cluster_check_current(script_cluster(L), &ignored) == 0));
@@ -170,8 +170,8 @@ static void set_stored_integer(lua_State *L, const char *name, const char *key)
 
 /* Implements node.purges(). A purge removes erased personal data from the node's files. Returns a
  * table in which `index` and `requested_ms` are the log index and time of the latest purge request,
- * and `due_ms` is when the next purge is due. lua/engine/erasures.lua stores these values, and a
- * field is missing if it has stored none. */
+ * and `due_ms` is when the next purge is due. A field is nil until lua/engine/erasures.lua has
+ * stored its value. */
 static int node_purges(lua_State *L)
 {
     lua_newtable(L);
@@ -353,7 +353,7 @@ int script_push_node(lua_State *L)
      * uses it to suggest a topic for a misspelled name. */
     lua_codecs_open(L);
     lua_getfield(L, -1, "distance");
-    lua_setfield(L, -3, "distance");
+    lua_setfield(L, -3, "distance"); /* The stack ends with: node, codecs, the function. */
     lua_pop(L, 1);
     node_push_replay(L);
     lua_setfield(L, -2, "replay");

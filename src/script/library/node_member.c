@@ -24,8 +24,8 @@ static int node_change_id(lua_State *L)
  *
  * Returns the progress as a table. Repeat the call with the same `id` about ten times per second,
  * until the field `done` is true. After a failure, `code`, `text` and `hint` describe the error.
- * While a new node catches up, it has `match` of `last` log entries, and has been sent `sent` of
- * `total` snapshot bytes. */
+ * While a new node catches up, `match` is its log index and `last` is the index to reach. `sent` is
+ * the number of snapshot bytes sent so far, and `total` is the snapshot's size. */
 static int node_change(lua_State *L)
 {
     static const char *const kinds[] = { "add", "remove", "replace", "transfer", "probe", NULL };
@@ -57,7 +57,7 @@ static int node_change(lua_State *L)
 }
 
 /* Decodes a short string from another node's status report, and stores it as table[key] in the
- * table on top of the stack. Each of the `count` words holds eight characters, low byte first.
+ * table on top of the stack. The string is packed into `count` 64-bit integers, low byte first.
  * `count` is at most POLICY_PLACE_WORDS. The string ends at the first space or unprintable byte. */
 static void set_packed_text(lua_State *L, const char *key, const uint64_t *words, size_t count)
 {
@@ -97,8 +97,10 @@ static void push_vitals(lua_State *L, const struct cluster_member *m)
     script_set_integer(L, "version", v->version);
     script_set_integer(L, "policy", v->policy_version);
     script_set_hex(L, "policy_hash", v->policy_hash);
+    /* POLICY_KNOWN is set if the member's version of Usher reports the flags below. */
     script_set_bool(L, "policy_told", (v->policy_state & POLICY_KNOWN) != 0);
     script_set_bool(L, "policy_refused", (v->policy_state & POLICY_REFUSED) != 0);
+    /* POLICY_UNRULED is set if the policy fails to load and the member has no earlier policy. */
     script_set_bool(L, "policy_unruled", (v->policy_state & POLICY_UNRULED) != 0);
     script_set_bool(L, "policy_failed", (v->policy_state & POLICY_FAILED) != 0);
     script_set_bool(L, "plugin_refused", (v->policy_state & PLUGIN_REFUSED) != 0);
@@ -106,6 +108,7 @@ static void push_vitals(lua_State *L, const struct cluster_member *m)
     script_set_bool(L, "plugin_not_loaded", (v->policy_state & PLUGIN_NOT_LOADED) != 0);
     script_set_bool(L, "plugin_lacks_secret", (v->policy_state & PLUGIN_LACKS_SECRET) != 0);
     script_set_bool(L, "plugin_failing", (v->policy_state & PLUGIN_FAILING) != 0);
+    /* `policy_place` is the FILE:LINE of a policy error, or the name of the failing plugin. */
     set_packed_text(L, "policy_place", v->policy_place, POLICY_PLACE_WORDS);
     set_packed_text(L, "tzdata", &v->tzdata, 1);
     script_set_hex(L, "profile_hash", v->profile_hash);

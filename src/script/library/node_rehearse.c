@@ -75,8 +75,7 @@ struct run {
     struct samples before, during;
 };
 
-/* Frees a rehearsal. The user names and roles are heap copies behind const pointers, so the casts
- * through uintptr_t remove the const. */
+/* Frees the state of one `policy rehearse` run. The casts through uintptr_t only remove `const`. */
 static void run_free(struct run *r)
 {
     r->env->ops->timer_free(r->slice);
@@ -104,8 +103,8 @@ static int by_value(const void *a, const void *b)
     return x < y ? -1 : (x > y ? 1 : 0);
 }
 
-/* Appends a JSON member with the count, median and 99th percentile of the latency probes. It sorts
- * the samples. */
+/* Appends a JSON member with the count, median and 99th percentile of the latency samples in `s`.
+ * Sorts the samples in place. */
 static void put_samples(struct buf *b, const char *name, struct samples *s)
 {
     json_put_key(b, name);
@@ -147,7 +146,7 @@ static void finish_run(struct run *r)
     r->ended = true;
     r->env->ops->timer_stop(r->probe_timer);
     if (r->probing) {
-        return; /* on_probe() calls this function again. */
+        return; /* A latency measurement is pending. Its callback calls this function again. */
     }
     r->await->code = r->status;
     if (r->status != 0) {
@@ -172,12 +171,12 @@ static void fail_run(struct run *r, int code, const char *why)
 
 static void start_replay_if_ready(struct run *r);
 
-/* Records the latency of a finished probe request. If the rehearsal ended while the probe was in
- * flight, also completes the postponed finish_run(). */
+/* Records the response time of a probe, which is a read request that measures the node's latency.
+ * If the rehearsal has ended in the meantime, calls finish_run(). */
 static void on_probe(struct request *request, const struct answer *a)
 {
     struct run *r = request->arg;
-    /* `working` is false while the normal latency is measured, and true from then on. */
+    /* `working` becomes true when the replay of the log starts. */
     struct samples *s = r->working ? &r->during : &r->before;
     uint64_t us = (r->env->ops->mono_ns(r->env) - r->probe_ns) / 1000;
     (void)a;
@@ -190,20 +189,18 @@ static void on_probe(struct request *request, const struct answer *a)
     }
 }
 
-/* Sends the next probe, a read request that measures the node's latency, unless the previous probe
- * is still pending (r->probing).
+/* Sends a read request that measures the node's latency, unless the previous one is still pending.
  *
- * A rehearsal first measures the normal latency, until r->probe_until_ms. The first call after that
- * time sends no probe. It marks the measurement as complete (r->probed) and tries to start the
- * replay of the log. */
+ * The node's normal latency is measured before the log is replayed. When that measurement ends, at
+ * r->probe_until_ms, this function tries to start the replay instead of sending a request. */
 static void on_probe_timer(void *arg)
 {
     struct run *r = arg;
     if (r->await->task == NULL) {
         atomic_store(&r->stop, true);
-        /* The calling task was killed, so end the latency measurement early. The rehearsal cannot
-         * be freed while it is still collecting rejected requests from other nodes, so on_slice()
-         * cancels it later. */
+        /* The calling task was killed, so stop measuring the node's latency. Do not free the
+         * rehearsal here, because it might still be collecting data from other nodes. on_slice()
+         * cancels the rehearsal later. */
         r->probe_until_ms = 0;
     }
     if (!r->probed && r->env->ops->mono_ms(r->env) >= r->probe_until_ms) {
@@ -215,7 +212,8 @@ static void on_probe_timer(void *arg)
     if (!r->probing) {
         r->probing = true;
         r->probe_ns = r->env->ops->mono_ns(r->env);
-        r->probe.impl = NULL; /* The request is reused, so clear the service's private state. */
+        /* r->probe is a reused request. Clear the data that the service stored in it last time. */
+        r->probe.impl = NULL;
         r->s->sink.submit(r->s->sink.service, &r->probe);
     }
 }
@@ -235,12 +233,13 @@ static void pause_job(void *arg)
 static void job_run(struct env_job *job)
 {
     struct run *r = job->arg;
-    r->options.pace = pause_job;
+    r->options.pace = pause_job; /* Slows the replay down, so that live requests are not delayed. */
     r->options.arg = r;
     r->options.refusals = span_make((const char *)r->refusals.data, r->refusals.len);
     r->status = rehearse(r->store, span_make((const char *)r->entries.data, r->entries.len),
                          &r->options, &r->report, &r->error);
-    store_free(r->store); /* Free large objects on this thread, because that takes milliseconds. */
+    /* Free the large objects here, on the worker thread, so that the event loop is not blocked. */
+    store_free(r->store);
     r->store = NULL;
     buf_free(&r->entries);
     buf_free(&r->refusals);
@@ -276,10 +275,9 @@ static void begin_log_copy(struct run *r)
 {
     r->attempts++;
     buf_clear(&r->entries);
-    /* Index 0 selects the oldest snapshot, so that all requests that are still kept are
-     * replayed. */
+    /* Start at the oldest snapshot (argument 0), to replay as many requests as possible. */
     cluster_replay_begin(r->c, 0, &r->from);
-    r->at = r->from.snapshot_index; /* The copy continues after this log index. */
+    r->at = r->from.snapshot_index; /* Copy the log entries after this index. */
     r->env->ops->timer_start(r->slice, 0);
 }
 
@@ -319,13 +317,14 @@ static void start_replay_if_ready(struct run *r)
     if (r->probed && r->gathered && !r->working) {
         r->working = true;
         r->started_ns = r->env->ops->mono_ns(r->env);
+        /* Keep measuring the latency during the replay. */
         r->env->ops->timer_start(r->probe_timer, PROBE_EVERY_MS);
-        r->env->ops->timer_start(r->slice, 0);
+        r->env->ops->timer_start(r->slice, 0); /* This timer's callback copies the log. */
     }
 }
 
-/* Stores the records of rejected requests that were collected from the nodes. `missing` is the
- * number of nodes that did not respond. */
+/* Stores the nodes' records of rejected requests. `missing` is the number of nodes that did not
+ * respond. */
 static void on_rejections(void *arg, struct span records, unsigned missing)
 {
     struct run *r = arg;
@@ -395,11 +394,11 @@ static void read_roles(lua_State *L, struct run *r, size_t i)
             if (r->roles[i][n] != NULL) {
                 n++;
             }
-            lua_pop(L, 1);
+            lua_pop(L, 1); /* Pop the role name. */
         }
-        lua_settop(L, ROLE_LIST_INDEX);
+        lua_settop(L, ROLE_LIST_INDEX); /* Pop the value that ended the loop, if any. */
     }
-    lua_settop(L, USER_INDEX);
+    lua_settop(L, USER_INDEX); /* Pop `roles`. */
     r->users[i].roles = r->roles[i];
 }
 
@@ -481,12 +480,13 @@ static struct run *run_new(lua_State *L)
     r->c = s->cluster;
     r->env = s->env;
     r->await = a;
-    /* The timer `slice` drives the copying of the log, one part at a time. */
+    /* Each time the timer r->slice fires, the next part of the log is copied. */
     r->slice = r->env->ops->timer_new(r->env, on_slice, r);
     r->probe_timer = r->env->ops->timer_new(r->env, on_probe_timer, r);
     atomic_init(&r->stop, false);
     r->options.stop = &r->stop;
-    /* The probe is a cheap read request whose response time shows the node's latency. */
+    /* Prepare r->probe, a cheap read request. r->probe_timer sends this request to measure the
+     * node's latency. */
     r->probe_argv[0] = span_of("get");
     r->probe_argv[1] = span_of("usher.probe");
     r->probe_argv[2] = span_of("--linearizable");
@@ -523,11 +523,11 @@ int node_rehearse(lua_State *L)
     r->options.profile = read_number(L, "profile") != 0;
     struct await *a = r->await;
     a->pending = true;
-    /* Before the replay starts, measure the node's normal latency with probe requests. */
+    /* Before the replay starts, measure the node's normal latency by timing some reads. */
     r->probe_until_ms = r->env->ops->mono_ms(r->env) + PROBE_BEFORE_MS;
     r->env->ops->timer_start(r->probe_timer, PROBE_EVERY_MS);
     /* Collect the recently rejected requests, which are not in the log. */
-    if (s->sink.refusals != NULL) {
+    if (s->sink.refusals != NULL) { /* The service can list rejected requests. */
         s->sink.refusals(s->sink.service, on_rejections, r);
     } else {
         r->gathered = true; /* There is nothing to collect. */

@@ -21,9 +21,8 @@ static struct await *new_await(lua_State *L)
     return a;
 }
 
-/* Runs when the task resumes after the operation `a`. Returns two values to Lua: the raw bytes in
- * a->json (which are not JSON here) and the integer a->number. After an error, Lua gets nil,
- * message, code, hint instead. */
+/* Returns the result of an asynchronous operation to Lua when the waiting task resumes. The result
+ * is a byte string and an integer. After an error, Lua gets nil, message, code, hint instead. */
 static int return_bytes(lua_State *L, int status, lua_KContext context)
 {
     struct task *t = task_current(L);
@@ -35,6 +34,7 @@ static int return_bytes(lua_State *L, int status, lua_KContext context)
     if (a->code != 0) {
         return await_error(L, await_end(L));
     }
+    /* Despite its name, the buffer a->json contains binary data here. */
     lua_pushlstring(L, (const char *)a->json.data, a->json.len);
     lua_pushinteger(L, (lua_Integer)a->number);
     /* Detach `a` from the task only after the pushes above. If a push raises an error, the task
@@ -44,9 +44,11 @@ static int return_bytes(lua_State *L, int status, lua_KContext context)
     return 2;
 }
 
-/* Implements replay.window(index), which returns a table with three fields. `start` is the index of
- * the snapshot from which the entries after `index` are replayed, `commit` is the commit index, and
- * `zone` is the venue's time zone. */
+/* Implements replay.window(index), which returns a table with three fields:
+ * - `start` is the log index of the snapshot at which a replay starts. This is the newest snapshot
+ *   at or before `index`, or else the oldest snapshot.
+ * - `commit` is the log index at which the replay ends.
+ * - `zone` is the venue's time zone. */
 static int replay_window(lua_State *L)
 {
     const struct policy *rules = script_vm(L)->scripts->rules;
@@ -72,7 +74,8 @@ static int replay_log(lua_State *L)
     cluster_replay_begin(c, at, &from);
     from.commit = last < from.commit ? last : from.commit;
     struct await *a = new_await(L);
-    /* Append the raw entries to a->json, and advance `at` to the last entry copied. */
+    /* Copy the log entries, and advance `at` to the last entry copied. The result buffer a->json
+     * holds binary data here, not JSON. */
     int rc = cluster_replay_copy(c, &from, &at, SLICE_BYTES, &a->json);
     if (rc != 0) {
         a->code = error_set(&a->error, rc, "the log cannot be copied after entry %llu",
@@ -84,12 +87,12 @@ static int replay_log(lua_State *L)
     return await_yield(L, a, return_bytes);
 }
 
-/* Receives the records of rejected requests from all nodes, and wakes the waiting task. The raw
- * bytes are stored in a->json. `missing` is the number of nodes that did not respond. */
+/* Passes the rejected requests that all nodes have recorded to the waiting task, and wakes the
+ * task. `missing` is the number of nodes that did not respond. */
 static void on_rejections(void *arg, struct span records, unsigned missing)
 {
     struct await *a = arg;
-    buf_put(&a->json, records.data, records.len);
+    buf_put(&a->json, records.data, records.len); /* Here the buffer holds raw bytes, not JSON. */
     a->number = missing;
     await_ready(a);
 }
@@ -112,7 +115,7 @@ static void on_part(void *arg, struct span bytes, const struct error *e)
     struct await *a = arg;
     a->code = e->code;
     a->error = *e;
-    buf_put(&a->json, bytes.data, bytes.len);
+    buf_put(&a->json, bytes.data, bytes.len); /* The result buffer `json` holds raw bytes here. */
     await_ready(a);
 }
 
@@ -149,7 +152,8 @@ static int replay_snapshot(lua_State *L)
     struct cluster_replay from;
     uint64_t index = (uint64_t)luaL_checkinteger(L, 1);
     cluster_replay_begin(script_cluster(L), index, &from);
-    /* If the snapshot at `index` has been deleted, the first read returns an error. */
+    /* cluster_replay_begin() chooses another snapshot if the requested one has been deleted.
+     * Override that choice, so that the first read returns an error instead. */
     from.snapshot_index = index;
     struct replay_reader **box = lua_newuserdatauv(L, sizeof(struct replay_reader *), 0);
     *box = NULL;

@@ -42,11 +42,10 @@ static void on_response(struct request *r, const struct answer *answer)
 /* Cancels the requests that have no response yet, because the script has ended. */
 static void cancel_batch(struct scripts *s, struct await *a)
 {
-    /* batch_send() stored the batch in a->argv. The service sets a request's `impl` while that
-     * request is pending. */
+    /* batch_send() stored the batch in a->argv. */
     struct script_batch *b = (void *)a->argv;
     for (size_t i = 0; i < b->count; i++) {
-        if (b->requests[i].impl != NULL) {
+        if (b->requests[i].impl != NULL) { /* The request is still pending. */
             s->sink.cancel(s->sink.service, &b->requests[i]);
         }
     }
@@ -72,8 +71,8 @@ static size_t count_arguments(lua_State *L)
     return total;
 }
 
-/* Resumes the task that called send_batch() once all responses have arrived, and returns the
- * responses to it as a Lua list. */
+/* The Lua continuation of send_batch(). It runs after all responses have arrived, and returns them
+ * as a Lua list. */
 static int return_responses(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;
@@ -101,6 +100,7 @@ int batch_send(lua_State *L)
         mem_free(b);
         return luaL_error(L, "out of memory");
     }
+    /* `open` counts the requests that have no response yet. */
     *b = (struct script_batch){ .await = a, .count = count, .open = count };
     a->argv = (void *)b; /* await_free() frees a->argv, and therefore the whole batch. */
     a->cancel = cancel_batch;
@@ -108,7 +108,7 @@ int batch_send(lua_State *L)
     struct span *argv = (void *)(b->requests + count);
     /* The argument strings stay alive on the Lua stack until all responses have arrived. */
     for (size_t i = 0; i < count; i++) {
-        lua_rawgeti(L, 1, (lua_Integer)i + 1);
+        lua_rawgeti(L, 1, (lua_Integer)i + 1); /* Push the command, which is a list of strings. */
         b->requests[i] = (struct request){ .argv = argv,
                                            .argc = lua_rawlen(L, -1),
                                            .user = t->user,

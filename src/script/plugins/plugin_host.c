@@ -24,9 +24,7 @@
 
 /* The shortest time between two restarts of a plugin that keeps running out of memory. */
 #define RESTART_PAUSE_MS 2000
-/* Limits the CPU time for loading a plugin, because loading blocks the event loop. A valid plugin
- * does not reach this limit: the VM that evaluates bookings has already loaded the same file, and
- * its limit is stricter. */
+/* Limits the CPU time for loading a plugin, because loading blocks the event loop. */
 #define LOAD_CPU_MS_MAX  1000
 
 /* ---- Loading one plugin ---------------------------------------------------------------------- */
@@ -69,9 +67,8 @@ static void read_route(lua_State *L, const char *plugin, struct plugin_route *ro
     route->terms.guest = strcmp(luaL_checkstring(L, -1), "guest") == 0;
     route->terms.access =
         route->terms.guest ? ACCESS_PUBLIC : access_parse(span_of(lua_tostring(L, -1)));
-    /* Each pushed field moves the route table one position down: it is at -2, then at -3. */
-    lua_getfield(L, -2, "method");
-    lua_getfield(L, -3, "path");
+    lua_getfield(L, -2, "method"); /* Stack: route table, access, method. */
+    lua_getfield(L, -3, "path");   /* Stack: route table, access, method, path. */
     /* The label is the method and the full path, such as "GET /x/crm/orders/:id". */
     const char *label =
         lua_pushfstring(L, "%s /x/%s%s", luaL_checkstring(L, -2), plugin, luaL_checkstring(L, -1));
@@ -80,7 +77,7 @@ static void read_route(lua_State *L, const char *plugin, struct plugin_route *ro
         luaL_error(L, "out of memory");
     }
     route->terms.key = hash64(label, strlen(label));
-    lua_pop(L, 4); /* The access, method, path and label. */
+    lua_pop(L, 4); /* Pop the route's `access`, `method` and `path` fields, and its label. */
 }
 
 /* Implements native.loaded(instance). It registers the routes and commands of a plugin that has
@@ -150,6 +147,7 @@ static const struct config_plugin *profile_entry(const struct config *profile, c
 /* [-0, +1] Pushes the `native` table that the runtime's plugin_loader() expects. MAY_RAISE */
 static void push_native(lua_State *L, const struct vm *vm)
 {
+    /* `profile` is the node's whole configuration, and `settings` is this plugin's part of it. */
     const struct config *profile = vm->scripts->plugins->profile;
     const struct config_plugin *settings = vm->profile;
     lua_newtable(L);
@@ -182,28 +180,28 @@ static int begin_load(lua_State *L)
     /* Call plugin_loader(record, native), with the plugin's files in record.files. The function
      * that it returns becomes the coroutine's body. */
     push_runtime(L, "plugin_loader");
-    lua_json_decode(L, l->text);
+    lua_json_decode(L, l->text); /* Pushes `record`. */
     plugin_push_files(L, cluster_store(l->vm->scripts->cluster), span_of(l->vm->name),
                       (int64_t)integer_field(L, "revision"));
-    lua_setfield(L, -2, "files");
+    lua_setfield(L, -2, "files"); /* record.files = the plugin's files */
     push_native(L, l->vm);
     lua_call(L, 2, 1);
     lua_xmove(L, l->co, 1);
     return 0;
 }
 
-/* Sets the list of URLs to which the plugin may send HTTP requests, from the `outgoing` settings in
- * the node's configuration. The URLs of configured webhooks are not included, although node scripts
- * may use them. Returns false if memory runs out. */
+/* Sets vm->outgoing, the list of URLs to which the plugin may send HTTP requests. The URLs come
+ * from the `outgoing` settings in the node's configuration. Webhook URLs are not included. Returns
+ * false if memory runs out. */
 static bool set_outgoing(struct vm *vm)
 {
-    const struct config *profile = vm->scripts->plugins->profile;
-    const struct config_plugin *settings = vm->profile;
-    size_t count = profile != NULL ? profile->outgoing.addresses_count : 0;
+    const struct config *node_config = vm->scripts->plugins->profile;
+    const struct config_plugin *settings = vm->profile; /* This plugin's settings, or NULL. */
+    size_t count = node_config != NULL ? node_config->outgoing.addresses_count : 0;
     const char **all = mem_zalloc((count + 1) * sizeof *all); /* NULL-terminated. */
     vm->plugin->outgoing = all; /* The plugin instance frees the array. */
     for (size_t i = 0; all != NULL && i < count; i++) {
-        all[i] = profile->outgoing.addresses[i].url;
+        all[i] = node_config->outgoing.addresses[i].url;
     }
     /* If the configuration lists URLs for this plugin (`narrowed`), allow only those. Otherwise
      * allow the URLs in the node's general `outgoing` list. */
@@ -212,8 +210,8 @@ static bool set_outgoing(struct vm *vm)
     return all != NULL;
 }
 
-/* Initializes a new VM's plugin state and the user plugin:NAME, and runs the plugin's plugin.lua in
- * that VM. `record` is the plugin's JSON record from the store. */
+/* Sets up a new VM for a plugin, and runs the file plugin.lua in that VM. The plugin gets the user
+ * name "plugin:NAME". `record` is the plugin's JSON record from the store. */
 static int run_plugin_file(struct vm *vm, struct span record, struct error *e)
 {
     static const char *const roles[] = { PLUGIN_ROLE, NULL };
@@ -250,7 +248,8 @@ static void load_slot(struct scripts *s, struct plugin_slot *slot, struct span r
     if (vm != NULL) {
         vm->loading = true;
         vm->loaded_ms = s->env->ops->wall_ms(s->env);
-        /* A restart must not renew the plugin's allowance of CPU time. */
+        /* Carry over the old VM's CPU usage, so that a restart does not reset the plugin's CPU
+         * limit. */
         vm->cpu_paid_ns = old != NULL ? old->cpu_paid_ns : 0;
         if (run_plugin_file(vm, record, &e) == 0) {
             slot->vm = vm;
@@ -366,9 +365,8 @@ static void synchronize(void *arg)
 /* Schedules a reload of the plugins if the plugins in the store have changed. */
 void scripts_update_plugins(struct scripts *s)
 {
-    /* The timer calls synchronize(), which ignores uncommitted changes. If a leader's store has an
-     * uncommitted change to a plugin, the generations therefore keep differing. This function is
-     * called again after the next commit, and then restarts the timer. */
+    /* The `sync` timer reloads the plugins, but ignores uncommitted changes. Such a change is
+     * loaded later, because this function runs again after the next commit. */
     if (s->cluster != NULL &&
         plugins_generation(cluster_store(s->cluster)) != s->plugins->generation) {
         s->env->ops->timer_start(s->plugins->sync, 0);
@@ -393,8 +391,8 @@ static void restart_exhausted(struct scripts *s, uint64_t now_ms)
 }
 
 /* Enforces the timeouts of plugin routes, and restarts plugins that ran out of memory. It also
- * kills the tasks of replaced plugin versions that are only waiting for their next hook or timer
- * event, so that their VMs can close. */
+ * kills the idle hook and timer tasks of each replaced plugin version, so that the old version's VM
+ * can close. */
 void plugin_host_tick(struct scripts *s)
 {
     uint64_t now_ms = s->env->ops->mono_ms(s->env);

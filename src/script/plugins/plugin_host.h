@@ -34,8 +34,8 @@ struct plugin_instance {
     size_t routes_count;
     struct route_call *calls; /* The HTTP requests that the plugin is currently handling. */
     size_t calls_count;
-    /* The newest log index whose changes the plugin's requests have observed. Later requests use
-     * this index to read the writes of earlier requests (see request.h). */
+    /* The highest log index that the plugin has seen. The plugin's requests carry this index, so
+     * that the plugin always reads its own writes (see request.h). */
     uint64_t seen_index;
     /* The comma-separated names of secrets that the profile lacks, or "". */
     char missing_secrets[ERROR_HINT_BYTES];

@@ -35,8 +35,8 @@ static void free_if_unused(struct route_call *c)
         vm->pins--;
         mem_free(c);
         if (vm->retired) {
-            /* The VM is waiting to be closed, and this call may have been its last user. Retiring
-             * it again schedules another attempt to close it. */
+            /* The VM is waiting to be closed, and it might now be unused. vm_retire() schedules
+             * another attempt to close the VM. */
             vm_retire(vm);
         }
     }
@@ -140,13 +140,13 @@ static void on_done(void *arg, int task_status, const struct error *e, struct sp
     c->route->busy_ns += env_of(c)->ops->mono_ns(env_of(c)) - c->started_ns;
     LIST_UNLINK(&c->plugin->calls, c);
     c->plugin->calls_count--;
-    /* Remember the newest log index that the task saw, so that later requests read its writes. */
+    /* Remember the newest log index that the task saw. Later requests must see what the task
+     * wrote. */
     if (c->plugin->seen_index < c->task->seen_index) {
         c->plugin->seen_index = c->task->seen_index;
     }
-    /* The HTTP server still waits for output if the route has not responded or its stream is open.
-     * `released` alone does not show this, because the server keeps a finished call until all
-     * earlier responses on the connection have been sent. */
+    /* The HTTP server is waiting for output if the route has not responded or is still streaming.
+     * A server that has released the call waits for nothing. */
     bool server_waits = !c->released && (c->status == 0 || c->streams);
     c->streams = false;
     if (server_waits && task_status == 0) {
@@ -154,8 +154,7 @@ static void on_done(void *arg, int task_status, const struct error *e, struct sp
     } else if (server_waits) {
         c->output->fail(c->arg, failure_status);
     }
-    /* The callbacks above may release `c`, but `c` is never freed while c->task is set. For that
-     * reason, c->task is cleared last. */
+    /* Clear c->task last. While it is set, the callbacks above cannot cause `c` to be freed. */
     c->task = NULL;
     free_if_unused(c);
 }
@@ -247,8 +246,8 @@ static int output_write(lua_State *L)
     if (!c->streams || !lua_isyieldable(L)) {
         return luaL_error(L, "write() works only in its stream, outside sort and gsub callbacks");
     }
-    /* Charge one instruction per 16 bytes of output. This raises an error if the route has exceeded
-     * its budget since the previous write. */
+    /* Charge one instruction per 16 bytes of output. sandbox_charge() raises an error if the route
+     * has used up its instruction budget. */
     sandbox_charge(L, text.len / 16);
     if (text.len == 0) {
         return 0;
@@ -341,8 +340,8 @@ static int build_route_task(lua_State *L)
     return 0;
 }
 
-/* Returns true if the plugin has reached its limit of concurrent requests. A further request is
- * then accepted only if the server grants it extra capacity in route_request.reserve. */
+/* Returns true if the plugin has reached its normal limit of concurrent requests. The caller can
+ * raise the limit for one request by setting route_request.reserve. */
 bool route_call_needs_reserve(const struct route_call *c)
 {
     return c->plugin->calls_count >= PLUGIN_REQUESTS_MAX;
@@ -356,6 +355,7 @@ void route_call_run(struct route_call *c, const struct route_request *r,
     struct plugin_instance *p = c->plugin;
     struct route_start start = { c, r };
     struct error e;
+    /* r->reserve raises the limit on concurrent requests for this request only. */
     if (!p->stopped && p->calls_count < PLUGIN_REQUESTS_MAX + r->reserve) {
         c->task = task_new(p->vm, NULL, c->route->label, &p->user);
     }
@@ -378,8 +378,8 @@ void route_call_run(struct route_call *c, const struct route_request *r,
     if (vm_protected(p->vm, build_route_task, &start, &e) == 0) {
         task_start_now(c->task);
     } else {
-        /* Setting up the task runs no plugin code, so assume that it failed for lack of memory. The
-         * flag makes the node restart the plugin. */
+        /* The task could not be created. No plugin code has run, so assume that memory ran out.
+         * Setting `exhausted` makes the node restart the plugin. */
         p->vm->exhausted = true;
         task_fail(c->task, /*status=*/1, &e);
     }

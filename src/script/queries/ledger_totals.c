@@ -192,8 +192,8 @@ static int visit_money(const struct ledger_entry *entry, report_row_cb cb, void 
 static int visit_sales(struct ledger_entry *entry, report_row_cb cb, void *arg, struct error *e)
 {
     struct ledger_line line;
-    /* The type is unsigned because intermediate results may overflow, which is undefined for signed
-     * integers. */
+    /* `charges` is unsigned, because the subtractions below can overflow. Signed overflow would be
+     * undefined behavior. */
     uint64_t charges = (uint64_t)entry->sold;
     while (ledger_next_line(entry, &line)) {
         struct report_row row = row_for_entry(entry);
@@ -290,8 +290,8 @@ bool ledger_summaries_update(struct ledger_summaries *all, struct store *s, stru
 {
     uint32_t block_number = all->entries / BLOCK_ENTRIES;
     uint64_t block_end = ((uint64_t)block_number + 1) * BLOCK_ENTRIES;
-    /* A block is summarized only once all its entries exist and have committed. The number of
-     * committed entries is cached in `all`, and refreshed only if it is too low. */
+    /* A block of ledger entries is summarized only once all its entries exist and have committed.
+     * all->committed caches the number of committed entries. */
     if (ledger_count(s) < block_end) {
         return false;
     }
@@ -302,7 +302,7 @@ bool ledger_summaries_update(struct ledger_summaries *all, struct store *s, stru
     if (all->committed < block_end || (block_number == all->blocks_count && !add_block(all))) {
         return false;
     }
-    /* Check whether the time slice is over only once every ENTRIES_PER_CHECK entries. */
+    /* After every ENTRIES_PER_CHECK entries, stop if the time slice is over. */
     do {
         summarize_entry(all->blocks[block_number], s, ++all->entries);
     } while (all->entries < block_end &&
@@ -350,9 +350,9 @@ static size_t production_id_length(const struct store *s, struct span event)
     }
     char key[2 * ID_BYTES_MAX + 32];
     struct span id = span_make(event.data, number_at - 1), value;
-    /* lua/engine/productions.lua stores one key for each production and one for each of its dates.
-     * The byte \1 marks these keys as internal. An existing event must have a date key. A removed
-     * event has lost its date key, so it is enough that the production exists. */
+    /* Look up the key that links the event to its production (see lua/engine/productions.lua). A
+     * removed event no longer has that key, so look up the production's own key instead. The byte
+     * \1 marks these keys as internal. */
     if (store_event(s, event) != NULL) {
         (void)snprintf(key, sizeof key, "\1production-date:%.*s:%.*s", SPAN_ARG(id),
                        SPAN_ARG(event));
@@ -367,9 +367,8 @@ static size_t production_id_length(const struct store *s, struct span event)
 static bool set_production(struct report_run *run, const struct store *s, struct report_row *row)
 {
     struct span event = row->fields[REPORT_EVENT];
-    /* run->productions is a cache with one row per event. A production's ID is a prefix of the
-     * event's ID, so the cache needs only the length of that prefix. The row's sums[0] is used to
-     * hold that length. */
+    /* An event's ID starts with the ID of its production. run->productions caches the length of
+     * that prefix. It has one row per event, and stores the length in the row's sums[0]. */
     uint32_t count_before = run->productions.count;
     struct stored_row *cached =
         find_or_add_group(&run->productions, &(struct report_row){ .fields[REPORT_EVENT] = event });
@@ -401,7 +400,8 @@ static int add_to_report(void *arg, struct report_row *row, struct error *e)
     struct report_run *run = target->run;
     bool is_payment_row = row->sums[SUM_RECEIVED] != 0 || row->sums[SUM_REFUNDED] != 0;
     /* Skip payment rows in a sales report, and sales rows in a payments report. */
-    if (is_payment_row == run->sales) {
+    bool is_sales_report = run->sales;
+    if (is_sales_report ? is_payment_row : !is_payment_row) {
         return 0;
     }
     bool by_production =
@@ -435,9 +435,9 @@ static int report_entry(struct report_run *run, const struct store *s, uint32_t 
                       : visit_money(&entry, add_to_report, &target, e);
 }
 
-/* Adds up to ENTRIES_PER_CHECK ledger entries of the current block to the report. `block` is the
- * block's summary, or NULL if there is none. With a summary, entries outside the period are skipped
- * without being decoded. */
+/* Adds the current block's next ledger entries to the report, at most ENTRIES_PER_CHECK of them.
+ * `block` is the block's summary, or NULL if there is none. With a summary, entries outside the
+ * report's period are skipped without being decoded. */
 static int report_entries(struct report_run *run, const struct store *s,
                           const struct block_summary *block, struct error *e)
 {
@@ -445,8 +445,8 @@ static int report_entries(struct report_run *run, const struct store *s,
              last_minute = minute_of(run->bounds[run->bounds_count - 1]);
     uint32_t decoded = 0;
     do {
-        /* Without a summary, the entry's time is unknown until it is decoded. Assume the period's
-         * first minute then, so that the entry is not skipped. */
+        /* If `block` is NULL, the entry's time is not known yet. Use `first_minute` in that case,
+         * so that the entry passes the range check below. */
         uint32_t minute =
             block != NULL ? block->minutes[run->entries_read % BLOCK_ENTRIES] : first_minute;
         run->entries_read++;
@@ -484,15 +484,18 @@ static int report_step(const struct ledger_summaries *all, const struct store *s
     uint32_t block_number = run->entries_read / BLOCK_ENTRIES;
     const struct block_summary *block =
         block_number < all->entries / BLOCK_ENTRIES ? all->blocks[block_number] : NULL;
-    /* Read individual entries unless the next entries are exactly one summarized block. */
+    /* Read individual entries if the block has no summary, if part of the block has already been
+     * read, or if less than a whole block remains. */
     if (block == NULL || run->entries_read % BLOCK_ENTRIES != 0 ||
         run->entries - run->entries_read < BLOCK_ENTRIES) {
         return report_entries(run, s, block, e);
     }
-    /* Read the block's entries individually if they fall on both sides of an interval boundary, or
-     * if the block is inside the report's period but has no totals. */
+    /* A sorted list of boundary times divides the report's period into intervals. A time before the
+     * first boundary or after the last one is outside the period. */
     uint32_t boundaries_passed = bounds_passed(run, block->earliest_ms);
     bool outside = boundaries_passed == 0 || boundaries_passed == run->bounds_count;
+    /* Read individual entries if the block spans a boundary, or if the block is inside the period
+     * but has no totals. */
     if (boundaries_passed != bounds_passed(run, block->latest_ms) ||
         (!outside && !block->has_totals)) {
         return report_entries(run, s, block, e);

@@ -1,4 +1,4 @@
-/* Runs searches and reports on the event loop. See queries.h.
+/* Implements order searches and report queries. Both run on the event loop. See queries.h.
  *
  * A booking only marks its order as changed. A timer then updates the search index and the ledger's
  * summaries in short time slices. The slices follow each other closely while the node is idle, and
@@ -20,8 +20,8 @@
 #define BUSY_SLICE_NS        (200ull * 1000)
 #define BUSY_PAUSE_MS        20
 #define BURST_PAUSE_MS       100
-/* Background indexing pauses while the ledger gains more entries per millisecond than this, because
- * it could not keep up. */
+/* Background indexing pauses while the ledger grows faster than this rate, because indexing cannot
+ * keep up with such a burst. */
 #define BURST_ENTRIES_PER_MS 5
 #define ROWS_PER_SLICE       500 /* The number of a report's rows that one slice converts to Lua. */
 
@@ -31,7 +31,7 @@ struct queries {
     struct ledger_summaries summaries;
     struct env_timer *timer;
     bool catching_up;   /* Background work is left, and `timer` is set to continue it. */
-    uint64_t log_index; /* The store's log index at the previous background slice. */
+    uint64_t log_index; /* The store's log index when the background work last ran. */
     uint64_t slice_end_ns;
     /* The monotonic time at which is_burst() last measured how fast the ledger grows. */
     uint64_t checked_ms;
@@ -62,8 +62,8 @@ static bool is_burst(struct queries *q, const struct store *store)
 {
     struct env *env = q->scripts->env;
     uint64_t now_ms = env->ops->mono_ms(env), elapsed_ms = now_ms - q->checked_ms;
-    /* The elapsed time is rounded up, so that some growth is allowed even within one
-     * millisecond. */
+    /* q->entries is still the ledger's size at the previous call. Adding 1 to the elapsed time
+     * allows some growth even within one millisecond. */
     uint64_t limit = q->entries + BURST_ENTRIES_PER_MS * (elapsed_ms + 1);
     q->checked_ms = now_ms;
     q->entries = ledger_count(store);
@@ -92,9 +92,9 @@ static void update_one_slice(void *arg)
     struct work_slice slice = begin_slice(q, busy ? BUSY_SLICE_NS : SLICE_NS);
     struct error e;
     q->log_index = store_index(store);
-    /* The summaries come first; their update returns true if it has work left. If the index update
-     * runs out of memory, the error is ignored here and the next queries_tick() tries again. A
-     * search reports such an error itself. */
+    /* Update the ledger summaries, and then the search index once the summaries are complete.
+     * `catching_up` becomes true if either update has work left. If the index update runs out of
+     * memory, ignore the error, because the next queries_tick() tries again. */
     q->catching_up = ledger_summaries_update(&q->summaries, store, slice) ||
                      (search_index_update(&q->index, store, slice, &done, &e) == 0 && !done);
     if (q->catching_up) {
@@ -164,7 +164,8 @@ static void *push_owned(lua_State *L, size_t bytes, lua_CFunction close)
 /* ---- node.search ---- */
 
 /* Pushes two values: a list of the IDs of the matching orders that still exist, and whether there
- * are more results. The search collects one hit beyond the limit to find that out. */
+ * are more results. run->limit is the caller's limit plus 1, so a search that reaches run->limit
+ * has found one extra hit. That hit is not returned. */
 static int push_hits(lua_State *L, const struct store *store, const struct search_run *run)
 {
     bool more = run->hits_count == run->limit;
@@ -288,8 +289,8 @@ static int convert_one_slice(lua_State *L, int status, lua_KContext converted)
     return 1; /* The result list is at the top of the stack. */
 }
 
-/* Computes a report for one time slice, and yields until the next event loop iteration if it is not
- * finished. */
+/* Spends one time slice on computing a report. If the report is not finished, yields until the next
+ * event loop iteration. Otherwise starts converting the report's rows to a Lua list. */
 static int report_one_slice(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;
@@ -318,8 +319,8 @@ static int free_report(lua_State *L)
 }
 
 /* Copies the option `bounds`, the list of times at which a report's intervals start and end, into a
- * C array. Pushes the array as a userdata and returns its length. Negative times become 0. [-0,
- * +1] */
+ * C array. Pushes the array as a userdata and returns its length. Negative times become 0.
+ * [-0, +1] */
 static uint32_t push_bounds(lua_State *L)
 {
     lua_getfield(L, AT_OPTIONS, "bounds");
@@ -351,12 +352,12 @@ int node_totals(lua_State *L)
     lua_getfield(L, AT_OPTIONS, "by");
     lua_getfield(L, AT_OPTIONS, "only");
     /* The option `by` selects the fields to group by, and the option `only` gives the values that
-     * fields must have. Both tables are now on the stack, with `only` on top. */
+     * fields must have. */
+    int by_table = lua_absindex(L, -2), only_table = lua_absindex(L, -1);
     for (int i = 0; i < REPORT_FIELDS; i++) {
-        lua_getfield(L, -2, field_names[i]); /* Pushes by[name]. */
+        lua_getfield(L, by_table, field_names[i]);
         run->group_by[i] = lua_toboolean(L, -1);
-        /* That push has moved the table `only` to index -2, so this pushes only[name]. */
-        if (lua_getfield(L, -2, field_names[i]) == LUA_TSTRING) {
+        if (lua_getfield(L, only_table, field_names[i]) == LUA_TSTRING) {
             run->only[i].data = lua_tolstring(L, -1, &run->only[i].len);
         }
         lua_pop(L, 2);

@@ -21,8 +21,8 @@ int node_search(lua_State *L);
 /* Implements node.totals(options), which computes a report from the ledger. The options `sales`,
  * `bounds`, `by` and `only` set the members `sales`, `bounds`, `group_by` and `only` of struct
  * report_run. `by` maps field names to true, and `only` maps field names to required values.
- * Returns the report's rows in no particular order. Each row has its `interval` (counted from 1),
- * all sums, and those of the grouping fields that are not empty. */
+ * Returns the report's rows in no particular order. Each row has its `interval` (counted from 1)
+ * and all sums. It also has each field named in `by`, unless that field is empty. */
 int node_totals(lua_State *L);
 
 #endif

@@ -122,7 +122,7 @@ struct word_writer {
     bool in_word;
 };
 
-/* Writes the space that starts a new word, unless a word is in progress. */
+/* Makes sure that a word is in progress. If none is, starts one by writing a separating space. */
 static void continue_word(struct word_writer *w)
 {
     if (!w->in_word) {
@@ -206,9 +206,8 @@ static void put_code_point(struct word_writer *w, int32_t c)
     /* The longest decomposition in Unicode has 18 code points. */
     utf8proc_int32_t parts[32] = { c };
     const utf8proc_ssize_t capacity = sizeof parts / sizeof parts[0];
-    /* A character that has its own ASCII spelling is not decomposed, so it stays in parts[0].
-     * Otherwise an acute accent that is used as an apostrophe, for example, would become a
-     * space. */
+    /* Do not decompose a character that has an ASCII spelling. For example, people type an acute
+     * accent as an apostrophe, and decomposition would turn that accent into a space. */
     utf8proc_ssize_t count =
         ascii_spelling(c) != NULL ? 1 : utf8proc_decompose_char(c, parts, capacity, options, NULL);
     for (utf8proc_ssize_t i = 0; i < count && count <= capacity; i++) {

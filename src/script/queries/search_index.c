@@ -51,15 +51,15 @@ static int fail_no_memory(struct error *e)
  * snapshot replaces the store. */
 static void follow_store(struct search_index *index, struct store *s)
 {
-    /* store_claim_changes() returns true only on its first call for each store. */
+    /* Detect a new store: store_claim_changes() returns true only once for each store. */
     if (store_claim_changes(s)) {
         free_pages(index);
         index->generation++;
     }
 }
 
-/* Returns the index page that covers an order slot, and creates the page if necessary. Returns NULL
- * if memory runs out. */
+/* Returns the search index page for an order, and creates the page if necessary. `slot` is the
+ * order's position in the store. Returns NULL if memory runs out. */
 static struct signature_page *page_for(struct search_index *index, uint32_t slot)
 {
     uint32_t number = slot / PAGE_SLOTS;
@@ -92,7 +92,8 @@ static bool index_slot(struct search_index *index, const struct store *s, uint32
     if (page == NULL || (o != NULL && !search_document_read(&index->document, s, o))) {
         return false;
     }
-    /* Clear the old signature. A page has one row per signature bit, with one bit per slot. */
+    /* Remove this order's old entry from the search index, by clearing the order's bit in each of
+     * the page's bitmaps. */
     if ((page->used.words[word] & bit) != 0) {
         page->used.words[word] &= ~bit;
         for (size_t row = 0; row < SIGNATURE_BITS; row++) {
@@ -104,7 +105,8 @@ static bool index_slot(struct search_index *index, const struct store *s, uint32
     }
     struct search_signature sig = search_document_sign(&index->document, o);
     for (size_t i = 0; i < SIGNATURE_BITS / 64; i++) {
-        /* For each bit that is set in the signature, mark this slot in that bit's row. */
+        /* page->rows[n] is a bitmap of the orders whose signature has bit n set. Add this order to
+         * the bitmap of every bit that its signature has. */
         for (uint64_t left = sig.words[i]; left != 0; left &= left - 1) {
             page->rows[i * 64 + (size_t)__builtin_ctzll(left)].words[word] |= bit;
         }
@@ -134,12 +136,13 @@ static bool index_changes(struct search_index *index, struct store *s, uint32_t 
     return true;
 }
 
-/* Indexes the orders that have changed, for one time slice. Sets *done if none is left. */
+/* Indexes changed orders until the time slice ends. Sets *done if no changed order is left. */
 int search_index_update(struct search_index *index, struct store *s, struct work_slice slice,
                         bool *done, struct error *e)
 {
     uint32_t next = 0, end = store_slot_end(s);
-    follow_store(index, s);
+    follow_store(index, s); /* Discards the index if a snapshot has replaced the store. */
+    /* Starting at slot 0 repeats no work, because an indexed slot no longer counts as changed. */
     bool ok = index_changes(index, s, &next, end, slice);
     *done = next == end;
     return ok ? 0 : fail_no_memory(e);
@@ -155,6 +158,7 @@ static bool require_bits(const struct signature_page *page, const struct search_
     /* For each bit that is set in `required`, intersect `slots` with the page's row for that bit.
      * The row marks the orders whose signature has the bit. */
     for (size_t i = 0; i < SIGNATURE_BITS / 64; i++) {
+        /* __builtin_ctzll() finds the lowest set bit, and `left &= left - 1` clears that bit. */
         for (uint64_t left = required->words[i]; left != 0; left &= left - 1) {
             const struct slot_set *row = &page->rows[i * 64 + (size_t)__builtin_ctzll(left)];
             uint64_t any = 0;
@@ -199,7 +203,8 @@ static uint64_t serial_to_beat(const struct search_run *run)
 }
 
 /* Inserts a matching order into the search result, which is sorted from newest to oldest. If the
- * result is full, the oldest order is dropped. */
+ * result is full, the oldest order is dropped. The caller ensures that `hit` is newer than that
+ * order. */
 static void add_hit(struct search_run *run, struct search_hit hit)
 {
     if (run->hits_count < run->limit) {
@@ -219,8 +224,8 @@ static bool check_candidate(struct search_index *index, const struct store *s,
 {
     uint64_t serial;
     const struct order *o = store_slot_order(s, slot, &serial);
-    /* Skip the order if the result is already full of newer orders. Also skip it unless it is older
-     * than `before`, the position at which the previous list of results ended. */
+    /* Newer orders have higher serial numbers. Skip the order if the result is already full of
+     * newer orders. Also skip the range of the earlier result pages (`before` and above). */
     if (serial <= serial_to_beat(run) || serial >= run->before) {
         return true;
     }
@@ -261,7 +266,8 @@ static bool scan_page(struct search_index *index, const struct store *s, struct 
             uint32_t bit = 63 - (uint32_t)__builtin_clzll(left);
             uint32_t slot = first_slot + w * 64 + bit;
             left &= ~((uint64_t)1 << bit);
-            /* A slot at or above `end` has been checked already, or is newer than the search. */
+            /* Skip the order slots at or above `end`. They were already checked, or were added
+             * after the search began. */
             if (slot < end && !check_candidate(index, s, run, slot)) {
                 return false;
             }

@@ -25,9 +25,9 @@
  * not matter if only one of them has a country code or a trunk prefix. */
 #define SUBSCRIBER_DIGITS 7
 /* The number of Bloom filter bits that are set for a three-byte sequence, for the first byte of a
- * word, and for a label. A search term requires at least four bits, which keeps the false positive
- * rate at about 1%. A label (a seat label or a promotion code) sets more bits, because every search
- * term is also looked up as a label. */
+ * word, and for a label (a seat label or a promotion code). Each search term is tested against at
+ * least four bits, which keeps the false positive rate at about 1%. Every term is also looked up as
+ * a label. Labels use more bits, so that this extra lookup adds few false positives. */
 #define BITS_PER_SEQUENCE 2
 #define BITS_PER_INITIAL  4
 #define BITS_PER_LABEL    7
@@ -46,8 +46,8 @@ static void set_bits(struct search_signature *sig, uint64_t hash, int count)
     }
 }
 
-/* Sets `bits` bits of a signature (a Bloom filter) for a short sequence of bytes, packed into an
- * integer. */
+/* Adds a short byte sequence to the Bloom filter `sig`. The integer `bytes` holds the sequence.
+ * `bits` is the number of filter bits to set. */
 static void sign_sequence(struct search_signature *sig, uint64_t bytes, int bits)
 {
     /* A cheap hash function: multiply by a large odd constant, fold the halves, and multiply
@@ -171,7 +171,7 @@ static void add_place(struct search_document *d, const struct store *s, const st
     /* Check the number against the event's current seating chart. A cancelled or expired order may
      * refer to a seat or standing area that has since been removed. */
     if ((p->number & PLACE_AREA) != 0 && number < chart_areas(ev->chart)) {
-        add_seat(d, chart_area(ev->chart, number).name);
+        add_seat(d, chart_area(ev->chart, number).name); /* Treat the name like a seat's label. */
     } else if ((p->number & PLACE_AREA) == 0 && number < chart_seats(ev->chart)) {
         struct chart_seat seat;
         chart_seat(ev->chart, number, &seat);
@@ -283,8 +283,8 @@ void search_document_free(struct search_document *d)
 static struct span wanted_words(const struct search_term *t)
 {
     struct span folded = buf_span(&t->folded);
-    /* `folded` always starts with a space. Remove the space if the term is long enough to match in
-     * the middle of a word. */
+    /* `folded` is a space followed by the term. A term of at least INFIX_BYTES_MIN bytes can match
+     * in the middle of a word, so remove the space in that case. */
     return folded.len > INFIX_BYTES_MIN ? span_make(folded.data + 1, folded.len - 1) : folded;
 }
 
@@ -336,8 +336,9 @@ static size_t term_bytes(struct span text)
     return end;
 }
 
-/* Determines whether a search term could match words, a label, an order ID or a phone number, and
- * computes the Bloom filter bits that each kind of match requires. */
+/* Determines what a search term could match: words, a seat label or promotion code, an order ID, or
+ * a phone number. For each kind of match, computes the Bloom filter bits (the signature) that an
+ * order must have. */
 static void sign_term(struct search_term *t)
 {
     struct span folded = buf_span(&t->folded), digits = significant_digits(buf_span(&t->digits));
@@ -461,8 +462,8 @@ static bool has_phone(const struct search_document *d, struct span digits)
     return false;
 }
 
-/* Returns true if a search term matches an order's words, one of its labels, the start of its ID or
- * a phone number. */
+/* Returns true if a search term matches an order. The term can match text such as the name or email
+ * address, a seat label, a promotion code, the start of the order ID, or a phone number. */
 static bool term_matches(const struct search_term *t, const struct search_document *d)
 {
     struct span folded = buf_span(&t->folded), digits = buf_span(&t->digits);

@@ -21,14 +21,14 @@ struct await {
     int code;
     struct error error;
     struct buf json;
-    /* If the operation is a command: the monotonic time after which it is no longer retried. */
+    /* The monotonic time after which a command is no longer retried. Other operations ignore it. */
     uint64_t deadline_ms;
     bool raw; /* The caller also wants the response as JSON text. */
     /* `retryable` allows retrying the command. `may_have_run` means that an earlier attempt may
      * have taken effect. */
     bool retryable, may_have_run;
-    /* Valid only if `may_have_run` is set. It is the UNKNOWN error from an earlier attempt to run
-     * the command, which means that the attempt may have taken effect. */
+    /* The ERR_UNKNOWN error of an earlier attempt to run the command. That attempt might have taken
+     * effect. This field is valid only if `may_have_run` is set. */
     struct error first;
     char id[40]; /* The generated request ID. */
     /* Called when the task is freed, to cancel the operation so that its callback never runs. May
@@ -53,11 +53,11 @@ int await_next_iteration(lua_State *L, lua_KContext context, lua_KFunction k);
 /* Marks the operation as complete and wakes the task that waits for it. If that task was killed,
  * frees `a` instead. */
 void await_ready(struct await *a);
-/* [-all, +0] Detaches the completed operation from the current task and returns the operation. Call
- * this from the continuation function that was passed to await_yield(). */
+/* Detaches the completed operation from the current task and returns the operation. Also empties
+ * the Lua stack. Call this from the continuation function that was passed to await_yield(). */
 struct await *await_end(lua_State *L);
 /* Each of the three functions below frees `a`, pushes the operation's result, and returns the
- * number of Lua results. Any Lua error is raised only after `a` has been freed. MAY_RAISE */
+ * number of Lua results. They can raise a Lua error (MAY_RAISE), but only after freeing `a`. */
 int await_error(lua_State *L, struct await *a); /* Pushes nil, message, code[, hint]. */
 int await_true(lua_State *L, struct await *a);  /* Pushes true, or the error. */
 /* Pushes the JSON text and then its decoded value. Returns 1, so that Lua receives only the decoded

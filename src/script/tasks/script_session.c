@@ -139,7 +139,8 @@ static bool is_command(const struct scripts *s, struct span line)
     if (rest.len == 0) {
         return true;
     }
-    /* `name [{`, `name [[` and `name ["` start a JSON list argument, not a Lua index. */
+    /* A bracket after the name normally starts a Lua index. It starts a JSON list argument instead
+     * if a blank precedes the bracket, and a brace, a bracket or a double quote follows. */
     bool blank_after_name = is_blank(line.data[name_end]);
     bool is_json_list = blank_after_name && rest.data[0] == '[' && rest.len > 1 &&
                         strchr("{[\"", rest.data[1]) != NULL;
@@ -178,8 +179,8 @@ static size_t copy_json_argument(struct span line, size_t start, struct buf *out
 }
 
 /* Copies the argument that starts at offset `i`, removing quotes and escapes. Inside single quotes,
- * a backslash is an ordinary character. Returns the offset after it, or 0 if a quote is not
- * closed. */
+ * a backslash is an ordinary character. Returns the offset after the argument, or 0 if a quote is
+ * not closed. */
 static size_t copy_plain_argument(struct span line, size_t i, struct buf *out)
 {
     char quote = 0; /* The character that opened the current quote, or 0 outside quotes. */
@@ -341,15 +342,17 @@ static void push_statement(lua_State *L, struct build *b)
     if (compile_text(L, "return ", b->line, b->name) == LUA_OK) {
         return;
     }
+    /* `incomplete` is true if the last attempt to compile failed because the code ends too soon. */
     bool incomplete = b->expression && is_incomplete_syntax(L);
     if (!b->expression) {
-        lua_pop(L, 1);
+        lua_pop(L, 1); /* Drop the error message, and compile the line as a statement instead. */
         if (compile_text(L, "", b->line, b->name) == LUA_OK) {
             return;
         }
         incomplete = is_incomplete_syntax(L);
     }
-    /* The line does not compile. Record what the caller needs to explain the error. */
+    /* The line does not compile. Record what the caller needs to explain the error. `known_name` is
+     * true if the line's first word is a defined Lua variable. */
     struct span word = first_word(b->line);
     lua_rawgeti(L, LUA_REGISTRYINDEX, b->x->env);
     lua_pushlstring(L, word.data, word.len);
@@ -386,8 +389,8 @@ static void check_name_defined(lua_State *L, const struct build *b)
            b->line.data[name_len] != '-') {
         name_len++;
     }
-    /* The line is not a variable if it is anything but a single name, or if it is a number or a
-     * keyword. */
+    /* The line names a variable only if it is a single word. Numbers and keywords are not
+     * variables. */
     bool not_a_variable = name_len == 0 || name_len < b->line.len ||
                           (b->line.data[0] >= '0' && b->line.data[0] <= '9');
     for (const char *const *keyword = keywords; !not_a_variable && *keyword != NULL; keyword++) {
@@ -414,7 +417,7 @@ static int build_protected(lua_State *L)
     b->t->ref = luaL_ref(L, LUA_REGISTRYINDEX);
     lua_State *co = b->t->co;
     int top = lua_gettop(L);
-    if (b->words > 0) {
+    if (b->words > 0) { /* b->line holds b->words NUL-terminated words. */
         push_runtime(L, "command");
         push_remember(L, b->x);
         const char *word = b->line.data;
@@ -440,6 +443,7 @@ static int build_protected(lua_State *L)
         check_name_defined(L, b);
         push_runtime(L, "statement");
         push_statement(L, b);
+        /* Make the compiled statement use the session's globals. */
         lua_rawgeti(L, LUA_REGISTRYINDEX, b->x->env);
         lua_setupvalue(L, -2, 1);
         push_remember(L, b->x);
@@ -476,9 +480,11 @@ static void suggest_command(const struct build *b, struct error *e)
     size_t word_len = first_word(b->line).len;
     char lua_message[ERROR_MESSAGE_BYTES];
     struct span rest = trim_blanks(span_make(b->line.data + word_len, b->line.len - word_len));
-    /* Keep the Lua error unless the line looks like a command. Such a line starts with a word. If
-     * more text follows, a blank comes first, and the text does not start with a Lua operator or
-     * bracket. Scripts, known commands and `=` expressions always keep their error. */
+    /* Leave the error unchanged if the input cannot be a misspelled command:
+     * - The input is a script, a known command or an `=` expression.
+     * - The input does not start with a word.
+     * - More text follows the first word without a space between them.
+     * - The text after the first word starts with a Lua operator or bracket. */
     if (b->script || b->words != 0 || b->expression || word_len == 0 ||
         (rest.len > 0 &&
          (!is_blank(b->line.data[word_len]) || strchr("=([.:,+*/<>~%^", rest.data[0])))) {
@@ -486,7 +492,7 @@ static void suggest_command(const struct build *b, struct error *e)
     }
     const char *nearest =
         registry_nearest(b->x->vm->scripts->registry, span_make(b->line.data, word_len));
-    /* A longer line whose first word resembles no command keeps its Lua error too. */
+    /* Keep the Lua error if the line has several words and the first one resembles no command. */
     if (nearest == NULL && rest.len > 0) {
         return;
     }
@@ -517,11 +523,10 @@ static struct task *start_statement(struct build *b)
     const char *text = lua_tostring(L, -1);
     (void)error_set(&e, ERR_BADARG, "%s", text != NULL ? text : "cannot be compiled");
     lua_pop(L, 1);
-    /* An incomplete statement is not an error. A line that does not look like Lua may be a
-     * misspelled command. */
-    if (b->incomplete) {
+    if (b->incomplete) { /* An incomplete statement is not an error. */
         error_clear(&e);
     } else if (!b->syntax_error || !starts_like_lua(b)) {
+        /* The line might be a misspelled command instead of Lua code. */
         suggest_command(b, &e);
     }
     if (b->syntax_error && e.code == ERR_BADARG) {
@@ -551,8 +556,9 @@ static bool has_request(const char *word, int word_count)
     return false;
 }
 
-/* Starts a task that runs one console line. A command without a request ID gets the ID `request`.
- * `again` is true if the client is resending the line after it lost its connection. */
+/* Starts a task that runs one console line. If the line is a command without its own request ID,
+ * `request` is used as the ID. `again` is true if the client resends the line after a lost
+ * connection. */
 struct task *scripts_statement(struct session *x, struct span line, struct span request, bool again,
                                const struct task_events *on, void *arg)
 {
@@ -571,6 +577,7 @@ struct task *scripts_statement(struct session *x, struct span line, struct span 
         b.expression = true;
         b.line = trim_blanks(span_make(line.data + 1, line.len - 1));
     } else if (is_command(x->vm->scripts, line)) {
+        /* For a command, b.line holds the NUL-terminated arguments and b.words is their count. */
         b.words = split_arguments(line, &arguments, &e);
         b.line = span_make((const char *)arguments.data, arguments.len);
         if (b.words < 0) {

@@ -78,6 +78,7 @@ static void push_builtin(lua_State *L, const char *name, int loaded)
     lua_remove(L, -2); /* Remove the file name from the stack. */
     lua_pushvalue(L, loaded);
     lua_pushcclosure(L, require_builtin, 1);
+    /* The new `require` is on top of the stack, and the compiled file is just below it. */
     sandbox_chunk_global(L, lua_gettop(L) - 1, "require");
 }
 
@@ -87,8 +88,10 @@ static int require_builtin(lua_State *L)
 {
     const char *module = luaL_checkstring(L, 1);
     if (lua_getfield(L, lua_upvalueindex(1), module) == LUA_TNIL) {
+        /* The module is not cached yet. Compile and run its file. */
         push_builtin(L, luaL_gsub(L, module, ".", "/"), lua_upvalueindex(1));
         lua_call(L, 0, 1);
+        /* Cache the file's result, and leave a copy on the stack as the return value. */
         lua_pushvalue(L, -1);
         lua_setfield(L, lua_upvalueindex(1), module);
     }
@@ -114,7 +117,8 @@ static int open_runtime(lua_State *L)
     lua_setfield(L, -2, "engine.codecs");
     /* Run the script runtime's Lua file, with the `host` table as its argument. The file returns a
      * table of the runtime's functions. */
-    push_builtin(L, "node/script_runtime", lua_gettop(L));
+    int module_cache = lua_gettop(L);
+    push_builtin(L, "node/script_runtime", module_cache);
     (void)vm->scripts->push_host(L);
     lua_call(L, 1, 1);
     int runtime = lua_gettop(L);

@@ -27,7 +27,7 @@ struct vm {
     struct command_def **defs;
     size_t defs_count;
     bool retired; /* The VM will be closed as soon as it is no longer in use. */
-    /* The VM is inactive, because its file is still loading or a reload has replaced it. */
+    /* True while the VM's file is loading. Also set to deactivate a VM that a reload replaced. */
     bool loading;
     /* `errors` counts the errors of this VM's script. `loaded_ms` is the wall-clock time at which
      * the VM was loaded. */
@@ -48,9 +48,9 @@ struct vm {
     /* The number of HTTP requests that still use this VM. Each keeps the VM open, even while no
      * task is running for that request. */
     size_t pins;
-    /* Used to limit the plugin's share of the CPU. It is a monotonic time, and each time slice
-     * advances it by the CPU time used, multiplied by PLUGIN_CPU_DIVISOR. The plugin's tasks must
-     * wait while this time is too far in the future. */
+    /* A monotonic timestamp that limits the plugin's CPU use. Whenever the plugin runs, the
+     * timestamp advances by PLUGIN_CPU_DIVISOR times the CPU time used. The plugin's tasks must
+     * wait while the timestamp is too far in the future. */
     uint64_t cpu_paid_ns;
     bool exhausted; /* A task has reached the memory limit. */
 };

@@ -90,8 +90,8 @@ void task_drop(struct task *t)
         QUEUE_REMOVE(&s->run_queue, t, queue_next);
     }
     if (t->await != NULL) {
-        /* Detach the operation from the task. If the operation cannot be cancelled below, its
-         * completion callback frees t->await later. */
+        /* Detach the pending operation from the task, and try to cancel the operation. If that is
+         * not possible, the operation's completion callback frees t->await later. */
         t->await->task = NULL;
         /* `request.impl` is set if the pending operation is a submitted command. */
         if (t->await->pending && t->await->request.impl != NULL) {
@@ -191,9 +191,9 @@ static void finish_task(struct task *t, int status, const struct error *e, struc
     task_drop(t);
 }
 
-/* Sends the client an "exit" message with the status that the script passed to exit(). The client
- * cannot detect the call from the task's final status, because a normal end also gives 0, and an
- * incomplete statement also gives 2. */
+/* Sends the client an "exit" message with the status that the script passed to exit(). The task's
+ * final status alone does not show that exit() was called. For example, the status is 0 both after
+ * exit(0) and after a normal end. */
 static void report_exit(struct task *t)
 {
     char status[16];
@@ -223,9 +223,9 @@ static bool error_field(lua_State *L, const char *key, char *out, size_t cap)
     return found;
 }
 
-/* Converts a coroutine's error value to text. Argument 1 is the coroutine, and the value on top of
- * its stack is replaced. The conversion may call a script's __tostring metamethod, so this function
- * must run under vm_budgeted(). */
+/* Replaces the error value on top of a coroutine's stack with a string. Argument 1 is the
+ * coroutine. The conversion can call a script's __tostring metamethod, so this function must run
+ * under vm_budgeted(). */
 static int describe_error(lua_State *L)
 {
     lua_State *co = lua_touserdata(L, 1);
@@ -267,8 +267,8 @@ static void use_script_location(lua_State *co, const char *raised, struct error 
 {
     const char *after_location = strstr(raised, ": ");
     lua_Debug frame;
-    /* Do nothing unless the message starts with RUNTIME_FILE and a colon. `sizeof` counts the
-     * terminating NUL, which makes up for the colon. */
+    /* Do nothing unless the message starts with RUNTIME_FILE and a colon. The length of that prefix
+     * equals `sizeof RUNTIME_FILE`, because `sizeof` includes the NUL. */
     if (after_location == NULL || strncmp(raised, RUNTIME_FILE ":", sizeof RUNTIME_FILE) != 0) {
         return;
     }
@@ -282,8 +282,8 @@ static void use_script_location(lua_State *co, const char *raised, struct error 
     }
 }
 
-/* The budget for the __tostring metamethod of an error value, which cannot be split into time
- * slices: a few milliseconds of computing. */
+/* The instruction limit for an error value's __tostring metamethod. The metamethod cannot yield, so
+ * the limit allows only a few milliseconds of work. */
 #define DESCRIBE_INSTRUCTIONS 1000000
 
 static void charge_slice(const struct task *t);
@@ -307,7 +307,8 @@ static void describe_raised(struct task *t, struct error *e)
     }
     /* Convert the value to text. Save the sandbox's `no_memory` flag first, because vm_budgeted()
      * resets the flag. */
-    bool no_memory = t->vm->sandbox.no_memory, is_table = lua_istable(co, -1);
+    bool no_memory = t->vm->sandbox.no_memory;
+    bool is_table = lua_istable(co, -1);
     int failure = vm_budgeted(t->vm, describe_error, co, DESCRIBE_INSTRUCTIONS, e);
     /* For a table, the conversion may have run the plugin's own __tostring metamethod, so charge
      * the plugin for the CPU time. */
@@ -318,6 +319,7 @@ static void describe_raised(struct task *t, struct error *e)
         return;
     }
     const char *text = failure == 0 ? lua_tostring(co, -1) : NULL;
+    /* Report ERR_LIMIT if memory ran out, either in the script or during the conversion. */
     (void)error_set(e, no_memory || t->vm->sandbox.no_memory ? ERR_LIMIT : ERR_BADARG, "%s",
                     text != NULL ? text : "an error without a message");
     if (text != NULL) {
@@ -379,8 +381,8 @@ static void finish_raised(struct task *t)
     /* Build the traceback in protected mode, because doing so may run out of memory. */
     lua_pushcfunction(L, make_traceback);
     lua_pushlightuserdata(L, t->co);
-    const char *text =
-        lua_pcall(L, 1, 1, 0) == LUA_OK && !is_error_table ? lua_tostring(L, -1) : NULL;
+    bool has_traceback = lua_pcall(L, 1, 1, 0) == LUA_OK;
+    const char *text = has_traceback && !is_error_table ? lua_tostring(L, -1) : NULL;
     struct buf trace = BUF_INIT;
     trim_traceback(text != NULL ? text : "", &trace);
     finish_task(t, /*status=*/1, &e, span_make((const char *)trace.data, trace.len));
@@ -405,7 +407,7 @@ void task_kill(struct task *t, const char *why)
     (void)snprintf(t->kill_reason, sizeof t->kill_reason, "%s", why);
     t->ending = true;
     if (t->state != TASK_RUNNING && t->state != TASK_READY) {
-        make_ready(t); /* done() must run from the run queue, never from inside this call. */
+        make_ready(t); /* The task's `done` callback must not run before task_kill() returns. */
     }
 }
 
@@ -465,10 +467,10 @@ static void charge_slice(const struct task *t)
         cost += sb->memory_bytes / 2;
         vm->exhausted = true; /* Makes plugin_host_tick() restart the plugin. */
     }
-    /* `cpu_paid_ns` is the time at which the plugin will have earned the CPU time that it has used.
-     * A plugin earns 1 ns for every PLUGIN_CPU_DIVISOR ns that pass. must_wait() delays its tasks
-     * while `cpu_paid_ns` is too far in the future. The first FREE_START_NS of a task's first slice
-     * are not charged. */
+    /* Limit the plugin to 1/PLUGIN_CPU_DIVISOR of the CPU. Each nanosecond of CPU time moves the
+     * timestamp `cpu_paid_ns` forward by PLUGIN_CPU_DIVISOR ns. must_wait() delays the plugin's
+     * tasks while this timestamp is too far in the future. The first FREE_START_NS of a task's
+     * first slice are not charged. */
     uint64_t free_ns = t->resumed ? 0 : FREE_START_NS;
     if (cost > free_ns) {
         uint64_t now = vm->scripts->env->ops->mono_ns(vm->scripts->env);
@@ -478,8 +480,8 @@ static void charge_slice(const struct task *t)
 }
 
 /* Returns whether the task must wait because its plugin has used up its CPU allowance. A task that
- * has not run yet gets twice the allowance, so that a plugin's short requests do not wait behind
- * the same plugin's long computations. */
+ * has not run yet gets twice the allowance. A short request can therefore start even while the
+ * plugin's long-running tasks must wait. */
 static bool must_wait(const struct task *t)
 {
     const struct vm *vm = t->vm;
@@ -488,8 +490,8 @@ static bool must_wait(const struct task *t)
     if (vm->cpu_paid_ns == 0 || t->ending || t->failed_early) {
         return false;
     }
-    /* CPU use moves `cpu_paid_ns` into the future (see charge_slice()). `credit` is how far ahead
-     * of the clock it may be. */
+    /* charge_slice() advances the timestamp `cpu_paid_ns` whenever the plugin uses CPU time. The
+     * task must wait if that timestamp is more than `credit` nanoseconds in the future. */
     uint64_t credit = PLUGIN_CPU_BURST_NS * PLUGIN_CPU_DIVISOR * (t->resumed ? 1 : 2);
     return vm->cpu_paid_ns > vm->scripts->env->ops->mono_ns(vm->scripts->env) + credit;
 }
@@ -593,8 +595,8 @@ void tasks_kill_all(struct scripts *s)
 #define IDLE_AFTER_MS 20
 
 /* Returns a counter that changes whenever the node receives a request or applies a log entry.
- * Without an `activity` callback, the result always differs from s->activity, so the node counts as
- * busy. */
+ * s->activity holds the counter's previous value. If there is no callback to read the counter, this
+ * function returns a new value, so that the node always counts as busy. */
 static uint64_t node_activity(const struct scripts *s)
 {
     return s->sink.activity != NULL ? s->sink.activity(s->sink.service) : s->activity + 1;
@@ -626,9 +628,9 @@ static void run_ready_tasks(void *arg)
     for (const struct task *t = s->run_queue.first; t != NULL; t = t->queue_next) {
         ready++;
     }
-    /* Mark the node as busy if it has handled requests or log entries since the previous pass. Skip
-     * this check if that pass left the run queue empty (`computing` is false). In that case the
-     * tasks were waiting, and the activity may have come from their own commands. */
+    /* The node counts as busy if it has handled requests or log entries since the previous call. A
+     * busy node pauses between calls. `computing` is false if all tasks were waiting. The check is
+     * then skipped, because the requests might have come from the tasks themselves. */
     if (s->computing && node_activity(s) != s->activity) {
         s->busy_until_ms = s->env->ops->mono_ms(s->env) + IDLE_AFTER_MS;
     }
@@ -656,7 +658,7 @@ static void run_ready_tasks(void *arg)
         s->activity = node_activity(s);
         schedule_next_turn(s);
     }
-    halted_if_done(s);
+    halted_if_done(s); /* Completes a pending scripts_halt() if no task is left. */
 }
 
 /* Creates the timer that runs the tasks that are ready. */

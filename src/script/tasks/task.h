@@ -59,7 +59,8 @@ struct task {
     const struct task_events *on;
     void *arg;
     struct policy_user user;
-    /* The newest log index that a task without a session has seen (see request.h). */
+    /* The newest log index that this task has seen (see request.h). It is used only if the task has
+     * no session. */
     uint64_t seen_index;
     struct request *node_request; /* For a node command, the request to respond to. */
     const struct call *node_call;
@@ -86,9 +87,10 @@ struct env_timer *task_scheduler_timer(struct scripts *s);
 struct env_timer *task_unthrottle_timer(struct scripts *s);
 /* Kills all tasks, and calls s->halted once they have ended. */
 void tasks_kill_all(struct scripts *s);
-/* Starts a task in `vm` that calls the script runtime's function `name` with three arguments: the
- * function at registry reference `fn`, `text`, and the user's `ctx` table. The task runs as `user`,
- * which must stay valid until the done() callback. Returns NULL if task_new() fails. */
+/* Starts a task in `vm` that makes the Lua call name(fn, text, ctx). `name` is a function of the
+ * script runtime. `fn` is a registry reference to a Lua function. `ctx` is the context table for
+ * `user`. The task runs as `user`, which must stay valid until the done() callback. Returns NULL if
+ * task_new() fails. */
 struct task *task_call(struct vm *vm, const char *task_name, const char *name, int fn,
                        struct span text, const struct policy_user *user,
                        const struct task_events *on, void *arg);
