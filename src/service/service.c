@@ -21,9 +21,8 @@
 
 /* ---- Requests ----------------------------------------------------------------- */
 
-/* Calls the callback of a local client's request. First it updates three records of the highest log
- * index in any response: one for this client, one for all local clients, and one for admin
- * commands. */
+/* Passes a response to the callback of a local client's request. Also tracks the highest log index
+ * that has been returned to this client, to any local client, and by any admin command. */
 static void respond_to_client(struct pending *p, const struct answer *a)
 {
     struct request *r = p->r;
@@ -124,13 +123,15 @@ static int accept_request(struct pending *p, struct error *e)
 {
     const struct command_def *def = pending_find_command(p, e);
     if (def == NULL) {
+        /* The error becomes NOTREADY if the command's policy might not be loaded yet. */
         retry_if_policy_pending(p, e);
         return e->code;
     }
     if (def->kind == COMMAND_NODE) {
         return node_command_run(p, e);
     }
-    int rc = check_role(p->service, def->read == READ_LOCAL, e);
+    /* Check that this node can accept the request in its current state. */
+    int rc = check_role(p->service, /*local_read=*/def->read == READ_LOCAL, e);
     if (rc == 0) {
         p->is_read = def->read != READ_NONE;
         p->is_admin = def->access == ACCESS_ADMIN;
@@ -369,8 +370,8 @@ void service_sink(struct service *s, struct request_sink *out)
                                   .output = node_command_output,
                                   .listens = node_command_has_reader,
                                   .feed = feed_open,
-                                  .unfeed = service_unwatch,
-                                  .refusals = recorder_collect,
+                                  .unfeed = service_unwatch,    /* Closes a feed. */
+                                  .refusals = recorder_collect, /* Collects rejected requests. */
                                   .activity = count_activity };
 }
 

@@ -120,11 +120,11 @@ struct service_counters {
  * flags, and v->policy_place gets the location of an error, if there is one. */
 void service_vitals(const struct service *s, struct cluster_vitals *v);
 void service_counters(const struct service *s, struct service_counters *out);
-/* Returns 0 if this node's state can be considered up to date, and otherwise the error of
- * cluster_check_current(). Returns ERR_NOTREADY if this node is not in a cluster. */
+/* Checks that this node's state is up to date. Returns ERR_NOTREADY if this node is not in a
+ * cluster. Otherwise returns the result of cluster_check_current(), which is 0 on success. */
 int service_check_current(struct service *s, struct error *e);
-/* Returns the newest log index in this node's responses to admin commands, such as `key revoke`. A
- * follower may not have applied that index yet, because it relays the leader's response first. */
+/* Returns the highest log index that this node has reported in a response to an admin command, such
+ * as `key revoke`. A follower can send such a response before it has applied that log entry. */
 uint64_t service_admin_index(const struct service *s);
 /* Deletes this node's files of rejected requests, as part of the `purge` command at log index
  * `index`. The deletion runs in the background, so call this function again until it returns true.

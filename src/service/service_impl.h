@@ -65,7 +65,7 @@ struct service {
     struct listeners *listeners;              /* listeners.c */
     struct active_policy *active;             /* upkeep/active_policy.c */
     struct housekeeping *housekeeping;        /* upkeep/housekeeping.c */
-    /* upkeep/rejection_recorder.c. It is NULL if rejected requests are not being recorded. */
+    /* Records rejected requests (upkeep/rejection_recorder.c). NULL if recording is off. */
     struct recorder *recorder;
     struct watching *watching;      /* watching/seat_watch.c */
     struct node_commands *commands; /* requests/node_commands.c */

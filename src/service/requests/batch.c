@@ -42,10 +42,10 @@
  * entry. */
 #define GATHER_REQUESTS 32
 #define GATHER_NS       (2ull * 1000 * 1000)
-/* If commits take less than QUICK_COMMIT_NS, the leader polls instead of sleeping. With such fast
- * commits, the time needed to wake from sleep would be a fifth of a request's latency. The leader
- * polls for as long as the previous commit took, plus NEXT_REQUEST_NS. NEXT_REQUEST_NS is the time
- * that a nearby client needs to send its next request. */
+/* If commits take less than QUICK_COMMIT_NS, the leader polls for I/O instead of sleeping, because
+ * waking up would add noticeably to the latency. The leader polls for as long as the previous
+ * commit took, plus NEXT_REQUEST_NS. NEXT_REQUEST_NS is the time that a nearby client needs to send
+ * its next request. */
 #define QUICK_COMMIT_NS (700ull * 1000)
 #define NEXT_REQUEST_NS (150ull * 1000)
 
@@ -75,12 +75,13 @@ void batches_free(struct batches *b)
     }
 }
 
-/* Discards a group's results and routes its requests again, in their original order and ahead of
- * newer requests. */
+/* Queues a group's requests to be evaluated again, in their original order and ahead of newer
+ * requests. Requests that have already received a response are freed instead. */
 static void requeue_group(struct service *s, struct response_group *g)
 {
     struct pending_list old = g->requests;
     g->requests = (struct pending_list){ 0 };
+    /* Set the newer requests aside. They are appended to the queue again below. */
     struct pending_list later = s->queue;
     s->queue = (struct pending_list){ 0 };
     struct pending *p;
@@ -102,6 +103,7 @@ static void requeue_group(struct service *s, struct response_group *g)
 static bool is_round_ready(const struct service *s, const struct response_group *g)
 {
     const struct response_group *earlier = s->batches->flight.first;
+    /* A GROUP_ENTRY group is sent when its own log entry commits, so it is never ready here. */
     if (g->kind == GROUP_ENTRY || !g->confirmed) {
         return false;
     }
@@ -130,15 +132,15 @@ static void release_ready_rounds(struct service *s)
 }
 
 /* Handles the result of the leadership check for a group of requests that wrote nothing. If the
- * check failed, the requests are queued again, and evaluation pauses until the node's Raft role
- * changes or service_tick() runs. */
+ * check failed, the requests are queued again. The node then runs no queued requests until its Raft
+ * role changes or service_tick() runs. */
 static void on_round_confirmed(void *group, int status)
 {
     struct response_group *g = group;
     struct service *s = g->service;
     g->confirming = false;
     if (g->dead) {
-        /* The group's requests were queued again while the check ran, so the group is empty. */
+        /* The group is empty, because its requests were requeued during the leadership check. */
         response_group_free(g);
         return;
     }
@@ -154,42 +156,43 @@ static void on_round_confirmed(void *group, int status)
     service_wake(s);
 }
 
-/* Starts a leadership check for a group of requests that wrote nothing. Their responses wait until
- * the check succeeds. */
+/* Starts a "round", which checks that this node is still the leader. `g` holds the responses to
+ * requests that wrote nothing. These responses are sent only after the check has succeeded. */
 static void start_round(struct service *s, struct response_group *g)
 {
     g->kind = GROUP_ROUND;
-    /* The responses may depend on any uncommitted entry, so they also wait for the newest one. */
+    /* The responses might depend on uncommitted log entries. They must therefore wait until the
+     * newest entry has committed. */
     g->index = s->batches->newest_in_flight;
     g->confirming = true;
     response_groups_push(&s->batches->flight, g);
     cluster_read(s->cluster, on_round_confirmed, g);
 }
 
-/* Rejects all requests of a group with ERR_NOMEM, and frees the group. A write whose earlier
- * attempt may still commit gets UNKNOWN instead. */
+/* Rejects all requests of a group with ERR_NOMEM, and frees the group. A retried write gets the
+ * error UNKNOWN instead if its earlier attempt might be in the Raft log. */
 static void reject_out_of_memory(struct service *s, struct response_group *g)
 {
     struct error e;
     (void)error_set(&e, ERR_NOMEM, "out of memory; nothing was done");
     struct pending *p;
-    /* The new group goes straight to s->ready, so its responses wait for nothing. */
+    /* Collect the rejections in a new group. GROUP_ROUND is for requests that wrote nothing. */
     struct response_group *refused = response_group_new(s, GROUP_ROUND);
     while ((p = pending_pop(&g->requests)) != NULL) {
         p->wrote = false;
         if (p->may_be_in_log) {
             pending_respond_unknown(p, "the leader is out of memory");
         }
-        /* If the request has just received the error UNKNOWN, the group only frees the request and
-         * does not send `e`. */
+        /* The group sends the error `e`, unless the request already got a response above. In both
+         * cases, the group frees the request. */
         response_group_reject(refused, p, &e);
     }
     response_group_free(g);
     response_groups_push(&s->ready, refused);
 }
 
-/* Keeps the event loop from sleeping until shortly after `commit_at_ns`, the expected time of the
- * commit. It does nothing if commits are too slow for polling to pay off. */
+/* Makes the event loop busy-poll until shortly after `commit_at_ns`, the expected time of the
+ * commit. Does nothing if commits are slow, because polling would then waste too much CPU time. */
 static void stay_awake(struct service *s, uint64_t commit_at_ns)
 {
     if (s->batches->commit_ns < QUICK_COMMIT_NS) {
@@ -213,7 +216,7 @@ static void close_batch(struct service *s, struct batch *b)
     if (b->transactions == 0) {
         cluster_batch_abandon(s->cluster);
         if (b->evaluated->requests.first != NULL) {
-            start_round(s, b->evaluated);
+            start_round(s, b->evaluated); /* Confirm leadership before responding. */
         } else {
             response_group_free(b->evaluated);
         }
@@ -237,7 +240,7 @@ static void close_batch(struct service *s, struct batch *b)
     all->newest_in_flight = b->index;
     all->newest_proposed_ns = b->evaluated->proposed_ns = s->env->ops->mono_ns(s->env);
     response_groups_push(&all->flight, b->evaluated);
-    /* Poll instead of sleeping until the entry is expected to commit. */
+    /* Keep the event loop busy polling until the entry's expected commit time. */
     stay_awake(s, all->newest_proposed_ns + all->commit_ns);
 }
 
@@ -252,12 +255,12 @@ static void reject_queued_writes(struct service *s, const struct error *e)
             pending_push(&s->reads, p);
             continue;
         }
-        pending_set_state(p, PENDING_FLIGHT);
+        pending_set_state(p, PENDING_FLIGHT); /* The response is waiting to be sent. */
         if (p->may_be_in_log) {
             pending_respond_unknown(p, "the leader's disk is full");
         }
-        /* If the request has just received the error UNKNOWN, the group only frees the request and
-         * does not send `e`. */
+        /* Queue the error response `e`. If the request was already answered above, `e` is not sent,
+         * and the request is only freed. */
         response_group_reject(g, p, e);
     }
     response_groups_push(&s->ready, g);
@@ -279,8 +282,8 @@ static bool run_one_batch(struct service *s)
          * has a new Raft role. */
         return false;
     }
-    /* b.evaluated collects the responses that must wait for the entry to commit. b.immediate
-     * collects the rejections that are sent as soon as the batch is closed. */
+    /* b.evaluated collects the responses that must wait until the batch's log entry commits.
+     * b.immediate collects the rejections that do not wait for that commit. */
     b.evaluated = response_group_new(s, GROUP_ENTRY);
     b.immediate = response_group_new(s, GROUP_ROUND);
     buf_clear(b.entry);
@@ -301,7 +304,7 @@ static bool run_one_batch(struct service *s)
 }
 
 /* Moves the reads at the front of s->queue to s->reads. They were queued only to wait for a leader,
- * and do not need a batch. */
+ * and do not need a batch. Also frees the requests at the front that already have a response. */
 static void move_reads(struct service *s)
 {
     while (s->queue.first != NULL && (s->queue.first->is_read || s->queue.first->responded)) {
@@ -332,12 +335,12 @@ static bool should_wait_for_more(const struct service *s)
     return p == NULL;
 }
 
-/* Builds log entries from the leader's queued requests and from background work that is due. It
- * stops when nothing is left or no batch can run. It continues in a later event loop iteration if
- * it is better to wait for more requests, or if this iteration has used up its time. */
+/* Builds log entries from the leader's queued requests and from background work that is due. Stops
+ * when no work is left or no batch can run. Postpones the work to a later event loop iteration if
+ * waiting for more requests is worthwhile, or if this iteration has used up its time. */
 void batch_run(struct service *s)
 {
-    move_reads(s);
+    move_reads(s); /* Reads at the front of the queue need no batch, so move them to s->reads. */
     uint64_t stop_ns = s->env->ops->mono_ns(s->env) + TURN_TIME_NS;
     while (s->queue.first != NULL || housekeeping_is_due(s)) {
         if (should_wait_for_more(s)) {
@@ -360,6 +363,7 @@ void batch_run(struct service *s)
  * and records how long the commit took. */
 void batch_committed(struct service *s, uint64_t index)
 {
+    /* Find this log entry's responses in `flight`, the list of responses that must still wait. */
     struct response_group *g = s->batches->flight.first;
     while (g != NULL && (g->kind != GROUP_ENTRY || g->index != index)) {
         g = g->next;
@@ -377,6 +381,7 @@ void batch_committed(struct service *s, uint64_t index)
     if (index == s->batches->newest_in_flight) {
         s->batches->newest_in_flight = 0;
     }
+    /* Requests that wrote nothing may also have been waiting for this commit. */
     release_ready_rounds(s);
 }
 
@@ -425,13 +430,14 @@ void batch_undone(struct service *s, uint64_t first)
     struct response_group *g;
     while ((g = response_groups_pop(&old)) != NULL) {
         if (g->kind == GROUP_ENTRY && g->index < first) {
-            /* This entry is older than the undone entries, so it has committed. Keep its responses
-             * until batch_committed() releases them. */
+            /* This log entry has committed, because only the entries from `first` onward were
+             * undone. Keep its responses until batch_committed() sends them. */
             response_groups_push(&s->batches->flight, g);
             s->batches->newest_in_flight = g->index;
             continue;
         }
         if (g->kind == GROUP_ROUND) {
+            /* These requests wrote nothing, so they can safely run again. */
             requeue_group(s, g);
         } else {
             retry_or_fail_group(g);

@@ -41,9 +41,7 @@ static bool is_final_result(int code)
     }
 }
 
-/* Stores a request's outcome under its ID, so that a retry gets the same result. Some client
- * libraries retry without an ID (see resend.h). For such clients, a successful result is also
- * stored under a second ID that is derived from the request's arguments. */
+/* Stores a request's outcome under the request ID `id`, so that a retry gets the same result. */
 static int store_request_result(struct service *s, const struct batch *b, const struct pending *p,
                                 struct span id, struct error *e)
 {
@@ -62,6 +60,9 @@ static int store_request_result(struct service *s, const struct batch *b, const 
     struct resend r;
     char derived_id_text[RESEND_ID_BYTES];
     int rc = store_do(store, &f, e);
+    /* resend_read() returns true if a node generated `id` for a client that retries without IDs
+     * (see resend.h). A retry will then have a different ID. So that the retry finds a successful
+     * result, also store the result under an ID derived from the request's arguments. */
     if (rc == 0 && response->code == 0 && resend_read(id, &r)) {
         f.request = resend_next(store, f.user, &r, f.args_digest, b->time_ms, derived_id_text);
         rc = store_do(store, &f, e);
@@ -110,8 +111,9 @@ static bool replay_known_result(struct service *s, const struct batch *b, const 
     return true;
 }
 
-/* Detects a write that a client library retried without a request ID (see resend.h), and puts the
- * earlier result into b->response. Returns false if the write is new. */
+/* Detects a write that a client library retried automatically, and puts the earlier result into
+ * b->response. Returns false if the write is new. `id` is the request ID that the receiving node
+ * generated for the write (see resend.h). */
 static bool replay_resent_result(struct service *s, const struct batch *b, const struct pending *p,
                                  struct span id)
 {
@@ -211,7 +213,9 @@ static bool evaluate_request(struct service *s, struct batch *b, struct pending 
         /* Dry runs and reads change nothing, so their results are not stored. */
         id = (struct span){ "", 0 };
     }
-    if (!replay_known_result(s, b, p, id) && !replay_resent_result(s, b, p, id)) {
+    /* If the request is a retry, one of these two calls puts the earlier result in b->response. */
+    bool is_retry = replay_known_result(s, b, p, id) || replay_resent_result(s, b, p, id);
+    if (!is_retry) {
         /* If the cluster's policy failed to load, allow only the `policy` commands, so that the
          * operator can deploy a working policy. */
         if (active_policy_missing(s) && strcmp(p->call.def->group, "policy") != 0) {
@@ -227,8 +231,8 @@ static bool evaluate_request(struct service *s, struct batch *b, struct pending 
         if (b->response->code == ERR_INTERNAL) {
             active_policy_report_error(s, &b->response->error);
         }
-        /* If a rejected request has no ID, nothing about it is written to the Raft log. Record the
-         * request separately, for testing new policies. */
+        /* A rejected request without an ID is not written to the Raft log. Save the request outside
+         * the log, so that it can be replayed later to test a new policy. */
         if (b->response->code != 0 && id.len == 0) {
             record_rejection(s, b, p);
         }
@@ -242,10 +246,10 @@ static bool evaluate_request(struct service *s, struct batch *b, struct pending 
         }
     }
     if (b->response->code == ERR_INTERNAL) {
-        /* ERR_INTERNAL indicates a bug in the policy. This error makes no claim about the stored
-         * data, so it is sent without confirming leadership. If it waited for a confirmation that
-         * then failed, the request would be retried on the next leader. A policy with an endless
-         * loop would then stall every node in turn. */
+        /* ERR_INTERNAL indicates a bug in the policy, such as an endless loop. Send this error
+         * without a leadership check. A failed check would retry the request on the next leader,
+         * and the bug could stall that node too. Skipping the check is safe, because the error
+         * reports no stored data. */
         response_group_reject(b->immediate, p, &b->response->error);
         return true;
     }
@@ -275,8 +279,8 @@ static void look_ahead(struct service *s)
     policy_look_ahead(s->policy, cluster_store(s->cluster), calls, count);
 }
 
-/* Evaluates queued writes into the open batch until the queue is empty or the batch is full. Queued
- * reads are moved to s->reads. */
+/* Runs queued writes and adds them to the batch, until the queue is empty or the batch is full.
+ * Moves queued reads to s->reads. */
 void batch_fill(struct service *s, struct batch *b)
 {
     for (size_t taken = 0; s->queue.first != NULL && !is_full(s, b); taken++) {

@@ -43,9 +43,9 @@ static void on_ready(void *arg)
     service_wake(s);
 }
 
-/* Announces a committed log entry to the subscribers to seat changes and commits, and to the
- * callbacks registered with service_listen(). `mine` is true if this node proposed the entry. In
- * that case the responses that were waiting for the entry can now be sent. */
+/* Handles a committed log entry. Notifies the seat change subscribers, the commit subscribers and
+ * the service_listen() callbacks. `mine` is true if this node proposed the entry. In that case the
+ * responses that were waiting for the entry can now be sent. */
 static void on_committed(void *arg, uint64_t index, uint64_t term, struct span entry, bool mine)
 {
     struct service *s = arg;
@@ -70,8 +70,8 @@ static void on_undone(void *arg, uint64_t first)
     service_wake(s);
 }
 
-/* Called after a snapshot has replaced the store. Marks the policy for reloading, tells the
- * subscribers to seat changes that they have missed changes, and calls the callbacks registered
+/* Runs after a snapshot has replaced the store. Marks the policy for reloading. Notifies the
+ * clients that watch seats, because they have missed changes. Then calls the callbacks registered
  * with service_listen(). */
 static void on_restored(void *arg, struct store *store)
 {

@@ -82,6 +82,9 @@ static bool is_overdue(const struct sweep *w, const struct pending *p)
     if (p->responded || p->state == PENDING_NODE) {
         return false;
     }
+    /* A request fails before its deadline in two cases:
+     * - There is no leader, and the request has certainly not been written to the log.
+     * - The request was forwarded to a leader that this node cannot reach. */
     bool certainly_not_in_log =
         (p->state == PENDING_QUEUED && !p->may_be_in_log) || p->state == PENDING_INDEX;
     return w->now >= p->deadline_ms || (w->leaderless && certainly_not_in_log) ||
@@ -92,7 +95,7 @@ static bool is_overdue(const struct sweep *w, const struct pending *p)
 static void fail_overdue(const struct sweep *w, struct pending *p)
 {
     if (p->responded) {
-        return; /* The request got a response while an earlier overdue request was being failed. */
+        return; /* Failing an earlier request has already caused a response to this one. */
     }
     if (w->now >= p->deadline_ms) {
         fail_at_deadline(p);
@@ -128,8 +131,8 @@ void deadlines_check(struct service *s)
 
 /* ---- Explaining why there is no leader ------------------------------------------------------- */
 
-/* Returns whether this node is not a working member of a cluster, so that waiting for a leader
- * cannot help. */
+/* Returns true if this node is not a working member of a cluster. In that case, there is no point
+ * in waiting for a leader. */
 bool is_outside_cluster(const struct service *s)
 {
     return s->cluster == NULL || s->role == ROLE_FOUNDING || s->role == ROLE_QUARANTINED ||
@@ -141,9 +144,9 @@ bool is_outside_cluster(const struct service *s)
 static void error_bootstrapping(const struct cluster_status *st, struct error *e)
 {
     const char *waiting = st->waiting;
-    /* The text `waiting` has the form "CAUSE" or "CAUSE; ADVICE". If there is advice,
-     * `waiting_hint` points to it. The cause goes into the error's message, and the advice becomes
-     * the error's hint. */
+    /* `waiting` explains why the node is waiting, in the form "CAUSE" or "CAUSE; ADVICE".
+     * `waiting_hint` is the ADVICE part, or "". Without advice, assume that bootstrap nodes are
+     * missing. */
     if (st->waiting_hint[0] != 0) {
         (void)error_set(e, ERR_NOTREADY, "this node has not joined a cluster yet: %.*s",
                         (int)st->waiting_cause_len, waiting);

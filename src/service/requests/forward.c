@@ -107,8 +107,8 @@ static bool acquire_slot(struct forwarding *f, struct pending *p)
     f->slots_hint = at + 1;
     f->slots[at] = p;
     f->slots_used++;
-    /* The number is a counter in the high bits and the slot in the low bits. FACTS_NUMBER is
-     * reserved. */
+    /* The request number has a counter in its high bits and the slot in its low bits. Skip the
+     * value FACTS_NUMBER, which the protocol reserves for response metadata. */
     do {
         p->number = (++f->generation << SLOT_BITS) | at;
     } while (p->number == FACTS_NUMBER);
@@ -150,10 +150,11 @@ static void put_marked_role(struct buf *b, char mark, const char *text)
 static void put_user(struct buf *b, const struct policy_user *user, const struct store *store)
 {
     bool send_guest = user->guest != NULL && store_feature_level(store) >= LEVEL_ORDERS_AND_PLUGINS;
+    /* `guest_share` holds the data for limiting unpaid seats per IP address. */
     bool send_share = send_guest && user->guest_share != NULL;
-    /* Count the extra entries of the role list. The first one holds the guest ID or the staff role.
-     * A guest can have a second one, with the data for limiting unpaid seats per IP address. */
-    size_t extra_entries = send_share ? 2 : (send_guest || user->staff_role != STAFF_UNSET ? 1 : 0);
+    /* The role list gets up to two extra entries: the guest ID or staff role, and `guest_share`. */
+    bool send_guest_or_staff = send_guest || user->staff_role != STAFF_UNSET;
+    size_t extra_entries = (send_guest_or_staff ? 1u : 0u) + (send_share ? 1u : 0u);
     size_t role_count = 0;
     while (user->roles != NULL && user->roles[role_count] != NULL &&
            extra_entries + role_count < FORWARD_ROLES_MAX) {
@@ -316,13 +317,13 @@ void forward_resend(struct service *s, uint64_t now)
             continue;
         }
         left--;
-        if (p->responded) {
+        if (p->responded) { /* The request has failed or was cancelled. */
             release_slot(p);
             pending_free(p);
         } else if (s->leader[0] != 0 && (!p->sent || now >= p->resend_ms)) {
-            mark_if_sent(p);
-            /* Count this resend, so that put_request() doubles the delay before the next one. It is
-             * not counted if the previous attempt was marked as unsent. */
+            mark_if_sent(p); /* Remember if an earlier attempt might be in the leader's log. */
+            /* Count this resend, so that put_request() doubles the delay before the next one. If
+             * p->sent is false, this attempt does not count as a resend. */
             if (p->sent && p->resends < RESEND_DOUBLINGS_MAX) {
                 p->resends++;
             }
@@ -345,8 +346,8 @@ struct leader_response {
     uint64_t number;
     unsigned outcome;
     struct span json, code, message, hint, fields;
-    /* The response's metadata, from the preceding record. `facts.data` is NULL if the leader sent
-     * no metadata. */
+    /* The response's metadata, which the leader sends just before the response. `facts.data` is
+     * NULL if the leader sent no metadata. */
     struct span facts;
 };
 
@@ -377,9 +378,9 @@ static bool is_temporary_failure(int code, uint64_t reason)
            code == ERR_NOQUORUM || reason == REASON_OUT_OF_MEMORY;
 }
 
-/* Passes the leader's response to the client. `code` is the response's error code, or 0. An older
- * leader sends no metadata (facts), so in that case the metadata is recovered from the response's
- * text. */
+/* Passes the leader's response to the client. `code` is the response's error code, or 0.
+ * `response->facts` holds metadata, such as the order ID. A leader of an older version sends no
+ * metadata. In that case, this function extracts the metadata from the response's text. */
 static void deliver_response(struct pending *p, const struct leader_response *response, int code)
 {
     struct buf recovered_facts = BUF_INIT;
@@ -403,8 +404,7 @@ static void deliver_response(struct pending *p, const struct leader_response *re
                                              .facts = encoded_facts });
     } else if (p->may_be_in_log && is_temporary_failure(code, facts.reason)) {
         /* The retry failed, but an earlier attempt may have taken effect, so the outcome is
-         * unknown. ERR_INTERNAL gets here only if the leader ran out of memory, so the message
-         * names ERR_NOMEM instead. */
+         * unknown. In this branch, ERR_INTERNAL always means that the leader ran out of memory. */
         char why[100];
         (void)snprintf(why, sizeof why, "the leader could not process the retry (%s)",
                        error_text(code == ERR_INTERNAL ? ERR_NOMEM : code));
@@ -430,6 +430,7 @@ static void handle_response(struct service *s, const struct leader_response *a)
         return; /* The request is finished, was cancelled, or predates a restart of this node. */
     }
     int code = a->outcome == OUTCOME_ERROR ? error_from_wire(a->code.data, a->code.len) : 0;
+    /* p->responded is true if the client already has a response, or has cancelled the request. */
     if (!p->responded && (a->outcome == OUTCOME_NOT_LEADER || code == ERR_UNKNOWN)) {
         /* After UNKNOWN, a write may be in the old leader's log. */
         p->may_be_in_log = p->may_be_in_log || (code == ERR_UNKNOWN && !p->is_read);
@@ -444,8 +445,8 @@ static void handle_response(struct service *s, const struct leader_response *a)
     pending_free(p);
 }
 
-/* Processes a frame with the leader's responses to forwarded requests. A record with FACTS_NUMBER
- * holds the metadata of the next response. Returns false if the frame is malformed. */
+/* Processes a frame with the leader's responses to forwarded requests. Returns false if the frame
+ * is malformed. */
 bool forward_receive_responses(struct service *s, const uint8_t *data, size_t len)
 {
     struct reader r;
@@ -457,6 +458,7 @@ bool forward_receive_responses(struct service *s, const uint8_t *data, size_t le
             return false;
         }
         if (a.number == FACTS_NUMBER) {
+            /* This record is not a response. It holds the next response's metadata (`facts`). */
             facts = a.json;
         } else {
             handle_response(s, &a);

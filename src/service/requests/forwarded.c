@@ -60,13 +60,13 @@ void forwarded_free(struct service *s)
 
 /* ---- Responses ---------------------------------------------------------------------- */
 
-/* The largest response that can be forwarded. The limit leaves space for responses already in the
- * frame. */
+/* The largest response that can be forwarded. Several responses share one network frame, so the
+ * limit leaves space for the others. */
 #define RESPONSE_BYTES_MAX (FRAME_BYTES_MAX - 2 * FORWARD_BYTES_SOFT)
 
-/* Starts a record with the request number `number` in the frame of responses for the node that
- * forwarded `p`, and returns that frame. If the frame is already large, it is sent first and a new
- * frame is started. */
+/* Starts a response record for the node that forwarded the request `p`. The record begins with
+ * `number`. Returns the buffer that collects the responses for that node. If the buffer is already
+ * large, its contents are sent first. */
 static struct buf *begin_response(struct pending *p, uint64_t number)
 {
     struct forwarding_peer *to = p->peer;
@@ -80,10 +80,9 @@ static struct buf *begin_response(struct pending *p, uint64_t number)
     return &to->responses;
 }
 
-/* Starts the response to a forwarded request, which consists of two records. The first record has
- * the reserved request number FACTS_NUMBER and holds the response's metadata
- * (command/answer_facts.h). Of the second record, only the request's number is written here.
- * Returns the frame, to which the caller appends the result or the error. */
+/* Starts the response to a forwarded request, and returns the frame. The response has two records:
+ * 1. The reserved request number FACTS_NUMBER, followed by metadata (command/answer_facts.h).
+ * 2. The request's own number. The caller must append the result or the error. */
 static struct buf *begin_with_facts(struct pending *p, const struct answer *a)
 {
     struct buf *b = begin_response(p, FACTS_NUMBER), *facts = &p->peer->facts;
@@ -98,10 +97,11 @@ static struct buf *begin_with_facts(struct pending *p, const struct answer *a)
         facts_put_text(facts, FACT_FIELDS, a->fields);
     }
     b->failed = b->failed || facts->failed;
-    /* The metadata is encoded like a successful response, even if the request failed. */
+    /* The record with the response's metadata (`facts`) has OUTCOME_OK even for a failure. */
     buf_put_u8(b, OUTCOME_OK);
     buf_put_span(b, buf_span(facts));
-    buf_put_varint(b, p->number); /* The response's own record starts here. */
+    /* Write the request's number. The caller appends the result or the error after it. */
+    buf_put_varint(b, p->number);
     return b;
 }
 
@@ -110,7 +110,7 @@ static struct buf *begin_with_facts(struct pending *p, const struct answer *a)
  * them twice. */
 static struct span fields_without_offers(const struct answer *a)
 {
-    /* The suggestions come first in the fields, and take `offer_bytes` bytes. */
+    /* The first `offer_bytes` bytes of the error's JSON fields hold the suggested seats. */
     uint64_t skipped = facts_read(a->facts).offer_bytes;
     if (skipped == 0) {
         return a->fields;
@@ -162,8 +162,8 @@ static const struct pending_origin from_another_node = { put_response, put_not_l
 
 /* ---- Requests ------------------------------------------------------------------------ */
 
-/* Returns the state for a node that forwards requests, creating it on first use. Returns NULL on
- * failure. */
+/* Returns this node's record of the peer at `address`, which forwards requests to this node.
+ * Creates the record on first use. Returns NULL on failure. */
 static struct forwarding_peer *find_forwarding_peer(struct service *s, const char *address)
 {
     struct forwarding_peer *from = s->forwarding_peers;
@@ -229,12 +229,11 @@ static bool read_request(struct reader *r, struct forwarded_request *in, struct 
     return !r->failed;
 }
 
-/* Sets a user's roles from the NULL-terminated role list of a forwarded request. The ordinary roles
- * may be preceded by special entries, each of which starts with a marker byte. The special entries
- * are one of the following:
+/* Sets a user's roles from the NULL-terminated role list of a forwarded request. For staff and
+ * guests, the list begins with special entries. Each special entry starts with a marker byte.
  *
- * - The name of a staff role. An unknown staff role grants nothing.
- * - A guest's customer ID, optionally followed by an entry with the guest's `guest_share`. */
+ * - For staff, the first entry is the staff role. An unknown staff role grants nothing.
+ * - For a guest, the first entry is the customer ID. An optional second one holds `guest_share`. */
 static void set_roles(struct policy_user *user, const char *const *roles)
 {
     bool guest = roles[0] != NULL && roles[0][0] == FORWARD_GUEST_MARK;

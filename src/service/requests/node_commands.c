@@ -99,7 +99,7 @@ int node_command_run(struct pending *p, struct error *e)
     }
     pending_set_state(p, PENDING_NODE);
     run->pending = p;
-    run->proxy.impl = run;
+    run->proxy.impl = run; /* `proxy` is the script's own copy of the request. */
     p->run = run;
     c->run(c->arg, &run->proxy, &p->call);
     return 0;

@@ -53,8 +53,8 @@ static void put_order(struct buf *facts, struct span json)
     facts_put_number(facts, FACT_SEATS, count_seats(json));
 }
 
-/* Appends the response's log index to its metadata in `facts`. The member "index" is used only if
- * it is the last member of the JSON object, because that is where the leader puts the log index. */
+/* Reads the log index from the JSON response, and appends it to `facts`. The leader writes the log
+ * index as the last member, so a member "index" in any other position is ignored. */
 static void put_index(struct buf *facts, struct span json)
 {
     struct span raw;
@@ -90,16 +90,15 @@ void old_leader_error(struct buf *facts, int code, struct span message, struct s
 {
     struct span reused = span_of(RELEASED_ID_REUSED);
     struct buf all_fields = BUF_INIT;
-    /* Two error reasons are recognized by their messages: a reused request ID and lack of
-     * memory. */
+    /* Recognize two errors by their message text: a reused request ID, and lack of memory. */
     if (code == ERR_CONFLICT && message.len >= reused.len &&
         span_eq(span_make(message.data, reused.len), reused)) {
         facts_put_number(facts, FACT_REASON, REASON_REQUEST_ID_REUSED);
     } else if (code == ERR_INTERNAL && span_is(message, "out of memory; nothing was done")) {
         facts_put_number(facts, FACT_REASON, REASON_OUT_OF_MEMORY);
     }
-    /* The error's hint may suggest other seats. Convert those suggestions to JSON fields, and then
-     * append the fields that the leader has sent. */
+    /* If the error's hint suggests other seats, write those seats as JSON fields. Then append the
+     * error's own JSON fields (`fields`). */
     (void)offer_put_from_hint(&all_fields, OFFER_FREE_NEARBY, hint);
     (void)offer_put_from_hint(&all_fields, OFFER_POSSIBLE, hint);
     if (all_fields.len > 0 && fields.len > 0) {

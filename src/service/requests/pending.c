@@ -142,6 +142,7 @@ void pending_free(struct pending *p)
 {
     struct pending_pool *pool = p->service->pool;
     pending_set_state(p, PENDING_FREE);
+    /* Keep the argument buffers for reuse, unless they are large or many requests are pending. */
     if (p->call.arena.cap + p->call.argv.cap > CALL_BYTES_KEPT || pool->count > CALLS_KEPT) {
         call_free(&p->call);
     }
@@ -192,8 +193,8 @@ void service_start_tick(struct service *s)
     }
 }
 
-/* Rejects and frees a request unless it came directly from a local client, and returns whether it
- * did. Call this when this node is not the leader.
+/* Returns false if the request came directly from a local client. Otherwise rejects the request,
+ * frees it and returns true. Call this function when this node is not the leader.
  *
  * If another node forwarded the request, that node retries it. If the request is part of a
  * transaction, the transaction is marked as interrupted. */
@@ -248,7 +249,8 @@ static int check_access(const struct pending *p, const struct command_def *def, 
 int pending_parse(struct pending *p, struct error *e)
 {
     const struct registry *r = p->service->registry;
-    /* p->parsed is the registry's change counter at the last successful parse, or 0. */
+    /* Skip the work if the request was already parsed and the command registry has not changed
+     * since then. p->parsed is 0 if the request has not been parsed successfully. */
     if (p->parsed != 0 && p->parsed == registry_changes(r)) {
         return 0;
     }
@@ -270,6 +272,7 @@ const struct command_def *pending_find_command(struct pending *p, struct error *
     if (pending_parse(p, e) == 0) {
         return p->call.def;
     }
+    /* pending_parse() has set `e`. Look up the command by its name alone. */
     const struct command_def *def =
         p->argc > 0 ? registry_find(p->service->registry, p->argv[0]) : NULL;
     return def != NULL && check_access(p, def, e) == 0 ? def : NULL;

@@ -82,9 +82,9 @@ struct pending {
      * `number` is the command's position in the transaction. */
     struct transaction *transaction;
 
-    /* In state PENDING_FLIGHT, these fields describe the response that is waiting to be sent. The
-     * response's bytes start at `response_offset` in the `text` buffer of the request's response
-     * group. The *_len fields give the lengths of the response's parts. */
+    /* In state PENDING_FLIGHT, these fields describe the response that is waiting to be sent. Its
+     * bytes are stored in a buffer that several responses share (`text` in struct response_group).
+     * They start at `response_offset`. Each *_len field is the length of one part. */
     int code, reason;
     uint64_t response_index;
     uint32_t response_offset, json_len, message_len, hint_len, fields_len, facts_len;
@@ -99,11 +99,11 @@ struct pending {
     /* The request is a linearizable read, and leadership has been confirmed for it. */
     bool confirmed;
     bool sent; /* The request has been sent to the leader. */
-    /* True if the read waits for the log index `min_index` only in order to see other clients'
-     * writes, which this node has already acknowledged to those clients. */
+    /* True if the read is waiting so that it can see writes that this node has acknowledged to
+     * other clients. The read itself requires only a lower log index. */
     bool waits_for_others;
-    /* True if the read has already waited for this node to reach a log index. Such a read does not
-     * wait a second time just to see other clients' newer writes. */
+    /* True if the read has already waited for this node to reach a log index. If other clients have
+     * written more since then, the read does not wait for those writes. */
     bool waited_for_others;
     bool reached; /* This node has reached the log index that the read waited for. */
 

@@ -25,8 +25,8 @@
 #define WINDOW_BYTES_MAX ((size_t)64 * 1024 * 1024)
 /* The longest time that a read waits for the writes of other connections. A client with a
  * connection pool may write on one connection and read on another. A read therefore waits until
- * this node has applied every write that it has acknowledged on any connection. That normally takes
- * a few milliseconds. After this timeout, the read is served anyway. */
+ * this node has applied all writes that this node has acknowledged to any client. That normally
+ * takes a few milliseconds. After this timeout, the read is served anyway. */
 #define OTHERS_WAIT_MS   1000
 #define AHEAD_HINT                                                                                 \
     "use another node, or read this node's current state with --local and no --min-index"
@@ -80,9 +80,8 @@ void reject_index_timeout(struct pending *p)
 }
 
 /* Called when a read has finished waiting for this node to reach a log index. `status` is 0 if the
- * index was reached, and the read is then queued again. If the wait failed, the read is rejected.
- * The exception is a wait for other clients' writes, which is optional: that read is queued again
- * even after a failure. */
+ * index was reached, and the read is then queued again. If the wait failed, the read is normally
+ * rejected. But a read that was only waiting for other clients' writes is always queued again. */
 static void on_index_reached(void *arg, int status)
 {
     struct pending *p = arg;
@@ -106,7 +105,7 @@ static void on_index_reached(void *arg, int status)
     pending_free(p);
 }
 
-/* Adds an error response for a read to the responses that are sent after this pass. */
+/* Rejects the read request `p`. The error response is queued in w->responses and sent later. */
 static void reject_read(struct window *w, struct pending *p, const struct error *e)
 {
     pending_set_state(p, PENDING_FLIGHT); /* The response exists but is not sent yet. */
@@ -182,8 +181,9 @@ static void evaluate_read(struct service *s, struct window *w, struct pending *p
 static uint64_t required_index(const struct pending *p)
 {
     const uint64_t *seen = p->r != NULL ? p->r->seen_index : NULL;
-    /* The session's index is ignored in two cases. A linearizable read (p->confirmed) is always new
-     * enough, and a read with --local (p->call.any_age) accepts stale data. */
+    /* `seen` points to the newest log index that the client has seen. A linearizable read
+     * (p->confirmed) ignores that index, because the read is always up to date. A read with --local
+     * (p->call.any_age) also ignores that index, because the client accepts stale data. */
     if (p->confirmed || p->call.any_age || seen == NULL || p->call.min_index > *seen) {
         return p->call.min_index;
     }
@@ -196,7 +196,8 @@ static uint64_t required_index(const struct pending *p)
 static uint64_t other_sessions_index(const struct service *s, const struct pending *p)
 {
     bool has_session = p->r != NULL && p->r->seen_index != NULL;
-    /* `confirmed` marks a linearizable read, and `any_age` a read with --local. */
+    /* A linearizable read (`confirmed`) already sees those writes. A read with --local (`any_age`)
+     * accepts stale data. No read waits for other sessions twice. */
     bool need_not_wait = !has_session || p->confirmed || p->call.any_age || p->waited_for_others;
     return need_not_wait ? 0 : s->responded_index;
 }
@@ -206,6 +207,7 @@ static uint64_t other_sessions_index(const struct service *s, const struct pendi
 static bool waits_for_index(struct service *s, struct window *w, struct pending *p)
 {
     uint64_t wanted = required_index(p);
+    /* The read may also have to wait for writes that this node has confirmed to other clients. */
     uint64_t others_index = other_sessions_index(s, p);
     p->waits_for_others = others_index > wanted;
     wanted = others_index > wanted ? others_index : wanted;
@@ -213,7 +215,7 @@ static bool waits_for_index(struct service *s, struct window *w, struct pending 
     if (wanted == 0 || p->reached) {
         return false;
     }
-    open_window(w);
+    open_window(w); /* Hide uncommitted changes, so that store_index() is the committed index. */
     if (store_index(w->store) >= wanted) {
         return false;
     }
@@ -289,9 +291,11 @@ static void on_reads_confirmed(void *group, int status)
     service_wake(s);
 }
 
-/* Finishes a pass over the queued reads. It applies the store's uncommitted changes again and
- * queues the responses. For the reads that could not be evaluated yet, it starts the wait for a log
- * index or the leadership check. */
+/* Finishes a pass over the queued reads:
+ * - Restores the store's uncommitted changes, if they were rolled back for the reads.
+ * - Queues the responses that are ready.
+ * - Starts a wait for each read that needs a later log index.
+ * - Starts a leadership check if any reads need one. */
 static void close_window(struct service *s, struct window *w)
 {
     struct pending *p;

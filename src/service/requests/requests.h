@@ -42,9 +42,9 @@ struct batch {
     uint32_t transactions, requests;
 };
 
-/* Evaluates requests from s->queue until the queue is empty, the entry is full or b->stop_ns is
- * reached. Each write is added to one of the batch's two response groups. Reads are moved to
- * s->reads. */
+/* Evaluates requests from s->queue. Stops when the queue is empty, when the batch's log entry is
+ * full, or at the time b->stop_ns. The response to each write is added to b->evaluated or
+ * b->immediate. Read requests are moved to s->reads. */
 void batch_fill(struct service *s, struct batch *b);
 
 /* ---- Reading the committed state (read_window.c) --------------------------------------------- */
@@ -78,9 +78,9 @@ enum { OUTCOME_OK, OUTCOME_ERROR, OUTCOME_NOT_LEADER };
  * user's staff role. An older leader ignores such an entry, and treats the user as having public
  * access. */
 #define FORWARD_STAFF_MARK '\2'
-/* In the role list of a forwarded request, an entry that starts with this byte holds the data for
- * limiting unpaid seats per IP address (policy_user.guest_share). If present, this entry follows
- * the one that starts with FORWARD_GUEST_MARK. */
+/* Marks an entry in the role list of a forwarded request. The entry holds policy_user.guest_share,
+ * which is the limit on unpaid seats for the guest's IP address. The entry is optional, and comes
+ * after the FORWARD_GUEST_MARK entry. */
 #define FORWARD_SHARE_MARK '\3'
 
 struct forwarding *forwarding_new(struct env *env); /* Returns NULL if memory runs out. */
@@ -108,14 +108,14 @@ void forwarded_free(struct service *s);
 
 /* The old_leader_*() functions support a leader that runs a version older than 0.3.0, so they are
  * used only during an upgrade. Such a leader sends no metadata ("facts", see
- * command/answer_facts.h) with its responses. No other code recovers the metadata from a response's
- * JSON or message. */
+ * command/answer_facts.h) with its responses. These functions reconstruct the metadata from the
+ * response's JSON or error message. */
 
 /* Extracts the metadata from the JSON of an older leader's successful response, and appends it to
  * `facts`. */
 void old_leader_result(struct buf *facts, struct span json);
-/* Extracts the metadata from an older leader's error, and appends it to `facts`. `code` is an enum
- * error_code. */
+/* Parses an error from a leader that runs an older version of Usher. Appends the error's details,
+ * such as its reason and suggested seats, to `facts`. `code` is an enum error_code. */
 void old_leader_error(struct buf *facts, int code, struct span message, struct span hint,
                       struct span fields);
 

@@ -20,16 +20,15 @@
 
 #define FORMAT "~%" PRIx64 ".%x.%" PRIx64 ".%" PRIx64
 
-/* Builds a request ID that lets the leader recognize a client's automatic retry. The leader decodes
- * the ID with resend_read(). */
+/* Builds a request ID that lets the leader recognize a client's automatic retry. The ID holds the
+ * four fields of `r` in hexadecimal. The leader decodes it with resend_read(). */
 void resend_id(const struct resend *r, char out[RESEND_ID_BYTES])
 {
     (void)snprintf(out, RESEND_ID_BYTES, FORMAT, r->window_ms, r->back, r->name, r->unique);
 }
 
-/* Decodes a request ID that was built by resend_id(), which lets the leader detect a client's
- * automatic retries. Such an ID has the form ~WINDOW.BACK.NAME.UNIQUE, with four hexadecimal
- * numbers. Returns false for any other ID. */
+/* Decodes a request ID that resend_id() built. Returns false for any other ID. The leader uses the
+ * decoded fields to detect a client's automatic retries. */
 bool resend_read(struct span id, struct resend *out)
 {
     char text[RESEND_ID_BYTES], reencoded[RESEND_ID_BYTES];
@@ -58,8 +57,9 @@ static struct span result_id(const struct resend *r, uint64_t args_digest, uint6
     return span_make(out, (size_t)len);
 }
 
-/* Returns true if the store has a result for the n-th identical write in one time interval. `n`
- * counts from 0, and `slice` is the number of the interval. */
+/* Returns true if the store has the result of a write. A client can send the same write several
+ * times in one time interval. `slice` identifies the interval, and `n` says which of those writes
+ * is meant, counting from 0. */
 static bool has_result(const struct store *store, struct span user, const struct resend *r,
                        uint64_t args_digest, uint64_t slice, uint64_t n)
 {
@@ -69,18 +69,19 @@ static bool has_result(const struct store *store, struct span user, const struct
 }
 
 /* Returns how many writes with these arguments the user made in one time interval. `slice` is the
- * number of that interval. The writes' results are numbered from 0 without gaps, so an exponential
- * search finds the count. */
+ * number of that interval. Each write's response is stored under a sequence number: 0, 1, 2 and so
+ * on. An exponential search finds the first unused number, which equals the count. */
 static uint64_t count_identical(const struct store *store, struct span user, const struct resend *r,
                                 uint64_t args_digest, uint64_t slice)
 {
     uint64_t low = 0, high = 1;
-    /* There are at least k writes if result number k - 1 exists. */
+    /* Double `high` until it exceeds the number of writes. The writes are numbered from 0, so there
+     * are at least `high` writes if write `high - 1` has a stored result. */
     while (has_result(store, user, r, args_digest, slice, high - 1)) {
         low = high;
         high *= 2;
     }
-    while (low + 1 < high) { /* The count is at least `low` and less than `high`. */
+    while (low + 1 < high) { /* Binary search: low <= number of writes < high. */
         uint64_t middle = low + (high - low) / 2;
         if (has_result(store, user, r, args_digest, slice, middle - 1)) {
             low = middle;
@@ -97,8 +98,8 @@ struct span resend_of(const struct store *store, struct span user, const struct 
                       uint64_t args_digest, uint64_t time_ms, char out[RESEND_ID_BYTES])
 {
     struct result known;
-    /* `back` identifies the earlier identical write that this write may be repeating: 1 is the most
-     * recent one, 2 is the one before that, and so on. 0 means that this write is not a retry. */
+    /* `back` selects one of the earlier identical writes: 1 is the newest, 2 is the one before it,
+     * and so on. `back` is 0 if `r` is not a retry. */
     uint64_t slice = time_ms / r->window_ms, back = r->back;
     /* Time is divided into intervals (slices) that are as long as the retry window, so the earlier
      * write can only be in the current or the previous interval. */
@@ -110,15 +111,17 @@ struct span resend_of(const struct store *store, struct span user, const struct 
                 store_result(store, user, id, &known) && known.time_ms + r->window_ms >= time_ms;
             return recent ? id : span_make("", 0);
         }
-        back -= n; /* Skip this interval's writes, and keep counting in the previous interval. */
+        back -= n; /* The wanted write is older than the `n` writes in this time interval. */
     }
     return span_make("", 0);
 }
 
-/* Returns the ID under which to store the result of `r`, so that a later resend finds it. */
+/* Returns the ID under which to store the result of a write that has no request ID. If the client
+ * sends the write again, the stored result is looked up by this ID. */
 struct span resend_next(const struct store *store, struct span user, const struct resend *r,
                         uint64_t args_digest, uint64_t time_ms, char out[RESEND_ID_BYTES])
 {
+    /* Time is divided into intervals of r->window_ms. `slice` is the current interval's number. */
     uint64_t slice = time_ms / r->window_ms;
     uint64_t earlier_writes = count_identical(store, user, r, args_digest, slice);
     return result_id(r, args_digest, slice, earlier_writes, out);

@@ -129,8 +129,8 @@ static void send_response(struct response_group *g, struct pending *p)
         pending_respond_unknown(p, "out of memory for the response");
         return;
     }
-    /* The buffer holds these parts in sequence: metadata (facts), JSON, message, hint and
-     * fields. */
+    /* The buffer holds five parts in sequence: `facts` (metadata about the response), the JSON, and
+     * the error's message, hint and fields. */
     const char *text = g->text.data != NULL ? (const char *)g->text.data + p->response_offset : "";
     struct span facts = span_make(text, p->facts_len);
     text += p->facts_len;

@@ -77,6 +77,7 @@ bool pending_is_transaction(const struct pending *p)
 static void respond(struct transaction *t, struct response_group *g)
 {
     struct policy_response a = { .index = t->index };
+    /* Here `a.json` holds binary data: a tag byte, then each command's success flag and text. */
     buf_put_u8(&a.json, TRANSACTION_RAN);
     for (size_t i = 0; i < t->count && !t->texts.failed; i++) {
         buf_put_u8(&a.json, t->results[i].ok);
@@ -102,7 +103,8 @@ static void finish_part(struct transaction *t)
     if (--t->unfinished > 0) {
         return;
     }
-    /* This node retries only for its own client, and only if that client is still waiting. */
+    /* Retry the transaction if leadership was lost, the request came directly from a client (not
+     * from another node), and that client is still waiting. */
     if (t->lost && p->peer == NULL && !p->responded) {
         p->may_be_in_log = true;
         p->wrote = false;
@@ -165,14 +167,14 @@ static bool scan_transaction(struct span encoded, const struct store *store,
     reader_init(&r, encoded.data, encoded.len);
     while (reader_left(&r) > 0 && !r.failed) {
         uint8_t kind = reader_u8(&r);
-        /* All guards must precede the first command. */
+        /* A guard describes one watched event. All guards must precede the first command. */
         if (kind == RECORD_GUARD && out->commands == 0) {
             struct span event = reader_bytes(&r);
             struct event_guard guard = { .index = reader_varint(&r) };
             guard.exists = reader_u8(&r) != 0;
             out->unchanged = out->unchanged && event_guard_holds(guard, store, event);
             out->oldest = guard.index < out->oldest ? guard.index : out->oldest;
-            /* If this guard is the last one, the commands start here. */
+            /* The commands start after the last watched event, so remember the current offset. */
             out->first_at = encoded.len - reader_left(&r);
             buf_put_u8(exists, store_event(store, event) != NULL);
             continue;
@@ -250,10 +252,10 @@ static bool ran_before(const struct pending_list *parts, const struct store *sto
     for (struct pending *part = parts->first; part != NULL; part = part->next) {
         struct result stored;
         struct error e;
-        /* Look only at the first command that writes. READ_NONE means that a command is not a read,
-         * and a dry run writes nothing. */
+        /* Look only at the first write command (READ_NONE) that is not a dry run. */
         if (pending_parse(part, &e) == 0 && part->call.def->read == READ_NONE &&
             !part->call.dry_run) {
+            /* Use the request ID that the client gave, or else the generated ID. */
             struct span id = part->call.request.len > 0 ? part->call.request : part->id;
             return store_result(store, part->user.name, id, &stored) && stored.index > after &&
                    stored.args_digest == call_digest(&part->call);
@@ -262,9 +264,9 @@ static bool ran_before(const struct pending_list *parts, const struct store *sto
     return false;
 }
 
-/* Puts the transaction's commands at the front of the queue. It does so only if the watched events
- * are unchanged or an earlier attempt has already begun to run the commands. Sets *started to
- * whether the commands were queued. Returns 0, ERR_BUSY or ERR_NOMEM. */
+/* Splits a transaction into parts, one request for each command, and puts the parts at the front of
+ * the queue. `found` is the result of scan_transaction(). Sets *started to whether the parts were
+ * queued. Returns 0, ERR_BUSY or ERR_NOMEM. */
 static int start_parts(struct service *s, struct pending *p, const struct transaction_scan *found,
                        bool *started, struct error *e)
 {
@@ -279,6 +281,8 @@ static int start_parts(struct service *s, struct pending *p, const struct transa
         t->count = t->unfinished = found->commands;
     }
     bool allocated = t != NULL && make_parts(t, found, &parts);
+    /* Start only if no watched event has changed. The exception is a retry of a transaction that
+     * has already run its first write, because that transaction must be completed. */
     *started = allocated &&
                (found->unchanged || ran_before(&parts, cluster_store(s->cluster), found->oldest));
     if (!*started) {
@@ -286,7 +290,7 @@ static int start_parts(struct service *s, struct pending *p, const struct transa
         mem_free(t);
         return allocated ? 0 : error_set(e, ERR_NOMEM, "out of memory; nothing was done");
     }
-    p->wrote = true; /* From now on, the transaction's commands may reach the log. */
+    p->wrote = true; /* From now on, assume that the transaction has written to the log. */
     /* Splice the commands in at the front of the queue. */
     parts.last->next = s->queue.first;
     s->queue.last = s->queue.first != NULL ? s->queue.last : parts.last;
@@ -296,7 +300,7 @@ static int start_parts(struct service *s, struct pending *p, const struct transa
 
 /* Evaluates a WATCH or EXEC on the leader. If start_parts() queues the transaction's commands, the
  * response is sent after they have finished. Otherwise the response is added to the batch at once.
- * Unless it is an error, its first byte is one of the following:
+ * Unless that response is an error, it starts with one of these bytes:
  *
  * - TRANSACTION_HELD: the watched events are unchanged, and there are no commands.
  * - TRANSACTION_BROKEN: a watched event has changed. */
@@ -306,8 +310,8 @@ void transaction_evaluate(struct service *s, struct batch *b, struct pending *p)
     struct policy_response a = { .index = store_index_shown(store, /* undone= */ false) };
     struct transaction_scan found;
     bool started = false;
-    /* The first byte may be corrected below. scan_transaction() then appends one byte for each
-     * watched event, which says whether the event exists. */
+    /* The response's first byte is the transaction's outcome, initially TRANSACTION_BROKEN.
+     * scan_transaction() appends one byte per watched event, to say whether that event exists. */
     buf_put_u8(&a.json, TRANSACTION_BROKEN);
     if (!scan_transaction(p->argv[1], store, &found, &a.json)) {
         a.code = error_set(&a.error, ERR_INTERNAL, "the transaction is malformed");

@@ -17,9 +17,9 @@ struct event_guard {
     uint64_t index; /* The event counts as changed if it was modified after this log index. */
     bool exists;    /* The event existed when it was watched, so its removal counts as a change. */
 };
-/* A guard (a condition that an event is unchanged) that is always satisfied. The response to a
- * transaction reports whether each guard's event exists. Use this guard to get that information
- * without making the transaction depend on the event. */
+/* A guard that always passes. A normal guard aborts a transaction if its event has changed. Use
+ * this guard just to find out whether an event exists, which the response reports for each
+ * guard. */
 #define EVENT_GUARD_NONE ((struct event_guard){ UINT64_MAX, false })
 
 bool event_guard_holds(struct event_guard guard, const struct store *store, struct span event);

@@ -16,15 +16,16 @@ struct active_policy {
     struct buf first;   /* Policy bundle for a new cluster, or empty. */
     char *first_path;   /* The path of the policy bundle in `first`, or NULL if unknown. */
     bool first_checked; /* The bundle in `first` is known to compile. */
-    /* The last version of the active policy that was compared with the bundle in `first`. */
+    /* The policy version that log_if_profile_differs() last checked. It prevents repeated log
+     * messages about the same version. */
     uint32_t compared_version;
 
     bool stale;                /* The committed policy may be newer than the loaded one. */
     uint32_t failed_version;   /* A policy version that failed to load on this node, or 0. */
     uint32_t reported_version; /* The policy version last reported to the listeners. */
 
-    /* The last runtime error of the active policy. While `failed_version` is set, the location in
-     * this struct is where that version failed to load, and not where a runtime error occurred. */
+    /* The last runtime error of the active policy. While `failed_version` is set, `errors.location`
+     * holds the location of the load error instead. */
     struct policy_errors errors;
     /* Errors of plugins. Here, `location` holds the name of the plugin. */
     struct policy_errors plugin_errors;
@@ -72,7 +73,7 @@ static const char *troubled_plugin(const struct service *s, uint64_t *state)
     }
     if (policy_errors_are_recent(&s->active->plugin_errors, service_now(s))) {
         *state |= PLUGIN_FAILED;
-        return s->active->plugin_errors.location;
+        return s->active->plugin_errors.location; /* This field holds the plugin's name. */
     }
     return NULL;
 }
@@ -89,7 +90,8 @@ void service_vitals(const struct service *s, struct cluster_vitals *v)
                       (active_policy_missing(s) ? POLICY_UNRULED : 0) |
                       (recent_error ? POLICY_FAILED : 0);
     /* The status report has space for only one error location, so a policy error takes priority
-     * over a plugin error. */
+     * over a plugin error. troubled_plugin() returns the name of a failing plugin, or NULL, and
+     * stores the kind of failure in `plugin_flag`. */
     uint64_t plugin_flag = 0;
     const char *location = a->failed_version != 0 || recent_error
                                ? a->errors.location
@@ -152,9 +154,9 @@ bool first_policy_is_due(const struct service *s, const struct store *store)
            store_event_total(store) == 0;
 }
 
-/* Builds the effect that deploys the policy from this node's profile (its configuration) as the
- * cluster's version 1. The effect points into `sha`, which receives the policy's hash. If the
- * policy does not compile, it is discarded and the result is false. */
+/* Fills `f` with the state change that deploys the cluster's first policy. That policy comes from
+ * this node's configuration. Writes the policy's hash to `sha`, which must outlive `f`. If the
+ * policy does not compile, discards the policy and returns false. */
 bool first_policy_effect(struct service *s, struct effect *f, char sha[SHA256_HEX_BYTES])
 {
     struct active_policy *a = s->active;
@@ -174,12 +176,13 @@ bool first_policy_effect(struct service *s, struct effect *f, char sha[SHA256_HE
     return true;
 }
 
-/* Compares the active policy `rec` with the policy that this node's profile (its configuration)
- * names. If they differ, logs how to deploy the profile's policy. The message is logged once per
- * active version. */
+/* Compares the active policy `rec` with the policy in this node's configuration profile. If they
+ * differ, logs how to deploy the profile's policy. The message is logged once per active
+ * version. */
 static void log_if_profile_differs(struct active_policy *a, const struct policy_record *rec)
 {
     char sha[SHA256_HEX_BYTES];
+    /* a->first is the profile's policy, and a->first_path is its path. */
     if (a->first_path == NULL || a->first.len == 0 || a->compared_version == rec->version) {
         return;
     }
@@ -262,7 +265,7 @@ static void load_plugins(struct service *s, const struct store *store, bool relo
 {
     const struct error *why;
     if (!policy_load_plugins(s->policy, store, reload)) {
-        return;
+        return; /* The plugins are unchanged. */
     }
     if (!reload) {
         s->active->plugin_errors.failed_ms = 0; /* The errors belong to the previous plugins. */

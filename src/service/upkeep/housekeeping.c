@@ -1,10 +1,11 @@
 /* The leader's background work: expiring holds, admitting customers from waiting rooms, deleting
- * old results and orders, converting legacy orders to the current format, and deploying the first
- * policy of a new cluster.
+ * old orders and stored responses, converting legacy orders to the current format, and deploying
+ * the first policy of a new cluster.
  *
- * Each action is a transaction at the start of the open batch, so a request never sees a hold that
- * is past its expiry. If no requests arrive, a timer opens a batch. The work per batch is limited.
- * If work is left over, the next batch is opened immediately.
+ * The leader collects transactions in batches, one per log entry. Each background action is a
+ * transaction at the start of a batch, so a request never sees a hold that is past its expiry. If
+ * no requests arrive, a timer starts a batch. The work per batch is limited. If work is left over,
+ * the next batch starts immediately.
  *
  * If the store rejects an action, the error is logged and the next attempt is delayed. */
 #include <string.h>
@@ -33,9 +34,9 @@ struct housekeeping {
     struct env_timer *timer;
     /* How long a released, cancelled or expired order is kept after its last change. */
     uint64_t keep_ended_ms;
-    bool due;          /* A batch must be opened for housekeeping. */
+    bool due;          /* Housekeeping should run in the next batch of transactions. */
     bool failed;       /* An action failed, so the next attempt is delayed. */
-    struct buf *entry; /* The log entry of the open batch. */
+    struct buf *entry; /* The log entry that is being built. */
     uint32_t added;    /* Number of transactions that housekeeping added to `entry`. */
     /* Monotonic time at which the background work of this batch must stop. */
     uint64_t stop_ns;
@@ -233,10 +234,9 @@ static void migrate_orders(struct housekeeping *h, struct store *store)
     store_tx_end(store);
 }
 
-/* Adds a transaction to the open log entry. This callback is used both when holds expire and when
- * the policy does its periodic work. Returns false if this batch's time is used up, so that slow
- * hooks or long waiting lists do not delay heartbeats. The remaining work then runs in a later
- * batch. */
+/* Adds a transaction to the log entry that is being built. The transaction comes from expiring
+ * holds or from the policy's periodic work. Returns true if this batch has time for more work.
+ * The time limit keeps slow hooks and long waiting lists from delaying heartbeats. */
 static bool on_policy_transaction(void *arg, const char *command, struct span effects)
 {
     struct service *s = arg;
@@ -247,7 +247,8 @@ static bool on_policy_transaction(void *arg, const char *command, struct span ef
 }
 
 /* Expires the holds that are due and offers free seats to customers on waiting lists. The resulting
- * transactions are added to the open log entry. */
+ * transactions are added to the log entry that is being built. If the work cannot be done now, sets
+ * s->housekeeping->failed. */
 static void expire_holds(struct service *s, struct store *store, uint64_t index, uint64_t time_ms)
 {
     struct housekeeping *h = s->housekeeping;
@@ -295,7 +296,7 @@ static void run_tick(struct service *s, struct store *store, uint64_t index, uin
         h->ticking = false;
         return;
     }
-    bool begin = !h->ticking; /* Otherwise an unfinished tick continues. */
+    bool begin = !h->ticking; /* h->ticking is true if the previous call left work unfinished. */
     bool finished = policy_tick(s->policy, store, time_ms, index, begin, on_policy_transaction, s);
     h->ticking = !finished;
     if (policy_failed(s->policy, &e)) {
@@ -303,8 +304,9 @@ static void run_tick(struct service *s, struct store *store, uint64_t index, uin
     }
 }
 
-/* Lets the waiting rooms that are due admit their next customers, and adds the changes to the open
- * log entry. If the policy is not loaded or nothing changes, the next attempt is delayed. */
+/* Admits the next customers from the waiting rooms, if it is time to do so. Adds the changes to the
+ * open log entry. If the policy is not loaded or nothing changes, sets h->failed, which delays the
+ * next attempt. */
 static void advance_rooms(struct service *s, struct store *store, uint64_t index, uint64_t time_ms)
 {
     struct housekeeping *h = s->housekeeping;
@@ -373,8 +375,8 @@ void housekeeping_schedule(struct service *s)
         s->env->ops->timer_start(h->timer, h->failed ? PAUSE_MS : 1);
         return;
     }
-    /* Wait until the next hold expires, the next waiting room is due, or the policy's once-a-minute
-     * work is due, whichever comes first. Never wait longer than LOOK_AHEAD_MS. */
+    /* Wait for the earliest of these: the expiry of a hold, the scheduled update of a waiting room,
+     * and the policy's once-a-minute work. Never wait longer than LOOK_AHEAD_MS. */
     const struct order *o = store_next_expiry(store);
     uint64_t wait_ms = LOOK_AHEAD_MS;
     if (o != NULL && o->expires_ms - now < wait_ms) {

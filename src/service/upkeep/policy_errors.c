@@ -74,8 +74,8 @@ void policy_errors_log(struct policy_errors *all, uint64_t now_ms, uint32_t vers
               location.data != NULL ? location.data : "");
 }
 
-/* Records the time of a plugin's runtime error, and logs the error's FILE:LINE at a limited rate.
- * For a plugin, all->location is set to the plugin's name instead of to FILE:LINE. */
+/* Records a plugin's runtime error: the time in all->failed_ms, and the plugin's name in
+ * all->location. Also logs the error's FILE:LINE, at most once per LOG_INTERVAL_MS. */
 void plugin_errors_log(struct policy_errors *all, uint64_t now_ms, const char *plugin,
                        const struct error *e)
 {

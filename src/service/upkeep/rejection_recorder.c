@@ -78,8 +78,8 @@ static void start_job(struct recorder *r);
 static void on_timer(void *arg)
 {
     struct recorder *r = arg;
-    r->ticking = false;
-    r->due = true;
+    r->ticking = false; /* The timer is no longer running. */
+    r->due = true;      /* The next background job must write the buffered records. */
     start_job(r);
 }
 
@@ -258,7 +258,7 @@ static void run_job(struct env_job *job)
     r->status = 0;
 }
 
-/* Deletes both record files, on a background thread. */
+/* Deletes the two files that store rejected requests. Runs on a background thread. */
 static void run_purge(struct env_job *job)
 {
     static const char *const names[] = { "refused", "refused.1" };
@@ -279,7 +279,7 @@ static void run_purge(struct env_job *job)
 static void send_records(struct recorder *r, const struct record_request *w)
 {
     if (w->address[0] == 0) {
-        /* Use the records only if the collection that requested them is still running. */
+        /* Keep the records only if this node is still waiting for the responses to request `w`. */
         if (r->cb != NULL && w->number == r->number) {
             buf_put(&r->all, r->bytes.data, r->bytes.len);
             r->waiting--;
@@ -315,18 +315,20 @@ static void end_job(struct env_job *job)
         r->serving = NULL;
     }
     buf_clear(&r->bytes);
-    /* If this node is collecting records and no response is outstanding, it has them all. */
+    /* If this node is collecting records, finish once no more responses are expected. */
     if (r->cb != NULL && r->waiting == 0) {
         finish_collection(r);
     }
     start_job(r);
 }
 
-/* Starts a background job, unless one is running. The job writes the buffered rejections to disk if
- * that is due. Otherwise it reads the saved rejections for the nodes that have requested them. */
+/* Starts a background job, unless one is running. If a write is due, the job writes the buffered
+ * rejections to disk. Otherwise, if a node has requested the saved rejections, the job reads them
+ * from disk. */
 static void start_job(struct recorder *r)
 {
-    /* A read must include the buffered rejections, so they are written first. */
+    /* Also write the buffered rejections if a node has asked for the saved rejections
+     * (r->requests). The response is read from disk, and must be complete. */
     bool write = r->pending.len > 0 && (r->due || r->requests != NULL);
     if (r->busy || (!write && r->requests == NULL)) {
         return;
@@ -355,24 +357,26 @@ static void start_job(struct recorder *r)
     r->env->ops->job(r->env, &r->job);
 }
 
-/* Records whether the background job has deleted the record files, and completes that job. */
+/* Completes the background job that deletes the files of rejected requests. */
 static void end_purge(struct env_job *job)
 {
     struct recorder *r = job->arg;
+    /* If the job succeeded, remember the log index of the `purge` command that it carried out. */
     r->purged_index = r->status == 0 ? r->purge_index : 0;
     end_job(job);
 }
 
-/* Starts deleting this node's files of rejected requests for the `purge` command at log index
- * `index`. Call it repeatedly until it returns true, which means that the files are deleted. */
+/* Starts deleting the files in which this node records rejected requests. `index` is the log index
+ * of the `purge` command. Call this function repeatedly. It returns true once the files are
+ * deleted. */
 bool service_purge(struct service *s, uint64_t index)
 {
     struct recorder *r = s->recorder;
     if (r == NULL || r->purged_index == index) {
-        return true;
+        return true; /* Nothing is recorded, or this purge has finished. */
     }
-    if (r->purge_index != index) {
-        buf_clear(&r->pending); /* A new purge also discards the unwritten rejections. */
+    if (r->purge_index != index) { /* This purge has not started yet. */
+        buf_clear(&r->pending);    /* Discard the unwritten rejections too. */
     }
     if (!r->busy) {
         r->purge_index = index;
@@ -398,9 +402,9 @@ static void add_record_request(struct recorder *r, const char *address, uint64_t
     }
 }
 
-/* Requests the recorded rejections of every node. Later it passes them to `cb`, with the number of
- * nodes that did not respond. If recording is off or another collection is running, it calls `cb`
- * at once, with no records and with that number set to 1. */
+/* Requests the recorded rejections of every node. `cb` later receives the records and the number of
+ * nodes that did not respond. If recording is off or another collection is running, `cb` is called
+ * at once, and receives no records and a count of 1. */
 void recorder_collect(struct service *s, request_refusals_cb cb, void *arg)
 {
     struct recorder *r = s->recorder;
@@ -410,8 +414,8 @@ void recorder_collect(struct service *s, request_refusals_cb cb, void *arg)
     }
     r->cb = cb;
     r->arg = arg;
-    r->number++;
-    r->waiting = 1; /* For this node's own records. */
+    r->number++;    /* Identifies this collection in the requests to the other nodes. */
+    r->waiting = 1; /* Counts the nodes whose records are still expected, starting with this one. */
     r->missing = 0;
     buf_clear(&r->all);
     struct cluster_status status;
@@ -450,7 +454,7 @@ void recorder_frame(struct recorder *r, const struct transport_peer *peer, const
     if (data[0] == FRAME_REJECTIONS_REQUEST) {
         add_record_request(r, peer->address, number);
     } else if (r->cb != NULL && number == r->number && r->waiting > 0) {
-        /* The frame is a response for the collection that is running now. */
+        /* This node is collecting the peers' recorded rejections, and this frame is a response. */
         struct span bytes = reader_bytes(&in);
         if (!in.failed) {
             buf_put(&r->all, bytes.data, bytes.len);

@@ -89,8 +89,8 @@ void recorder_add(struct recorder *r, const struct rejection_record *one);
 /* Collects the recorded rejections of all nodes that respond within two seconds, and passes them to
  * `cb` in one buffer. */
 void recorder_collect(struct service *s, request_refusals_cb cb, void *arg);
-/* The types of network frame that request and deliver a node's recorded rejections.
- * recorder_frame() handles both. */
+/* Network frame types. The first asks a node for its records of rejected requests, and the second
+ * carries those records. recorder_frame() handles both types. */
 enum { FRAME_REJECTIONS_REQUEST = 3, FRAME_REJECTIONS = 4 };
 void recorder_frame(struct recorder *r, const struct transport_peer *peer, const uint8_t *data,
                     size_t len);

@@ -49,6 +49,7 @@ static size_t bytes_of(const struct stored_change *k)
  * allowance for the message around the change's JSON. */
 static size_t text_bytes_of(const struct stored_change *k)
 {
+    /* If the JSON has not been built yet, estimate its length from the encoded change. */
     return sizeof *k + (k->json != NULL ? k->json_len : change_text_bytes(k->record_len));
 }
 
@@ -71,7 +72,8 @@ static void drop_oldest(struct change_history *h)
     }
     h->bytes -= bytes_of(k);
     h->drops++;
-    /* Advance `from`: the history now has all changes only for log indexes above k->index. */
+    /* The history is complete only after the log index h->from. Advance it to the dropped change's
+     * index. */
     h->from = k->index > h->from ? k->index : h->from;
     mem_free(k->json);
     mem_free(k);
@@ -133,8 +135,8 @@ static struct stored_change *copy_change(const struct event_change *c)
 }
 
 /* Adds a copy of a change to the history, and drops the oldest changes if the history exceeds its
- * size limit. If the change is too large or memory runs out, it discards the history up to this
- * change. */
+ * size limit. The copy fails if the change is too large or memory runs out. The function then
+ * discards all changes up to and including the log index c->index. */
 void history_put(struct change_history *h, const struct event_change *c)
 {
     begin_history(h, c->index);
@@ -167,7 +169,7 @@ void history_advance(struct change_history *h, uint64_t index)
  * `index`. */
 void history_discard_through(struct change_history *h, uint64_t index)
 {
-    begin_history(h, index);
+    begin_history(h, index); /* Initialize the history if this is its first use. */
     drop_all(h);
     h->from = index;
 }
@@ -228,9 +230,9 @@ static bool build_json(struct change_history *h, struct stored_change *k)
 static bool view_change(struct change_history *h, struct stored_change *k, struct change_view *out)
 {
     if (k->json == NULL && !build_json(h, k)) {
-        /* This change cannot be delivered, so make the history's range (from, reached] empty.
-         * Readers then see that they have missed changes. Free nothing, because other readers may
-         * still be using the stored changes. */
+        /* This change cannot be delivered. Mark the history as empty, so that readers see that they
+         * have missed changes. Do not free the stored changes, because other readers might still be
+         * using them. */
         h->from = h->reached;
         return false;
     }
@@ -285,8 +287,8 @@ bool history_exceeds(const struct change_history *h, struct span event, uint64_t
     size_t sum = 0;
     for (const struct stored_change *k = h->buckets[bucket_of(event)];
          k != NULL && k->index > after && sum <= bytes; k = k->bucket_older) {
-        /* Changes of other events in the same hash bucket are counted too. Every iteration thus
-         * increases the sum, so `bytes` limits the number of iterations. */
+        /* Count every change in the hash bucket, even if it belongs to another event. Skipping
+         * those changes could make this loop run for a long time. */
         sum += text_bytes_of(k);
     }
     return sum > bytes;

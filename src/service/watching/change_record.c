@@ -63,8 +63,8 @@ void change_record_json(struct buf *out, struct span event, uint64_t index, stru
 /* Estimates the size of a change record as JSON, given the size of its binary encoding. */
 size_t change_text_bytes(size_t record_bytes)
 {
-    /* HEAD is the size of the JSON around the list of changes, and RATIO is the approximate growth
-     * of each change. For example, seat A12 takes 5 bytes in a record and 32 as JSON. */
+    /* A change is roughly RATIO times larger in JSON than in binary. The JSON object that encloses
+     * the list of changes adds HEAD bytes. */
     enum { HEAD = 48, RATIO = 5 };
     return HEAD + record_bytes * RATIO;
 }

@@ -24,7 +24,7 @@ struct event_reader {
     void *arg;
     uint64_t after;
     struct history_cursor cursor;
-    /* The event's full state, if the reader has requested it but not yet returned it. The state may
+    /* The event's full state that event_reader_next() has yet to return, or NULL. The state may
      * still be loading. */
     struct event_state *state;
     /* The full state that event_reader_next() returned last. It stays allocated until the next call
@@ -33,14 +33,13 @@ struct event_reader {
     /* Links in state->waiting, the list of readers that wait for `state` to load. */
     struct event_reader *next, *prev;
     bool waiting; /* Whether the reader is waiting for `state` to load. */
-    /* The reader's unread changes up to this log index are known to fit within
-     * EVENT_BACKLOG_BYTES_MAX. */
+    /* The size of the reader's backlog of unread changes has been checked up to this log index.
+     * That part of the backlog fits in EVENT_BACKLOG_BYTES_MAX. */
     uint64_t backlog_checked;
-    /* The client's user, with only the access level and the staff role set. */
+    /* The client's user. Only the access level and the staff role are filled in. */
     struct policy_user user;
-    /* True if the reader requested the event's full state in order to learn the leader's log index.
-     * The reader uses that index to check that its own index (`after`) is not ahead of the
-     * leader. */
+    /* True while the reader checks that its log index (`after`) is not ahead of the leader's. For
+     * this check, the reader requests the event's full state, which includes the leader's index. */
     bool validating;
     /* True if another reader requested the event's full state and this reader reuses it. A reused
      * state may be older than the log index `after`. */
@@ -136,14 +135,12 @@ static bool is_transient(int code)
            code == ERR_UNKNOWN || code == ERR_CANCELED || code == ERR_NOTLEADER;
 }
 
-/* Delivers the event's full state, which has finished loading, as the reader's next update.
- * Returns:
+/* Handles the result of loading the event's full state. Returns:
  *
  * - UPDATE_STATE if the state is in `out`.
  * - UPDATE_LATER if loading failed with a transient error, or UPDATE_FAILED for a permanent one.
- * - UPDATE_NONE if there is nothing to deliver, and the caller must call next_need() again. This
- *   happens if the state is too old, if it was loaded only to validate the reader's log index, or
- *   if the leader must confirm that the event does not exist. */
+ * - UPDATE_NONE if there is nothing to deliver, for example because the state is too old. The
+ *   caller must then call next_need() again. */
 static enum event_update_kind deliver_state(struct event_reader *r, struct event_update *out)
 {
     r->delivered = r->state;
@@ -153,21 +150,22 @@ static enum event_update_kind deliver_state(struct event_reader *r, struct event
      * Otherwise the event may exist after all: this node may be lagging, or the event may have been
      * created after another reader requested the state. */
     if (st->error.code == ERR_NOTFOUND && (!st->newest || r->state_shared)) {
-        r->missing = true;
+        r->missing = true; /* The reader will now request the state from the leader. */
         return UPDATE_NONE;
     }
     if (st->error.code != 0) {
-        /* After NOTFOUND, treat the reader's log index as valid, so that the reader stops asking
-         * the leader. If the event is created later, the event's changes wake the reader. */
+        /* After NOTFOUND, set `index_valid`. Otherwise the reader would keep asking the leader to
+         * validate the reader's log index. The reader wakes up if the event is created later. */
         r->index_valid = r->index_valid || st->error.code == ERR_NOTFOUND;
         out->error = &st->error;
         return is_transient(st->error.code) ? UPDATE_LATER : UPDATE_FAILED;
     }
     bool is_recent_enough = r->after == EVENT_READER_NEW || st->index >= r->after;
-    /* Keep `state_shared` set only if the state was reused from another reader and is too old.
-     * request_state() then loads a new state instead of reusing one again. */
+    /* Clear `state_shared` if the state is usable. While the flag is set, request_state() does not
+     * reuse another reader's state. */
     r->state_shared = r->state_shared && !is_recent_enough;
     if (r->validating && is_recent_enough) {
+        /* The state was loaded only to confirm that the log index r->after exists. */
         r->index_valid = true;
         return UPDATE_NONE;
     }
@@ -197,14 +195,14 @@ static bool is_unknown_event(const struct event_reader *r)
            !history_has(watch_history(r->service), event_of(r), r->after);
 }
 
-/* Decides what a reader needs before it can get changes from the history: nothing, a check that its
- * log index is valid, or the event's full state. */
+/* Returns what `r` needs before it can read from the event's change history. The result is one of:
+ * nothing, a validation of the log index r->after, or the event's full state. */
 static enum need next_need(struct event_reader *r)
 {
     const struct change_history *h = watch_history(r->service);
     uint64_t history_start, newest_index;
-    /* If this node did not find the event earlier (r->missing), the full state must come from the
-     * leader. */
+    /* Choose where the full state would come from. NEED_STATE means this node. NEED_NEWEST means
+     * the leader, and is used if this node did not find the event earlier (r->missing). */
     enum need need_full_state = r->missing ? NEED_NEWEST : NEED_STATE;
     if (r->after == EVENT_READER_NEW) {
         return need_full_state;
@@ -241,8 +239,8 @@ static enum event_update_kind request_state(struct event_reader *r, bool newest,
         out->error = &forbidden;
         return UPDATE_FAILED;
     }
-    /* Normally a state that another reader requested can be reused. If `state_shared` is still set,
-     * this reader has just tried that and could not use the result, so it needs a new state. */
+    /* Readers normally share one copy of the event's state. If `state_shared` is set here, this
+     * reader's previous copy was shared and proved unusable. Load a new copy in that case. */
     bool may_reuse = !r->state_shared;
     uint64_t min_index = r->after == EVENT_READER_NEW ? 0 : r->after;
     r->state = event_state_get(r->service, event_of(r), min_index, newest, may_reuse);
@@ -301,8 +299,8 @@ enum event_update_kind event_reader_next(struct event_reader *r, struct event_up
         }
         enum need need = next_need(r);
         if (need == NEED_NOTHING) {
-            /* next_need() found no problem with the reader's log index. That counts as a validation
-             * only if the service is attached to a cluster. */
+            /* Mark the reader's log index as valid, unless the service has no cluster yet. Without
+             * a cluster, next_need() cannot check the index. */
             r->index_valid = r->index_valid || r->service->cluster != NULL;
             return deliver_change(r, out);
         }

@@ -115,11 +115,11 @@ static bool can_reuse(const struct event_state *st, struct span event, uint64_t 
         return false;
     }
     if (st->loading) {
-        return true;
+        return true; /* The state's log index is not known yet, so it cannot be checked here. */
     }
-    /* A loaded state must be new enough, and the history must have all changes made since the state
-     * was read. A reader reloads the state if such changes exceed EVENT_BACKLOG_BYTES_MAX, so reuse
-     * the state only while they are within a quarter of that limit. */
+    /* Reuse a loaded state only if it is from log index `index` or later, and the history has all
+     * changes since then. Those changes must also be well below EVENT_BACKLOG_BYTES_MAX, because a
+     * reader that exceeds this limit has to load the state again. */
     const struct change_history *h = watch_history(st->service);
     return !newest && st->error.code == 0 && st->index >= index &&
            history_range(h, &history_start, &history_end) && st->index >= history_start &&
@@ -140,6 +140,7 @@ struct event_state *event_state_get(struct service *s, struct span event, uint64
             return st;
         }
     }
+    /* No existing state can be reused, so load the event's current state. */
     struct event_state *st = mem_zalloc(sizeof *st);
     if (st != NULL) {
         st->service = s;

@@ -19,8 +19,8 @@ struct event_state {
     bool newest;
     struct error error; /* The code is 0 on success. */
     uint64_t index;
-    /* The `seats` request that loads this state points to this field as its `seen_index`. That
-     * makes the read wait until this node has applied every write that it has acknowledged. */
+    /* Storage for `request.seen_index`. A read request with a `seen_index` waits until this node
+     * has applied every write that the node has acknowledged. */
     uint64_t seen_index;
     struct buf json;
     struct request request;

@@ -1,7 +1,7 @@
 /* Shares one seat map among all readers of an event, and keeps it up to date.
  *
- * A commit does almost no work here. It only wakes the readers that are waiting for a change. While
- * no reader is waiting, the map's subscription to seat changes (its watch) is paused.
+ * A committed seat change does not update the map. It only wakes the readers that are waiting for a
+ * change. While no reader is waiting, the map's subscription to seat changes (its watch) is paused.
  *
  * The map is updated when a reader asks for it. During the update, the store's uncommitted changes
  * are temporarily reverted, so the map never contains an uncommitted change.
@@ -21,12 +21,13 @@
 #include "store/event_catalog.h"
 
 #define BUCKETS             256
-/* The limits of the cache of maps that have no reader. A map needs about 7 bytes per seat. */
+/* A seat map stays in a cache after its last reader has left. These constants limit the number of
+ * such maps and their total number of seats. A map needs about 7 bytes per seat. */
 #define UNUSED_MAPS_MAX     256
 #define UNUSED_SEATS_MAX    2000000
-/* The minimum time between two updates of a map for clients that stream its changes is UPDATE_MS,
- * plus 1 ms for every UPDATE_SEATS_PER_MS seats. An update reads every seat, so the longer interval
- * for large charts keeps the cost near 1% of the node's time. */
+/* These limit how often a streamed seat map is updated. The minimum interval is UPDATE_MS, plus
+ * 1 ms for every UPDATE_SEATS_PER_MS seats. Large charts get a longer interval because an update
+ * reads every seat. This keeps the cost near 1% of the node's time. */
 #define UPDATE_MS           20
 #define UPDATE_SEATS_PER_MS 10000
 
@@ -214,9 +215,9 @@ static bool update_map(struct shared_map *m, uint64_t index)
 {
     struct store *store = cluster_store(m->service->cluster);
     bool ok = true;
-    /* The store includes uncommitted changes. If the map matches the event even with those changes,
-     * there is nothing to do. Otherwise revert them temporarily with store_rewind(), compare the
-     * map with the committed event, and reapply them with store_replay(). */
+    /* There is nothing to do if the event has not changed since the map was updated. Otherwise
+     * compare the map with the committed event. store_rewind() temporarily reverts the store's
+     * uncommitted changes, and store_replay() reapplies them. */
     if (!matches(m, store_event(store, id_of(m)))) {
         store_rewind(store);
         const struct event *ev = store_event(store, id_of(m));

@@ -1,6 +1,6 @@
 /* A map reader gets the committed state of an event's seats in the compact format (seat_map.h):
  * first the whole state, and then the changes since its previous update. All readers of an event
- * share one seat map. Nothing is queued for a reader, so it may ask as rarely as it likes. */
+ * share one seat map. Updates are not queued, so a slow reader uses no extra memory. */
 #ifndef USHER_SERVICE_MAP_READER_H
 #define USHER_SERVICE_MAP_READER_H
 

@@ -89,9 +89,8 @@ static uint64_t chart_hash_of(const struct event *ev)
     return hash64(ev->chart_id.data, ev->chart_id.len);
 }
 
-/* Returns true if the map must be rebuilt. That is the case if the map is new, if the number of
- * versions since the last rebuild would no longer fit in 32 bits, or if the event's seating chart
- * has changed. */
+/* Returns true if the seat map must be rebuilt. That is the case if the map is new, if it has been
+ * updated UINT32_MAX times since the last rebuild, or if the event's seating chart has changed. */
 static bool needs_restart(const struct seat_map *m, const struct event *ev)
 {
     return m->version == SEAT_MAP_NO_VERSION || m->version - m->first == UINT32_MAX ||
@@ -104,11 +103,12 @@ static bool needs_restart(const struct seat_map *m, const struct event *ev)
 static bool restart(struct seat_map *m, const struct event *ev)
 {
     size_t seat_count = chart_seats(ev->chart), area_count = chart_areas(ev->chart);
-    /* One allocation holds the areas, a change stamp per seat and per block of seats, and two
-     * arrays of status bytes (`statuses` and `fresh`). */
+    /* One allocation holds the areas, the stamps, and two arrays of status bytes (`statuses` and
+     * `fresh`). A stamp records the map version in which a seat or block of seats last changed. */
     size_t stamp_count = seat_count + seat_count / BLOCK_SEATS + 1;
     struct map_area *new_areas = mem_zalloc(area_count * sizeof *new_areas +
                                             stamp_count * sizeof(uint32_t) + 2 * seat_count);
+    /* `names` holds the event's ID, then the chart's ID, then the name of each area. */
     struct buf names = BUF_INIT;
     buf_put(&names, ev->id.data, ev->id.len);
     buf_put(&names, ev->chart_id.data, ev->chart_id.len);
@@ -124,7 +124,7 @@ static bool restart(struct seat_map *m, const struct event *ev)
     }
     mem_free(m->areas);
     buf_free(&m->names);
-    m->first = ++m->version;
+    m->first = ++m->version; /* `first` is the version of the latest rebuild. */
     m->chart_hash = chart_hash_of(ev);
     m->seats_count = (uint32_t)seat_count;
     m->areas_count = (uint32_t)area_count;
@@ -225,9 +225,10 @@ static inline void extend_run(struct buf *out, struct status_run *run, uint8_t c
     run->length += length;
 }
 
-/* Fills m->packed with the run-length encoding of all seats. A seat's stamp identifies the version
- * in which it last changed. Seats with a stamp below `min_stamp` are encoded as unchanged
- * (RUN_SAME). Returns false if the result needs more than two bits per seat. */
+/* Fills m->packed with the run-length encoding of the seats' statuses. A seat's stamp is the map
+ * version in which the seat last changed. Seats with a stamp below `min_stamp` are encoded as
+ * unchanged (RUN_SAME). Returns false if the encoding is larger than bits_size(), which allows two
+ * bits per seat. */
 static bool pack_runs(struct seat_map *m, uint64_t min_stamp)
 {
     struct status_run run = { 0 };
@@ -255,8 +256,9 @@ static struct span name_between(const struct seat_map *m, size_t start, size_t e
     return span_make((const char *)m->names.data + start, end - start);
 }
 
-/* Appends the JSON member "areas", which lists the standing areas that changed in the version
- * identified by `min_stamp` or later. Appends nothing if there are no such areas. */
+/* Appends the JSON member "areas", which lists the standing areas whose stamp is at least
+ * `min_stamp`. The stamp identifies the map version in which an area last changed. Appends nothing
+ * if there are no such areas. */
 static void put_areas(struct buf *out, const struct seat_map *m, uint64_t min_stamp)
 {
     bool any = false;
@@ -265,6 +267,8 @@ static void put_areas(struct buf *out, const struct seat_map *m, uint64_t min_st
         if (area->stamp < min_stamp) {
             continue;
         }
+        /* One buffer holds the chart's ID, followed by the names of the areas. Each name starts
+         * where the previous text ends. */
         size_t name_start = i > 0 ? m->areas[i - 1].name_end : m->chart_end;
         buf_put_str(out, any ? ",{" : ",\"areas\":[{");
         json_field_string(out, "area", name_between(m, name_start, area->name_end));
@@ -279,7 +283,7 @@ static void put_areas(struct buf *out, const struct seat_map *m, uint64_t min_st
 
 /* Builds a JSON message in text->json and returns it, or returns an empty span if memory runs out.
  * The message contains m->packed in base64, in a member whose name is given by `packed_name`. It
- * also lists the areas that changed in the version identified by `min_stamp` or later. If
+ * also lists each area whose stamp (the version of its last change) is at least `min_stamp`. If
  * `min_stamp` is 0, the message describes the whole state. */
 static struct span build_text(struct seat_map *m, struct cached_text *text, const char *packed_name,
                               uint64_t min_stamp)
@@ -305,15 +309,15 @@ static struct span build_text(struct seat_map *m, struct cached_text *text, cons
     return failed ? SPAN_EMPTY : buf_span(out);
 }
 
-/* Returns the JSON message with the whole state, in the smaller of the two encodings. The message
- * is cached until the map changes. */
+/* Returns a JSON message with the status of every seat. The message is cached until the map
+ * changes. */
 static struct span whole_text(struct seat_map *m)
 {
     if (m->whole.version == m->version) {
         return buf_span(&m->whole.json);
     }
-    /* Try the run-length encoding, and use two bits per seat if that is smaller. Passing 0 as
-     * `min_stamp` encodes the status of every seat, whether or not it has changed. */
+    /* Try the run-length encoding first. pack_runs() returns false if two bits per seat would be
+     * smaller. The argument 0 selects all seats, not only the changed ones. */
     bool runs = pack_runs(m, 0);
     if (!runs) {
         pack_bits(m);
@@ -330,20 +334,20 @@ struct span seat_map_text(struct seat_map *m, uint64_t since)
     }
     for (const struct cached_text *t = m->changes; t < m->changes + TEXTS_KEPT; t++) {
         if (t->since == since && t->version == m->version) {
-            /* An empty cached message means that the whole state is sent instead of the changes. */
+            /* Empty JSON in the cache means that the list of changes was too large. */
             return t->json.len > 0 ? buf_span(&t->json) : whole_text(m);
         }
     }
     struct cached_text *text = &m->changes[m->next_text++ % TEXTS_KEPT];
-    /* The client needs the changes from version `since` + 1 onward. Make that version relative to
-     * m->first, like the versions (stamps) that are stored for the seats. */
+    /* A seat's stamp is the version in which the seat last changed, minus m->first. The client
+     * needs the seats that changed after version `since`. */
     uint64_t min_stamp = since - m->first + 1;
     text->since = since;
     if (pack_runs(m, min_stamp)) {
         return build_text(m, text, "changed", min_stamp);
     }
     /* The list of changes would be larger than the status of all seats, so send the whole state.
-     * Cache an empty message, so that the next client with this version skips the attempt. */
+     * Cache empty JSON, so that the list is not built again for the next client. */
     text->version = m->version;
     buf_clear(&text->json);
     return whole_text(m);

@@ -1,5 +1,5 @@
 /* Delivers committed seat changes to watchers, and adds them to the history (change_history.c) for
- * clients that reconnect. The JSON is built once per event and commit, and only for watched events:
+ * clients that reconnect. Each commit produces one JSON message for each watched event it changes:
  *
  * {"event":"1","index":42,"changes":[{"seat":"A1","status":"held"}]}
  * {"event":"1","index":43,"changes":[{"area":"FLOOR","status":"booked","count":3,"was":"held"}]}
@@ -9,9 +9,8 @@
  * state, the individual changes are unknown, so every watcher is called with index 0 and no JSON
  * and must start over.
  *
- * The changes of a draft event are never published, because anyone may watch. Such a change only
- * wakes the event readers that belong to operators, and those readers then load the full state
- * again.
+ * Watching needs no permission, so the changes of a draft event are never published. Such a change
+ * only wakes the event readers that belong to operators. Those readers then reload the full state.
  *
  * A callback may close any watch. The watch is then only marked, and is freed after all watchers
  * have been notified. */
@@ -163,7 +162,8 @@ static void replay_missed(struct service *s, uint64_t after, feed_cb cb, void *a
     while ((k = history_next_of_all(s->watching->history, k, after, &change)) != NULL) {
         cb(arg, change.index, change.json);
     }
-    /* Check the range again. If memory ran out in the loop, the history has emptied its range. */
+    /* Check again that the history covers all changes since `after`. The history discards its
+     * changes if memory runs out during the loop. */
     if (!watch_range(s, &from, &reached) || after < from) {
         cb(arg, 0, SPAN_EMPTY);
     }
@@ -329,14 +329,15 @@ static bool is_watched(struct service *s, struct span event)
     return s->watching->lists[LIST_ALL] != NULL;
 }
 
-/* Collects one seat change of the committed entry, and notes whether the list needs sorting by
- * event. */
+/* Appends one seat change of a committed log entry to the change list `arg`. Also records whether
+ * the change list must be sorted by event. */
 static void on_change(void *arg, const struct change *c)
 {
     struct change_list *list = arg;
     if (c->event == NULL) {
         return; /* The event has been removed. */
     }
+    /* `at` records the position in the list, so that sorting keeps an event's changes in order. */
     struct seat_change copy = { .event = c->event->number,
                                 .at = (uint32_t)list->all->len,
                                 .number = c->number,
@@ -346,7 +347,7 @@ static void on_change(void *arg, const struct change *c)
     if (list->all->len > 0) {
         struct seat_change last;
         memcpy(&last, list->all->data + list->all->len - sizeof last, sizeof last);
-        list->mixed = list->mixed || last.event > copy.event;
+        list->mixed = list->mixed || last.event > copy.event; /* True if sorting is needed. */
     }
     buf_put(list->all, &copy, sizeof copy);
 }
@@ -429,9 +430,9 @@ static void publish_change(struct service *s, struct event_change *c)
     }
 }
 
-/* Handles a change to a draft event, which must not be published. The change history is discarded
- * through log index `index`, so every reader that is at an earlier index has to load the full state
- * again. Watches that may see drafts are notified without JSON. */
+/* Hides a change to a draft event from the public. Discards the change history through log index
+ * `index`, so readers at an earlier index must reload the full state. Watches that are allowed to
+ * see drafts get a notification with no content. */
 static void withhold_change(struct service *s, struct span event, uint64_t index)
 {
     history_discard_through(s->watching->history, index);
@@ -461,10 +462,8 @@ static void publish_removal(void *arg, const struct event *ev)
                        .event = ev->id, .index = r->index, .record = SPAN_EMPTY, .removed = true });
 }
 
-/* Publishes the `count` seat changes of one event, unless the event is a draft. More than
- * EVENT_CHANGES_MAX changes to an event that has no watcher are not stored, because they would fill
- * the change history. The history is then discarded through log index `index`, so that it has no
- * gap. */
+/* Publishes the `count` seat changes of one event, unless the event is a draft. The changes are
+ * dropped if there are more than EVENT_CHANGES_MAX and no client is watching the event. */
 static void publish_event_changes(struct service *s, uint64_t index,
                                   const struct seat_change *changes, size_t count)
 {
@@ -478,6 +477,8 @@ static void publish_event_changes(struct service *s, uint64_t index,
         return;
     }
     if (count > EVENT_CHANGES_MAX && !is_watched(s, ev->id)) {
+        /* So many changes would fill the change history, so do not store them. The history must
+         * have no gaps, so discard its older changes too. */
         history_discard_through(s->watching->history, index);
         return;
     }

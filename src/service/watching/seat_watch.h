@@ -34,8 +34,8 @@ void watch_notify_commit(struct service *s, uint64_t index);
 /* Notifies watchers that a snapshot replaced the state and that they have missed changes. */
 void watch_notify_gap(struct service *s);
 
-/* Subscribes a script to seat changes, requests or commits, depending on `kind`. It implements
- * request_sink.feed. Returns NULL if memory runs out or the event ID is too long. */
+/* Subscribes a script to seat changes, requests or commits, depending on `kind`. Returns NULL if
+ * memory runs out or the event ID is too long. This function is the request_sink.feed callback. */
 struct watch *feed_open(struct service *s, int kind, struct span event, uint64_t after, feed_cb cb,
                         void *arg);
 void feed_notify_commit(struct service *s, uint64_t index);
