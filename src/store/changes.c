@@ -18,7 +18,7 @@ struct change_feed {
 };
 
 /* Returns the event with this number, or NULL. If an uncommitted log entry has removed the event,
- * the event is taken from `old.p` in the undo record of the removal. */
+ * this function finds the removed event in that entry's undo records. */
 static const struct event *find_event_even_if_removed(const struct store *s, uint32_t number)
 {
     const struct event_object *ev = event_at(s, number);
@@ -51,8 +51,8 @@ static void report_change(struct change_feed *f, const struct place *p, uint32_t
     }
 }
 
-/* Counts how many places order `o` has at the seat or standing area `p`. An order can list one area
- * several times. Returns 0 if `o` is NULL or has ended. */
+/* Counts the tickets that the order `o` has for the seat or standing area `p`. An order can list
+ * one area several times. Returns 0 if `o` is NULL or has ended. */
 static uint32_t count_places(const struct order *o, const struct place *p)
 {
     uint32_t n = 0;
@@ -71,8 +71,8 @@ static bool is_listed_earlier(const struct order *o, uint32_t before, const stru
     if (o == NULL || !order_live(o)) {
         return false;
     }
-    /* Skip the search if `p` points to o->places[before] and is a seat. An order lists each seat
-     * only once, so the same seat cannot also be at a lower index. */
+    /* An order lists each numbered seat only once. If `p` is the seat at index `before`, the same
+     * seat cannot be at a lower index, so skip the search. */
     if (!(p->number & PLACE_AREA) && before <= o->places_count && o->places + before == p) {
         return false;
     }
@@ -141,8 +141,8 @@ static bool same_details(const struct order *a, const struct order *b)
 }
 
 /* Reports a held or booked order whose seats stayed the same but whose customer, metadata, price or
- * ticket types changed. The callback is called for each of the order's seats and areas. `count` is
- * 0 in these calls, because no place changed its status. */
+ * ticket types changed. The callback receives one change for each of the order's seats and areas.
+ * Each change has a count of 0, because no ticket changed its status. */
 static void report_details_changed(const struct change_feed *f, const struct order *from,
                                    const struct order *to)
 {
@@ -175,15 +175,16 @@ static void report_group(struct store *s, bool with_details,
     for (size_t i = 0; i < g->len; i++) {
         const struct undo *u = &g->records[i];
         if (u->kind == UNDO_ORDER) {
-            /* `old.p` and `new.p` are the order's versions before and after the change. */
+            /* `old.p` points to the order before the change, and `new.p` to the order after it. */
             report_order(&f, u->old.p, u->new.p);
+            /* report_order() has set f.reported to whether this order's seats changed. */
             if (with_details && !f.reported) {
                 report_details_changed(&f, u->old.p, u->new.p);
             }
         } else if (u->kind == UNDO_SEAT) {
-            /* A seat was blocked or unblocked. In the undo record, `number` is the event's number
-             * and `word` is the seat's number. `old.u` and `new.u` are the seat's encoded
-             * states. */
+            /* A seat was blocked or unblocked. u->number identifies the event, and u->word
+             * identifies the seat. u->old.u and u->new.u hold the seat's encoded state before and
+             * after the change. */
             struct place p = { .event = u->number, .number = u->word, .count = 1 };
             report_change(&f, &p, 1, word_status((uint32_t)u->old.u),
                           word_status((uint32_t)u->new.u), NULL);

@@ -25,8 +25,8 @@ enum job_state {
     JOB_STATES
 };
 
-/* The action of an EFFECT_JOB, which is stored in the effect's `code`. In the effect, `id2` is the
- * owner, `id3` is the job name and `id` is the job's ID. The values of this enum are stored, so
+/* The actions of an EFFECT_JOB. The effect's field `code` holds the action. `id` is the job's ID,
+ * `id2` is the job's owner and `id3` is the job's name. The enum's values are written to disk, so
  * they must never change. */
 enum job_action {
     /* Adds a job. In the effect, `text` is the job's data and `request` is its deduplication key.
@@ -82,9 +82,9 @@ void jobs_each_queue(const struct store *s, struct span owner,
 bool jobs_exist(const struct store *s);
 bool jobs_paused(const struct store *s, const struct job_queue *q);
 
-/* Reads the job with this ID, or returns false if there is none. This and the following functions
- * use only the owner and the name of `q`. */
+/* The functions below use only the owner and the name of the queue `q`. */
 
+/* Reads the job with this ID, or returns false if there is none. */
 bool jobs_find(const struct store *s, const struct job_queue *q, struct span id, struct job *out);
 /* Returns the ID of the waiting or failing job with this deduplication key, or an empty span. */
 struct span jobs_key_holder(const struct store *s, const struct job_queue *q, struct span key);

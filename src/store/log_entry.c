@@ -97,7 +97,7 @@ int entry_next(struct reader *r, struct entry_tx *tx, struct error *e)
 
 struct effect_window {
     struct reader *entry;
-    uint32_t transactions; /* Number of transactions that have not been started. */
+    uint32_t transactions; /* Number of transactions left to decode after the current one. */
     struct reader tx;      /* The remaining effects of the current transaction. */
     size_t count;
     struct effect effects[WINDOW_EFFECTS];
@@ -111,7 +111,8 @@ static bool has_more(const struct effect_window *w)
     return w->transactions > 0 || reader_left(&w->tx) > 0;
 }
 
-/* Decodes up to WINDOW_EFFECTS more effects of the entry, across transaction boundaries. */
+/* Decodes the log entry's next state changes (effects) into w->effects, at most WINDOW_EFFECTS of
+ * them. Sets w->ends_tx[i] to whether effect i is the last effect of its transaction. */
 static int fill_window(struct effect_window *w, struct error *e)
 {
     int rc = 0;

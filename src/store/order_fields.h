@@ -1,11 +1,12 @@
 /* The optional fields of an order, such as its charges, refunds and contact details.
  *
- * A field consists of rows with typed columns. The table in order_fields.c declares every field,
- * and validation, snapshots, JSON and the Lua accessors are derived from it. The encoding is:
+ * A field consists of rows with typed columns. The table in order_fields.c declares every field.
+ * Validation, snapshots, JSON and the Lua accessors all use that table. The encoding is:
  *
  * - Fields: for each field, in ascending order of tags, a tag byte, a varint length and the value.
  * - Value: one row, a sequence of rows, or runs of tickets, depending on the field's shape.
- * - Run: a varint number of consecutive tickets, a varint length and their row, if they have one.
+ * - Run: consecutive tickets that have the same row. It is stored as the number of tickets (a
+ *   varint), the row's length (a varint) and the row. The length is 0 if the tickets have no row.
  * - Row: a byte whose bit i is set if column i is present, and then those columns.
  *
  * A number is a signed varint, and a text is a varint length and bytes. Zero and empty columns are
@@ -68,9 +69,9 @@ enum order_column_type {
 enum order_field_shape {
     SHAPE_ROW,
     SHAPE_LIST,
-    /* The field has at most one row per ticket. Tickets are numbered in the order of the places,
-     * and three standing places in one area count as three tickets. The store keeps each row with
-     * its ticket when places are removed, split off, moved or exchanged. */
+    /* The field has at most one row of data for each of the order's tickets. Each seat is one
+     * ticket, and so is each person in a standing area. A ticket's data stays with that ticket when
+     * tickets are removed, split off, moved or exchanged. */
     SHAPE_TICKETS,
 };
 
@@ -160,11 +161,11 @@ void order_fields_merge(struct buf *out, struct span fields, struct span patch);
  * `out`. */
 struct span order_note_key(struct span order, char out[ORDER_NOTE_KEY_BYTES]);
 /* Converts an order's legacy JSON note to encoded fields and appends them to `out`. Returns the
- * booking time in the note, or 0. If `patch` is true, the output also marks each field that the
- * note lacks for deletion, so it can be applied to an order's existing fields. */
+ * booking time in the note, or 0. If `patch` is true, the output is a patch for an order's existing
+ * fields. That patch also deletes the fields that are missing from the note. */
 uint64_t order_note_parse(struct span note, bool patch, struct buf *out);
-/* Appends the legacy JSON note that represents these order fields and this booking time, which may
- * be 0. Appends nothing if the note would be empty. */
+/* Appends an order's fields and booking time to `out`, in the legacy JSON format (the "note").
+ * `booked_ms` is 0 if there is no booking time. Appends nothing if there is no data to store. */
 void order_note_put(struct buf *out, struct span fields, uint64_t booked_ms);
 
 /* Returns the number of orders that have not been migrated to typed fields. */

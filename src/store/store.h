@@ -222,10 +222,9 @@ void store_replay(struct store *s);
 uint64_t store_digest(const struct store *s);
 uint64_t store_time_ms(const struct store *s); /* Time of the newest applied log entry. */
 uint64_t store_index(const struct store *s);   /* Index of the newest applied log entry. */
-/* Returns the index of the newest log entry that the current state depends on. While an entry is
- * being built but has not changed anything, this is the index of the entry applied before it. If
- * `undone` is true, the open transaction is ignored because the caller will undo it. Entries that
- * are never applied to the store, such as a new leader's first entry, are not considered. */
+/* Returns the index of the newest log entry that has been applied to the store. An unfinished entry
+ * counts only if it already contains a state change. If `undone` is true, the changes of the open
+ * transaction do not count, because the caller will undo them. */
 uint64_t store_index_shown(const struct store *s, bool undone);
 /* Blocks or unblocks one seat without writing the change to the log, so that this replica diverges
  * from the others. It is only for tests and `debug tamper`. */

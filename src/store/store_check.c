@@ -113,9 +113,9 @@ static int check_customer(const struct store *s, const struct customer *c, uint6
     uint32_t previous_slot = 0;
     for (uint32_t slot = c->first; slot != 0; slot = record_at(s, slot)->customer_next) {
         const struct order_record *r = record_at(s, slot);
-        /* Each order must belong to the customer, link back to the previous order in the list, and
-         * be newer than that order. An order's `customer` points directly at the customer's `id`,
-         * so the pointers can be compared. */
+        /* Each order (r->v) must belong to the customer, so its `customer` must point to c->id.
+         * `customer_prev` must refer to the previous order in the list. The serial numbers must
+         * increase along the list. */
         if (r->v == NULL || r->v->customer != c->id || r->customer_prev != previous_slot ||
             (previous_slot != 0 && record_at(s, previous_slot)->serial >= r->serial)) {
             return fail_invariant(e, "S3", "a customer's list is broken", id);
@@ -128,15 +128,15 @@ static int check_customer(const struct store *s, const struct customer *c, uint6
                : fail_invariant(e, "S3", "a customer's list has the wrong tail", id);
 }
 
-/* Adds the places in `p` to the held or the booked count in `use`, according to the order's
- * status. */
+/* Adds the number of tickets in `p` to use->held if the order is held, and otherwise to
+ * use->booked. */
 static void count_place(struct customer_use *use, const struct order *o, const struct place *p)
 {
     *(o->status == ORDER_HELD ? &use->held : &use->booked) += p->count;
 }
 
-/* Verifies c->home_use, the customer's numbers of held and booked places at the event c->home, by
- * recounting them from the customer's orders. */
+/* Recounts the customer's held and booked tickets for one event, and compares the counts with
+ * c->home_use. That event is c->home, the first event for which the customer got a ticket. */
 static int check_home_counts(const struct store *s, const struct customer *c, struct error *e)
 {
     struct customer_use use = { 0, 0 };
@@ -154,27 +154,28 @@ static int check_home_counts(const struct store *s, const struct customer *c, st
                                 span_make(c->id, c->len));
 }
 
-/* Adds `p`, a seat or standing places of order `o`, to the recomputed counts for its event and
- * `customer`. The array `use` has one element for each stored counter in s->pairs, at the same
- * index. Returns false if s->pairs has no counter for that event and customer. */
+/* Adds the tickets of `p`, one item of the order `o`, to the recomputed counters in `use`. The
+ * store has one counter for each (event, customer) pair, and `use` has the same indexes. Returns
+ * false if the store has no counter for this event and customer. */
 static bool count_in_pair(const struct store *s, struct customer_use *use, const struct order *o,
                           const struct place *p, uint32_t customer)
 {
     uint32_t at = pair_number(s, p->event, customer);
-    /* If the store has no such counter, `at` is 0. Adding to use[0] is harmless, because that
-     * element is never checked. */
+    /* `at` is 0 if the store has no counter for this event and customer. Adding to use[0] is
+     * harmless, because use[0] is never checked. */
     count_place(&use[at], o, p);
     return at != 0;
 }
 
-/* Adds an order's places to the recomputed counts in `use`. Each event has one counter per customer
- * and one per ticket type. Returns ERR_CORRUPT if the store lacks one of these counters. */
+/* Adds an order's tickets to the recomputed counts in `use`. The store has a counter for each pair
+ * (event, customer) and (event, ticket type). Returns ERR_CORRUPT if a counter is missing. */
 static int count_in_pairs(const struct store *s, struct customer_use *use, const struct order *o,
                           struct error *e)
 {
     const struct customer *c = customer_of(o);
     for (const struct place *p = o->places; p < o->places + o->places_count; p++) {
-        /* Skip the event c->home, whose counts are stored in the customer and not in s->pairs. */
+        /* The customer's own record holds the counts for one event, c->home. The table s->pairs
+         * holds the customer's counts for all other events. */
         if (p->event != c->home && !count_in_pair(s, use, o, p, c->number)) {
             return fail_invariant(e, "S3", "a live order is not counted for its customer",
                                   order_id(o));
@@ -188,7 +189,7 @@ static int count_in_pairs(const struct store *s, struct customer_use *use, const
 }
 
 /* Recounts each customer's held and booked tickets at each event, and compares the results with the
- * stored counts. */
+ * stored counts. s->pairs stores these counts for each (customer, event) pair. */
 static int check_pairs(const struct store *s, struct error *e)
 {
     uint32_t n = s->pairs.next;
@@ -204,7 +205,7 @@ static int check_pairs(const struct store *s, struct error *e)
         const struct order *o = record_at(s, slot)->v;
         rc = o != NULL && order_live(o) ? count_in_pairs(s, use, o, e) : 0;
     }
-    uint32_t used = 0;
+    uint32_t pairs_count = 0;
     for (uint32_t i = 1; i < n && rc == 0; i++) {
         const struct pair *p = pool_at(&s->pairs, i);
         /* An event number of 0 marks a free element of the pool. */
@@ -212,9 +213,9 @@ static int check_pairs(const struct store *s, struct error *e)
             rc = fail_invariant(e, "S3", "a customer's count differs from the orders",
                                 span_of("pair"));
         }
-        used += p->event != 0;
+        pairs_count += p->event != 0;
     }
-    if (rc == 0 && used != s->pair_table.count) {
+    if (rc == 0 && pairs_count != s->pair_table.count) {
         rc = fail_invariant(e, "S3", "customers' counts are left over", span_of("pair"));
     }
     slab_free(slab, use, sizeof *use * n);
@@ -244,8 +245,8 @@ static int check_customers(const struct store *s, struct error *e)
 
 /* ---- Events ---- */
 
-/* Adds a live order's standing places at `event` to the per-area counts in `use`. If the order was
- * allowed to exceed capacity, it also sets the flags of those areas in `over`. */
+/* Adds an order's standing tickets at `event` to the per-area counts in `use`. Only a held or
+ * booked order counts. Also sets over[area] if the order was allowed to exceed the capacity. */
 static void add_areas(const struct order *o, uint32_t event, struct area_use *use, bool *over)
 {
     for (uint32_t i = 0; order_live(o) && i < o->places_count; i++) {
@@ -259,16 +260,16 @@ static void add_areas(const struct order *o, uint32_t event, struct area_use *us
 }
 
 /* Verifies both indexes of an event's orders: the linked list, and the `extra` array of orders
- * whose first place is at another event. Along the way, it counts the orders' standing places per
- * area in `use`, and sets over[area] if an order was allowed to exceed that area's capacity. */
+ * whose first place is at another event. Also adds the orders' standing tickets to use[area], and
+ * sets over[area] if an order was allowed to exceed that area's capacity. */
 static int check_lists(const struct store *s, const struct event_object *ev, struct area_use *use,
                        bool *over, struct error *e)
 {
     uint32_t previous_slot = 0;
     for (uint32_t slot = ev->first; slot != 0; slot = record_at(s, slot)->event_next) {
         const struct order_record *r = record_at(s, slot);
-        /* Each order must have its first place at this event, link back to the previous order in
-         * the list, and be newer than that order. */
+        /* The order's first ticket must be for this event. The order must also link back to the
+         * previous order in the list, and be newer than that order. */
         if (r->v == NULL || r->v->places_count == 0 || r->v->places[0].event != ev->pub.number ||
             r->event_prev != previous_slot ||
             (previous_slot != 0 && record_at(s, previous_slot)->serial >= r->serial)) {
@@ -279,8 +280,8 @@ static int check_lists(const struct store *s, const struct event_object *ev, str
     }
     for (uint32_t i = 0; i < ev->extra_len; i++) {
         const struct order_record *r = record_at(s, ev->extra[i]);
-        /* Each order must have its first place at another event, and be newer than the previous
-         * order in the array. */
+        /* The first ticket of each order in ev->extra must be for an event other than `ev`. The
+         * array must be sorted from oldest to newest. */
         if (r->v == NULL || r->v->places[0].event == ev->pub.number ||
             (i > 0 && record_at(s, ev->extra[i - 1])->serial >= r->serial)) {
             return fail_invariant(e, "S3", "an event's array of extra orders is broken",

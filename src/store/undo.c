@@ -52,8 +52,8 @@ bool undo_reserve(struct store *s, size_t count)
     return true;
 }
 
-/* Applies the order change in an undo record if `forward` is true, and otherwise reverts it.
- * `first` is true when the change is applied for the first time. */
+/* Applies or reverts a change to an order. The undo record `u` describes the change. `forward` is
+ * true to apply the change. `first` is true when the change is applied for the first time. */
 static void apply_order(struct store *s, const struct undo *u, bool forward, bool first)
 {
     struct order *from = forward ? u->old.p : u->new.p, *to = forward ? u->new.p : u->old.p;
@@ -63,8 +63,8 @@ static void apply_order(struct store *s, const struct undo *u, bool forward, boo
     }
     order_swap(s, u->number, from, to, first);
     if (u->old.p == NULL) {
-        /* This change creates the order, which uses up a serial number. Reverting the change makes
-         * that number available again. */
+        /* This change creates the order. Applying the change (`forward`) uses up the order's serial
+         * number. Reverting the change makes that number available again. */
         s->next_serial = record_at(s, u->number)->serial + (forward ? 1 : 0);
     }
 }
@@ -74,10 +74,12 @@ static void apply_order(struct store *s, const struct undo *u, bool forward, boo
 static void apply_event(struct store *s, const struct undo *u, bool forward)
 {
     struct event_object *ev = event_at(s, u->number);
+    /* `to` is the value to store. Depending on u->kind, it is a number (u) or a pointer (p). */
     union undo_side to = forward ? u->new : u->old;
     switch (u->kind) {
     case UNDO_SEAT: seat_set(s, ev, u->word, (uint32_t)to.u); break;
     case UNDO_BODY: event_swap_body(s, ev, to.p); break;
+    /* UNDO_TOUCH sets the log index of the event's latest change, and the event's `sold` flag. */
     case UNDO_TOUCH: event_set_touch(s, ev, to.u, forward ? u->flags_new : u->flags_old); break;
     default: /* UNDO_EVENT: `old` is NULL for an added event, and `new` for a removed one. */
         event_link(s, u->old.p != NULL ? u->old.p : u->new.p, /* present= */ to.p != NULL);
@@ -118,6 +120,7 @@ void undo_apply(struct store *s, const struct undo *u, bool forward, bool first)
             kv_link(s, from != NULL ? from : to, /* present= */ to != NULL);
         }
         break;
+    /* The patch is an XOR, so the same call applies it and reverts it. */
     case UNDO_KV_PATCH: kv_patch(s, u->old.p, u->word, u->new.u); break;
     case UNDO_RECORD:
         if (from != NULL) {
@@ -127,8 +130,7 @@ void undo_apply(struct store *s, const struct undo *u, bool forward, bool first)
             blob_link(s, to, /* present= */ true);
         }
         break;
-    /* The *_link() functions add the object if their last argument is true, and else remove it. */
-    case UNDO_RESULT: results_link(s, forward); break;
+    case UNDO_RESULT: results_link(s, /* present= */ forward); break;
     case UNDO_RESULT_DROP:
         if (forward) {
             results_drop(s, u->word);
@@ -136,8 +138,11 @@ void undo_apply(struct store *s, const struct undo *u, bool forward, bool first)
             results_restore(s, u->word);
         }
         break;
-    case UNDO_LEDGER: ledger_link(s, u->number, u->word, u->flags_new != 0, forward); break;
-    case UNDO_NAME: name_link(s, u->new.p, forward); break;
+    case UNDO_LEDGER:
+        ledger_link(s, /* slot= */ u->number, /* previous= */ u->word,
+                    /* owing= */ u->flags_new != 0, /* present= */ forward);
+        break;
+    case UNDO_NAME: name_link(s, u->new.p, /* present= */ forward); break;
     case UNDO_POLICY:
         if (forward) {
             policy_push(s, u->new.p, /* evicted= */ u->old.p);
@@ -148,10 +153,9 @@ void undo_apply(struct store *s, const struct undo *u, bool forward, bool first)
     }
 }
 
-/* Frees one of the two object versions in an undo record: the old version if `committed` is true,
- * or else the new version, because the change was undone. An interned name has no old version, so
- * it is freed only after an undo. Dropped request results are freed only after a commit. Some kinds
- * of record own no memory. */
+/* Frees the version of an object that is no longer needed. An undo record holds an old and a new
+ * version. The old version is freed if `committed` is true, and the new version otherwise. Some
+ * kinds of record have only one version, or own no memory. */
 void undo_discard(struct store *s, const struct undo *u, bool committed)
 {
     void *dead = committed ? u->old.p : u->new.p, *kept = committed ? u->new.p : u->old.p;
@@ -229,9 +233,8 @@ void snapshot_barrier(struct store *s, const struct undo *u)
     }
 }
 
-/* Finishes apply_change(), which has written an undo record just past the last record of the newest
- * uncommitted log entry. Applies the change in that record, and adds the record to the entry's
- * count. */
+/* Applies one change to the store, and appends the change's undo record to the newest uncommitted
+ * log entry. The caller, apply_change(), has already written the record to g->records[g->len]. */
 void apply_next_record(struct store *s)
 {
     struct undo_group *g = group_newest(s);
@@ -240,7 +243,7 @@ void apply_next_record(struct store *s)
         snapshot_barrier(s, u);
     }
     u->effects_at = s->effect_start;
-    /* Both `forward` and `first` are true: this applies the change, and is not a replay. */
+    /* The two flags mean: apply the change (do not revert it), and this is not a replay. */
     undo_apply(s, u, true, true);
     g->len++;
 }
@@ -302,8 +305,8 @@ uint64_t store_index_shown(const struct store *s, bool undone)
         return s->index;
     }
     const struct undo_group *g = group_newest(s);
-    /* If the log entry that is being built has changed nothing, return the index from before it.
-     * s->tx_start is the number of changes that the entry made before the open transaction. */
+    /* Count the changes in the log entry that is being built. If the open transaction will be
+     * undone, count only the changes before that transaction. An entry with none is ignored. */
     size_t changes = undone && s->tx_open ? s->tx_start : g->len;
     return changes > 0 ? g->index : g->index_before;
 }

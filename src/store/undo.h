@@ -19,10 +19,10 @@ enum undo_kind {
     UNDO_TOUCH,
     UNDO_CHART, /* A chart was added, removed or replaced. */
     UNDO_KV,
-    /* Eight bytes of a stored value were changed in place. In the record, `old` is the key-value
-     * node, `word` is the offset of the bytes, and `new` is the mask that they were XORed with. */
+    /* Eight bytes of a stored value were XORed with a mask. The undo record reuses its fields:
+     * `old` is the key-value node, `word` is the offset of the bytes, and `new` is the mask. */
     UNDO_KV_PATCH,
-    UNDO_RESULT, /* A result was added. */
+    UNDO_RESULT, /* The result of a request was stored. */
     /* The oldest request results were dropped. The record's `word` is their count. */
     UNDO_RESULT_DROP,
     UNDO_NAME, /* A name was interned. */
@@ -62,9 +62,8 @@ bool undo_reserve(struct store *s, size_t count);
  * never allocates, so it cannot fail. `first` is true when the change is made for the first time,
  * and false for an undo or a replay. */
 void undo_apply(struct store *s, const struct undo *u, bool forward, bool first);
-/* Finishes apply_change(), which has written an undo record just past the last record of the newest
- * uncommitted log entry. Applies the change in that record, and adds the record to the entry's
- * count. */
+/* The non-inline part of apply_change(). Applies the change in the undo record that apply_change()
+ * has just stored, and then increments the number of undo records. */
 void apply_next_record(struct store *s);
 void undo_discard(struct store *s, const struct undo *u, bool committed);
 /* Call this before applying the undo record `u` while a snapshot is in progress. It lets the
@@ -80,9 +79,8 @@ static inline struct undo_group *group_newest(const struct store *s)
     return group_nth(s, s->groups_len - 1);
 }
 
-/* Makes a new change and appends its undo record to the open group. Call undo_reserve() first. This
- * is inline so that the record is built in place, because copying a struct right after its members
- * were written stalls the CPU. */
+/* Applies the change `u` to the store, and appends `u` to the newest group of undo records. Call
+ * undo_reserve() first. The function is inline to avoid a slow copy of `u`. */
 static inline void apply_change(struct store *s, struct undo u)
 {
     struct undo_group *g = group_newest(s);

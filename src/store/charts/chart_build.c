@@ -93,8 +93,8 @@ static bool set_rebuild_index(struct name_set *s)
 {
     struct chart_index rebuilt;
     struct chart_names names = set_names(s);
-    /* `present` is the number of non-empty names, which are the only ones indexed. Make space for
-     * at least 16 names, but for no more than an index can number. */
+    /* Make the capacity twice the number of non-empty names (`present`), and at least 16. The
+     * capacity must stay below INDEX_NUMBER_MASK. */
     uint64_t want = s->present < 8 ? 16 : 2ull * s->present;
     uint32_t capacity = (uint32_t)(want < INDEX_NUMBER_MASK ? want : INDEX_NUMBER_MASK - 1);
     if (!chart_index_init(&rebuilt, capacity)) {
@@ -124,8 +124,8 @@ static bool set_add(struct name_set *s, struct span name, const char *what, stru
     /* Save the three buffers' lengths, so that a failure can restore them. */
     size_t pool_len = s->pool.len, lens_len = s->lens.len, marks_len = s->marks.len;
     uint32_t at = (uint32_t)s->pool.len;
-    /* `pool` holds the names' texts, and `lens` holds one length byte per name. For every
-     * NAMES_STEP-th name, `marks` holds the offset of that name in `pool`. */
+    /* `pool` holds all names, one after another. `lens` holds one length byte per name. `marks`
+     * holds one offset into `pool` for each group of NAMES_STEP names. */
     if (s->lens.len % NAMES_STEP == 0) {
         buf_put(&s->marks, &at, sizeof at);
     }
@@ -476,8 +476,8 @@ int chart_builder_encode(struct chart_builder *b, struct buf *out, struct error 
     struct chart *made;
     struct span bytes = { (const char *)out->data + start, out->len - start };
     int rc = chart_decode(bytes, &made, e);
-    /* The builder has validated everything else, so decoding fails only if memory runs out or if
-     * too many names collide in the decoder's hash table, which has a different size. */
+    /* The builder has already validated the chart. Decoding can fail for only two reasons: memory
+     * runs out, or too many names collide in the decoder's own hash table. */
     if (rc != 0) {
         out->len = start;
         return rc == ERR_NOMEM ? error_set(e, rc, "chart: out of memory")

@@ -59,10 +59,11 @@ bool chart_index_init(struct chart_index *ix, uint32_t n)
     return ix->slots != NULL;
 }
 
-/* Looks up a name in a hash index. `hash` is chart_hash(name). In the result, `exact` is the number
- * of the exact match, or -1. `folded_count` counts the names that differ only in case, and `folded`
- * is the number of the last one found. The search stops at an exact match, so that count is
- * complete only if there is no exact match. */
+/* Looks up a name in a hash table. `hash` is chart_hash(name). The result has these fields:
+ * - `exact`: the position of the name in `names`, or -1 if there is no exact match.
+ * - `folded`: the position of a name that differs only in case, or -1.
+ * - `folded_count`: how many names differ only in case.
+ * The last two fields are reliable only if there is no exact match. */
 struct chart_match chart_index_find(const struct chart_index *ix, const struct chart_names *names,
                                     struct span name, uint64_t hash)
 {

@@ -19,7 +19,7 @@ enum { CHART_HAS_XY = 1, CHART_HAS_ALIASES = 2, CHART_HAS_TABLES = 4 };
 struct chart_names {
     const char *pool;
     const uint8_t *lens;
-    uint32_t *marks; /* Offsets in `pool` of names 0, 16, 32, and so on. */
+    uint32_t *marks; /* The offset in `pool` of every 16th name, starting with the first. */
     uint32_t count;
 };
 

@@ -33,7 +33,7 @@
     X(EFFECT_ORDER_DROP, 17)    /* drops an ended order */                                         \
     X(EFFECT_FORGET, 18)        /* replaces a customer ID and erases metadata */                   \
     X(EFFECT_POLICY_PUT, 19)    /* adds the next policy version */                                 \
-    X(EFFECT_RECORD_SET, 20)    /* sets a cluster record */                                        \
+    X(EFFECT_RECORD_SET, 20)    /* sets a named cluster value, such as the feature level */        \
     X(EFFECT_EMIT, 21)          /* passes a policy message to hooks; changes no state */           \
     X(EFFECT_CHART_REMOVE, 22)  /* removes an unused chart (feature level 2) */                    \
     X(EFFECT_EVENT_RECHART, 23) /* moves an event to a new chart (feature level 2) */              \
@@ -77,7 +77,7 @@ struct effect {
      * - EFFECT_RESEAT: the order to exchange seats with.
      * - EFFECT_RESULT: the order that the request affected. */
     struct span id2;
-    struct span id3; /* For EFFECT_RESULT, a second order that the request affected. */
+    struct span id3; /* For EFFECT_RESULT, the ID of another order that the request affected. */
     /* The payload, which depends on the effect's kind: an encoded chart, attributes, metadata, a
      * key's value (JSON), a block reason, a policy bundle, a cluster record's value or emitted data
      * (JSON). For EFFECT_EVENT_RECHART, it has one varint per seat of the old chart: the seat's
@@ -88,12 +88,12 @@ struct effect {
     struct span fields;
     struct span ruleset, currency;
     struct span customer; /* For EFFECT_TAKE, EFFECT_GIVE and EFFECT_FORGET_ORDER. */
-    /* For EFFECT_RESULT, the user and the request ID. For EFFECT_POLICY_PUT, `user` is the
-     * author. */
+    /* For EFFECT_RESULT, `user` is the user who sent the request, and `request` is the request ID.
+     * For EFFECT_POLICY_PUT, `user` is the policy's author. */
     struct span user, request;
     struct span sha256; /* For EFFECT_POLICY_PUT, the policy's hash in hex. */
-    /* The seats and standing places that the effect applies to: for example the places to reserve,
-     * release or block, or the destination of a move. */
+    /* The seats and standing tickets that this state change applies to, such as the seats to
+     * reserve, release or block. For a move, these are the new seats. */
     const struct place *places;
     /* The ticket type of each place as text, or NULL. If given, store_do() interns the types and
      * ignores place.type. */
@@ -125,9 +125,9 @@ struct effect {
     bool overbook;
     /* For EFFECT_TAKE: `id` is an expired order, whose seats are held or booked again. */
     bool late;
-    /* Selects the order format of feature level 3. EFFECT_TAKE then stores the order's optional
-     * fields in the order itself (ORDER_TYPED) instead of in a JSON note. EFFECT_EVENT_REMOVE then
-     * saves the names of each order's seats in that order. */
+    /* If true, orders use the storage format of feature level 3:
+     * - EFFECT_TAKE stores an order's optional fields in binary form (ORDER_TYPED), not as JSON.
+     * - EFFECT_EVENT_REMOVE copies the names of the removed seats into the affected orders. */
     bool typed;
     /* EFFECT_LEDGER (ledger.h) reuses several of the members above:
      * - `code` is an enum ledger_kind.

@@ -66,7 +66,7 @@ int store_do(struct store *s, const struct effect *f, struct error *e)
     effect_encode(f, &s->effects);
     int rc = s->effects.failed ? no_memory(e) : 0;
     if (rc == 0) {
-        /* The effect's undo records will store this offset of the effect in s->effects. */
+        /* Remember where the encoded effect starts in s->effects. Undo records copy this offset. */
         s->effect_start = (uint32_t)effects_len_before;
         rc = functions[f->kind](s, f, e);
     }

@@ -1,4 +1,4 @@
-/* Encodes and decodes effects.
+/* Encodes and decodes effects, which are the state changes that the log stores.
  *
  * One table lists the fields of each kind of effect. Both the encoder and the decoder use it, so
  * they cannot disagree. An encoded effect consists of:
@@ -8,10 +8,14 @@
  *            and empty fields are omitted, and a boolean field is just its bit.
  *   fields   In list order. Numbers are varints, and strings are a length and bytes.
  *
- * A list of places starts with the varint (count << 3 | has prices << 2 | type format). Each place
- * then has its event, (number << 1 | is area), a count if it is an area, a price if any place has
- * one, and its ticket type as text (format 1) or as a number (format 2). An EFFECT_TAKE of two
- * seats needs about 50 bytes.
+ * A place is one seat, or several tickets for a standing area. A list of places starts with the
+ * varint (count << 3 | has_prices << 2 | type_format). Each place then consists of:
+ *
+ *   - its event
+ *   - (number << 1 | is_area)
+ *   - the number of tickets, if is_area is set
+ *   - the price, if has_prices is set
+ *   - the ticket type, as text if type_format is 1, or as a number if type_format is 2
  *
  * Invariants
  *   1 decode(encode(f)) equals f in every field that the kind carries.
@@ -135,13 +139,12 @@ static uint64_t member_value(const struct effect *f, struct member_layout m)
         return *(const bool *)at;
     }
     /* The 64-bit types are T_U64, T_FIXED_U64 and T_I64. The remaining types are read as 32 bits.
-     * For T_PLACES, `at` points to f->places_count. */
+     * That includes T_PLACES, for which the value is the length of the list. */
     bool is_64_bits = m.type >= T_U64 && m.type <= T_I64;
     return is_64_bits ? *(const uint64_t *)at : *(const uint32_t *)at;
 }
 
-/* Encodes an effect's places. A header gives their number, and says whether they have prices and
- * ticket types. */
+/* Encodes the seats and standing tickets of the state change `f`. */
 static void put_places(const struct effect *f, struct buf *out)
 {
     uint64_t type_format = f->types != NULL ? TYPES_TEXT : TYPES_NONE;
@@ -152,6 +155,8 @@ static void put_places(const struct effect *f, struct buf *out)
             type_format = TYPES_NUMBER;
         }
     }
+    /* In the header, bits 0 and 1 are the format of the ticket types. Bit 2 is set if prices are
+     * included. The higher bits are the number of entries. */
     buf_put_varint(out, (uint64_t)f->places_count << 3 | has_prices << 2 | type_format);
     for (uint32_t i = 0; i < f->places_count; i++) {
         const struct place *p = &f->places[i];
@@ -221,9 +226,10 @@ static void get_place(struct reader *r, struct place *p, bool prices)
 {
     p->event = (uint32_t)get_at_most(r, UINT32_MAX);
     uint64_t number = get_at_most(r, UINT32_MAX);
-    /* The lowest bit marks a standing area. Only an area has an encoded count. */
+    /* The lowest bit of `number` is 1 for a standing area, and 0 for a seat. */
     bool area = (number & 1) != 0;
     p->number = (uint32_t)(number >> 1) | (area ? PLACE_AREA : 0);
+    /* The number of tickets is encoded only for a standing area. */
     p->count = area ? (uint32_t)get_at_most(r, UINT32_MAX) : 1;
     p->price = prices ? reader_svarint(r) : 0;
     p->type = 0;
@@ -293,8 +299,8 @@ static void get_member(struct reader *r, struct effect *f, struct member_layout 
     r->failed |= member_value(f, m) == 0;
 }
 
-/* Decodes one effect: its kind, a bit mask of the members that are present, and those members. Its
- * places are stored in `scratch`. */
+/* Decodes one state change (effect): its kind, a bit mask of the members that are present, and
+ * those members. `scratch` provides the memory for the list of seats, f->places. */
 int effect_decode(struct reader *r, struct effect *f, struct buf *scratch, struct error *e)
 {
     memset(f, 0, sizeof *f);

@@ -1,6 +1,6 @@
-/* Implements the effects (logged state changes) that modify key-value data, request results,
- * policies and cluster records. This file also interns names, which are ticket types and block
- * reasons. */
+/* Implements the effects (logged state changes) that modify key-value data, policies, cluster
+ * records and the stored results of requests. This file also interns the names of ticket types and
+ * the reasons for blocking seats. */
 #include <string.h>
 
 #include "base/text.h"

@@ -165,8 +165,8 @@ int do_event_remove(struct store *s, const struct effect *f, struct error *e)
         return error_set(e, ERR_CONFLICT, "event %.*s has %llu places in live orders",
                          SPAN_ARG(f->id), (unsigned long long)event_live_places(ev));
     }
-    /* Copy the seat names into the event's ended orders before the event disappears. This needs the
-     * order format of feature level 3, which f->typed indicates. */
+    /* Released, cancelled and expired orders outlive the event, so copy the seat names into them.
+     * f->typed is true if the cluster's order format can store these names. */
     int rc = f->typed ? save_names_in_orders(s, ev, e) : 0;
     if (rc != 0) {
         return rc;
@@ -285,9 +285,9 @@ static int renumber_order(struct store *s, uint32_t slot, uint32_t event,
         if (places[kept].event == event) {
             int64_t number = map_to_new_chart(move, places[kept].number);
             if (number < 0) {
-                /* The new chart lacks this seat or area, so remove the item. This happens only for
-                 * ended orders. If a held or booked order were affected, the chart change would
-                 * already have failed. */
+                /* Remove this seat or area from the order, because the new chart lacks it. This
+                 * happens only for ended orders. If a held or booked order were affected, the chart
+                 * change would already have failed. */
                 dropped[i] = true;
                 continue;
             }
@@ -316,9 +316,9 @@ static int renumber_order(struct store *s, uint32_t slot, uint32_t event,
 
 /* Converts the seat and area numbers in all of an event's orders to those of its new chart.
  *
- * An ended order may lose all its seats at this event, which removes it from ev->extra or from the
- * event's linked list. To allow such a removal during the loops, the first loop runs backward, and
- * the second reads each link before it changes the order. */
+ * The orders are in two lists: the array ev->extra, and the linked list that starts at ev->first.
+ * renumber_order() can remove an order from its list. The first loop therefore runs backward, and
+ * the second loop reads the next link in advance. */
 static int renumber_orders(struct store *s, struct event_object *ev, const struct chart_move *move,
                            struct error *e)
 {
@@ -345,7 +345,7 @@ static int change_body(struct store *s, struct event_object *ev, struct body *to
     bool new_chart = to->chart != ev->body->chart;
     int rc = 0;
     if (!new_chart) {
-        /* The chart is the same, so `to` shares the seat and area arrays of the current body. */
+        /* The seating chart is unchanged, so `to` reuses the event's seat and area arrays. */
         to->seats = ev->body->seats;
         to->areas = ev->body->areas;
     } else if (!body_alloc_seats(s, to)) {

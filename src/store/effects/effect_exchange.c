@@ -34,7 +34,8 @@ static bool same_place(const struct place *a, const struct place *b)
     return a->event == b->event && a->number == b->number && a->count == b->count;
 }
 
-/* Counts the entries of `list` that have the same event, seat or area, and count as `p`. */
+/* Returns how many entries of `list` match `p`. A match has the same event, the same seat or area,
+ * and the same number of tickets. */
 static uint32_t count_same_places(const struct place *list, uint32_t count, const struct place *p)
 {
     uint32_t n = 0;
@@ -44,11 +45,11 @@ static uint32_t count_same_places(const struct place *list, uint32_t count, cons
     return n;
 }
 
-/* Decides which places the first order keeps in an exchange. `p` lists that order's final places.
- * Each current place that is in `p` is added to x->kept. The others go to the second order: they
- * are added to x->second, and their prices to x->balance. Returns ERR_BADARG if a standing area
- * would be exchanged, or if `p` lists a kept place a different number of times than the order
- * does. */
+/* Divides the first order's places for an exchange between two orders. `p` lists the places that
+ * the first order will have after the exchange. A place that is in `p` is added to x->kept. Any
+ * other place is added to x->second, and its price is added to x->balance. Returns ERR_BADARG if a
+ * standing area would be exchanged. Also returns ERR_BADARG if a kept place does not occur equally
+ * often in `p` and in the order. */
 static int divide_first_order(struct exchange *x, const struct order *first,
                               const struct effect_places *p, struct error *e)
 {
@@ -71,10 +72,9 @@ static int divide_first_order(struct exchange *x, const struct order *first,
     return 0;
 }
 
-/* Removes the seat `want` from the second order's places in x->second, because the first order
- * receives it. The seat is counted in x->gained, and its price is subtracted from x->balance. The
- * search covers only the first `own_count` entries, which the second order had before the exchange.
- * Returns ERR_CONFLICT if `want` is not among them or is a standing area. */
+/* Takes the seat `want` from the second order of a seat exchange. x->second lists that order's
+ * seats, and the first `own_count` entries are the seats that it had before the exchange. Returns
+ * ERR_CONFLICT if `want` is not among those entries, or is a standing area. */
 static int take_from_second(struct exchange *x, const struct order *second, uint32_t own_count,
                             const struct place *want, struct error *e)
 {
@@ -91,8 +91,9 @@ static int take_from_second(struct exchange *x, const struct order *second, uint
                      SPAN_ARG(id));
 }
 
-/* Computes the places that both orders have after the exchange, and checks that each order gives up
- * as many seats as it receives. */
+/* Prepares an exchange of seats between two orders. `p` lists the first order's final seats. Fills
+ * x->kept with the seats that the first order keeps, and x->second with the second order's final
+ * seats. Fails unless each order gives up as many seats as it receives. */
 static int exchange_init(struct store *s, const struct order *first, const struct order *second,
                          const struct effect_places *p, struct exchange *x, struct error *e)
 {
@@ -165,8 +166,8 @@ static int exchange_orders(struct store *s, const struct effect *f, const uint32
                    order_metadata(first)),
     };
     for (int i = 0; i < 3; i++) {
-        steps[i] =
-            draft_follow_tickets(s, steps[i], i == 1 ? second : first, /* keeps_last= */ false);
+        const struct order *original = i == 1 ? second : first;
+        steps[i] = draft_follow_tickets(s, steps[i], original, /* keeps_last= */ false);
     }
     int rc = steps[0] == NULL || steps[1] == NULL || steps[2] == NULL ? no_memory(e) : 0;
     for (int i = 0; i < 3 && rc == 0; i++) {

@@ -52,7 +52,7 @@ static struct order *apply_built_patch(struct store *s, struct order *draft, str
 {
     if (patch->failed) {
         order_free(s, draft);
-        draft = NULL;
+        draft = NULL; /* draft_patch() then returns NULL too. */
     }
     draft = draft_patch(s, draft, buf_span(patch));
     buf_free(patch);
@@ -70,7 +70,7 @@ struct order *draft_erase(struct store *s, struct order *draft, unsigned flag)
          tag++) {
         const struct order_field_def *def = order_field_def(tag);
         if (def != NULL && (def->flags & flag) != 0) {
-            /* In a patch, an empty field deletes that field. */
+            /* Add the field to the patch with an empty value, which means "delete this field". */
             order_field_end(&patch, order_field_begin(&patch, tag));
         }
     }
@@ -89,8 +89,8 @@ struct ticket_list {
     uint16_t partner[ORDER_SEATS_MAX];
 };
 
-/* Expands an order's places into one entry per ticket, and marks each ticket as not yet matched
- * with a ticket of another order version. */
+/* Fills `out` with one entry for each of the order's tickets. Each entry starts as unmatched: its
+ * `partner` is NO_TICKET. */
 static void list_tickets(const struct order *o, struct ticket_list *out)
 {
     out->count = 0;
@@ -201,9 +201,9 @@ struct order *draft_follow_tickets(struct store *s, struct order *draft, const s
     return copy_ticket_rows(s, draft, from, new.partner, new.count);
 }
 
-/* Copies the per-ticket data of the order version `from` to `draft`, but skips the tickets of place
- * i if dropped[i] is true. Returns the version to use instead of `draft`, or NULL if out of
- * memory. */
+/* Copies an order's per-ticket data from its old version `from` to its new version `draft`. If
+ * dropped[i] is true, the tickets of from->places[i] are skipped. Returns the updated draft, which
+ * replaces `draft`, or NULL if out of memory. */
 struct order *draft_drop_tickets(struct store *s, struct order *draft, const struct order *from,
                                  const bool *dropped)
 {
@@ -251,9 +251,9 @@ int save_place_names(struct store *s, uint32_t slot, const struct event *ev, str
     struct span saved = order_fields_find(order_fields(o), ORDER_REMOVED_PLACES);
     struct buf patch = BUF_INIT, row = BUF_INIT;
     size_t start = order_field_begin(&patch, ORDER_REMOVED_PLACES);
-    /* For each place, write its number of tickets and then the names that those tickets share.
-     * Places at other events keep the names that were saved earlier, if any. `ticket` is the index,
-     * within the order, of the first ticket of place i. */
+    /* For each seat or standing area, write its ticket count and its names. If it belongs to an
+     * event other than `ev`, copy the names that are already saved. `ticket` is the number of
+     * tickets before o->places[i]. */
     for (uint32_t i = 0, ticket = 0; i < o->places_count; ticket += o->places[i++].count) {
         struct span names = order_ticket_row(saved, ticket);
         if (o->places[i].event == ev->number) {

@@ -32,9 +32,9 @@ static void count_job(struct job_queue *q, const struct job *job, int sign)
     q->bytes += (uint64_t)sign * (job->data.len + job->key.len);
 }
 
-/* Stores `value`, the encoded job counts of an owner's queues, under `key`. `old` is the key's
- * current node, or NULL. Most updates alter only two nearby bytes, so the stored value is patched
- * in place if possible. That saves an allocation and a tree search per job. */
+/* Stores the encoded job counts `value` under `key`. `old` is the key's existing tree node, or
+ * NULL. If possible, the stored value is patched in place, which saves an allocation and a tree
+ * search. */
 static int set_counts(struct store *s, struct kv_node *old, struct span key, struct span value,
                       struct error *e)
 {
@@ -44,8 +44,8 @@ static int set_counts(struct store *s, struct kv_node *old, struct span key, str
         return change_kv(s, old, key, value, e);
     }
     const char *stored = old->text + key.len;
-    /* A patch covers 8 bytes, from the first byte that differs. If the values also differ after
-     * those bytes, replace the whole value. */
+    /* Find the first byte that differs between the old and the new value. If all differences are
+     * within 8 consecutive bytes, overwrite only those bytes. Otherwise replace the whole value. */
     size_t start = 0;
     while (start + patch_len < value.len && stored[start] == value.data[start]) {
         start++;
@@ -80,8 +80,8 @@ static int change_counts(struct store *s, struct span key, struct kv_node *old,
     struct job_queue q, updated = *change;
     struct reader r;
     size_t others = 0;
-    /* Read the owner's queues from the stored value, which follows the key in old->text. Add the
-     * stored counts of the queue change->name to `updated`, and copy all other queues unchanged. */
+    /* old->text holds the key, followed by the owner's queues. Find the queue that is being
+     * changed, and add its stored counts to `updated`. Copy all other queues unchanged. */
     reader_init(&r, old != NULL ? old->text + key.len : "", old != NULL ? old->value_len : 0);
     while (job_queue_read(&r, &q)) {
         if (span_eq(q.name, change->name)) {
@@ -97,8 +97,8 @@ static int change_counts(struct store *s, struct span key, struct kv_node *old,
         }
     }
     /* Keep the queue only if it still has a job in some state. */
-    if ((updated.counts[JOB_WAITING] | updated.counts[JOB_FAILING] | updated.counts[JOB_DEAD]) !=
-        0) {
+    if (updated.counts[JOB_WAITING] != 0 || updated.counts[JOB_FAILING] != 0 ||
+        updated.counts[JOB_DEAD] != 0) {
         job_queue_put(&value, &updated);
     }
     return set_counts(s, old, key, buf_span(&value), e);
@@ -129,8 +129,8 @@ static int link_job(struct store *s, const struct job *job, struct job_queue *ch
     return rc;
 }
 
-/* Deletes a job from the key-value data, with its retry schedule and deduplication key, and
- * subtracts it from the counts in `change`. */
+/* Deletes a job, its retry schedule and its deduplication key from the key-value data. Storing an
+ * empty value deletes a key. Also decrements the queue's job counts in `change`. */
 static int unlink_job(struct store *s, const struct job *job, struct job_queue *change,
                       struct error *e)
 {
@@ -147,8 +147,8 @@ static int unlink_job(struct store *s, const struct job *job, struct job_queue *
 }
 
 /* Stores the new job that the JOB_ADD effect `f` describes, and increments the job counts in
- * `change`. Returns ERR_CONFLICT if the job's ID or deduplication key is in use, or if the ID was
- * made for another log entry. */
+ * `change`. Returns ERR_CONFLICT if the job's ID or deduplication key is in use, or if the ID does
+ * not contain the index of the current log entry. */
 static int add_job(struct store *s, const struct effect *f, struct job_queue *change,
                    struct error *e)
 {
@@ -193,8 +193,7 @@ static struct job after_failure(const struct store *s, const struct effect *f, s
 static struct job after_retry(struct job job)
 {
     job.failures = job.state == JOB_DEAD ? 0 : job.failures;
-    /* A waiting job is due at the time that is encoded in its ID. That time has already passed, so
-     * the job is due immediately. */
+    /* This makes the job due immediately, because the due time in the job's ID has passed. */
     job.state = JOB_WAITING;
     job.error = SPAN_EMPTY;
     return job;
@@ -220,7 +219,8 @@ static int change_job(struct store *s, const struct effect *f, const struct job 
 }
 
 /* Applies JOB_REMOVE, JOB_RETRY or JOB_FAIL to the job with the ID f->id, or to several jobs if
- * f->id is empty. `change` identifies the queue, and collects the adjustments to its job counts. */
+ * f->id is empty. On entry, `change` names the job queue. On return, `change` also holds the
+ * amounts by which the queue's job counts must change. */
 static int change_jobs(struct store *s, const struct effect *f, struct job_queue *change,
                        struct error *e)
 {
@@ -234,8 +234,8 @@ static int change_jobs(struct store *s, const struct effect *f, struct job_queue
                    ? change_job(s, f, &job, change, e)
                    : error_set(e, ERR_NOTFOUND, "there is no such job");
     }
-    /* The effect has no job ID, so it applies to the first jobs in one state, in the order of their
-     * IDs. f->set holds that state, and f->number the maximum number of jobs. */
+    /* No job ID was given. Change up to f->number jobs that are in the state f->set, in the order
+     * of their IDs. */
     const enum job_state state = (enum job_state)f->set;
     int rc = 0;
     job.id = SPAN_EMPTY;
@@ -280,8 +280,8 @@ int do_job(struct store *s, const struct effect *f, struct error *e)
         !(all_owners || job_name_valid(change.owner))) {
         return error_set(e, ERR_BADARG, "the name of the job or of its owner is invalid");
     }
-    /* Look up the key of the owner's job counts before any other key. kv_find() caches the most
-     * recently written key, which is probably this one. */
+    /* Look up the owner's job counters first. Their key was probably the last key written, so it is
+     * still in the cache of kv_find(). */
     struct job_key k;
     struct span owner_key = job_owner_key(&k, change.owner);
     struct kv_node *counts = kv_find(s, owner_key);
@@ -292,7 +292,8 @@ int do_job(struct store *s, const struct effect *f, struct error *e)
     case JOB_RETRY:
     case JOB_FAIL: rc = change_jobs(s, f, &change, e); break;
     case JOB_PAUSE: return set_entry(s, job_pause_key(&k, f->id2, f->id3), span_of("1"), e);
-    /* Deleting by prefix also ends the pauses of single queues within the selection. */
+    /* Delete by prefix, so that resuming a group of queues also resumes each queue in the group
+     * that was paused individually. */
     case JOB_RESUME: return delete_prefix(s, job_pause_key(&k, f->id2, f->id3), e);
     default: return error_set(e, ERR_BADARG, "unknown action %d for a job", f->code);
     }

@@ -1,8 +1,8 @@
 /* Implements EFFECT_LEDGER, which appends entries to the ledger.
  *
- * The effect specifies only the payment or refund. The store derives the sale itself, as the
- * difference between the order's current tickets and those that its earlier entries record. The
- * sale lines of an order therefore always add up to its tickets.
+ * The effect specifies only a payment or refund. The store works out which tickets were sold or
+ * returned, by comparing the order's current tickets with the order's earlier ledger entries. It
+ * records these tickets as the lines of a sale.
  *
  * A sale's amount can differ from the sum of its lines, for example because of fees or discounts.
  * This file calls the difference "charges". Charges count towards the event of their ledger entry.
@@ -62,15 +62,12 @@ static void add_booked_places(struct store *s, const struct order *o)
     }
 }
 
-/* Makes `entry` cancel the `charges` (such as fees) that were recorded at `old_event`, after the
- * order has moved to another event.
- *
- * An entry that records a payment must name the order's current event, so it cannot cancel them.
- * Such an entry is left without a sale, and the next entry cancels the charges instead.
- *
- * Always returns false, which tells the caller that another entry is needed. */
+/* Fills in a ledger entry for an order that has moved away from `old_event`. Unless the entry is a
+ * payment, it reverses the `charges` (such as fees) that were recorded for `old_event`. Always
+ * returns false, which tells the caller to write another entry. */
 static bool reverse_charges(struct ledger_entry *entry, struct span old_event, int64_t charges)
 {
+    /* A payment must name the order's current event, so the next entry does the reversal. */
     bool is_payment = entry->kind == LEDGER_PAYMENT;
     entry->event = is_payment ? entry->event : old_event;
     entry->sold = is_payment ? 0 : -charges;
@@ -94,9 +91,9 @@ static bool derive_sale(struct store *s, const struct order *o, struct ledger_en
     struct span charged_event = SPAN_EMPTY;
     buf_clear(&l->totals);
     buf_clear(&l->lines);
-    /* Start with the order's current revenue: the non-refundable charges kept from cancelled
-     * tickets, plus the order's price if it is booked. Then subtract every earlier sale, newest
-     * first. */
+    /* Compute the amount that this entry records: the order's current revenue, minus the amounts in
+     * its earlier ledger entries. The revenue is the non-refundable charges of cancelled tickets,
+     * plus the order's price if the order is booked. */
     entry->sold = entry->account.kept;
     if (o != NULL && o->status == ORDER_BOOKED) {
         entry->sold += o->price;
@@ -105,7 +102,8 @@ static bool derive_sale(struct store *s, const struct order *o, struct ledger_en
     for (uint32_t serial = entry->previous; serial != 0; serial = earlier.previous) {
         ledger_read(s, serial, &earlier);
         entry->sold -= earlier.sold;
-        /* The earlier entry's charges are its sale amount minus the amounts of its lines. */
+        /* Compute the charges (such as fees) of the earlier ledger entry. Start with the total
+         * amount sold, and subtract the amount of each sale line. */
         int64_t earlier_charges = earlier.sold;
         while (ledger_next_line(&earlier, &line)) {
             earlier_charges -= line.amount;
@@ -122,7 +120,8 @@ static bool derive_sale(struct store *s, const struct order *o, struct ledger_en
     if (charges != 0 && charged_event.len > 0 && !span_eq(charged_event, entry->event)) {
         return reverse_charges(entry, charged_event, charges);
     }
-    /* Each total that is not zero is a change in the tickets, and becomes one line of the sale. */
+    /* Each total is the difference between the order's booked tickets and the tickets that the
+     * ledger has already recorded. Write one sale line for each total that is not zero. */
     size_t lines = 0;
     for (size_t i = 0; i < totals_count(l); i++) {
         const struct ledger_line *total = total_at(l, i);
@@ -132,7 +131,7 @@ static bool derive_sale(struct store *s, const struct order *o, struct ledger_en
         if (++lines <= LEDGER_LINES_MAX) {
             ledger_encode_line(total, entry->event, &l->lines);
         } else {
-            /* This entry is full. The next entry records the line, so exclude its amount here. */
+            /* This ledger entry is full. Leave `total` and its amount for the next entry. */
             entry->sold -= total->amount;
         }
     }
@@ -148,8 +147,8 @@ static bool derive_sale(struct store *s, const struct order *o, struct ledger_en
 static void set_event_and_currency(const struct store *s, const struct order *o,
                                    struct ledger_entry *entry)
 {
-    /* A place in a standing area can stand for several tickets. `ticket` counts the tickets of all
-     * earlier places, so it is the index of the first ticket of place i. */
+    /* Each element of o->places is one seat, or `count` standing tickets. `ticket` is the index of
+     * the first ticket of element i, and advances by that element's `count`. */
     for (uint32_t i = 0, ticket = 0; i < o->places_count; ticket += o->places[i++].count) {
         const struct event *ev = store_event_number(s, o->places[i].event);
         struct order_row saved = { 0 };
@@ -195,8 +194,8 @@ static int begin_entry(struct store *s, const struct effect *f, struct span id,
         entry->currency = before.currency;
         entry->account = before.account;
     }
-    /* Take the event and currency from the order if it is held or booked, or if this is its first
-     * ledger entry. Otherwise keep the values that were copied from the previous entry. */
+    /* If this is the order's first ledger entry, or the order is held or booked, use the order's
+     * event and currency. Otherwise keep those of the previous ledger entry. */
     if (r != NULL && (previous == 0 || order_live(r->v))) {
         set_event_and_currency(s, r->v, entry);
     }

@@ -24,7 +24,7 @@ int mark_event_changed(struct store *s, struct event_object *ev, bool sold, stru
 {
     sold |= ev->sold;
     if (ev->pub.index == s->index && ev->sold == sold) {
-        return 0; /* The event's `index` and `sold` already have the new values. */
+        return 0; /* The event is already up to date. */
     }
     if (!undo_reserve(s, 1)) {
         return no_memory(e);
@@ -38,8 +38,8 @@ int mark_event_changed(struct store *s, struct event_object *ev, bool sold, stru
     return 0;
 }
 
-/* Marks each event at which the order has places as changed, and as having had an order. `o` may be
- * NULL. */
+/* Marks the order's events as changed, and records that each of these events has had an order. Does
+ * nothing if `o` is NULL. */
 static int mark_events_changed(struct store *s, const struct order *o, struct error *e)
 {
     int rc = 0;
@@ -65,9 +65,9 @@ static bool seats_differ(const struct order *a, const struct order *b)
            memcmp(a->places, b->places, sizeof(struct place) * a->places_count) != 0;
 }
 
-/* Replaces the order in `slot` with the version `to`, or deletes it if `to` is NULL, as a change
- * that can be undone. If any seat may be affected, the events of both versions are marked as
- * changed. The function takes ownership of `to`, even on error. */
+/* Replaces the order in `slot` with the version `to`, or deletes the order if `to` is NULL. The
+ * change can be undone. If the change can affect a seat's state, the function marks the events of
+ * both versions as changed. The function takes ownership of `to`, even on error. */
 int change_order(struct store *s, uint32_t slot, struct order *to, struct error *e)
 {
     struct order *from = record_at(s, slot)->v;
@@ -205,8 +205,8 @@ void effect_places_free(struct store *s, struct effect_places *p)
     p->own = NULL;
 }
 
-/* Validates an effect's places, and converts ticket types that are given as text to name IDs. After
- * success, the caller must call effect_places_free(). */
+/* Validates the seats and standing tickets of the state change `f`. Converts the names of ticket
+ * types to numeric IDs. After success, the caller must call effect_places_free(). */
 int effect_places_init(struct store *s, const struct effect *f, struct effect_places *p,
                        struct error *e)
 {
@@ -222,7 +222,7 @@ int effect_places_init(struct store *s, const struct effect *f, struct effect_pl
             rc = error_set(e, ERR_BADARG, "no ticket type has number %u", f->places[i].type);
         }
     }
-    /* The effect's own array can be used as it is, unless the ticket types are given as text. */
+    /* f->places must be copied only if f->types has ticket type names to convert to numbers. */
     if (rc != 0 || f->types == NULL || p->count == 0) {
         return rc;
     }
@@ -319,8 +319,8 @@ static int check_finish(const struct order *o, int new_status, struct error *e)
 }
 
 /* Applies EFFECT_FINISH, which releases, cancels or expires an order. f->code is the final status.
- * If the effect lists only some of the order's places, the order stays live and keeps its other
- * places. */
+ * If `f` lists only some of the order's tickets, only those tickets are removed, and the order
+ * stays held or booked. */
 int do_finish(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);
@@ -339,7 +339,7 @@ int do_finish(struct store *s, const struct effect *f, struct error *e)
             return rc;
         }
     }
-    /* If places remain, the order only loses the listed ones. Otherwise the whole order ends. */
+    /* If the order keeps at least one ticket, it stays held or booked. Otherwise the order ends. */
     bool stays_live = parts.kept_count > 0;
     struct order *to;
     if (stays_live) {
@@ -396,6 +396,7 @@ int do_reseat(struct store *s, const struct effect *f, struct error *e)
     }
     struct order *to =
         order_make(s, o, order_id(o), customer_of(o), p.places, p.count, order_metadata(o));
+    /* Copy each ticket's data to the order's new version, and then apply the field updates. */
     to = draft_follow_tickets(s, to, o, /* keeps_last= */ false);
     to = draft_patch(s, to, f->fields);
     if (to == NULL) {
@@ -404,7 +405,7 @@ int do_reseat(struct store *s, const struct effect *f, struct error *e)
         set_changed_now(s, to);
         to->price = f->price;
         to->policy = f->version;
-        to->unjudged = f->unjudged;
+        to->unjudged = f->unjudged; /* Whether the policy's rules were skipped. */
         to->overbook |= f->overbook;
         rc = change_order(s, slot, to, e);
     }

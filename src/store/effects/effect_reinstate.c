@@ -8,17 +8,18 @@
 #include "store/effects/effects_impl.h"
 #include "store/order_fields.h"
 
-/* Updates `places`, a copy of the order's places, for an event that was removed and has been
- * restored as `ev` under a new number. Each place at that event gets the new event number, and its
- * seat or area is looked up again by name. Sets *old_number to the removed event's number. Returns
- * ERR_CONFLICT if a name is not in the chart, or if the order had no places at the event. */
+/* Moves an order's tickets from a removed event to `ev`, the restored event, which has a new
+ * number. The function updates `places`, a copy of o->places. Each seat or standing area is looked
+ * up again by name. Sets *old_number to the removed event's number. Returns ERR_CONFLICT if a name
+ * is not in the chart, or if the order had no tickets for the event. */
 static int move_places(const struct order *o, const struct event *ev, struct place *places,
                        uint32_t *old_number, struct error *e)
 {
     struct span saved = order_fields_find(order_fields(o), ORDER_REMOVED_PLACES);
     bool moved = false;
     /* When the event was removed, the event's ID and the seat's label were saved for each ticket.
-     * `ticket` is the index, within the order, of the first ticket of place i. */
+     * The loop visits the order's seats and standing areas. `ticket` counts the tickets that come
+     * before o->places[i]. */
     for (uint32_t i = 0, ticket = 0; i < o->places_count; ticket += o->places[i++].count) {
         struct span names = order_ticket_row(saved, ticket);
         struct order_row row;
@@ -44,9 +45,9 @@ static int move_places(const struct order *o, const struct event *ev, struct pla
                              SPAN_ARG(order_id(o)), SPAN_ARG(ev->id));
 }
 
-/* Appends a patch for the order's optional fields. The patch reassigns the charges at event number
- * `from` to event number `to`. It also deletes the seat and area names that were saved when the
- * event was removed. */
+/* Appends a patch that makes two changes to the order's optional fields. In each charge (a fee, tax
+ * or discount), the patch replaces the event number `from` with `to`. The patch also deletes the
+ * seat and area names that were saved when the event was removed. */
 static void put_patch(struct buf *patch, const struct order *o, uint32_t from, uint32_t to)
 {
     struct span charges = order_fields_find(order_fields(o), ORDER_CHARGES);
@@ -67,7 +68,7 @@ static int book_again(struct store *s, uint32_t slot, const struct event *ev, st
                       struct error *e)
 {
     const struct order *o = record_at(s, slot)->v;
-    uint32_t old_number = 0;
+    uint32_t old_number = 0; /* Receives the number that the event had before it was removed. */
     int rc = move_places(o, ev, places, &old_number, e);
     if (rc == 0) {
         rc = check_events(s, places, o->places_count, /* must_be_open= */ false, e);
@@ -78,8 +79,8 @@ static int book_again(struct store *s, uint32_t slot, const struct event *ev, st
     if (rc != 0) {
         return rc;
     }
-    struct buf patch = BUF_INIT;
-    struct order *to = NULL;
+    struct buf patch = BUF_INIT; /* The changes to the order's optional fields. */
+    struct order *to = NULL;     /* The new version of the order. */
     put_patch(&patch, o, old_number, ev->number);
     if (!patch.failed) {
         to = order_make(s, o, order_id(o), customer_of(o), places, o->places_count,

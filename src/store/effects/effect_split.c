@@ -29,8 +29,8 @@ static int fail_not_held(const struct store *s, const struct order *o, const str
                      SPAN_ARG(label), want->number & PLACE_AREA ? " in that quantity" : "");
 }
 
-/* Moves `count` places, with their share of the price, out of the order item `from` and into the
- * list p->taken. */
+/* Moves `count` tickets from the order item `from` to the list p->taken. Their share of the item's
+ * price moves with them. */
 static void move_part(struct parts *p, struct place *from, uint32_t count)
 {
     struct place *to = &p->taken[p->taken_count++];
@@ -69,9 +69,9 @@ int divide_places(struct store *s, const struct order *o, const struct effect *f
         return error_set(e, ERR_TOOBIG, "the request lists %u places, but the limit is %d",
                          f->places_count, ORDER_SEATS_MAX);
     }
-    /* One block holds both arrays. `kept` starts as a copy of all of the order's places, and
-     * take_part() moves places from there to `taken`. A standing area can be taken in several
-     * parts, so `taken` has room for the order's places plus the requested ones. */
+    /* The arrays `kept` and `taken` share one allocation. `kept` needs o->places_count elements.
+     * `taken` needs up to o->places_count + f->places_count, because each requested place can split
+     * an entry for a standing area in two. */
     uint32_t capacity = o->places_count * 2u + f->places_count;
     p->bytes = sizeof(struct place) * capacity;
     p->kept = slab_alloc(&s->slab, p->bytes);
@@ -97,9 +97,9 @@ int divide_places(struct store *s, const struct order *o, const struct effect *f
     return 0;
 }
 
-/* Splits the order `o` in two. The original order keeps the places in p->kept. A new order with the
- * ID f->id2 gets the places in p->taken and the price f->price, which is subtracted from the
- * original order's price. */
+/* Splits the order `o` in two. The original order keeps the tickets in p->kept. A new order with
+ * the ID f->id2 gets the tickets in p->taken. The new order's price is f->price, and the original
+ * order's price drops by that amount. */
 static int split_off(struct store *s, const struct order *o, uint32_t slot, const struct effect *f,
                      const struct parts *p, struct error *e)
 {
@@ -108,9 +108,8 @@ static int split_off(struct store *s, const struct order *o, uint32_t slot, cons
         order_make(s, o, order_id(o), customer_of(o), p->kept, p->kept_count, metadata);
     struct order *new_order =
         order_make(s, o, f->id2, customer_of(o), p->taken, p->taken_count, metadata);
-    /* Copy the per-ticket data to both orders. If identical tickets are divided between them, the
-     * new order gets the data of the first ones, and the original order (`rest`) that of the last
-     * ones. */
+    /* Copy the per-ticket data to both orders. Among identical tickets, the first ones go to the
+     * new order, and the last ones stay in the original order (`rest`). */
     rest = draft_follow_tickets(s, rest, o, /* keeps_last= */ true);
     new_order = draft_follow_tickets(s, new_order, o, /* keeps_last= */ false);
     new_order = draft_erase(s, new_order, NOT_COPIED_BY_SPLIT);
@@ -214,18 +213,19 @@ int do_give(struct store *s, const struct effect *f, struct error *e)
 
 /* ---- Forget ---- */
 
-/* Moves the order in `slot` to customer `to` and erases its metadata and personal fields. The
- * order's log index is updated, but its `changed_ms` stays the same. */
-static int anonymize_order(struct store *s, uint32_t slot, struct customer *to, struct error *e)
+/* Gives the order in `slot` to the customer `owner`, and erases its metadata and personal fields.
+ * The order's log index is updated, but its `changed_ms` stays the same. */
+static int anonymize_order(struct store *s, uint32_t slot, struct customer *owner, struct error *e)
 {
     const struct order *o = record_at(s, slot)->v;
-    struct order *v = order_make(s, o, order_id(o), to, o->places, o->places_count, SPAN_EMPTY);
-    v = draft_erase(s, v, ERASED_BY_FORGET);
-    if (v == NULL) {
+    struct order *copy =
+        order_make(s, o, order_id(o), owner, o->places, o->places_count, SPAN_EMPTY);
+    copy = draft_erase(s, copy, ERASED_BY_FORGET);
+    if (copy == NULL) {
         return no_memory(e);
     }
-    v->index = s->index;
-    return change_order(s, slot, v, e);
+    copy->index = s->index;
+    return change_order(s, slot, copy, e);
 }
 
 /* Applies EFFECT_FORGET, which anonymizes a customer: their orders move to the new ID f->id2 and
@@ -257,8 +257,8 @@ int do_forget(struct store *s, const struct effect *f, struct error *e)
     return rc;
 }
 
-/* Applies EFFECT_FORGET_ORDER, which erases the personal data of one order in any status. The order
- * then belongs to f->customer, which may be its current customer. */
+/* Applies EFFECT_FORGET_ORDER: erases one order's personal data, and sets the order's customer to
+ * f->customer. The order can have any status. */
 int do_forget_order(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);

@@ -56,9 +56,9 @@ static bool lists_same_places(const struct effect_places *p, const struct order 
     return same;
 }
 
-/* Holds or books an expired order again, provided that its original seats are still available. `p`
- * must list exactly those seats, or be empty, in which case it is set to them. The effect may also
- * replace the order's metadata (f->text) and patch its optional fields (f->fields). */
+/* Holds or books an expired order again, if its original seats are still available. If `p` is
+ * empty, the function fills `p` with those seats. Otherwise `p` must list exactly those seats.
+ * If given, f->text replaces the order's metadata, and f->fields updates its optional fields. */
 static int confirm_late(struct store *s, const struct effect *f, struct effect_places *p,
                         struct error *e)
 {
@@ -75,7 +75,7 @@ static int confirm_late(struct store *s, const struct effect *f, struct effect_p
     if (f->customer.len > 0 && !span_eq(f->customer, order_customer(o))) {
         return error_set(e, ERR_CONFLICT, "order %.*s belongs to another customer", SPAN_ARG(id));
     }
-    if (p->count == 0) { /* The effect names no places, so use the order's own. */
+    if (p->count == 0) { /* If no seats were given, use the order's original seats. */
         p->places = o->places;
         p->count = o->places_count;
     } else if (!lists_same_places(p, o)) {
@@ -107,15 +107,16 @@ void effect_prefetch_take(const struct store *s, const struct effect *f, struct 
     for (uint32_t i = 0; i < f->places_count && i < 8; i++) {
         const struct event_object *ev = event_at(s, f->places[i].event);
         uint32_t number = f->places[i].number;
-        /* This skips standing areas and invalid places. The effect has not been validated yet. */
+        /* Prefetch only seats that exist. `number` is still unvalidated, and can also denote a
+         * standing area. */
         if (ev != NULL && number < chart_seats(ev->pub.chart)) {
             prefetch_add(list, &ev->body->seats[number]);
         }
     }
 }
 
-/* Applies EFFECT_TAKE, which creates a held or booked order, or reserves the seats of an expired
- * order again. */
+/* Applies EFFECT_TAKE, which normally creates a held or booked order. If f->late is set, the effect
+ * instead reserves the seats of an expired order again, and f->fields is a patch for that order. */
 int do_take(struct store *s, const struct effect *f, struct error *e)
 {
     struct effect_places p;
@@ -129,8 +130,7 @@ int do_take(struct store *s, const struct effect *f, struct error *e)
     if (rc == 0 && f->until_ms != 0) {
         rc = check_expiry_time(s, f->until_ms, e);
     }
-    /* These checks are for a new order. If f->late is set, the effect instead reserves the seats of
-     * an expired order again, and confirm_late() does its own checks. */
+    /* These checks are for a new order. For an expired order, confirm_late() does the checks. */
     if (rc == 0 && !f->late) {
         rc = check_new_order_id(s, f->id, e);
         if (rc == 0) {

@@ -46,9 +46,9 @@ int change_kv(struct store *s, struct kv_node *old, struct span key, struct span
               struct error *e);
 int intern_name(struct store *s, struct span text, uint32_t *id, struct error *e);
 
-/* The seats and standing tickets of an effect, with each ticket type as a numeric name ID. If the
- * effect gives the types as text, `places` points to a converted copy. Otherwise it points to the
- * effect's own array. */
+/* The seats and standing tickets of a state change (struct effect). Each ticket type is a numeric
+ * ID. `places` points to the effect's own array, or to a converted copy if the effect has the
+ * ticket types as text. */
 struct effect_places {
     const struct place *places;
     uint32_t count;
@@ -58,8 +58,8 @@ int effect_places_init(struct store *s, const struct effect *f, struct effect_pl
                        struct error *e);
 void effect_places_free(struct store *s, struct effect_places *p);
 
-/* An order's places (its seats and standing tickets), divided into two arrays. `taken` has the
- * places that an effect applies to, and `kept` has the rest. */
+/* An order's seats and standing tickets, divided into two arrays. `taken` has the ones that a state
+ * change, such as a split, removes from the order. `kept` has the rest. */
 struct parts {
     struct place *kept, *taken;
     uint32_t kept_count, taken_count;

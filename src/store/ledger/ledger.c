@@ -166,19 +166,19 @@ static void set_owing(struct store *s, uint32_t serial, bool owing)
     *word = owing ? *word | bit : *word & ~bit;
 }
 
-/* Adds or removes the last entry of the ledger. If `present` is true, it adds the entry that
- * ledger_stage() prepared. If `present` is false, it removes the last entry.
+/* If `present` is true, appends the entry that ledger_stage() prepared to the ledger. If `present`
+ * is false, undoes that by removing the ledger's last entry.
  *
- * `slot` is the slot of the entry's order, or 0 if the order is not in the store. `previous` is the
- * serial number of that order's previous entry, or 0. `owing` is true if the order is still owed a
- * refund after the entry. */
+ * Each entry belongs to an order. `slot` is the order's index in s->records, or 0 if the order is
+ * not in the store. `previous` is the serial number of the order's previous entry, or 0. `owing` is
+ * true if the customer is still owed a refund after the entry. */
 void ledger_link(struct store *s, uint32_t slot, uint32_t previous, bool owing, bool present)
 {
     uint32_t serial = present ? ++s->ledger.count : s->ledger.count--;
     s->sum += present ? entry_hash(s, serial) : -entry_hash(s, serial);
     set_owing(s, serial, present && owing);
-    /* Only an order's newest entry may be marked as owing. When adding an entry, clear the mark of
-     * the previous one. When removing an entry, restore the mark of the previous one. */
+    /* If a refund is due for an order, only the order's newest ledger entry has the `owing` flag.
+     * Adding an entry clears the previous entry's flag. Removing an entry restores that flag. */
     if (previous != 0) {
         struct ledger_entry before;
         ledger_read(s, previous, &before);
@@ -202,7 +202,7 @@ int ledger_load(struct store *s, struct span bytes, struct error *e)
     if (!ledger_stage(s, &entry, bytes)) {
         return no_memory(e);
     }
-    /* The order's slot is passed as 0, because orders are loaded later. */
+    /* Pass 0 for "no order", because the snapshot's orders have not been loaded yet. */
     ledger_link(s, 0, entry.previous, entry.account.owed > 0, /* present= */ true);
     return 0;
 }
@@ -307,8 +307,8 @@ uint32_t ledger_newest(const struct store *s, struct span order)
 uint32_t ledger_committing(const struct store *s, uint32_t *count)
 {
     /* Each uncommitted Raft log entry has one group of undo records, and group 0 is the oldest.
-     * Each UNDO_LEDGER record stands for one entry at the end of the ledger. Subtract one from
-     * `first` for every such record, and count the ones in group 0. */
+     * Each UNDO_LEDGER record stands for one uncommitted ledger entry. `first` starts just past the
+     * end of the ledger, and moves back over all of those ledger entries. */
     uint32_t first = s->ledger.count + 1;
     *count = 0;
     for (unsigned i = 0; i < s->groups_len; i++) {
@@ -334,8 +334,8 @@ struct ledger_account order_account_at(const struct store *s, const struct order
 {
     struct ledger_entry entry;
     for (uint32_t serial = ledger_newest(s, order_id(o)); serial != 0; serial = entry.previous) {
-        /* ledger_stage() caches the totals of the last entry that it wrote, so that entry need not
-         * be decoded. */
+        /* Avoid decoding the entry if its totals are cached. ledger_stage() caches the totals of
+         * the last entry that it wrote. */
         if (serial == s->ledger.staged && serial <= last) {
             return s->ledger.staged_account;
         }

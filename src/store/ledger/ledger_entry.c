@@ -1,10 +1,11 @@
-/* Encodes and decodes ledger entries. Memory, the digest and snapshots all use this encoding.
+/* Encodes and decodes ledger entries. The same encoding is used in memory, for the digest and in
+ * snapshots.
  *
  *   head     1 byte: the kind, plus the flag HEAD_ELSEWHERE if the order is paid outside Usher.
  *   varints  These members of struct ledger_entry, or differences between them: serial - previous
  *            (0 if `previous` is 0), serial - payment (0 if `payment` is 0), recorded_ms,
- *            recorded_ms - time_ms, order_serial, amount and sold (zigzag). Then the account's
- *            totals: paid, refunded, owed and kept.
+ *            recorded_ms - time_ms, order_serial, amount and sold. Only `sold` is zigzag-encoded.
+ *            The account's totals follow: paid, refunded, owed and kept.
  *   strings  order, other order, event, currency, method, reference and user. Each is a varint
  *            length and bytes. The most frequent payment method, LEDGER_ELSEWHERE, is stored as
  *            an empty string.
@@ -143,7 +144,7 @@ bool ledger_decode(struct span bytes, uint32_t serial, struct ledger_entry *out)
     out->previous = read_earlier_serial(&r, serial);
     out->payment = read_earlier_serial(&r, serial);
     out->recorded_ms = reader_varint(&r);
-    /* `time_ms` is stored as its distance before `recorded_ms`. */
+    /* The stored value is the difference `recorded_ms - time_ms`. */
     out->time_ms = out->recorded_ms - read_at_most(&r, out->recorded_ms);
     out->order_serial = reader_varint(&r);
     out->amount = (int64_t)read_at_most(&r, PRICE_MAX);
@@ -183,7 +184,7 @@ bool ledger_next_line(struct ledger_entry *entry, struct ledger_line *out)
     }
     reader_init(&r, entry->lines.data, entry->lines.len);
     out->event = reader_bytes(&r);
-    /* The line's event is stored only if it differs from the entry's. */
+    /* An empty event ID means that the sale line has the same event as its ledger entry. */
     out->event = out->event.len > 0 ? out->event : entry->event;
     out->category = reader_bytes(&r);
     out->type = reader_bytes(&r);

@@ -37,9 +37,9 @@ bool ledger_stage(struct store *s, const struct ledger_entry *entry, struct span
 /* If `present` is true, adds the entry that ledger_stage() prepared to the ledger. Otherwise
  * removes the newest entry. The function never allocates, so undo can use it.
  *
- * The other parameters describe the entry that is added or removed. `slot` is the slot of its
- * order, or 0 if the order is no longer stored. `previous` is the serial number of the same order's
- * previous entry, or 0. `owing` is true if the entry leaves a refund outstanding. */
+ * The other parameters describe the entry that is added or removed. `slot` is the index of the
+ * order's record in the store, or 0 if the order is no longer stored. `previous` is the serial
+ * number of the order's previous entry, or 0. `owing` is true if a refund remains owed. */
 void ledger_link(struct store *s, uint32_t slot, uint32_t previous, bool owing, bool present);
 /* Adds an entry from a snapshot. Returns ERR_CORRUPT or ERR_NOMEM on failure. */
 int ledger_load(struct store *s, struct span bytes, struct error *e);

@@ -42,12 +42,13 @@ static void read_previous(const struct store *s, const struct ledger_entry *entr
 struct payment_share ledger_share(const struct store *s, uint32_t newest, uint32_t payment)
 {
     struct payment_share share = { 0 };
-    /* `entry` starts as a placeholder, so that the first read puts entry `newest` in `before`. */
+    /* Read the order's newest entry into `before`. read_previous() follows the link `previous`, so
+     * start with a dummy entry that links to the newest entry. */
     struct ledger_entry entry = { .previous = newest }, before;
     read_previous(s, &entry, &before);
-    /* Walk backward through the order's entries, from the newest one to the payment. Each entry
-     * stores the order's running totals. If an entry concerns this payment, add the difference
-     * between its totals and those of the entry before it. */
+    /* Walk backward through the order's ledger entries, and stop after the payment's own entry.
+     * Each entry stores the order's running totals. For each entry that belongs to this payment,
+     * add the change in those totals to `share`. */
     while (payment != 0 && before.serial >= payment) {
         entry = before;
         read_previous(s, &entry, &before);
@@ -82,8 +83,8 @@ static int withdraw(const struct store *s, struct ledger_entry *entry, struct er
     return 0;
 }
 
-/* Updates an entry's account totals when a refund is no longer owed. The refund's amount then
- * counts as paid again. Returns ERR_CONFLICT if the amount is more than is owed. */
+/* Moves entry->amount from the refunds that are owed to the buyer back to the total that the buyer
+ * has paid. Returns ERR_CONFLICT if the amount is more than is owed. */
 static int owe_less(const struct store *s, struct ledger_entry *entry, struct error *e)
 {
     int64_t owed = ledger_share(s, entry->previous, entry->payment).owed;
@@ -118,7 +119,7 @@ static bool completes_transfer(const struct store *s, const struct ledger_entry 
 static bool has_amounts(const struct store *s, uint32_t newest)
 {
     /* Walk backward along the `previous` links. `entry` starts as an empty placeholder whose link
-     * points to `newest`. */
+     * points to `newest`. `amount` is a payment, refund or transfer, and `sold` is a sale. */
     struct ledger_entry entry = { .previous = newest };
     while (entry.previous != 0 && entry.amount == 0 && entry.sold == 0) {
         ledger_read(s, entry.previous, &entry);
@@ -145,8 +146,8 @@ static int carry_totals(const struct store *s, struct ledger_entry *entry, struc
 }
 
 /* Validates a new ledger entry against its order's earlier entries, and computes the order's new
- * `paid`, `refunded` and `owed` totals in entry->account. The caller supplies the `kept` total,
- * which is only checked. The entry is not stored. */
+ * `paid`, `refunded` and `owed` totals in entry->account. The caller must already have set
+ * entry->account.kept. This function does not store the entry. */
 int ledger_admit(const struct store *s, struct ledger_entry *entry, struct error *e)
 {
     struct ledger_account *a = &entry->account;
@@ -232,8 +233,8 @@ static int check_entry(const struct store *s, uint32_t serial, struct error *e)
             return fail_entry(e, "L3", serial, "no order receives the transfer");
         }
     }
-    /* If the order still exists, its link to its newest entry must point to this entry or a later
-     * one. Comparing the order serials rules out a different order that has the same ID. */
+    /* An order's field `ledger` refers to the order's newest ledger entry, so that entry cannot be
+     * older than this one. Skip the check if the order is gone or another order reuses its ID. */
     uint32_t slot = order_find(s, entry.order);
     if (slot != 0 && record_at(s, slot)->serial == entry.order_serial &&
         record_at(s, slot)->ledger < serial) {

@@ -106,7 +106,8 @@ struct chart_cell *chart_cell_make(struct store *s, struct span id, struct chart
     return c;
 }
 
-/* Adds a chart to the store and its digest if `present` is true, and otherwise removes it. */
+/* Adds a chart to the store if `present` is true, and otherwise removes the chart. Also updates the
+ * store's checksum, s->sum. */
 void chart_cell_link(struct store *s, struct chart_cell *c, bool present)
 {
     if (present) {
@@ -244,6 +245,7 @@ uint64_t event_touch_hash(const struct event_object *ev)
 void event_swap_body(struct store *s, struct event_object *ev, struct body *to)
 {
     struct body *from = ev->body;
+    /* Two bodies share either all of their seat arrays or none, so comparing one is enough. */
     bool same_seat_arrays = from->areas == to->areas;
     from->chart->used--;
     to->chart->used++;
@@ -251,9 +253,9 @@ void event_swap_body(struct store *s, struct event_object *ev, struct body *to)
      * settings (`events_sum`). The new hashes are added at the end. */
     s->sum -= ev->hash + ev->seat_sum;
     s->events_sum -= ev->hash;
-    /* If the new body has its own seat arrays, the event takes over that body's seat counts and
-     * seat hash. Save the current values in the old body first, so that an undo can restore
-     * them. */
+    /* If the event's new version (`to`) has its own seat arrays, use that version's seat counts and
+     * seat hash. Save the current values in the old version (`from`) first, so that an undo can
+     * restore them. */
     if (!same_seat_arrays) {
         memcpy(from->counts, ev->pub.counts, sizeof from->counts);
         from->seat_sum = ev->seat_sum;
@@ -268,7 +270,7 @@ void event_swap_body(struct store *s, struct event_object *ev, struct body *to)
 }
 
 /* Records the log index of an event's last change, and whether the event has ever had an order
- * (`sold`). It also updates the digest. */
+ * (`sold`). Also updates s->sum, the checksum of the whole store. */
 void event_set_touch(struct store *s, struct event_object *ev, uint64_t index, bool sold)
 {
     s->sum -= event_touch_hash(ev);
@@ -295,8 +297,8 @@ struct event_object *event_make(struct store *s, uint32_t number, struct span id
     return ev;
 }
 
-/* Adds an event to the store and its digest if `present` is true, and otherwise removes it without
- * freeing it. */
+/* Adds an event to the store if `present` is true. Otherwise removes the event, but does not free
+ * it. In both cases, updates the store's digest (a hash of its contents). */
 void event_link(struct store *s, struct event_object *ev, bool present)
 {
     uint32_t n = ev->pub.number;
@@ -310,7 +312,8 @@ void event_link(struct store *s, struct event_object *ev, bool present)
         }
         s->events[n] = ev;
         table_insert(&s->event_table, id_hash(ev->pub.id), n);
-        /* Link the event into the list of all events, between its `prev` and `next`. */
+        /* Link the event into the list of all events, between its `prev` and `next`. If one of
+         * these is 0, the event becomes the first or last in the list. */
         *(ev->prev != 0 ? &s->events[ev->prev]->next : &s->event_first) = n;
         *(ev->next != 0 ? &s->events[ev->next]->prev : &s->event_last) = n;
         /* Count the chart as used, and add the event to the store's digest (`sum`) and to its hash
@@ -333,8 +336,7 @@ void event_link(struct store *s, struct event_object *ev, bool present)
     }
 }
 
-/* Frees an event, its settings and seat states, and its array `extra`, which lists the event's
- * orders whose first place is at another event. `ev` may be NULL. */
+/* Frees an event, including its settings and seat states. `ev` may be NULL. */
 void event_free(struct store *s, struct event_object *ev)
 {
     if (ev == NULL) {

@@ -47,6 +47,7 @@ static uint64_t read_digits(const char *text, size_t count)
 {
     uint64_t value = 0;
     for (size_t i = 0; i < count; i++) {
+        /* `digit_values` holds each digit's value plus 1. */
         value = value << 5 | (uint64_t)(digit_values[(uint8_t)text[i]] - 1);
     }
     return value;
@@ -56,9 +57,9 @@ static uint64_t read_digits(const char *text, size_t count)
  * index of the log entry that adds the job, and `sequence` is unique within that entry. */
 void job_id_make(uint64_t due_ms, uint64_t index, uint32_t sequence, char out[JOB_ID_BYTES])
 {
-    /* The ID has 10 base-32 digits for the time, 10 for the log index and 6 for `sequence`. The two
-     * highest bits of `sequence` do not fit into 6 digits, so they are stored together with the
-     * 48-bit log index. */
+    /* The ID has 10 base-32 digits for the time, 10 for the log index and 6 for `sequence`. Six
+     * digits hold only the low 30 bits of `sequence`. Its top 2 bits are therefore appended to the
+     * 48-bit log index, which fills the 50 bits of the middle 10 digits. */
     put_digits(out, TIME_DIGITS, due_ms);
     put_digits(out + TIME_DIGITS, 10, index << 2 | sequence >> 30);
     put_digits(out + TIME_DIGITS + 10, 6, sequence);
@@ -116,8 +117,9 @@ static inline struct span begin_key(struct job_key *k, const char *prefix, struc
     k->len = 0;
     (void)append(k, (struct span){ prefix, strlen(prefix) });
     (void)append(k, owner);
+    /* Each slash is always written, but k->len includes it only after a non-empty part. */
     k->text[k->len] = '/';
-    k->len += owner.len > 0; /* Keep the slash only after a non-empty part. */
+    k->len += owner.len > 0;
     (void)append(k, name);
     k->text[k->len] = '/';
     k->len += name.len > 0;
@@ -176,7 +178,7 @@ void job_record_put(struct buf *out, const struct job *job)
 {
     buf_put_varint(out, job->failures);
     buf_put_varint(out, job->attempts_max);
-    /* A waiting job's due time is part of its ID, so 0 is written in its place. */
+    /* Write 0 for a waiting job, because the job's ID already contains the due time. */
     buf_put_varint(out, job->state == JOB_WAITING ? 0 : job->due_ms);
     buf_put_span(out, job->key);
     buf_put_span(out, job->error);
@@ -283,8 +285,9 @@ void jobs_each_queue(const struct store *s, struct span owner,
     }
     while (entry_after(s, prefix, entry.key, &entry)) {
         /* The key is the prefix, the owner and a slash. */
-        owner = span_make(entry.key.data + prefix.len, entry.key.len - prefix.len - 1);
-        if (job_name_valid(owner) && !each_queue_of(owner, entry.value, cb, arg)) {
+        struct span key_owner =
+            span_make(entry.key.data + prefix.len, entry.key.len - prefix.len - 1);
+        if (job_name_valid(key_owner) && !each_queue_of(key_owner, entry.value, cb, arg)) {
             return;
         }
     }
@@ -312,12 +315,14 @@ bool jobs_paused(const struct store *s, const struct job_queue *q)
 static bool find_in_state(const struct store *s, const struct job_queue *q, enum job_state state,
                           struct span id, struct job *out)
 {
+    /* The job's key is a prefix for the queue and the state, followed by the job's ID. */
     struct job_key k;
     (void)begin_range(&k, q->owner, q->name, (int)state);
     const struct kv_node *n = kv_find(s, append(&k, id));
     if (n == NULL) {
         return false;
     }
+    /* n->text holds the key, followed by the value. */
     const struct kv entry = { n->node.key, { n->text + n->node.key.len, n->value_len } };
     return read_job(q, state, &entry, out);
 }
@@ -356,10 +361,12 @@ bool jobs_next(const struct store *s, const struct job_queue *q, enum job_state 
     return false;
 }
 
-/* Reads the job in `state` that is due next after the job `after`, or the earliest job if `after`
- * is NULL. Returns false if there is none. `state` must be JOB_WAITING or JOB_FAILING. The IDs of
- * waiting jobs already sort by due time. Failing jobs are found through extra keys that contain
- * their retry times. */
+/* Iterates over a queue's jobs in order of due time. `state` selects JOB_WAITING or JOB_FAILING
+ * jobs. `after` is the previous job, or NULL to start. Stores the next job in `out`, or returns
+ * false at the end.
+ *
+ * The IDs of waiting jobs already sort by due time. Failing jobs are found through extra keys that
+ * contain their retry times. */
 bool jobs_next_due(const struct store *s, const struct job_queue *q, enum job_state state,
                    const struct job *after, struct job *out)
 {
@@ -473,7 +480,7 @@ static bool put_queue_json(void *arg, const struct job_queue *q)
 }
 
 /* Appends a JSON array with the status and job counts of every queue. `now_ms` is the current time,
- * which determines whether a queue is late. */
+ * which is used to detect overdue jobs. */
 void jobs_put_queues_json(const struct store *s, uint64_t now_ms, struct buf *out)
 {
     struct queue_listing l = { s, now_ms, out };

@@ -11,16 +11,16 @@ struct job_key {
     char text[KV_KEY_BYTES_MAX];
 };
 
-/* The job_*_key() functions use the buffer `k` to build a key for the key-value data, and return
- * that key. */
+/* Jobs are kept in the key-value store. Each job_*_key() function builds a key in the buffer `k`,
+ * and returns the key. */
 struct span job_record_key(struct job_key *k, const struct job *job);
 /* Builds the key that records when a failing job is attempted again. */
 struct span job_schedule_key(struct job_key *k, const struct job *job);
 struct span job_deduplication_key(struct job_key *k, const struct job *job);
 struct span job_owner_key(struct job_key *k, struct span owner);
 /* Builds the key that marks a job queue as paused. If `name` is empty, the key pauses all queues of
- * the owner. If `owner` is empty too, the key pauses all queues. These broader keys are prefixes of
- * the single queues' pause keys, so deleting by prefix resumes all the queues that they cover. */
+ * the owner. If `owner` is empty too, the key pauses all queues. A key for several queues is a
+ * prefix of each queue's own key, so one deletion by prefix resumes all those queues. */
 struct span job_pause_key(struct job_key *k, struct span owner, struct span name);
 
 void job_record_put(struct buf *out, const struct job *job);

@@ -1,6 +1,6 @@
-/* Stores the policy's key-value data, sorted bytewise by key. Setting a key replaces its node, and
- * undo puts the old node back. The exception is a value that counts the jobs in job queues, which
- * kv_patch() can update in place. */
+/* Stores the policy's key-value data in a tree, sorted bytewise by key. Setting a key replaces the
+ * key's tree node. Undoing the change restores the old tree node. Only the counters of job queues
+ * can be updated in place, by kv_patch(). */
 #include <string.h>
 
 #include "store/records/records.h"
@@ -34,11 +34,11 @@ uint64_t kv_hash(const struct kv_node *n)
     return hash_mix(h, n->node.key.len);
 }
 
-/* Adds a key-value entry to the store and its digest if `present` is true, and otherwise removes it
- * without freeing it. */
+/* Adds a key-value entry to the store if `present` is true, and otherwise removes the entry without
+ * freeing it. Updates the store's checksum in both cases. */
 void kv_link(struct store *s, struct kv_node *n, bool present)
 {
-    s->kv_newest = present ? n : NULL;
+    s->kv_newest = present ? n : NULL; /* Lookups use this pointer as a cache. */
     if (present) {
         tree_insert(&s->kv, &n->node);
         s->sum += kv_hash(n);
@@ -108,8 +108,8 @@ bool store_kv(const struct store *s, struct span key, struct span *value)
     return true;
 }
 
-/* Loads the tree nodes that lookups of `keys` will read into the CPU cache. The keys are processed
- * in batches of at most TREE_PREFETCH_MAX. */
+/* Prefetches the tree nodes that are needed to look up `keys`. The keys are processed in batches of
+ * at most TREE_PREFETCH_MAX. */
 void store_prefetch_keys(const struct store *s, const struct span *keys, size_t count)
 {
     for (size_t i = 0; i < count; i += TREE_PREFETCH_MAX) {

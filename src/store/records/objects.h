@@ -1,5 +1,6 @@
-/* The objects in the store: orders, customers, events, charts, key-value data, results, names,
- * policies and cluster records. Private to src/store. Their functions are in records.h. */
+/* The objects in the store: orders, customers, events, charts, key-value data, request results,
+ * interned strings, policies and cluster records. This header is private to src/store. The
+ * functions for these objects are in records.h. */
 #ifndef USHER_STORE_OBJECTS_H
 #define USHER_STORE_OBJECTS_H
 
@@ -26,7 +27,8 @@ struct order_record {
     uint32_t all_next, all_prev;           /* List of all orders. */
     uint32_t chain;  /* Next slot in the overflow chain of the hash table of order IDs. */
     uint32_t ledger; /* Serial number of the order's newest ledger entry, or 0. */
-    /* Padding that puts `pos` in the last four bytes, where the pool keeps its free-list link. */
+    /* Padding that moves `pos` to the last four bytes of this struct. The pool allocator stores its
+     * free-list link in those bytes. */
     uint32_t unused;
     /* The order's position in the heap store.held if it is a hold, or in the heap store.ended if it
      * has ended. In a free slot, this field links to the next free slot. */
@@ -40,11 +42,11 @@ struct customer {
      * kept for undo. */
     uint32_t refs;
     uint32_t first, last; /* List of the customer's orders, oldest first. */
-    /* The number of the first event at which the customer had places, or 0. The customer's counts
-     * for that event are stored in `home_use` instead of a `struct pair`. Once set, `home` never
-     * changes. */
+    /* An event number, or 0. It is set when the customer first gets a ticket, and never changes.
+     * The customer's ticket counts for this event are in `home_use`. The counts for every other
+     * event are in a `struct pair`. */
     uint32_t home;
-    struct customer_use home_use; /* Held and booked places at the `home` event. */
+    struct customer_use home_use; /* Held and booked tickets at the customer's first event. */
     uint8_t len;
     char id[];
 };
@@ -57,9 +59,9 @@ struct customer_ref {
     uint32_t chain;
 };
 
-/* The numbers of held and booked places that one customer has at one event. A pair is removed when
- * both numbers are zero. There is no pair for the first event at which the customer ever had
- * places, because those numbers are stored in customer.home_use. */
+/* Counts the held and booked tickets of one customer at one event. This record is removed when both
+ * counts are zero. The customer's very first event has no such record, because its counts are
+ * stored in customer.home_use. */
 struct pair {
     uint32_t event, customer;
     uint32_t held, booked;
@@ -83,9 +85,8 @@ struct body {
     struct chart_cell *chart;
     uint32_t *seats; /* The packed state of each seat (see seats.c). */
     struct area_use *areas;
-    /* The number of seats in each status. The event holds the up-to-date counts. They are copied
-     * here when a `struct body` with different seat arrays replaces this one, so that an undo can
-     * restore them. */
+    /* A saved copy of the event's number of seats in each status, which an undo restores. The copy
+     * is made when the event switches to a new `struct body` with different seat arrays. */
     uint32_t counts[SEAT_STATUS_COUNT];
     /* The sum of the event's seat hashes. It is copied here from the event when a `struct body`
      * with different seat arrays replaces this one, so that an undo can restore it. */
@@ -102,7 +103,7 @@ struct event_object {
     uint64_t seat_sum;
     uint64_t hash;        /* Hash of the event's ID, chart and settings. */
     bool sold;            /* The event has had an order, so its currency is fixed. */
-    uint32_t first, last; /* List of orders whose first place is at this event, oldest first. */
+    uint32_t first, last; /* List of orders whose first ticket is for this event, oldest first. */
     /* Slots of the orders that have places at this event but whose first place is at another event,
      * oldest order first. */
     uint32_t *extra;
@@ -145,12 +146,12 @@ struct result_entry {
 struct ring {
     struct result_entry **pages; /* Circular array of pages. Its size is a power of two. */
     uint32_t pages_cap;
-    uint64_t head, tail; /* The current results are at positions [head, tail). */
-    /* The value that `head` would have without the uncommitted log entries. It is less than `head`
-     * if those entries have dropped results. */
+    uint64_t head, tail; /* The stored request outcomes are at positions [head, tail). */
+    /* The value of `head` after the last committed log entry. `head` is greater if an uncommitted
+     * entry has removed results from the ring. */
     uint64_t committed;
-    /* The position of the oldest result that is still in memory. A dropped result stays in memory
-     * while a snapshot still needs it. */
+    /* The position of the oldest request outcome that is still in memory. An outcome that was
+     * removed from the ring stays in memory while a snapshot needs it. */
     uint64_t keep;
 };
 
@@ -175,8 +176,8 @@ struct blob_object { /* A cluster record. */
 
 /* An entry in a heap of orders sorted by time (order_times.c). */
 struct heap_entry {
-    /* When the hold expires, or when the ended order last changed, in units of 1024 ms. Entries
-     * with the same `key` are sorted by their orders' exact times. */
+    /* A time in units of 1024 ms. For a hold, it is the expiry time. For an order that has ended,
+     * it is the time of the last change. Equal keys are sorted by the orders' exact times. */
     uint32_t key;
     uint32_t slot;
 };

@@ -111,8 +111,8 @@ uint64_t blob_hash(const struct blob_object *b)
     return hash_mix(hash64_seed(b->text, b->node.key.len + b->len, SEED_RECORD), b->len);
 }
 
-/* Adds a cluster record to the store and its digest if `present` is true, and otherwise removes it
- * without freeing it. */
+/* Adds the blob `b`, a named value, to the store if `present` is true. Otherwise removes the blob
+ * without freeing it. Also updates the store's checksum, s->sum. */
 void blob_link(struct store *s, struct blob_object *b, bool present)
 {
     if (present) {
@@ -126,7 +126,7 @@ void blob_link(struct store *s, struct blob_object *b, bool present)
     }
 }
 
-/* Frees a cluster record, which holds a name and a value. `b` may be NULL. */
+/* Frees a blob, which stores a named value such as the cluster's feature level. `b` may be NULL. */
 void blob_free(struct store *s, struct blob_object *b)
 {
     if (b != NULL) {

@@ -101,8 +101,8 @@ static inline void mark_slot_changed(struct store *s, uint32_t slot)
 }
 
 /* ---- Lists of all orders, by event and by customer (order_links.c) ---- */
-/* Returns the position at which an order with this serial number belongs in ev->extra, the sorted
- * array of the event's orders whose first place is at another event. */
+/* Returns the position for an order with this serial number in the sorted array ev->extra. That
+ * array lists the orders that have tickets for `ev` but whose first ticket is for another event. */
 uint32_t extra_position(const struct store *s, const struct event_object *ev, uint64_t serial);
 bool lists_reserve(struct store *s, const struct order *to);
 void lists_add(struct store *s, uint32_t slot, const struct order *o, bool first);
@@ -153,10 +153,12 @@ struct result_entry *result_at(const struct store *s, uint64_t at);
 bool results_reserve(struct store *s);
 void result_key(struct span user, struct span request, uint32_t key[4]);
 struct result_entry *result_find(const struct store *s, const uint32_t key[4]);
-/* Returns a zeroed entry in which to store the result of a request. Fill it in, and then add it to
- * the store with results_link(s, true). */
+/* Returns a zeroed entry for storing the outcome of a client's request. The caller fills in the
+ * entry, and then calls results_link(s, true) to add the entry to the store. */
 struct result_entry *result_push(struct store *s);
-void results_link(struct store *s, bool present);   /* Adds or removes the newest result. */
+/* If `present` is true, adds the entry from result_push() to the store. Otherwise removes the
+ * request result that was added last. */
+void results_link(struct store *s, bool present);
 void results_drop(struct store *s, uint64_t count); /* Drops the oldest results. */
 void results_restore(struct store *s, uint64_t count);
 /* Frees the pages of dropped results that are no longer needed. Call it after a drop has committed

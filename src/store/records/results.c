@@ -4,7 +4,8 @@
  * There can be up to RESULTS_MAX results, so they are kept small: 60 bytes for the entry and 11 for
  * its share of the hash table. An entry does not store order IDs. It stores the order's slot and
  * the low 32 bits of the order's serial number. Slots are reused, so the serial number shows
- * whether the slot still holds the same order. The digest covers the serial numbers, not the IDs.
+ * whether the slot still holds the same order. The store's checksum (its digest) also uses the
+ * serial numbers instead of the order IDs.
  *
  * The ring has four positions:
  *   keep       The oldest result that is still in memory.
@@ -40,7 +41,8 @@ struct result_entry *result_at(const struct store *s, uint64_t at)
  * be recovered. */
 #define NUMBER_MASK 0x7fffffffu
 
-/* Converts a result's position in the ring to its nonzero number in the hash table. */
+/* Returns the number that the hash table stores for position `at` of the ring buffer. The number is
+ * never 0. */
 static uint32_t number_of(uint64_t at) { return ((uint32_t)at & NUMBER_MASK) + 1; }
 
 /* Converts a result's number in the hash table to its position in the ring. `n - 1` is the low 31
@@ -115,8 +117,8 @@ bool results_reserve(struct store *s)
 {
     struct ring *r = &s->results;
     uint64_t page = r->tail >> RING_SHIFT;
-    /* Grow the circular array of pages unless it can hold every page from that of the oldest result
-     * in memory (r->keep) to that of the new result. */
+    /* Grow the circular array of pages if it has no space for `page`. The pages in use start at the
+     * page that contains r->keep, the oldest result in memory. */
     if (page - (r->keep >> RING_SHIFT) >= r->pages_cap && !grow_page_array(s)) {
         return false;
     }
@@ -212,13 +214,14 @@ void results_drop(struct store *s, uint64_t count)
 /* Restores the `count` request results that results_drop() removed most recently. */
 void results_restore(struct store *s, uint64_t count)
 {
+    /* The dropped results are still in the ring buffer, just before its head. */
     while (count-- > 0) {
         add_to_table(s, --s->results.head);
     }
 }
 
-/* Frees the memory pages of dropped request results, once neither an undo nor a snapshot can need
- * those results. */
+/* Frees the memory pages of request results that were removed from the store. A page is kept while
+ * an undo or a snapshot can still need its results. */
 void results_free_dropped(struct store *s)
 {
     struct ring *r = &s->results;

@@ -62,10 +62,11 @@ int fail_seat_taken(const struct event_object *ev, uint32_t seat, uint32_t word,
                      SPAN_ARG(ev->pub.id), seat_status_name(word_status(word)));
 }
 
-/* Checks that the seat `p` is free or belongs to the order in `slot`, which is 0 for a new order.
- * On success, the function sets the seat's state to WORD_MARK, so that a later call can detect that
- * the same seat is listed twice. It saves the previous state in s->scratch[i], and the caller must
- * restore that state. */
+/* Checks that the seat `p` is free or already belongs to the order. `slot` is the order's index in
+ * the store, or 0 for a new order.
+ *
+ * On success, overwrites the seat's state with WORD_MARK, so that a later call can detect a
+ * duplicate seat. The caller must restore the seat's state from s->scratch[i]. */
 static int check_seat(struct store *s, struct event_object *ev, const struct place *p, uint32_t i,
                       uint32_t slot, struct error *e)
 {
@@ -95,8 +96,8 @@ static int check_seat(struct store *s, struct event_object *ev, const struct pla
     return 0;
 }
 
-/* Counts the standing places in the area of places[i] that are listed before index i. An
- * order lists an area more than once if it uses several ticket types there. */
+/* Returns how many tickets the entries before places[i] have in the same standing area as
+ * places[i]. An order has one entry for each ticket type that it uses in an area. */
 static uint32_t count_earlier_in_area(const struct place *places, uint32_t i)
 {
     uint32_t n = 0;
@@ -131,7 +132,7 @@ static int check_area(struct event_object *ev, const struct place *places, uint3
      * 32-bit counts from overflowing. */
     if (used + p->count > (overbook ? (uint64_t)UINT32_MAX / 2 : info.capacity)) {
         /* `used` includes the earlier entries of `places` in this area. Subtract them, so that the
-         * error reports how many places were left before this request. */
+         * error reports how many tickets were left before this request. */
         uint64_t others = used - count_earlier_in_area(places, i);
         uint64_t left = others < info.capacity ? info.capacity - others : 0;
         return error_set(e, ERR_TAKEN, "area %.*s of event %.*s has %llu places left",
@@ -141,9 +142,9 @@ static int check_area(struct event_object *ev, const struct place *places, uint3
     return 0;
 }
 
-/* Makes the standing places of the order in `slot` count as free during an availability check. Call
- * it with `subtract` true to subtract them from the areas' counts, and with `subtract` false to add
- * them back. It does nothing if `slot` is 0 or the order is neither held nor booked. */
+/* Subtracts an order's standing tickets from the areas' counts, or adds them back if `subtract` is
+ * false. This lets an availability check ignore the order's own tickets. `slot` identifies the
+ * order. Does nothing if `slot` is 0 or the order is neither held nor booked. */
 static void exclude_own_area_places(struct store *s, uint32_t slot, bool subtract)
 {
     const struct order *o = slot != 0 ? record_at(s, slot)->v : NULL;
@@ -171,6 +172,7 @@ int places_check(struct store *s, uint32_t slot, const struct place *places, uin
         return error_set(e, ERR_TOOBIG, "the order has %u places, but the limit is %d", count,
                          ORDER_SEATS_MAX);
     }
+    /* During the check, the order's current standing tickets do not count against the capacity. */
     exclude_own_area_places(s, slot, /* subtract= */ true);
     int rc = 0;
     uint32_t done = 0;
@@ -216,8 +218,8 @@ void places_apply(struct store *s, uint32_t slot, const struct order *o, bool ta
     uint32_t word = (uint32_t)(booked ? SEAT_BOOKED : SEAT_HELD) << WORD_SHIFT | slot;
     struct customer *customer = customer_of(o);
     struct event_object *ev = NULL;
-    /* The change in the number of places that the customer has at the event `ev`. It is summed over
-     * consecutive places at that event, and then applied with one call. */
+    /* The change in the customer's number of tickets for the event `ev`. The loop adds up the
+     * change, and applies it when it has finished with that event. */
     int64_t event_delta = 0;
     for (uint32_t i = 0; i < o->places_count; i++) {
         const struct place *p = &o->places[i];

@@ -69,6 +69,7 @@ void item_put_event(struct buf *out, const struct event_object *ev)
 {
     buf_put_u8(out, ITEM_EVENT);
     buf_put_varint(out, ev->pub.number);
+    /* One byte holds both flags. Multiplying by a bool gives the flag's bit or 0. */
     buf_put_u8(out, (uint8_t)(ev->pub.open * EVENT_ITEM_OPEN | ev->sold * EVENT_ITEM_SOLD));
     buf_put_varint(out, ev->pub.index);
     buf_put_span(out, ev->pub.id);
@@ -123,9 +124,9 @@ bool item_put_blocked(struct buf *out, const struct event_object *ev, uint32_t f
 
 /* ---- Orders ---- */
 
-/* An order in a snapshot has one byte that holds its status and three flags. The top bit of that
- * byte is unused. ORDER_ITEM_EXTENDED is set if the encoding includes the order's `flags`,
- * `booked_ms` and optional fields, which older data formats lack (before feature level 3). */
+/* The layout of an order's status byte in a snapshot. The bit ORDER_ITEM_EXTENDED is set if the
+ * encoded order includes `flags`, `booked_ms` and the optional fields. Those fields need feature
+ * level 3. */
 #define ORDER_ITEM_STATUS_MASK  15
 #define ORDER_ITEM_UNJUDGED_BIT 4
 #define ORDER_ITEM_OVERBOOK_BIT 5
@@ -220,8 +221,8 @@ bool place_get(struct reader *r, struct place *p)
 
 /* ---- Results ---- */
 
-/* Appends a stored request result as a snapshot item. `key` is a hash of the user and the request
- * ID, and `args` is a hash of the request's arguments. `serial` identifies up to two affected
+/* Appends a stored request result as a snapshot item. r->key is a hash of the user and the request
+ * ID, and r->args is a hash of the request's arguments. r->serial identifies up to two affected
  * orders. */
 void item_put_result(struct buf *out, const struct result_entry *r)
 {
@@ -238,9 +239,9 @@ void item_put_result(struct buf *out, const struct result_entry *r)
     buf_put_varint(out, r->serial[1]);
 }
 
-/* Decodes a request result's snapshot item whose type byte has already been read. `key` is a hash
- * of the user and the request ID, and `args` is a hash of the request's arguments. `serial`
- * identifies up to two affected orders. Returns false if the item is malformed. */
+/* Decodes a stored request result from a snapshot. The caller has already read the item's type
+ * byte. Returns false if the item is malformed. out->key is a hash of the user and the request ID.
+ * out->args is a hash of the arguments. out->serial identifies up to two affected orders. */
 bool item_get_result(struct reader *r, struct result_entry *out)
 {
     memset(out, 0, sizeof *out);
@@ -249,8 +250,7 @@ bool item_get_result(struct reader *r, struct result_entry *out)
     }
     out->args[0] = reader_u32(r);
     out->args[1] = reader_u32(r);
-    /* To save memory, a result stores its index and time in 48 bits each, split into two
-     * members. */
+    /* To save memory, the log index and the time are each stored as 32 low and 16 high bits. */
     uint64_t index = reader_varint(r), time = reader_varint(r);
     out->index_low = (uint32_t)index;
     out->index_high = (uint16_t)(index >> 32);

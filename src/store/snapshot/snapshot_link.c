@@ -39,7 +39,12 @@ static int load_policy(struct store_loader *l, struct reader *head, struct error
     struct span author = reader_bytes(head), sha256 = reader_bytes(head);
     uint32_t previous_version =
         s->policies_len > 0 ? s->policies[s->policies_len - 1]->pub.version : (uint32_t)0;
-    /* Versions must be consecutive. The hash is a SHA-256 in 64 hex digits. */
+    /* Reject the policy unless all of these are true:
+     * - `head` has exactly the four fields.
+     * - The version is valid, and follows the previous version without a gap.
+     * - The store has space for another policy.
+     * - The author's name is not too long, and the hash has 64 characters.
+     * - The policy is not newer than the snapshot. */
     if (head->failed || reader_left(head) > 0 || version == 0 || version > UINT32_MAX ||
         (previous_version != 0 && version != (uint64_t)previous_version + 1) ||
         s->policies_len == POLICIES_KEPT || author.len > ID_BYTES_MAX || sha256.len != 64 ||
@@ -191,7 +196,8 @@ static int link_order(struct store_loader *l, struct staged_order *staged, struc
 {
     struct store *s = l->store;
     struct order *o = staged->order;
-    /* The serial number and the ID must be new, and a live order's seats must be free. */
+    /* The serial number and the ID must be new, and a held or booked order's seats must be free.
+     * Standing areas are allowed to be overbooked. */
     if (staged->serial < s->next_serial || order_find(s, order_id(o)) != 0 ||
         !places_are_valid(l, o) ||
         (order_live(o) &&
@@ -231,9 +237,9 @@ static uint32_t first_slot_from_serial(const struct store *s, uint64_t serial)
     return low;
 }
 
-/* Links each stored request result (the outcome that is kept for retries) to the slots of its
- * orders. A result stores only the low 32 bits of an order's serial number. The high bits are taken
- * from the next serial number that the store will assign. */
+/* Links each request result (an outcome that is kept for retries) to its orders. In a snapshot, a
+ * result identifies an order by the low 32 bits of the order's serial number. This function
+ * restores the high bits and then looks up the order. */
 static void link_results(struct store_loader *l)
 {
     struct store *s = l->store;

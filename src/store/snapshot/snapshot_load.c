@@ -329,6 +329,7 @@ static int load_block(struct store_loader *l, uint8_t type, struct reader *r, st
     case BLOCK_END: return load_counts(l, r, e);
     default: return loader_corrupt(e, "unknown kind of block");
     }
+    /* BLOCK_BLOB and BLOCK_DATA carry a chart or a policy. Store it if it is now complete. */
     return rc != 0 ? rc : finish_blob(l, e);
 }
 

@@ -3,8 +3,9 @@
  * The snapshot contains the state that was committed when the snapshot began.
  * store_snapshot_begin() temporarily reverts the uncommitted log entries, and writes the few
  * objects that those entries have changed. From then on, the store calls snapshot_before_*() before
- * any change, which writes the object's old version. Every unwritten object is therefore still in
- * its original state. A cursor walks through the store and writes these objects in bounded steps.
+ * it changes an object. That call writes the object's old version. Every unwritten object is
+ * therefore still in its original state. A cursor walks through the store and writes these objects
+ * in bounded steps.
  *
  * Each snapshot has a new number, its epoch. Storing that number in an object marks the object as
  * needing no more writing.
@@ -14,7 +15,7 @@
  *   events            One epoch number for the event's own fields and one for its blocked
  *                     seats. Held and booked seats and all counts are derived from the orders.
  *   kv                An epoch number in each node. New nodes start with the current epoch.
- *   results           Immutable. The ring keeps them until the cursor has passed.
+ *   results           Immutable. They stay in their ring buffer until they are written.
  *   ledger entries    Immutable. Those that existed at the beginning are written.
  *   names             Immutable. Those that existed at the beginning are written.
  *   charts, policies  Immutable. The snapshot holds a reference to each.
@@ -81,7 +82,7 @@ struct snapshot {
     size_t blob_at; /* How many bytes of the current chart or policy have been written. */
     bool blob_open; /* True while a chart or policy is partly written. */
     uint32_t event, seat;
-    uint64_t *written; /* One bit per order slot, set once the slot needs no more writing. */
+    uint64_t *written; /* One bit per order slot, set once the snapshot has processed the slot. */
     uint32_t slot, slots_end;
     char key[KV_KEY_BYTES_MAX];
     size_t key_len;
@@ -193,14 +194,14 @@ void snapshot_before_blocked_seats(struct store *s, struct event_object *ev)
 {
     struct snapshot *n = s->snapshot;
     /* Skip an event that was created after the snapshot began. Also skip an event whose blocked
-     * seats are all written, which is marked by setting its `blocked_seats_epoch` to the snapshot's
-     * number, n->epoch. */
+     * seats are already in this snapshot. Its `blocked_seats_epoch` then equals n->epoch. */
     if (n == NULL || ev->pub.number >= n->meta.next_event || ev->blocked_seats_epoch == n->epoch) {
         return;
     }
     /* If the snapshot is partway through this event, write the remaining seats. */
     uint32_t seat = ev->pub.number == n->event ? n->seat : 0;
     while (write_blocked(n, ev, &seat)) {
+        /* Each call writes some of the blocked seats and advances `seat`. */
     }
 }
 
@@ -210,8 +211,8 @@ void snapshot_before_blocked_seats(struct store *s, struct event_object *ev)
 void snapshot_before_kv(struct store *s, struct kv_node *old, struct kv_node *fresh)
 {
     struct snapshot *n = s->snapshot;
-    /* Setting an entry's `epoch` to the snapshot's number, n->epoch, marks the entry as one that
-     * this snapshot must skip from now on. */
+    /* n->epoch identifies this snapshot. An entry with the same `epoch` is skipped, because it has
+     * already been written or is newer than the snapshot. */
     if (n != NULL && old != NULL && old->epoch != n->epoch) {
         old->epoch = n->epoch;
         item_put_kv(&n->items, old);
@@ -222,8 +223,8 @@ void snapshot_before_kv(struct store *s, struct kv_node *old, struct kv_node *fr
     }
 }
 
-/* Returns the position of the oldest request result that the snapshot in progress has not written
- * yet, or UINT64_MAX if it needs none. */
+/* Returns the position of the next stored request outcome that the snapshot must write. Returns
+ * UINT64_MAX if no snapshot is in progress, or if all outcomes have been written. */
 uint64_t snapshot_results_keep(const struct store *s)
 {
     return s->snapshot != NULL ? s->snapshot->result : UINT64_MAX;
@@ -271,7 +272,7 @@ static void write_in_flight_objects(struct store *s)
     }
 }
 
-/* Writes all cluster records to the snapshot. */
+/* Writes all cluster records (the named values in the tree store->blobs) to the snapshot. */
 static void write_records(struct snapshot *n)
 {
     for (struct tree_node *b = tree_after(n->store->blobs, SPAN_EMPTY, /* equal= */ true);
@@ -290,6 +291,7 @@ static bool start_snapshot(struct snapshot *n)
     n->epoch = ++s->snapshot_epoch;
     n->meta = (struct snapshot_meta){ s->time_ms, s->index, s->next_serial, store_digest(s),
                                       s->next_event };
+    /* Record where the scan of each kind of object starts and ends. */
     n->names_end = s->names_len;
     n->name = n->slot = n->event = 1; /* Names, order slots and events are numbered from 1. */
     n->result = s->results.head;
@@ -299,6 +301,7 @@ static bool start_snapshot(struct snapshot *n)
         return false;
     }
     struct buf meta = BUF_INIT;
+    /* n->sealed collects the snapshot's finished output. */
     buf_put(&n->sealed, SNAPSHOT_MAGIC, sizeof SNAPSHOT_MAGIC - 1);
     buf_put_u32(&n->sealed, SNAPSHOT_VERSION);
     meta_put(&meta, &n->meta);
@@ -352,6 +355,7 @@ void store_snapshot_end(struct snapshot *n)
         policy_unref(s, n->policies[i]);
     }
     slab_free(&s->slab, n->charts, sizeof(void *) * n->charts_cap);
+    /* `written` is a bitmap with one bit per order slot, rounded up to 64-bit words. */
     slab_free(&s->slab, n->written, sizeof(uint64_t) * ((n->slots_end + 63) / 64));
     buf_free(&n->items);
     buf_free(&n->sealed);
@@ -433,7 +437,7 @@ static void step_policies(struct snapshot *n)
         return;
     }
     const struct policy_record *p = &n->policies[n->policy]->pub;
-    if (!n->blob_open) { /* A header block precedes the policy's first piece. */
+    if (!n->blob_open) { /* Write a header before the policy's files. */
         struct buf head = BUF_INIT;
         buf_put_u8(&head, ITEM_POLICY);
         buf_put_u64(&head, p->bundle.len);
@@ -461,8 +465,8 @@ static void step_events(struct snapshot *n)
             return;
         }
         struct event_object *ev = event_at(s, n->event);
-        /* An event's settings and its blocked seats are written separately. Once a part is written,
-         * its epoch field is set to the snapshot's number, n->epoch. */
+        /* n->epoch is this snapshot's number. `fields_epoch` equals n->epoch once the event's
+         * settings are written. `blocked_seats_epoch` does the same for the blocked seats. */
         if (ev != NULL && (ev->fields_epoch != n->epoch || ev->blocked_seats_epoch != n->epoch)) {
             written++;
             snapshot_before_event(s, ev);
@@ -506,7 +510,8 @@ static void step_kv(struct snapshot *n)
         }
         memcpy(n->key, at->key.data, at->key.len);
         n->key_len = at->key.len;
-        /* This writes the entry, unless it is already written or is newer than the snapshot. */
+        /* Reuse the function that saves an entry before a change. The function writes the entry,
+         * unless the entry is already written or is newer than the snapshot. */
         snapshot_before_kv(n->store, (struct kv_node *)(void *)at, NULL);
     }
 }
@@ -517,8 +522,8 @@ static void step_results(struct snapshot *n)
 {
     for (int i = 0; i < STEP_RESULTS; i++) {
         if (n->result == n->results_end) {
-            /* Dropped results stay in memory from position n->result on. All results are now
-             * written, so UINT64_MAX allows every dropped result to be freed. */
+            /* All results are written. UINT64_MAX tells results_free_dropped() that this snapshot
+             * no longer needs any result to stay in memory. */
             n->result = UINT64_MAX;
             n->phase++;
             results_free_dropped(n->store);

@@ -65,22 +65,23 @@ static bool add_page(struct pool *p)
  * memory. */
 bool pool_reserve(struct pool *p, uint32_t count)
 {
-    /* Count the unused elements: p->free on the free list, plus those from p->next to the end of
-     * the last page. The pages hold pages_len << POOL_SHIFT elements in total. p->next starts at 1,
-     * so it must not be subtracted while there are no pages. */
-    while (p->free + ((uint64_t)p->pages_len << POOL_SHIFT) - (p->pages_len == 0 ? 0 : p->next) <
-           count) {
-        if (((uint64_t)p->pages_len << POOL_SHIFT) >= POOL_NUMBER_MAX || !add_page(p)) {
+    while (true) {
+        uint64_t capacity = (uint64_t)p->pages_len << POOL_SHIFT;
+        /* The elements from p->next on have never been used. p->free counts the freed elements. */
+        uint64_t never_used = p->pages_len == 0 ? 0 : capacity - p->next;
+        if (p->free + never_used >= count) {
+            return true;
+        }
+        if (capacity >= POOL_NUMBER_MAX || !add_page(p)) {
             return false;
         }
     }
-    return true;
 }
 
-/* Returns the number of an unused, zeroed element. Call pool_reserve() first. */
+/* Allocates a zeroed element and returns its number. Call pool_reserve() first. */
 uint32_t pool_get(struct pool *p)
 {
-    if (p->first != 0) {
+    if (p->first != 0) { /* Reuse the first element of the free list. */
         uint32_t n = p->first;
         p->first = *link_of(p, n);
         *link_of(p, n) = 0;

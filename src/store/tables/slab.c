@@ -88,7 +88,7 @@ void *slab_alloc(struct slab *m, size_t bytes)
     m->bump[class] += size;
     m->bump_left[class] -= (uint32_t)size;
     /* The chunk's unused part is not in the CPU cache, so prefetch the next block of this size for
-     * writing. That block directly follows `p`. The loop walks backward from its last byte. */
+     * writing. That block's last byte is at p + 2 * size - 1. The loop goes backward from there. */
     for (size_t at = 0; at < size; at += CACHE_LINE_BYTES) {
         __builtin_prefetch((const void *)((uintptr_t)p + 2 * size - 1 - at), 1);
     }

@@ -21,9 +21,8 @@
 #define BUCKET_SLOTS 15
 #define PAGE_SHIFT   6
 #define PAGE_BUCKETS (1u << PAGE_SHIFT)
-/* The maximum number of buckets. With this limit, the top four bits of a hash never select the
- * bucket, so they are free for the filter that tells which hashes are in a bucket's overflow chain
- * (see mark_of()). */
+/* The maximum number of buckets. This limit keeps the top four bits of a hash out of the bucket
+ * index. mark_of() uses those bits for each bucket's Bloom filter. */
 #define BUCKETS_MAX  (1u << 27)
 
 /* A bucket fills two cache lines. A lookup of an absent key reads only the first line. */
@@ -141,7 +140,8 @@ static uint32_t matching_slots(const struct table_bucket *b, uint32_t hash)
 struct table_search table_search(const struct table *t, uint64_t hash)
 {
     const struct table_bucket *b = bucket_of(t, (uint32_t)hash);
-    /* The overflow chain is searched only if the bucket's filter (`marks`) includes this hash. */
+    /* `numbers` lists the bucket's elements, and `slots` is a bit mask of those that match. The
+     * overflow chain is searched only if the bucket's filter (`marks`) includes this hash. */
     return (struct table_search){ .table = t,
                                   .numbers = b->numbers,
                                   .slots = matching_slots(b, (uint32_t)hash),
@@ -152,8 +152,8 @@ struct table_search table_search(const struct table *t, uint64_t hash)
 uint32_t table_next(struct table_search *q)
 {
     if (q->slots != 0) {
-        /* The bucket's matching slots come before its overflow chain. q->slots has one bit for each
-         * slot that is still to be returned. Find the lowest set bit, and clear it. */
+        /* Return the matches in the bucket itself first. q->slots has one bit for each remaining
+         * match. Find the lowest set bit, and clear it. */
         int slot = __builtin_ctz(q->slots);
         q->slots &= q->slots - 1;
         return q->numbers[slot];
@@ -185,6 +185,7 @@ static void put_element(const struct table *t, struct table_bucket *b, uint32_t 
     }
     *t->next(t->arg, n) = b->chain;
     b->chain = n;
+    /* Add the hash to the overflow chain's Bloom filter. */
     b->marks |= mark_of(hash);
 }
 
@@ -216,7 +217,8 @@ static bool add_bucket(struct table *t)
      * split is `fresh` with the highest set bit cleared. */
     uint32_t bit = top_bit(fresh);
     struct table_bucket *const halves[] = { bucket_at(t, fresh ^ bit), bucket_at(t, fresh) };
-    /* Prefetch the bucket that the next call of add_bucket() will split. */
+    /* Prefetch the bucket that the next call of add_bucket() will split. Buckets are split in
+     * order from 0 to bit - 1, and then from 0 again. */
     const struct table_bucket *next = bucket_at(t, (fresh + 1) & (bit - 1));
     __builtin_prefetch(next->hashes);
     __builtin_prefetch(next->numbers);
@@ -226,15 +228,15 @@ static bool add_bucket(struct table *t)
 }
 
 /* Grows the table to the right size for `count` elements, as far as memory allows. Call it before
- * inserting the elements, because an empty table grows without moving any. */
+ * inserting the elements, because growing a table is cheapest while the table is empty. */
 void table_reserve(struct table *t, uint32_t count)
 {
     while (count > (uint64_t)t->buckets * t->load && add_bucket(t)) {
     }
 }
 
-/* Inserts the element number `n`, which must not be 0. It cannot fail, because the element is
- * inserted even if the table cannot grow. */
+/* Inserts an element into the hash table. `n` is the element's number, and must not be 0. The
+ * insertion always succeeds, even if there is no memory for another bucket. */
 void table_insert(struct table *t, uint64_t hash, uint32_t n)
 {
     ASSERT(n != 0);

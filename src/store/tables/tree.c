@@ -74,13 +74,12 @@ static uint32_t size_of(const struct tree_node *t) { return t != NULL ? t->size 
  * true, and otherwise the leftmost path. */
 static uint32_t recount_edge(struct tree_node *t, bool right)
 {
-    /* The subtrees that branch off the path have correct sizes. The first loop adds them and the
-     * path's nodes to get the total. The second loop sets the size of each node on the path,
-     * subtracting that node and its side subtree before it descends. */
+    /* Count all nodes of the tree. The subtrees beside the path already have correct sizes. */
     uint32_t total = 0;
     for (const struct tree_node *at = t; at != NULL; at = right ? at->right : at->left) {
         total += 1 + size_of(right ? at->left : at->right);
     }
+    /* Walk down the path again and set the sizes. `rest` is the size of the subtree at `t`. */
     for (uint32_t rest = total; t != NULL; t = right ? t->right : t->left) {
         t->size = rest;
         rest -= 1 + size_of(right ? t->left : t->right);
@@ -116,8 +115,8 @@ void tree_remove(struct tree_node **root, struct tree_node *n)
         (*root)->size--;
         root = span_compare((*root)->key, n->key) < 0 ? &(*root)->right : &(*root)->left;
     }
-    /* Replace the node by merging its two subtrees. In each step, the root with the higher rank
-     * goes on top. The whole other subtree ends up below that root, and so adds to its size. */
+    /* Replace the node by merging its two subtrees. Each step puts the root with the higher rank
+     * on top, and adds the size of the other subtree to that root's size. */
     struct tree_node *smaller = n->left, *larger = n->right;
     while (smaller != NULL && larger != NULL) {
         if (smaller->rank >= larger->rank) {

@@ -1,13 +1,14 @@
-/* Interns customer IDs and counts each customer's live places per event.
+/* Interns customer IDs and counts each customer's held and booked tickets per event.
  *
  * A customer exists as long as any order version refers to it, including versions in undo records.
- * Each (event, customer) pair holds the numbers of held and booked places, so a limit such as "six
- * per customer" takes one lookup. A pair is removed when both numbers are zero. Quotas need the
- * same numbers per ticket type, so a pair can also hold a ticket type in place of a customer.
  *
- * Most customers attend only one event. The counts for the first event at which a customer had
- * places (`home`) are therefore stored in the customer and need no pair. `home` never changes. An
- * undo thus restores each count where it was stored before, and needs no memory for extra pairs. */
+ * A hash table maps each (event, customer) pair to the two counts, so a limit such as "six per
+ * customer" needs only one lookup. An entry is removed when both counts are zero. For quotas, the
+ * table also has entries for (event, ticket type) pairs.
+ *
+ * Most customers attend only one event. The counts for a customer's first event (`home`) are
+ * therefore stored in the customer instead of in the table. `home` never changes, so that undoing a
+ * change never needs additional table entries. */
 #include <string.h>
 
 #include "store/records/records.h"
@@ -99,6 +100,7 @@ struct customer *customer_intern(struct store *s, struct span id)
     }
     c->hash = hash;
     c->refs = 1;
+    /* The customer has no orders yet, and no first event (`home`) with ticket counts. */
     c->first = c->last = c->home = 0;
     c->home_use = (struct customer_use){ 0, 0 };
     c->len = (uint8_t)id.len;
@@ -137,9 +139,9 @@ uint32_t pair_number(const struct store *s, uint32_t event, uint32_t customer)
     return 0;
 }
 
-/* Returns the numbers of held and booked places that s->pairs stores for a customer at an event, or
- * zeros if it has no such entry. s->pairs has no entry for the event customer.home, whose counts
- * are in customer.home_use. */
+/* Looks up a customer's numbers of held and booked tickets at an event in s->pairs. Returns zeros
+ * if there is no entry. A customer's first event never has an entry, because its counts are stored
+ * in the field `home_use` of struct customer. */
 static struct customer_use pair_use(const struct store *s, uint32_t event, uint32_t customer)
 {
     uint32_t n = pair_number(s, event, customer);
@@ -187,7 +189,7 @@ void customer_add_places(struct store *s, struct customer *c, uint32_t event, bo
     *count = (uint32_t)((int64_t)*count + places);
 }
 
-/* Counts the held and booked places of one ticket type at an event. */
+/* Counts an event's held and booked tickets that have the ticket type `type`. */
 struct customer_use store_tickets(const struct store *s, const struct event *ev, struct span type)
 {
     uint32_t type_id = type.len > 0 ? name_find(s, type) : 0;
@@ -207,7 +209,8 @@ struct customer_use store_customer(const struct store *s, const struct event *ev
     if (c == NULL) {
         return use;
     }
-    /* The counts for the event c->home are stored in the customer, and all others in s->pairs. */
+    /* c->home is the first event for which the customer got a ticket. The ticket counts for that
+     * event are in c->home_use. The counts for other events are in s->pairs. */
     struct customer_use total =
         c->home == ev->number ? c->home_use : pair_use(s, ev->number, c->number);
     if (category < 0 || (total.held == 0 && total.booked == 0)) {

@@ -196,9 +196,9 @@ struct span order_ticket_row(struct span value, uint32_t ticket)
     return SPAN_EMPTY;
 }
 
-/* Encodes a per-ticket order field from one record (row) per ticket. The field stores runs: a count
- * of consecutive tickets, followed by the row that they share. Trailing tickets without data are
- * omitted. */
+/* Appends the data of an order's tickets to `out`, with run-length encoding. rows[i] is the data of
+ * ticket i. Each run is a count of consecutive tickets, followed by the data that they share.
+ * Trailing tickets without data are omitted. */
 void order_tickets_put(struct buf *out, const struct span *rows, uint32_t tickets)
 {
     while (tickets > 0 && rows[tickets - 1].len == 0) {

@@ -1,19 +1,19 @@
-/* Maintains the lists of all orders, of orders by event and of orders by customer, each in order of
- * creation.
+/* Maintains the linked lists of orders. Each list starts with its oldest order.
  *
- * Each order is in the list of all orders, in its customer's list and in one event's list. That
- * event is the one of the order's first place. If it has places at other events, such as the legs
- * of a train journey, those events keep its slot in a sorted array (`extra`).
+ * Each order is in three lists: the list of all orders, its customer's list, and the list of its
+ * first ticket's event. An order can also have tickets for other events, such as the legs of a
+ * train journey. Each of those events stores the order's index in a sorted array (`extra`).
  *
- * A removed order keeps its links. Undo runs in exact reverse order, so when the order is restored,
- * its old neighbors are adjacent again and it is reinserted without a search ("dancing links",
- * Knuth 2000).
+ * A removed order keeps its links. Changes are undone from newest to oldest, so the order's old
+ * neighbors are adjacent again when the removal is undone. The order is then reinserted without a
+ * search ("dancing links", Knuth 2000).
  *
  * Invariants
  *   1 The lists and arrays are sorted by serial.
  *   2 After an event is removed, its list and its array are neither read nor updated, so they are
- *     still valid if the removal is undone. There is one exception: booking one of its orders again
- *     (EFFECT_REINSTATE) overwrites that order's links. lists_repair() restores them. */
+ *     still valid if the removal is undone. There is one exception: EFFECT_REINSTATE books an
+ *     order of a removed event again, and overwrites the order's links. lists_repair() restores
+ *     those links. */
 #include <string.h>
 
 #include "store/records/records.h"
@@ -66,7 +66,8 @@ static struct list list_of_all(struct store *s)
  * order. If `b` is 0, `a` becomes the last. */
 static void join_slots(struct store *s, const struct list *l, uint32_t a, uint32_t b)
 {
-    if (l->first == NULL) { /* The list of a removed event must stay unchanged. */
+    /* The pointer `first` is NULL if the list's event was removed. Leave such a list unchanged. */
+    if (l->first == NULL) {
         return;
     }
     /* Set a's next link (or the list's head) to b, and b's previous link (or the tail) to a. */
@@ -134,8 +135,9 @@ static bool is_first_of_extra_event(const struct order *o, uint32_t i)
     return true;
 }
 
-/* Returns the position at which an order with this serial number belongs in ev->extra. That sorted
- * array lists the event's orders whose first place is at another event. */
+/* Returns the position in the sorted array ev->extra for an order with this serial number. An order
+ * can span several events. It is listed in `extra` for each of those events, except the event of
+ * its first ticket. */
 uint32_t extra_position(const struct store *s, const struct event_object *ev, uint64_t serial)
 {
     uint32_t low = 0, high = ev->extra_len;
@@ -150,9 +152,8 @@ uint32_t extra_position(const struct store *s, const struct event_object *ev, ui
     return low;
 }
 
-/* Adds an order to the `extra` arrays of its second and later events. If `add` is false, it removes
- * the order from them. An event's `extra` array lists the orders that have places there but whose
- * first place is at another event. */
+/* An order can have tickets for several events. For every event except the first, this function
+ * adds the order to the event's `extra` array. If `add` is false, it removes the order instead. */
 static void update_extra_arrays(struct store *s, uint32_t slot, const struct order *o, bool add)
 {
     for (uint32_t i = 1; i < o->places_count; i++) {
@@ -176,9 +177,9 @@ static void update_extra_arrays(struct store *s, uint32_t slot, const struct ord
     }
 }
 
-/* Reserves memory for listing the order `to` under each of its events except the first. Such an
- * event lists the order in its `extra` array, which this function grows if it is full. Returns
- * false if out of memory. */
+/* Reserves space for the order `to` in the `extra` arrays of its events. If an order has several
+ * events, each event except the first stores the order in that array. Returns false if out of
+ * memory. */
 bool lists_reserve(struct store *s, const struct order *to)
 {
     for (uint32_t i = 1; i < to->places_count; i++) {
@@ -204,9 +205,9 @@ bool lists_reserve(struct store *s, const struct order *to)
 
 /* ---- Adding, removing and moving orders ---- */
 
-/* Adds an order to its event's list, its customer's list and the list of all orders. `first` is
- * true for a new order. It is false if an undo or a replay is restoring the order, which then
- * returns to its old positions. */
+/* Adds an order to its event's list, its customer's list and the list of all orders. If `first` is
+ * true, the order is new. Otherwise an undo or a replay is restoring the order, and the order gets
+ * its old position in each list. */
 void lists_add(struct store *s, uint32_t slot, const struct order *o, bool first)
 {
     struct list by_event = event_list(s, o), by_customer = customer_list(o), all = list_of_all(s);
@@ -257,10 +258,10 @@ void lists_move(struct store *s, uint32_t slot, const struct order *from, const 
     update_extra_arrays(s, slot, to, /* add= */ true);
 }
 
-/* Repairs the linked list of an event's orders after the event's removal has been undone. If one of
- * those orders was booked again at another event in the meantime (EFFECT_REINSTATE), it has lost
- * its links in this list, and its `event_next` is 0. The function finds the successor of such an
- * order by walking the list of all orders. It also rebuilds the backward links. */
+/* Repairs the linked list of an event's orders after the event's removal has been undone. While the
+ * event was removed, EFFECT_REINSTATE may have moved an order to another event. Such an order has
+ * lost its links, so its `event_next` is 0. This function finds the order's successor by walking
+ * the list of all orders. It also rebuilds the backward links. */
 void lists_repair(struct store *s, struct event_object *ev)
 {
     for (uint32_t slot = ev->first; slot != ev->last;) {

@@ -39,8 +39,8 @@ struct span order_note_key(struct span order, char out[ORDER_NOTE_KEY_BYTES])
 
 /* ---- From a note to fields ---- */
 
-/* A record of an order field that is being read from JSON. The scanner reuses its memory, so the
- * texts are copied. */
+/* One row of an order field, parsed from JSON. `texts` holds copies of the row's strings, because
+ * the JSON scanner overwrites the originals. */
 struct parsed_row {
     enum order_field tag;
     struct order_row row;
@@ -144,8 +144,9 @@ static bool read_element(struct json_scan *scan, enum json_token first, struct p
                                  : json_next(scan) == JSON_OBJECT && read_named_columns(scan, p);
 }
 
-/* Converts one member of an order's legacy JSON note to records of the field `tag`, and appends
- * them to `out`. Appends nothing and returns false if the member is malformed. */
+/* Converts `json`, one member of an order's legacy JSON note, to the binary format of the order
+ * field `tag`. Appends the result to `out`. If `json` is malformed, appends nothing and returns
+ * false. */
 static bool convert_member(struct span json, enum order_field tag, struct buf *out)
 {
     struct parsed_row p = { .tag = tag };
@@ -160,7 +161,7 @@ static bool convert_member(struct span json, enum order_field tag, struct buf *o
     }
     out->len = ok ? out->len : start; /* On failure, discard the partial output. */
     out->failed |= scan.error.code == ERR_NOMEM;
-    parsed_row_free(&p, out);
+    parsed_row_free(&p, out); /* Also sets out->failed if `p` ran out of memory. */
     json_scan_free(&scan);
     return ok;
 }
@@ -184,8 +185,8 @@ static void read_member(struct json_scan *scan, struct parsed_note *note)
         tag++;
     }
     bool is_time = span_is(scan->text, "booked_at");
-    /* Write the key to note->rest now, because reading the value overwrites scan->text. The key is
-     * removed again at the end if the member was converted. */
+    /* note->rest collects the unrecognized JSON members. Append the key now, because reading the
+     * value overwrites scan->text. If the member is recognized, the key is removed again below. */
     size_t rest_len = note->rest.len;
     buf_put_u8(&note->rest, rest_len == 0 ? '{' : ',');
     json_put_string(&note->rest, scan->text);
@@ -200,11 +201,13 @@ static void read_member(struct json_scan *scan, struct parsed_note *note)
         buf_put(&note->rest, raw.data, raw.len);
         return;
     }
-    note->rest.len = rest_len; /* Remove the key: the value was converted or is invalid JSON. */
+    /* Remove the JSON key that was appended above. Its value was converted or is invalid. */
+    note->rest.len = rest_len;
 }
 
 /* Converts an order's legacy JSON note to encoded fields, and returns the booking time in the note,
- * or 0. If `patch` is true, missing fields are written with empty values, which deletes them. */
+ * or 0. If `patch` is true, each field that the note lacks is written with an empty value. In a
+ * patch, an empty value deletes the field from the order. */
 uint64_t order_note_parse(struct span json, bool patch, struct buf *out)
 {
     struct parsed_note note = { 0 };
@@ -226,7 +229,7 @@ uint64_t order_note_parse(struct span json, bool patch, struct buf *out)
     if (patch || note.rest.len > 0) {
         size_t start = order_field_begin(out, ORDER_NOTE_REST);
         if (note.rest.len > 0) {
-            buf_put_u8(&note.rest, '}');
+            buf_put_u8(&note.rest, '}'); /* read_member() has written the opening brace. */
             order_row_put(out, ORDER_NOTE_REST,
                           &(struct order_row){ .text = { buf_span(&note.rest) } });
         }
@@ -265,7 +268,7 @@ static void put_element(struct buf *out, enum order_field tag, struct order_row 
     }
 }
 
-/* Appends a nonempty order field as a member of the order's legacy JSON note. */
+/* Appends a nonempty order field as a JSON member, in the legacy format for storing orders. */
 static void put_member(struct buf *out, enum order_field tag, struct span value)
 {
     struct order_row row;
@@ -281,8 +284,8 @@ static void put_member(struct buf *out, enum order_field tag, struct span value)
     buf_put_u8(out, tag == ORDER_CHARGES ? ']' : '}');
 }
 
-/* Appends the JSON object (the "note") in which an unmigrated order stores its optional fields and
- * its booking time. Appends nothing if the object would be empty. */
+/* Appends an order's optional fields and booking time as a JSON object. The legacy storage format
+ * calls this object the order's "note". Appends nothing if the object would be empty. */
 void order_note_put(struct buf *out, struct span fields, uint64_t booked_ms)
 {
     size_t start = out->len;
@@ -338,8 +341,9 @@ bool order_put_guest_contact(struct buf *out, struct span customer, struct span 
 
 /* ---- Reading either form ---- */
 
-/* Converts the legacy JSON note and the guest contact details of an unmigrated order to encoded
- * fields, and stores those in s->converted. Returns the booking time in the note, or 0. */
+/* Converts the details of an order from the legacy format to the current binary format, and stores
+ * the result in s->converted. The details come from the order's JSON note and from the guest's
+ * contact data. Returns the booking time in the note, or 0. */
 static uint64_t convert_order(const struct store *s, const struct order *o)
 {
     /* Casting away const is safe, because this buffer is only a cache and not part of the store's
@@ -356,9 +360,9 @@ static uint64_t convert_order(const struct store *s, const struct order *o)
     return booked_ms;
 }
 
-/* Returns the newest version of order `o` if that version has been migrated to typed fields, and
- * otherwise returns `o`. Webhooks need this, because they read older versions of an order. An older
- * version keeps its fields in a JSON note, which the migration deletes. */
+/* Returns the newest version of order `o` if that version uses typed fields. Otherwise returns `o`.
+ * The migration to typed fields deletes the order's JSON note. After that, the fields can be read
+ * only from the newest version. */
 static const struct order *migrated_version(const struct store *s, const struct order *o)
 {
     const struct order *newest = store_order(s, order_id(o));
@@ -369,6 +373,8 @@ static const struct order *migrated_version(const struct store *s, const struct 
  * format, the value is converted from the order's JSON note or metadata. */
 struct span store_order_field(const struct store *s, const struct order *o, enum order_field tag)
 {
+    /* order_typed() is false for the legacy format. If a legacy order has been migrated in the
+     * meantime, use its migrated version. */
     o = order_typed(o) ? o : migrated_version(s, o);
     /* The fields after ORDER_CONTACT have no legacy form, so they are always in the order
      * itself. */
@@ -388,9 +394,9 @@ bool store_order_row(const struct store *s, const struct order *o, enum order_fi
     return order_row_next(tag, &value, row);
 }
 
-/* Returns the booking time of an unmigrated order, or 0 if it has none. `noted_ms` is the booking
- * time in the order's JSON note. The note has that time only if the order has changed since it was
- * booked. */
+/* Returns the booking time of an order in the old storage format, or 0 if it has none. That format
+ * stores the booking time only if the order changed after it was booked. `noted_ms` is the stored
+ * time, or 0. */
 static uint64_t untyped_booked_ms(const struct order *o, uint64_t noted_ms)
 {
     if (o->status == ORDER_BOOKED) {
@@ -399,29 +405,31 @@ static uint64_t untyped_booked_ms(const struct order *o, uint64_t noted_ms)
     return o->status == ORDER_CANCELLED ? noted_ms : 0;
 }
 
-/* Returns when an order was booked, or 0 if it was never booked or the time is unknown. An
- * unmigrated order has no `booked_ms`, so the time is derived from its other data. */
+/* Returns when an order was booked, or 0 if it was never booked or the time is unknown. */
 uint64_t store_order_booked_ms(const struct store *s, const struct order *o)
 {
-    if (order_typed(o)) {
+    if (order_typed(o)) { /* The order is stored in the current format. */
         return o->booked_ms;
     }
     const struct order *newest = migrated_version(s, o);
-    /* The migration copies the booking time from the JSON note to `booked_ms`. If the order has not
-     * been migrated yet, convert_order() reads the time from the note. */
-    return untyped_booked_ms(o, order_typed(newest) ? newest->booked_ms : convert_order(s, o));
+    /* `o` is in the legacy format. If the order has since been converted to the current format, use
+     * the time from that newer version. Otherwise read the time from the legacy JSON data. */
+    uint64_t stored_ms = order_typed(newest) ? newest->booked_ms : convert_order(s, o);
+    return untyped_booked_ms(o, stored_ms);
 }
 
 /* ---- Migration ---- */
 
 uint64_t store_untyped_orders(const struct store *s) { return s->orders_untyped; }
 
-/* Returns the next order that is still in the legacy format, searching the slots after *cursor and
- * wrapping around. Returns NULL if the next SCAN_SLOTS_MAX slots have none. */
+/* Returns the next order that is still in the legacy ("untyped") format. Searches at most
+ * SCAN_SLOTS_MAX slots of the order table, starting after *cursor. Returns NULL if none is
+ * found. */
 const struct order *store_next_untyped(const struct store *s, uint32_t *cursor)
 {
     for (int i = 0; i < SCAN_SLOTS_MAX && s->orders_untyped > 0; i++) {
-        *cursor = *cursor < s->records.next - 1 ? *cursor + 1 : 1; /* Slots start at 1. */
+        /* Advance to the next slot. After the last slot, wrap around to the first, slot 1. */
+        *cursor = *cursor < s->records.next - 1 ? *cursor + 1 : 1;
         const struct order *o = record_at(s, *cursor)->v;
         if (o != NULL && !order_typed(o)) {
             return o;
@@ -438,8 +446,9 @@ int store_migrate_order(struct store *s, const struct order *o, struct error *e)
     struct span note;
     struct effect drop_note = { .kind = EFFECT_KV_SET, .id = order_note_key(order_id(o), key) };
     struct effect migrate = { .kind = EFFECT_ORDER_MIGRATE, .id = order_id(o) };
-    /* convert_order() also writes the order's fields to s->converted, which is used below. */
-    migrate.time_ms = untyped_booked_ms(o, convert_order(s, o));
+    /* Write the order's fields to s->converted, and get the booking time from the note. */
+    uint64_t noted_ms = convert_order(s, o);
+    migrate.time_ms = untyped_booked_ms(o, noted_ms);
     /* Tickets that were printed before the migration show only the order ID, so that ID must remain
      * valid for admission. */
     if (o->status == ORDER_BOOKED) {

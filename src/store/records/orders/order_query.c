@@ -42,7 +42,8 @@ static bool list_one(const struct listing *l, uint32_t slot)
 {
     const struct order_record *r = record_at(l->s, slot);
     bool listed_before = l->after != NULL && r->serial <= l->after->serial;
-    return listed_before || !is_order_wanted(l->f, r->v) || l->cb(l->arg, r->v);
+    bool skip = listed_before || !is_order_wanted(l->f, r->v);
+    return skip || l->cb(l->arg, r->v);
 }
 
 /* Lists the orders of the filter's customer, resuming after the previous page. */
@@ -50,6 +51,8 @@ static void list_by_customer(const struct listing *l)
 {
     const struct customer *c = customer_find(l->s, l->f->customer);
     uint32_t slot = c != NULL ? c->first : 0;
+    /* l->after is the last order of the previous page. If that order belongs to another customer,
+     * start at this customer's first order. list_one() then skips the orders of earlier pages. */
     if (l->after != NULL && customer_of(l->after->v) == c) {
         slot = l->after->customer_next;
     }
@@ -68,20 +71,21 @@ static bool is_in_event_list(const struct order *o, const struct event_object *e
 /* Returns the slot of the first order in the event's linked list that is newer than l->after, or 0
  * if there is none. If l->after is NULL, returns the head of the list.
  *
- * l->after may not be in this list, because an order is linked only to the event of its first item.
- * The position must then be searched for. The loop advances three searches by one step each, and
- * stops when any of them succeeds. `head` walks forward through the event's list, and `tail` walks
- * backward through it. `earlier` walks backward from l->after through the list of all orders. */
+ * l->after can be in another event's list, so the function has to search. It runs three searches in
+ * step, and the first to succeed gives the result:
+ * - `head` walks forward through the event's list.
+ * - `tail` walks backward through the event's list.
+ * - `earlier` walks backward from l->after through the list of all orders. */
 static uint32_t event_list_resume(const struct listing *l, const struct event_object *ev)
 {
     const struct order_record *earlier = l->after;
     uint32_t head = ev->first, tail = ev->last;
     while (head != 0 && earlier != NULL && record_at(l->s, head)->serial <= l->after->serial) {
         if (is_in_event_list(earlier->v, ev)) {
-            return earlier->event_next;
+            return earlier->event_next; /* `earlier` has reached an order in the event's list. */
         }
         if (record_at(l->s, tail)->serial <= l->after->serial) {
-            return record_at(l->s, tail)->event_next;
+            return record_at(l->s, tail)->event_next; /* `tail` is no longer newer than l->after. */
         }
         head = record_at(l->s, head)->event_next;
         tail = record_at(l->s, tail)->event_prev;
@@ -90,12 +94,14 @@ static uint32_t event_list_resume(const struct listing *l, const struct event_ob
     return head;
 }
 
-/* Lists an event's orders in order of creation, by merging two sorted collections. The event's
+/* Lists an event's orders, oldest first, by merging two sorted collections. The event's
  * linked list has the orders whose first item is for this event. The array ev->extra has the
  * event's other orders. */
 static void list_by_event(const struct listing *l)
 {
     const struct event_object *ev = event_at(l->s, l->f->event->number);
+    /* `slot` identifies the next order in the linked list, and is 0 at the end of that list. `i` is
+     * the next position in ev->extra. */
     uint32_t slot = event_list_resume(l, ev);
     uint32_t i = l->after != NULL ? extra_position(l->s, ev, l->after->serial) : 0;
     bool more = true;

@@ -18,11 +18,9 @@ const struct order *store_slot_order(const struct store *s, uint32_t slot, uint6
 /* Returns the creation sequence number of the order with this ID, or 0 if it does not exist. */
 uint64_t store_order_serial(const struct store *s, struct span id);
 
-/* Registers the caller as the index (such as the search index) that follows this store's changes.
- * Returns true on the first call for a store, and false afterwards.
- *
- * A result of true means that the caller has not seen this store before, so it must discard
- * anything that it indexed from an earlier store. All orders of a new store count as changed. */
+/* Returns true on the first call for a store, and false afterwards. An index of orders, such as the
+ * search index, calls this function to detect a new store. If the result is true, the caller must
+ * discard its old index. All orders of a new store count as changed. */
 bool store_claim_changes(struct store *s);
 /* Returns the first changed slot at or after `from`, or 0 if there is none. A slot is changed if
  * its order was created, modified or removed since store_acknowledge_slot() was last called for

@@ -7,7 +7,7 @@
  * order. If the new version is NULL, it drops the order.
  *
  * Invariants
- *   1 The seats of a live order store its slot, and no seat refers to an ended order.
+ *   1 Each held or booked seat contains its order's slot. No seat refers to an ended order.
  *   2 A held order is in s->held, an ended one is in s->ended, and a booked one is in neither.
  *   3 order_swap() never allocates, because order_reserve() has reserved its memory. */
 #include <string.h>
@@ -146,8 +146,8 @@ struct order *order_make_with_fields(struct store *s, const struct order *head, 
     return o;
 }
 
-/* Allocates a slot for a new order, and stores the next serial number in it. s->next_serial is not
- * advanced here. Returns the slot, or 0 if out of memory. */
+/* Allocates the record for a new order, and gives the record the next serial number. Does not
+ * advance s->next_serial. Returns the record's index in s->records, or 0 if out of memory. */
 uint32_t order_slot(struct store *s)
 {
     if (!pool_reserve(&s->records, 1) || !changed_slots_reserve(s)) {
@@ -170,11 +170,10 @@ void order_free(struct store *s, struct order *o)
 /* Returns the contribution of an order to the store digest. */
 uint64_t order_hash(const struct order *o, uint64_t serial)
 {
-    /* Hash the order's raw bytes in two ranges that leave out the `customer` pointer. The
-     * customer's own hash is mixed in instead. The second range normally starts at `booked_ms`,
-     * where the members added in feature level 3 begin. If those members are all zero, it starts
-     * after the struct, so that the hash is the same as in older releases of Usher. */
+    /* Hash the bytes before the `customer` pointer. The customer's hash replaces the pointer. */
     uint64_t h = hash64(o, offsetof(struct order, customer));
+    /* Hash the members from `booked_ms` on, and the data that follows the struct. Leave out those
+     * members if they are all zero, so that older releases of Usher compute the same hash. */
     size_t second_start = order_extended(o) ? offsetof(struct order, booked_ms) : sizeof *o;
     h = hash_mix(h, hash64((const char *)o + second_start, order_bytes(o) - second_start));
     h = hash_mix(h, customer_of(o)->hash);
@@ -192,35 +191,36 @@ static struct heap *heap_of(struct store *s, const struct order *o)
 }
 
 /* Returns an upper bound on the number of counters that places_apply() creates for the order. Each
- * counter holds the tickets of one customer or one ticket type at one event. */
+ * counter counts the tickets of one (customer, event) pair or one (ticket type, event) pair. */
 static uint32_t count_pairs(const struct order *o)
 {
     uint32_t pairs = 0;
     for (uint32_t i = 0; i < o->places_count; i++) {
-        /* Add one counter for the customer if this place is the first, or is at a different event
-         * than the previous place. Add another counter if the place has a ticket type. */
+        /* Count one (customer, event) pair for the first place, and one whenever the event changes.
+         * Count one (ticket type, event) pair for each place that has a ticket type. */
         pairs += i == 0 || o->places[i].event != o->places[i - 1].event;
         pairs += o->places[i].type != 0;
     }
     return pairs;
 }
 
-/* Reserves the memory that order_swap() needs to install the order version `to`, which may be NULL.
- * Returns false if out of memory. */
+/* Reserves the memory that order_swap() needs to replace an order with its new version, `to`. Does
+ * nothing if `to` is NULL. Returns false if out of memory. */
 bool order_reserve(struct store *s, const struct order *to)
 {
     if (to == NULL) {
         return true;
     }
-    /* Reserve space in three structures: the heap that sorts held or ended orders by time, the pool
-     * of ticket counters (s->pairs) if the order is held or booked, and the order lists of the
-     * order's events. */
+    /* Reserve space in up to three structures:
+     * - A held or ended order goes into a heap that is sorted by time.
+     * - A held or booked order needs ticket counters from the pool s->pairs.
+     * - Each of the order's events has a list of orders. */
     struct heap *h = heap_of(s, to);
     return (h == NULL || heap_reserve(s, h)) &&
            (!order_live(to) || pool_reserve(&s->pairs, count_pairs(to))) && lists_reserve(s, to);
 }
 
-/* Returns true if two order versions have identical arrays of places. */
+/* Returns true if two versions of an order have identical lists of seats and standing tickets. */
 static bool same_places(const struct order *a, const struct order *b)
 {
     return a->places_count == b->places_count &&
@@ -248,8 +248,8 @@ static void count_order(struct store *s, const struct order *o, uint64_t delta)
  * digest. If `from` is NULL the order is created, and if `to` is NULL it is removed.
  *
  * `first` is true when the change is made for the first time. It is false when a change is undone
- * or applied again. An order that is put back in this way reuses its previous links in the order
- * lists. */
+ * or applied again. If `first` is false, a created order reuses the links that it had in the order
+ * lists before its removal. */
 void order_swap(struct store *s, uint32_t slot, struct order *from, struct order *to, bool first)
 {
     struct order_record *r = record_at(s, slot);
@@ -257,7 +257,8 @@ void order_swap(struct store *s, uint32_t slot, struct order *from, struct order
     bool replace = from != NULL && to != NULL;
     bool update_seats = !replace || !same_status_customer_and_places(from, to);
     if (from != NULL) {
-        s->sum -= order_hash(from, r->serial);
+        s->sum -= order_hash(from, r->serial); /* The digest is a sum of hashes. */
+        /* Holds and ended orders each have a heap. Booked orders are in neither heap. */
         if (heap_of(s, from) != NULL) {
             heap_remove(s, heap_of(s, from), slot);
         }
