@@ -550,7 +550,7 @@ int client_call(struct client *c, size_t argc, const struct span *argv, struct b
         }
         client_pause_ms(CLIENT_RETRY_MS);
     }
-    /* An earlier attempt may have been applied, and the last attempt did not find out. */
+    /* Report an unknown outcome if an earlier attempt may have run and no retry got a result. */
     if (may_have_run && client_is_inconclusive(code)) {
         code = client_outcome_unknown(e);
         client_hint_retry(e, total, texts, lens);

@@ -648,8 +648,8 @@ int client_stream(struct client *c, size_t argc, const struct span *argv,
         }
         client_pause_ms(CLIENT_RETRY_MS);
     }
-    /* An earlier attempt may have been applied, and the last attempt did not find out. That does
-     * not matter for a streaming command, which has set c->resume. */
+    /* Report an unknown outcome if an earlier attempt may have run and no retry got a result. Skip
+     * this for a streaming command such as `watch`, which has a non-empty c->resume. */
     if (may_have_run && client_is_inconclusive(code) && c->resume.len == 0) {
         code = client_outcome_unknown(e);
         if (is_node_command) {
