@@ -59,8 +59,8 @@ function M.tickets(tx, event, for_staff)
     for _, place in ipairs(event:samples()) do -- One sample ticket for each seat category.
         for _, kind in ipairs(types) do
             if for_staff or not kind.staff_only then
-                local total, price, charges = quote(tx, place, kind.type) -- All nil if the ticket is not for sale.
-                if total then out[#out + 1] = M.describe(tx, place.category, kind, price, charges) end
+                local total, price, charge_list = quote(tx, place, kind.type) -- All nil if the ticket is not for sale.
+                if total then out[#out + 1] = M.describe(tx, place.category, kind, price, charge_list) end
             end
         end
     end

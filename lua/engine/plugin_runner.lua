@@ -109,8 +109,8 @@ local function new_tx(record)
     local function reject_plugin_field(_, key)
         error(key == "secrets" and OUTSIDE:format "a secret" or ("tx.plugin has no field '%s'"):format(key), 2)
     end
-    local plugin = setmetatable({ name = name, settings = record.settings }, { __index = reject_plugin_field })
-    members.plugin = M.native.chunks.lock(plugin)
+    local info = setmetatable({ name = name, settings = record.settings }, { __index = reject_plugin_field })
+    members.plugin = M.native.chunks.lock(info)
     -- Handles a key that is not in `members`. Reads a permitted field from the real `tx`, or raises an error.
     local function read_other_field(_, key)
         if SHARED_FIELDS[key] then return tx[key] end
