@@ -231,13 +231,11 @@ static int tx_policy_default(lua_State *L)
     object_check_tx(L);
     lua_newtable(L);
     for (const struct embed_file *f = embed_files; f->name != NULL; f++) {
-        /* For a file in the folder "commands/", `name` is the rest of the path. For any other file,
-         * `name` is unused. */
-        const char *name = f->name + sizeof commands - 1;
+        bool is_command = strncmp(f->name, commands, sizeof commands - 1) == 0;
+        const char *name = is_command ? f->name + sizeof commands - 1 : f->name;
         if (strcmp(f->name, "policy/default/policy") == 0) {
             lua_pushliteral(L, "policy.lua");
-        } else if (strncmp(f->name, commands, sizeof commands - 1) == 0 &&
-                   strchr(name, '/') == NULL) {
+        } else if (is_command && strchr(name, '/') == NULL) {
             lua_pushfstring(L, "%s.lua", name);
         } else {
             continue;
