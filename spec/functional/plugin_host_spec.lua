@@ -242,7 +242,9 @@ describe("a plugin", function()
 
     it("masks the whole of a secret that contains another secret", function()
         plugin_cluster.install(c, "nested", trying("nested",
-            [[secrets = { "a", "b", "c", "d", "e", "f" }, needs = { http = true }]], ([[
+            [[secrets = { "a", "b", "c", "d", "e", "f" }, needs = { http = true },
+            jobs = { fail = function() error "bad key key-12345 key-1234567 key-123456789." end }]], ([[
+            job = function(ctx) ctx:enqueue "fail" end,
             echo = function(ctx)
                 local s = ctx.secrets
                 local all = s.a .. " " .. s.b .. " " .. s.c .. " " .. s.d .. " " .. s.e .. " " .. s.f
@@ -250,6 +252,13 @@ describe("a plugin", function()
             end]]):format(crm.url)))
         local _, body = web:get(1, "/x/nested/try/echo")
         assert.equal("bad key [secret a] [secret b] [secret c] [secret d] [secret e] [secret f]", body.value)
+
+        if c:leader() == 3 then c:must(3, "transfer-leader", c.nodes[1].address) end
+        web:get(1, "/x/nested/try/job")
+        local masked = process.wait_for("the job has failed", 20, function()
+            return (c:call(1, "jobs", "list", "nested") or ""):match "bad key [^.]*"
+        end)
+        assert.equal("bad key ********* *********** *************", masked)
     end)
 
     it("cannot put its secret into a file, a backup, a log or a response", function()

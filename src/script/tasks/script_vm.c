@@ -280,21 +280,35 @@ void vm_sweep(struct scripts *s, bool all)
     }
 }
 
-/* Overwrites each occurrence of one of the plugin's secrets in `text` with asterisks. */
+/* Overwrites each occurrence of `secret` in `text` with asterisks. */
+static void mask_secret(char *text, size_t len, struct span secret)
+{
+    char *at = text;
+    while ((at = memmem(at, len - (size_t)(at - text), secret.data, secret.len)) != NULL) {
+        memset(at, '*', secret.len);
+        at += secret.len;
+    }
+}
+
+/* Overwrites each occurrence of one of the plugin's secrets in `text` with asterisks. Longer
+ * secrets are masked first, because one secret may contain another. */
 void vm_redact(const struct vm *vm, char *text, size_t len)
 {
     /* A secret of fewer than `shortest` bytes is not masked, because it could match ordinary
      * text. */
     const size_t shortest = 8;
-    for (size_t i = 0; vm->profile != NULL && i < vm->profile->secrets_count && len > 0; i++) {
-        const char *secret = vm->profile->secrets[i].value;
-        size_t secret_len = strlen(secret);
-        char *at = text;
-        while (secret_len >= shortest &&
-               (at = memmem(at, len - (size_t)(at - text), secret, secret_len)) != NULL) {
-            memset(at, '*', secret_len);
-            at += secret_len;
+    /* Each pass masks the secrets of `pass_len` bytes, and finds the next shorter length. */
+    for (size_t pass_len = len; vm->profile != NULL && pass_len >= shortest;) {
+        size_t next_len = 0;
+        for (size_t i = 0; i < vm->profile->secrets_count; i++) {
+            struct span secret = span_of(vm->profile->secrets[i].value);
+            if (secret.len == pass_len) {
+                mask_secret(text, len, secret);
+            } else if (secret.len < pass_len && secret.len > next_len) {
+                next_len = secret.len;
+            }
         }
+        pass_len = next_len;
     }
 }
 
