@@ -90,8 +90,8 @@ local function table_arguments(name, arguments)
         given[key] = nil
         if argument.option then -- Write "--name VALUE" for each value. A boolean option is written as "--name" alone.
             if value ~= nil and value ~= false then
-                local is_repeated = argument.many and type(value) == "table"
-                for _, item in ipairs(is_repeated and value or { value }) do
+                local values = argument.many and type(value) == "table" and value or { value }
+                for _, item in ipairs(values) do
                     options[#options + 1] = "--" .. argument.name
                     if argument.type ~= "bool" then options[#options + 1] = to_argument(item) end
                 end
