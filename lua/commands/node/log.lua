@@ -138,7 +138,8 @@ return command {
     since = "0.1.0", response = "(LogEntry|More)[]",
     summary = "Show entries of the replicated log",
     example = "log --limit 5",
-    description = [[Decodes this node's log, with one row for each transaction. The values of `--code` are hidden.
+    description = [[Decodes this node's log, with one row for each transaction. Access codes and discount codes
+        (`--code`) are hidden in the listed commands.
         Entries that a snapshot has replaced are no longer available. `--follow` works only in the console and on the
         command line.]],
     args = {

@@ -10,8 +10,8 @@ return command {
     since = "0.1.0", console_only = true,
     summary = "Print requests as they arrive at this node",
     example = "monitor",
-    description = [[Prints the time, client, user and text of each request until you press Ctrl-C. The values of
-        `--code` are hidden.]],
+    description = [[Prints the time, client, user and text of each request until you press Ctrl-C. Access codes and
+        discount codes (`--code`) are hidden in the printed requests.]],
     errors = { BADARG = "The command was sent over HTTP or RESP, which cannot stream its output." },
     run = function(ctx)
         if not ctx.streams then
