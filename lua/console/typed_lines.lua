@@ -12,7 +12,8 @@ function M.pasted(text)
     if not text:find("^%s*local%s") then return nil end
     local newlines = {} -- The position of each newline.
     for at in text:gmatch("()\n") do newlines[#newlines + 1] = at end
-    -- Try the first `i` lines, starting with all of them. `tail` is line `i`, and `head` has the lines before it.
+    -- Check whether the first `i` lines compile as Lua. Start with all lines, and drop the last line after each
+    -- failure. `tail` is line `i`, and `head` has the lines before it.
     for i = #newlines, 2, -1 do
         local last = newlines[i] - 1
         local head, tail = text:sub(1, newlines[i - 1]), text:sub(newlines[i - 1] + 1, last)

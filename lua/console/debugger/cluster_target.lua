@@ -43,8 +43,8 @@ local function mismatch_reasons(request, is_known_user, node_version)
     -- INTERNAL can mean that the original request exceeded its CPU time limit.
     if request.code == "INTERNAL" then reasons[#reasons + 1] = "A replay has no limit on CPU time." end
     reasons[#reasons + 1] = "The policy keeps data in Lua variables between requests, or the user's roles have changed."
-    reasons[#reasons + 1] = ("The leader ran other built-in code than this program: the profile sets `lua`, or the "
-        .. "versions differ (the node runs %s)."):format(node_version)
+    reasons[#reasons + 1] = ("The leader and this debugger use different built-in code: the profile sets `lua`, or "
+        .. "the Usher versions differ (the node runs %s)."):format(node_version)
     return reasons
 end
 

@@ -21,11 +21,11 @@ end
 
 local function key_of(place) return place.event.id .. ":" .. place.category end -- Identifies a flight's cabin.
 
---- Counts the order's passengers who have no seat yet. Returns { event, category, label, count } for each cabin.
+--- Counts the order's passengers who have no seat. Returns a map from cabin key to { event, category, label, count }.
 local function cabins_of(order)
     local cabins = {}
     for _, place in ipairs(order.seats) do
-        if place.area then
+        if place.area then -- This entry stands for `place.count` passengers who have a cabin but no seat yet.
             local key = key_of(place)
             local cabin = cabins[key] or { event = place.event, category = place.category,
                 label = place.label, count = 0 }
@@ -55,9 +55,9 @@ local function seats_by_cabin(tx, order)
     return free
 end
 
---- Implements `check-in`, which assigns seats to the passengers of a booking who so far have only a place in a cabin.
+--- Implements `check-in`, which assigns seats to the passengers of a booking who have a ticket for a cabin but no seat.
 local function check_in(tx, req)
-    local order, all = req.order, {} -- `all` becomes the order's new list of places.
+    local order, all = req.order, {} -- `all` becomes the order's new list of tickets.
     if order.status ~= "booked" then
         deny { code = "CONFLICT", message = ("the order is %s, not booked"):format(order.status) }
     end

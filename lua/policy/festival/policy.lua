@@ -18,7 +18,7 @@ local function count(tx, ask, category)
     return ask.after == "booked" and booked or held + booked
 end
 
--- A customer needs one admission ticket (category "field") per camping place, counted over all of their orders. If a
+-- A customer needs one admission ticket (category "field") per camping ticket, counted over all of their orders. If a
 -- cancellation has left them too few tickets, they may still make any request that does not increase the shortfall.
 local camp_with_ticket = rule {
     name = "camp-with-ticket", on = { "take", "reseat", "confirm" },

@@ -2,7 +2,7 @@
 -- may be transferred only once. Each event names its tour: add-event ... --attributes '{"tour":"2026"}'
 local MOST = 4
 
---- Returns how many of the places are at events of this tour.
+--- Returns how many of the tickets in `places` are for events of this tour.
 local function tickets(places, tour)
     local n = 0
     for _, place in ipairs(places) do

@@ -1,4 +1,4 @@
---- Helpers for the built-in rules: parameter validation, counting places, and parsing times.
+--- Helpers for the built-in rules: parameter validation, counting tickets, and parsing times.
 local time_zone = require "engine.time_zone"
 local policy = require "engine.policy"
 
@@ -145,11 +145,11 @@ function M.heads(places, event)
     return n
 end
 
---- Returns whether the request `ask` is a move that does not increase the order's number of places at the event. Such a
---- move is allowed even if the customer is over a limit, which can happen through an exempt role or an earlier policy.
---- `ask.gains` lists the places that the order gets, and `ask.leaves` those that it gives up.
+--- Returns whether the request `ask` is a move that does not increase the order's number of tickets for the event. Such
+--- a move is allowed even if the customer is over a limit, which can happen through an exempt role or an earlier
+--- policy. `ask.gains` lists the tickets that the order gets, and `ask.leaves` those that it gives up.
 ---@param ask Ask
----@param count? fun(places: Place[], event: Event): integer Counts places for the limit. The default is M.heads.
+---@param count? fun(places: Place[], event: Event): integer Counts tickets for the limit. The default is M.heads.
 ---@return boolean
 function M.adds_nothing(ask, count)
     count = count or M.heads
@@ -163,7 +163,7 @@ function M.keeps_size(ask)
     return ask.verb == "reseat" and M.heads(ask.gains, ask.event) == M.heads(ask.leaves, ask.event)
 end
 
---- Returns the numbered seats among the places.
+--- Returns the numbered seats in the list `places`, without the standing tickets.
 ---@param places Place[]
 ---@return Seat[]
 function M.seats(places)

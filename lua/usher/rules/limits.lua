@@ -1,4 +1,4 @@
---- Rules that limit the number of places per customer, per order and per event.
+--- Rules that limit the number of tickets per customer, per order and per event.
 local common = require "usher.rules.common"
 local rule = require("engine.policy").rule
 local shortcuts = require "engine.shortcuts"
@@ -10,10 +10,10 @@ local M = {}
 local function count_with_is(n) return n == 1 and "1 is" or n .. " are" end
 local function count_with_was(n) return n == 1 and "1 was" or n .. " were" end
 
---- Limits the number of places that one customer can have at an event, over all holds and bookings. A move that adds no
---- places is allowed even if the customer is already over the limit.
----@param n integer The maximum number of places.
----@param spec? { exempt?: string[], category?: string } With `category`, only places of that category count.
+--- Limits the number of tickets that one customer can have for an event, over all holds and bookings. A move that adds
+--- no tickets is allowed even if the customer is already over the limit.
+---@param n integer The maximum number of tickets.
+---@param spec? { exempt?: string[], category?: string } With `category`, only tickets of that category count.
 ---@return Rule rule A rule that rejects with `LIMIT`.
 function M.max_per_customer(n, spec)
     n = common.need("max_per_customer", "the limit", "count", n)
@@ -37,7 +37,7 @@ function M.max_per_customer(n, spec)
             if is_change and common.adds_nothing(ask, count) then return true end
             local event = ask.event
             local held, booked = tx:count(event, ask.customer, category)
-            -- `has` counts the customer's places in other orders. `wants` counts the places that this order would have.
+            -- `has` counts the customer's tickets in other orders. `wants` counts those that this order would have.
             local has = held + booked
             if is_change and common.has_order(ask) then has = has - count(ask.order.seats, event) end
             local wants = category and count(ask.seats, event) or ask.size
@@ -53,9 +53,9 @@ function M.max_per_customer(n, spec)
     })
 end
 
---- Sets a minimum and a maximum for the number of places that one order can have at an event. The rule is checked again
---- when a hold is confirmed, because releasing some places can leave too few. The rule also checks a move to other
---- seats if the move changes the number of places at the event.
+--- Sets a minimum and a maximum for the number of tickets that one order can have for an event. The rule is checked
+--- again when a hold is confirmed, because releasing some tickets can leave too few. The rule also checks a move to
+--- other seats if the move changes the number of tickets for the event.
 ---@param spec { min?: integer, max?: integer, step?: integer, at?: "confirm", exempt?: string[] } The number of tickets
 --- must be between `min` and `max`, and a multiple of `step`. With `at = "confirm"`, a hold can have any size, and the
 --- limits apply only when the hold is booked.
@@ -91,9 +91,10 @@ function M.party(spec)
     })
 end
 
---- Limits the total number of held and booked places at an event.
----@param spec { seats?: integer, percent?: number, exempt?: string[] } Give either `seats`, a number of places, or
---- `percent`, a percentage of all seats and standing places. The resulting number of places is rounded down.
+--- Limits the total number of held and booked tickets for an event.
+---@param spec { seats?: integer, percent?: number, exempt?: string[] } Give either `seats`, a number of tickets, or
+--- `percent`, a percentage of the event's capacity, including standing areas. The resulting number of tickets is
+--- rounded down.
 ---@return Rule rule A rule that rejects with `LIMIT`.
 function M.occupancy(spec)
     local given = common.read("occupancy", spec, { seats = "count", percent = "percent" })
@@ -126,8 +127,8 @@ function M.occupancy(spec)
     }
 end
 
--- Returns whether any of the places has a ticket type that is a key of `types`. The `quota` rule calls this function
--- first, so that most requests skip the counting.
+-- Returns whether any entry of `places` has a ticket type that is a key of `types`. The `quota` rule calls this
+-- function first, so that most requests skip the counting.
 local function has_any_type(places, types)
     for i = 1, #places do
         if types[places[i].type] then return true end
@@ -135,7 +136,7 @@ local function has_any_type(places, types)
     return false
 end
 
--- Counts the places at an event that have the given ticket type.
+-- Counts the tickets in `places` that are for `event` and have the ticket type `kind`.
 local function count_tickets(places, event, kind)
     local n = 0
     for _, place in ipairs(places) do

@@ -48,8 +48,8 @@ function M.adjacent(spec)
     }
 end
 
---- Returns true if the request `ask` is a move that frees this seat. `ask.leaves` lists the places that the order gives
---- up.
+--- Returns true if the request `ask` is a move that frees this seat. `ask.leaves` lists the tickets that the order
+--- gives up.
 local function vacates(ask, seat)
     for _, place in ipairs(ask.leaves) do
         if place.seat == seat then return true end

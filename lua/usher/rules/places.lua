@@ -161,7 +161,7 @@ function M.channels(list)
     local exempt = common.read("channels", { exempt = rawget(list, "exempt") }, {}).exempt
     for i, spec in ipairs(list) do channels[i] = parse_channel(i, spec) end
     -- Returns whether the request may take the seat or area `place`. `has(channel, place)` tests whether a channel
-    -- contains that place.
+    -- contains that seat or area.
     local function may_take(tx, ask, place, has)
         local is_in_channel = false
         for _, channel in ipairs(channels) do

@@ -103,8 +103,8 @@ local function order_place_argument(crowd, place, count, kind)
     return kind and word .. "=" .. kind or word
 end
 
--- Picks an earlier order and returns its reference, such as "$17", and its places. Returns nil if there is no earlier
--- order or the chosen one has no places.
+-- Picks an earlier order and returns its reference, such as "$17", and its list of tickets. Returns nil if there is no
+-- earlier order or the chosen one has no tickets.
 local function pick_order(crowd)
     local ref = crowd:order()
     local order = ref and crowd.house:order(ref:sub(2)) -- The fixture knows the order "$17" by the name "17".
@@ -125,7 +125,8 @@ end
 
 -- ---- Taking -----------------------------------------------------------------------------
 
---- Returns an action that generates the command `verb` (hold or book) for random places, sometimes at two events.
+--- Returns an action that generates the command `verb` (hold or book) for random seats and standing tickets. The
+--- command sometimes covers two events.
 local function take(verb)
     return function(crowd)
         local event = crowd.random:pick(crowd.events)

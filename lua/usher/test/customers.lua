@@ -89,7 +89,7 @@ function Customers:step()
     return line, pick_user(self)
 end
 
--- Returns whether the order has ended. An order that has lost only some of its places is still live.
+-- Returns whether the order has ended. An order that has lost only some of its tickets is still live.
 local function has_ended(self, id)
     local order = self.house:order(id)
     return not order or (order.status ~= "held" and order.status ~= "booked")

@@ -13,7 +13,7 @@
 ---@field late_confirm? boolean Whether an expired hold can still be confirmed while its seats are free. If an order has
 --- several events, this setting must be on for each of them.
 ---@field rules? (Rule|function)[] The rules, in the order in which they run. A plain function is a rule's `check`.
----@field price? fun(tx: Tx, ask: Ask, seat: Place): integer Returns the price of one place. By default, places cost 0.
+---@field price? fun(tx: Tx, ask: Ask, seat: Place): integer Returns the price of one ticket. The default price is 0.
 ---@field charges? Charge[]|fun(tx: Tx, ask: Ask, event: Event): Charge[] Up to 8 fees, discounts and taxes for each
 --- order, or a function that returns them.
 ---@field questions? Question[] Up to 32 questions that buyers answer for each order or each ticket.

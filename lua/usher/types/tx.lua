@@ -386,11 +386,11 @@ function Tx:judge(ask) end
 ---
 --- For a seat, the method returns up to 16 free blocks of adjacent seats in the same category, nearest first.
 ---
---- For an area, the method returns other areas of the event that have enough free places. Areas of the same category
---- come first, ordered by how close they are to the given area in the chart's list of areas. The search examines at
---- most a few hundred areas.
+--- For an area, the method returns other areas of the event that have room for `count` more people. Areas of the same
+--- category come first, ordered by how close they are to the given area in the chart's list of areas. The search
+--- examines at most a few hundred areas.
 ---@param seat Seat|Area The starting point.
----@param count integer The number of places needed.
+---@param count integer The number of seats or standing tickets needed.
 ---@param options? NearOptions|integer For a seat, the search options. For an area, the maximum number of results.
 ---@return Seat[][]|Area[] found The blocks of seats, or the areas.
 function Tx:near(seat, count, options) end
@@ -435,7 +435,7 @@ function Tx:chart_remove(id) end
 
 --- Switches an event to another seating chart. Occupied seats are matched by alias, then by section, row and number,
 --- and then by label. If an occupied seat has no match in the new chart, it is listed in `lost` and nothing changes.
---- After the switch, look up the event's seat, row, area and place objects again. Using an object from before the
+--- After the switch, look up the event's seat, row, area and `Place` objects again. Using an object from before the
 --- switch raises an error, unless the new chart has the same label or name at the same position. Changing `chart` with
 --- `tx:event_set` invalidates these objects too.
 ---@param event Event The event.

@@ -3,7 +3,7 @@ local declare = require "node.api.declare"
 
 declare.section "Data of plugins"
 
-declare.object("PluginValue", "One of a plugin's own keys.", {
+declare.object("PluginValue", "A key in a plugin's private key-value data. `plugin-get` also returns its value.", {
     { "key", "string", "The key." },
     { "value?", "any", "The value that `plugin-get` found. It is absent if the key has none." },
     declare.INDEX,
