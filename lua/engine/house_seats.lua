@@ -123,7 +123,8 @@ local function release_key(tx, key)
     local event = tx:event(key:sub(#PREFIX + 1))
     if not event then return tx:set(key, nil) end -- The event has been removed.
     local left_ms = (event.starts_at or math.maxinteger) - tx.now -- The time until the event starts.
-    for _, before_ms in pairs(tx:get(key)) do -- `before_ms` is how long before the start a seat goes on sale.
+    -- Each seat goes on sale `before_ms` milliseconds before the event starts.
+    for _, before_ms in pairs(tx:get(key)) do
         if before_ms >= left_ms then
             -- This seat's release time has come. Put it on sale, with every other seat whose release time has come.
             M.release(tx, event, function(_, seat_before_ms) return seat_before_ms >= left_ms end)

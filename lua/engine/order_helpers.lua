@@ -1,5 +1,8 @@
---- Helpers for the transaction commands: common rejections, an order's places, and paginated lists. Stored policies may
---- contain copies of those commands, so the functions of this module must keep their names and behavior.
+--- Helpers for the built-in transaction commands. They reject invalid requests, work with an order's seats and standing
+--- tickets (its "places"), and paginate lists.
+---
+--- Do not change the names or the behavior of these functions. A deployed policy may contain its own copy of a built-in
+--- command, and that copy still calls this module after Usher is upgraded.
 local policy = require "engine.policy"
 local deny = policy.deny
 
@@ -8,7 +11,7 @@ local M = {}
 --- The maximum number of rows in a list response.
 M.LIST_MAX = 1000
 
--- Calls `visit` for the event of each place. An event may be visited more than once.
+-- Calls `visit` for the event of each entry of `places`. An event may be visited more than once.
 local function each_event_of(places, visit)
     local last
     for _, place in ipairs(places) do
@@ -18,7 +21,7 @@ local function each_event_of(places, visit)
     end
 end
 
---- Returns the default duration of a hold of these places, which is the shortest `hold_ttl` of their events.
+--- Returns the default duration of a hold of the tickets in `places`. It is the shortest `hold_ttl` of their events.
 ---@param places Place[]
 ---@return integer ms
 function M.hold_ttl(tx, places)

@@ -149,24 +149,25 @@ end
 
 -- ---- Preparing a plugin's parts -----------------------------------------------------------
 
---- Returns a plugin's rule in the form that engine/rule_runner.lua runs. `name` is the plugin's name, and `guard` wraps
---- a function so that it runs with the plugin's own `tx`.
+--- Returns a plugin's rule in the form that engine/rule_runner.lua runs. `name` is the plugin's name.
+--- `guard(what, f)` wraps the function `f` so that it runs with the plugin's own `tx`. The text `what` identifies `f`
+--- in error messages.
 local function prepare_rule(original, name, guard)
     local what = ("rule '%s'"):format(original.name)
     local out = copy(original) ---@type any
     out.name, out.plugin, out.where = name .. "/" .. original.name, name, {}
     -- `fail` raises an error that is attributed to the plugin. engine/rule_runner.lua uses it to report a faulty rule.
     out.fail = guard(what, function(message) error(message, 0) end)
-    -- The rule receives `view`, a proxy for the request, instead of the request itself. The proxy is reused until the
-    -- request or its event changes. tx:best calls the rule's `seat` function many times, and the rule may cache values
-    -- in the proxy between these calls.
+    -- `ask` is the booking request. The rule receives `view`, a proxy for `ask`. The proxy is reused until `ask` or its
+    -- event changes, so that the rule can cache values in the proxy between calls.
     local last_ask, last_event, view
     for _, member in ipairs { "check", "seat" } do
         local f = original[member]
         if f then
             local guarded = guard(what, f)
             out.where[member] = M.native.where(f) -- The function's location in the plugin's source.
-            -- `ask` is the booking request.
+            -- Only the rule's `seat` function gets the last two arguments. `seat` is the seat to evaluate.
+            -- `place` is the request's item for that seat, with details such as the ticket type. It may be nil.
             out[member] = function(tx, ask, seat, place)
                 if ask ~= last_ask or rawget(ask, "event") ~= last_event then
                     last_ask, last_event, view = ask, rawget(ask, "event"), view_of(ask)

@@ -540,7 +540,7 @@ local function candidates(tx, ask, denial)
     return list
 end
 
--- Returns whether the price function, if there is one, returns a valid price for every place.
+-- Returns whether the price function, if there is one, returns a valid price for every entry of `ask.seats`.
 local function has_price(tx, ask)
     for _, place in ipairs(ask.seats) do
         local price = tx:settings(place.event).price
@@ -614,7 +614,7 @@ function M.alternative(tx, ask, denial)
         return
     end
     local tries = {} -- The blocks of seats to try.
-    local numbered = false -- Whether all requested places are numbered seats.
+    local numbered = false -- Whether all requested tickets are for numbered seats.
     if ask.verb ~= "confirm" and not ask.exchange and #ask.gains > 0 then
         local one_type = true
         numbered = true

@@ -8,9 +8,10 @@ local M = {}
 
 --- Conditions under which a rule certainly allows a new order at one event. An omitted field sets no limit.
 ---@class Bounds
----@field size_min? integer The fewest places in the order.
----@field size_max? integer The maximum number of places in the order.
----@field customer_max? integer The maximum number of places that the customer has at the event, including the order's.
+---@field size_min? integer The minimum number of tickets in the order.
+---@field size_max? integer The maximum number of tickets in the order.
+---@field customer_max? integer The maximum number of tickets that the customer has for the event, including the
+--- order's.
 ---@field held_max? integer The maximum number of tickets that the customer has on hold, including those of the new
 --- order. This limit is checked only if the new order is a hold.
 ---@field untyped? true If set, the order must not specify any ticket types.

@@ -14,7 +14,7 @@ function M.read(order)
     if not answers then return nil end
     for _, place in ipairs(order.seats) do
         local list = by_place[key_of(place)] or {}
-        -- Append the answers of this place's tickets, which are the next `place.count` elements of `answers`.
+        -- Append the answers for the tickets in `place`. They are the next `place.count` elements of `answers`.
         by_place[key_of(place)] = table.move(answers, tickets_done + 1, tickets_done + place.count, #list + 1, list)
         tickets_done = tickets_done + place.count
     end

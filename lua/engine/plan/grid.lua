@@ -163,7 +163,7 @@ local function is_ruler(grid_lines, kinds)
 end
 
 --- Returns whether a grid column holds row names rather than seats. `drawn` lists the grid's lines that have seats, and
---- `kinds` maps a cell's text to its classification. A single cell with a letter or a word usually decides the result.
+--- `kinds` maps a cell's text to its classification. The result is true if any cell looks like a row name, such as "A".
 --- A column of numbers holds row names if both of these are true:
 --- - In some line, the cell to the right does not continue the seat numbering, which has steps of 1 or 2.
 --- - No two consecutive lines have the same number in this column.
@@ -178,6 +178,7 @@ local function names_rows(drawn, column, kinds)
         if cell.kind == "label" and (following.kind == "number" or following.kind == "mark") then return true end
         -- Compare a number with the next cell, unless this is the first line and it is a header of seat numbers.
         if cell.kind == "number" and (i > 1 or not is_ruler(drawn, kinds)) then
+            -- `runs[1].number` is the number in a cell, as a string.
             -- `step` is the difference between the two numbers, or false if the next cell is not a number.
             local step = following.kind == "number"
                 and tonumber(following.runs[1].number) - tonumber(cell.runs[1].number)
