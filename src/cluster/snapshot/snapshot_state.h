@@ -41,7 +41,8 @@ struct snapshot_state {
          * is the index of the last entry in those older segments, or 0. The purge waits for a
          * snapshot that covers this entry. */
         uint64_t boundary;
-        /* Earliest time to retry after deleting the old segments and snapshots has failed. */
+        /* If the purge fails to delete the old log segments and snapshots, it waits until this time
+         * before it tries again. */
         uint64_t retry_ms;
         /* The journal is still starting the new segment or deleting the old files. */
         bool waiting;
