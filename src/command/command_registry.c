@@ -443,8 +443,9 @@ void registry_remove_kind(struct registry *r, int kind)
     }
 }
 
-/* Returns the command name or alias with the smallest edit distance to `name`, or NULL if none is
- * close enough. Ties are broken alphabetically. */
+/* Returns the command name or alias that is most similar to the mistyped `name`, or NULL if none is
+ * close enough. Ties are broken alphabetically. The distance between two names is the number of
+ * typos: characters that are added, missing, replaced or swapped. */
 const char *registry_nearest(const struct registry *r, struct span name)
 {
     const char *best = NULL;
