@@ -154,30 +154,30 @@ static void job_done(struct env_job *job)
 {
     struct backlog *b = job->arg;
     struct backlog_writer *w = b->writer;
-    bool wrote = w->batch.len > 0;
+    bool had_records = w->batch.len > 0;
     w->busy = false;
-    w->full_id = 0;            /* The job was responsible for syncing the previous, full file. */
-    w->oldest = w->remove_end; /* The job was also responsible for deleting the older files. */
+    w->full_id = 0;            /* 0 means that the next job has no full file to sync. */
+    w->oldest = w->remove_end; /* Files with IDs below `oldest` now count as deleted. */
     log_write_state(w);
     if (w->code == 0) {
-        if (wrote) {
-            /* The file that the job wrote to is still the last one in the list. No file is added
-             * while a job runs, and the newest file is never dropped. */
+        if (had_records) {
+            /* Update the size of the file that the job wrote to. It is still the newest file,
+             * because no file is added while a job runs. */
             newest(b)->bytes = w->file.bytes + w->head_len + w->batch.len;
             w->kept = w->batch_reached; /* All messages up to this log index have been written. */
         }
         /* After a sync, neither the file nor the directory needs another one. A write without a
          * sync leaves the file unsynced. */
-        w->unsynced = !w->sync && (wrote || w->unsynced);
+        w->unsynced = !w->sync && (had_records || w->unsynced);
         w->dir_needs_sync = w->dir_needs_sync && !w->sync;
-    } else if (wrote) {
+    } else if (had_records) {
         w->lost = true; /* The write failed, so the next write must record a gap. */
     }
     /* Empty the buffer. Its memory is freed if it has grown beyond a quarter of the file size
      * limit. */
     buf_recycle(&w->batch, BACKLOG_FILE_BYTES / 4);
-    if (wrote && w->code == 0) {
-        b->grown(b->arg);
+    if (had_records && w->code == 0) {
+        b->grown(b->arg); /* Notify the readers. */
     }
     if (w->tail.len > 0 && w->code == 0) { /* More records are waiting to be written. */
         next_job(b, /*sync=*/false);
