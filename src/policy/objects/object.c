@@ -113,7 +113,8 @@ void object_push_area(lua_State *L, uint32_t event, uint32_t area)
     push_interned(L, OBJECT_AREA, event, area);
 }
 
-/* Pushes a place object with this ticket type and custom JSON data. [-0, +1] */
+/* Pushes a Lua object for the seat or standing tickets in `place`. The object also holds the ticket
+ * type and the custom JSON data. [-0, +1] */
 void object_push_place(lua_State *L, const struct place *place, struct span type, struct span data)
 {
     object_push_ticket(L, place, type, data, SPAN_EMPTY);

@@ -1,4 +1,5 @@
-/* The objects that scripts see: events, rows, seats, areas, places, orders and `tx` itself.
+/* The objects that scripts see: events, rows, seats, areas, orders, `Place` objects and `tx`
+ * itself. A `Place` object is one seat, or several standing tickets, in a request or an order.
  *
  * An object only identifies something in the store, and every access reads the store again. Using
  * an object after the call that created it has ended raises an error. Every full userdata that a
@@ -33,7 +34,8 @@ void object_push_event(lua_State *L, const struct event *ev);
 void object_push_row(lua_State *L, uint32_t event, uint32_t row);
 void object_push_seat(lua_State *L, uint32_t event, uint32_t seat);
 void object_push_area(lua_State *L, uint32_t event, uint32_t area);
-/* Pushes a place object. The ticket `type` and the JSON `data` may be empty. */
+/* Pushes a Lua object for the seat or standing tickets in `p`. The ticket `type` and the JSON
+ * `data` may be empty. */
 void object_push_place(lua_State *L, const struct place *p, struct span type, struct span data);
 void object_push_order(lua_State *L, struct span id);
 /* Pushes an object that wraps JSON text, which a response includes verbatim. */
@@ -74,8 +76,8 @@ const struct order *object_order(lua_State *L, int index);
  * missing. */
 const struct event *vm_event(lua_State *L, uint32_t number);
 const struct order *vm_order(lua_State *L, struct span id);
-/* Gets the event and number of a seat, area (PLACE_AREA | area) or place object. Returns false for
- * any other value. */
+/* Gets the event and number of a seat, area or `Place` object. An area's number has the bit
+ * PLACE_AREA set. Returns false for any other value. */
 bool object_place(lua_State *L, int index, uint32_t *event, uint32_t *number);
 /* Gets the event and seat number of the Lua object at `index`. Returns false unless the object
  * denotes a numbered seat. */

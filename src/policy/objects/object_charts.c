@@ -1,5 +1,5 @@
 /* Detects Lua objects that became outdated because their event got another seating chart while a
- * command was running. A seat, row, area or place object identifies its subject by a number, and
+ * command was running. A seat, row, area or `Place` object identifies its subject by a number, and
  * that number can mean something else in another chart.
  *
  * An event gets another chart when a command changes the chart, and again if that change is undone.
@@ -46,7 +46,7 @@ void object_charts_track(lua_State *L, const struct event *ev)
     lua_settop(L, top);
 }
 
-/* Returns the event of a seat, row, area or place object. Returns NULL for other objects, and if
+/* Returns the event of a seat, row, area or `Place` object. Returns NULL for other objects, and if
  * the event has been removed. */
 static const struct event *event_of(lua_State *L, const struct object *o)
 {

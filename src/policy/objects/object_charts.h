@@ -1,4 +1,4 @@
-/* Detects outdated seat, row, area and place objects. Such a Lua object stores a position in its
+/* Detects outdated seat, row, area and `Place` objects. Such a Lua object stores a position in its
  * event's seating chart. The position can become wrong if the event is given another chart during
  * the current call. If a call changes no chart, the check costs only one comparison. */
 #ifndef USHER_POLICY_OBJECT_CHARTS_H
@@ -6,7 +6,7 @@
 
 #include "policy/objects/object.h"
 
-/* Starts recording the original seating chart of each Lua object for a seat, row, area or place.
+/* Starts recording the original seating chart of each seat, row, area and `Place` object.
  * Call this function before changing the chart of the event `ev`. Also call it before creating an
  * event, with NULL as `ev`. [-0, +0] */
 void object_charts_track(lua_State *L, const struct event *ev);
@@ -22,8 +22,9 @@ static inline bool object_charts_tracked(const struct policy *p)
     return p->objects.charts_epoch == p->epoch;
 }
 
-/* Tags the new object `o` with its event's current seating chart. `o` is a seat, row, area or place
- * object. Does nothing unless object_charts_track() has run during the current call. [-0, +0] */
+/* Tags the new object `o` with its event's current seating chart. `o` is a seat, row, area or
+ * `Place` object. Does nothing unless object_charts_track() has run during the current call.
+ * [-0, +0] */
 static inline void object_note_chart(lua_State *L, struct object *o)
 {
     if (object_charts_tracked(vm_of(L))) {

@@ -67,10 +67,10 @@ static int object_newindex(lua_State *L)
     return luaL_error(L, "a %s is read-only", object_kind_name(o->kind));
 }
 
-/* The __eq metamethod. Two places are equal if they have the same event, seat or area, and count.
- * Two orders are equal if they have the same ID. Objects from different calls (`epoch`) are never
- * equal. Events, rows, seats and areas need no such comparison, because a cache ensures that each
- * has only one Lua object. */
+/* The __eq metamethod. Two `Place` objects are equal if they have the same event, seat or area, and
+ * count. Two orders are equal if they have the same ID. Objects from different calls (`epoch`) are
+ * never equal. Events, rows, seats and areas need no such comparison, because a cache ensures that
+ * each has only one Lua object. */
 static int object_eq(lua_State *L)
 {
     const struct object *a = lua_touserdata(L, 1), *b = lua_touserdata(L, 2);

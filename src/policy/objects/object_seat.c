@@ -1,5 +1,6 @@
-/* Implements the fields and methods of seats and places. A place is a seat or a part of an area in
- * a request or order, together with its ticket type, count and price. */
+/* Implements the fields and methods of seat objects and `Place` objects. A `Place` object is one
+ * seat, or several standing tickets, in a request or an order. It also has a ticket type, a count
+ * and a price. */
 #include <lauxlib.h>
 
 #include "policy/objects/object_class.h"
@@ -122,8 +123,8 @@ const luaL_Reg seat_methods[] = { { "next", seat_next }, { NULL, NULL } };
 bool place_field(lua_State *L, int index, const struct object *o, int field)
 {
     bool is_area = (o->number & PLACE_AREA) != 0;
-    /* `base` is a temporary object for the place's seat or area. The copy lacks the flexible array
-     * member `id`, which is safe because seats and areas do not use it. */
+    /* `base` is a temporary object for the seat or area that `o` refers to. The copy lacks the
+     * flexible array member `id`, which is safe because seats and areas do not use it. */
     struct object base = *o;
     base.number = o->number & ~PLACE_AREA;
     switch (field) {

@@ -1,4 +1,5 @@
-/* Converts seat arguments and Lua values to places (event, seat number, count) and back.
+/* Converts seat arguments and Lua values to `struct place` values (event, seat or area number,
+ * ticket count) and back.
  *
  * An argument names a seat of the command's event, a seat of another event (EVENT:A1), a range, or
  * an area with a count, each with an optional ticket type. A plain label is the fast path and needs
@@ -85,7 +86,7 @@ static const struct event *find_in_order(lua_State *L, const struct order *o, st
 {
     struct store *s = vm_store(L);
     const struct event *found = NULL, *ev = NULL;
-    int64_t n = -1; /* The number of the place with this label in `ev`, or -1 if there is none. */
+    int64_t n = -1; /* The number of the seat or area with this label in `ev`, or -1 if none. */
     for (uint32_t i = 0; i < o->places_count; i++) {
         if (ev == NULL || ev->number != o->places[i].event) {
             ev = store_event_number(s, o->places[i].event);
@@ -105,7 +106,7 @@ static const struct event *find_in_order(lua_State *L, const struct order *o, st
     return found;
 }
 
-/* Returns the event that all of the order's places belong to, or NULL if they do not all belong to
+/* Returns the event that all of the order's tickets belong to, or NULL if they do not all belong to
  * the same event. */
 static const struct event *only_event(lua_State *L, const struct order *o)
 {
@@ -152,8 +153,9 @@ static const struct event *find_place(lua_State *L, struct span label, const str
 
 /* ---- From seat arguments to place objects ---------------------------------------------------- */
 
-/* Appends a place object to the Lua list. Updates list->ascending, which stays true while the
- * places are in strictly ascending order of event and number. */
+/* Appends a Lua object for the seat or standing tickets in `p` to the Lua list. Updates
+ * list->ascending, which stays true while the entries are in strictly ascending order of event and
+ * number. */
 static void append_place(lua_State *L, struct place_list *list, const struct place *p,
                          struct span type, struct span data)
 {
@@ -190,8 +192,9 @@ static void append_range(lua_State *L, struct place_list *list, const struct eve
     }
 }
 
-/* Appends to `list` the places that the parsed seat argument `word` denotes. If the argument names
- * no event, its label is looked up in the event `ev` or, if `ev` is NULL, in the order `o`. */
+/* Appends to `list` the seats or standing tickets that the parsed seat argument `word` denotes. If
+ * the argument names no event, its label is looked up in the event `ev` or, if `ev` is NULL, in the
+ * order `o`. */
 static void append_seat_argument(lua_State *L, struct place_list *list,
                                  const struct seat_word *word, const struct event *ev,
                                  const struct order *o)
@@ -248,7 +251,7 @@ void places_resolve(lua_State *L, struct place_list *list, struct span word, boo
 
 /* ---- From Lua values to places --------------------------------------------------------------- */
 
-/* Initializes `p` with `count` zeroed places in the given arrays, and returns it. */
+/* Initializes `p` with `count` zeroed entries in the given arrays, and returns it. */
 static struct places *places_init(struct places *p, uint32_t count, struct place *place,
                                   struct span *type)
 {
@@ -260,10 +263,10 @@ static struct places *places_init(struct places *p, uint32_t count, struct place
     return p;
 }
 
-/* Allocates a list of `count` zeroed places, and pushes the userdata that owns it. [-0, +1] */
+/* Allocates a list of `count` zeroed entries, and pushes the userdata that owns it. [-0, +1] */
 struct places *places_new(lua_State *L, uint32_t count)
 {
-    /* One allocation holds the struct, then the places, and then their ticket types. */
+    /* One allocation holds the struct, then its `place` array, and then its `type` array. */
     size_t bytes = sizeof(struct places) + count * (sizeof(struct place) + sizeof(struct span));
     /* Reserve one Lua user value. It can anchor the memory that the list points to, so that the
      * garbage collector does not free that memory. */
@@ -273,8 +276,8 @@ struct places *places_new(lua_State *L, uint32_t count)
 }
 
 /* Creates the table at stack index `anchors` on first use. The table references the strings that
- * the C list of places points to. This keeps the strings from being garbage-collected if a rule
- * removes a place from the script's Lua list. */
+ * a `struct places` points to. This keeps the strings from being garbage-collected if a rule
+ * removes an entry from the script's Lua list. */
 static void ensure_anchor_table(lua_State *L, int anchors)
 {
     if (lua_isnil(L, anchors)) {
@@ -283,8 +286,8 @@ static void ensure_anchor_table(lua_State *L, int anchors)
     }
 }
 
-/* Pops a string and makes it the ticket type of place `i`. The table at stack index `anchors` keeps
- * the string alive. [-1, +0] */
+/* Pops a string and makes it the ticket type of out->place[i]. The table at stack index `anchors`
+ * keeps the string alive. [-1, +0] */
 static void set_place_type(lua_State *L, struct places *out, uint32_t i, int anchors)
 {
     ensure_anchor_table(L, anchors);
@@ -293,9 +296,9 @@ static void set_place_type(lua_State *L, struct places *out, uint32_t i, int anc
     lua_rawseti(L, anchors, (lua_Integer)i + 1);
 }
 
-/* Pops a JSON string and makes it the custom data of place `i`. The string is stored in the table
- * at stack index `anchors`, so that it is not garbage-collected. `out->data` is allocated on first
- * use, because few places have data. [-1, +0] */
+/* Pops a JSON string and makes it the custom data of out->place[i]. The string is stored in the
+ * table at stack index `anchors`, so that it is not garbage-collected. `out->data` is allocated on
+ * first use, because few tickets have data. [-1, +0] */
 static void set_place_data(lua_State *L, struct places *out, uint32_t i, int anchors)
 {
     ensure_anchor_table(L, anchors);
@@ -331,8 +334,8 @@ static void place_of_object(lua_State *L, struct places *out, uint32_t i, int an
         return;
     }
     int top = lua_gettop(L);
-    /* A place object has either no Lua user values, or its ticket type as user value 1 and its data
-     * as user value 2. */
+    /* A `Place` object has either no Lua user values, or its ticket type as user value 1 and its
+     * data as user value 2. */
     int type = lua_getiuservalue(L, top, 1);
     if (type == LUA_TSTRING) {
         set_place_type(L, out, i, anchors);
@@ -384,9 +387,9 @@ static int push_seat_option(lua_State *L, int table, const char *name)
     return lua_type(L, -1);
 }
 
-/* Replaces the table on top of the stack with a place object. The table has the field `seat` or
- * `area`, and optionally `event`, `type`, `count` and `data`. A label is looked up in the table's
- * `event`, or else in `ev`. */
+/* Replaces the table on top of the stack with a `Place` object (a seat or standing tickets). The
+ * table has the field `seat` or `area`, and optionally `event`, `type`, `count` and `data`. A label
+ * is looked up in the table's `event`, or else in `ev`. */
 static void place_of_table(lua_State *L, const struct event *ev)
 {
     enum { OPTION_SEAT, OPTION_AREA, OPTION_EVENT, OPTION_TYPE, OPTION_COUNT, OPTION_DATA };
@@ -518,8 +521,8 @@ struct places *places_read_into(lua_State *L, int index, const struct event *ev,
     struct places *p =
         allocates ? places_new(L, (uint32_t)n)
                   : places_init(&storage->places, (uint32_t)n, storage->place, storage->type);
-    /* Reserve a stack slot for the table that keeps the places' strings alive. It is created only
-     * when needed. */
+    /* Reserve a stack slot for the table that keeps the ticket type and data strings alive. It is
+     * created only when needed. */
     lua_pushnil(L);
     int anchors = lua_gettop(L);
     for (uint32_t i = 0; i < (uint32_t)n; i++) {
@@ -535,7 +538,7 @@ struct places *places_read_into(lua_State *L, int index, const struct event *ev,
     return p;
 }
 
-/* Pushes a Lua list with one place object for each place in `p`. [-0, +1] */
+/* Pushes a Lua list with one `Place` object for each entry of `p`. [-0, +1] */
 void places_push(lua_State *L, const struct places *p)
 {
     lua_createtable(L, (int)p->count, 0);
@@ -610,7 +613,7 @@ static bool same_place(const struct place *a, const struct place *b)
     return a->event == b->event && a->number == b->number;
 }
 
-/* Returns true if place `i` of `a` and place `k` of `b` have the same ticket type. */
+/* Returns true if a->place[i] and b->place[k] have the same ticket type. */
 static bool same_type(const struct places *a, uint32_t i, const struct places *b, uint32_t k)
 {
     return span_eq(a->type[i], b->type[k]);
@@ -634,7 +637,7 @@ static void subtract_matches(struct places *out, uint32_t i, const struct places
     }
 }
 
-/* Removes the places whose count is 0, keeping the order of the others. */
+/* Removes the entries whose ticket count is 0, keeping the order of the others. */
 static void drop_empty(struct places *out)
 {
     uint32_t n = 0;
@@ -650,7 +653,7 @@ static void drop_empty(struct places *out)
     out->count = n;
 }
 
-/* Returns the places in `all` that are not in `other`, in a userdata that is left on the stack. */
+/* Returns the tickets in `all` that are not in `other`, in a userdata that is left on the stack. */
 struct places *places_minus(lua_State *L, const struct places *all, const struct places *other)
 {
     struct places *out = places_new(L, all->count);

@@ -7,14 +7,15 @@
 
 #include "policy/objects/object.h"
 
-/* A list of `count` places. Its memory is owned by a userdata on the Lua stack. */
+/* A list of `count` entries. Each entry is one seat, or some standing tickets in one area. The
+ * list's memory is owned by a userdata on the Lua stack. */
 struct places {
     uint32_t count;
-    bool typed; /* At least one place has a ticket type. */
+    bool typed; /* At least one entry has a ticket type. */
     struct place *place;
-    /* Each place's ticket type. The Lua userdata that owns this struct keeps the strings alive. */
+    /* Each entry's ticket type. The Lua userdata that owns this struct keeps the strings alive. */
     struct span *type;
-    /* Each place's custom JSON data, or NULL if no place has any. The Lua userdata that owns this
+    /* Each entry's custom JSON data, or NULL if no entry has any. The Lua userdata that owns this
      * struct keeps the strings alive. */
     struct span *data;
 };
@@ -23,13 +24,13 @@ static inline struct span place_data(const struct places *p, uint32_t i)
     return p->data != NULL ? p->data[i] : span_make(NULL, 0);
 }
 
-/* Allocates a list of `count` zeroed places without ticket types. [-0, +1] */
+/* Allocates a list of `count` zeroed entries without ticket types. [-0, +1] */
 struct places *places_new(lua_State *L, uint32_t count);
-/* Converts the Lua argument at `index`, which is one seat or a list of seats, to a list of places.
+/* Converts the Lua argument at `index`, which is one seat or a list of seats, to a `struct places`.
  * Seat labels are looked up in the event `ev`, which may be NULL. Pushes the userdata that owns the
  * result. [-0, +1] */
 struct places *places_read(lua_State *L, int index, const struct event *ev);
-/* places_read_into() is like places_read(), but stores up to PLACES_INLINE_MAX places in the
+/* places_read_into() is like places_read(), but stores up to PLACES_INLINE_MAX entries in the
  * caller's struct, which saves an allocation per booking. The result must not outlive that struct.
  * [-0, +1] */
 #define PLACES_INLINE_MAX 8
@@ -40,13 +41,14 @@ struct places_storage {
 };
 struct places *places_read_into(lua_State *L, int index, const struct event *ev,
                                 struct places_storage *storage);
-/* Returns a copy of the order's places, and pushes the userdata that owns the copy. [-0, +1] */
+/* Returns a copy of the order's list of tickets, and pushes the userdata that owns the copy.
+ * [-0, +1] */
 struct places *places_of_order(lua_State *L, const struct order *o);
-/* Returns the places in `all` that are not in `other`. Pushes the userdata that owns the result.
+/* Returns the tickets in `all` that are not in `other`. Pushes the userdata that owns the result.
  * The result's ticket types point to the strings of `all`, which must stay alive. [-0, +1] */
 struct places *places_minus(lua_State *L, const struct places *all, const struct places *other);
 
-/* These functions push a Lua list of place objects. [-0, +1] */
+/* These functions push a Lua list of seats and standing tickets, as `Place` objects. [-0, +1] */
 void places_push(lua_State *L, const struct places *p);
 void places_push_order(lua_State *L, const struct order *o);
 
@@ -55,19 +57,20 @@ void places_push_order(lua_State *L, const struct order *o);
 void object_push_ticket(lua_State *L, const struct place *p, struct span type, struct span data,
                         struct span answers);
 
-/* A Lua list of place objects that is being built on the stack. */
+/* A Lua list of seats and standing tickets (`Place` objects) that is being built on the stack. */
 struct place_list {
     int index; /* Stack index of the list. */
     uint32_t n;
-    bool ascending; /* The places are in strictly ascending order, so there are no duplicates. */
+    bool ascending; /* The entries are in strictly ascending order, so there are no duplicates. */
     uint64_t last;  /* The last item's sort key: its event number and its seat or area number. */
     /* True if the seat labels came from Lua code. A label without an event is then reported as a
      * bug in that code, and not as a bad request. */
     bool script;
 };
-/* Parses `word`, the text of one seat argument, and appends the places that it names to `list`.
- * Seat labels are looked up in the event `ev` or, if `ev` is NULL, in the order `o`. Pass true for
- * `plain` if `word` is a simple label such as A1, which needs no parsing. [-0, +0] */
+/* Parses `word`, the text of one seat argument, and appends the seats or standing tickets that it
+ * names to `list`. Seat labels are looked up in the event `ev` or, if `ev` is NULL, in the order
+ * `o`. Pass true for `plain` if `word` is a simple label such as A1, which needs no parsing.
+ * [-0, +0] */
 void places_resolve(lua_State *L, struct place_list *list, struct span word, bool plain,
                     const struct event *ev, const struct order *o);
 

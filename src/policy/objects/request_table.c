@@ -1,6 +1,6 @@
 /* Builds a command's `req` table. Each argument is resolved against the store, so run(tx, req)
- * receives event, order and place objects, and unknown ones fail with NOTFOUND before any policy
- * code runs. */
+ * receives event, order and `Place` (seat or standing tickets) objects, and unknown ones fail with
+ * NOTFOUND before any policy code runs. */
 #include "policy/objects/places.h"
 
 #include <lauxlib.h>
@@ -97,15 +97,15 @@ static bool same_type(lua_State *L, int list, uint32_t i, uint32_t k)
     const uint32_t at[] = { i, k };
     for (int n = 0; n < 2; n++) {
         lua_rawgeti(L, list, (lua_Integer)at[n] + 1);
-        (void)lua_getiuservalue(L, -1, 1); /* The place object's ticket type. */
+        (void)lua_getiuservalue(L, -1, 1); /* The list entry's ticket type. */
     }
-    /* The stack now ends with: place i, its ticket type, place k, its ticket type. */
+    /* The stack now ends with: entry i, its ticket type, entry k, its ticket type. */
     bool same = lua_rawequal(L, -3, -1) != 0;
     lua_pop(L, 4);
     return same;
 }
 
-/* Rejects the request because it lists the place `o` twice. */
+/* Rejects the request because it lists the seat or area `o` twice. */
 static void reject_duplicate(lua_State *L, const struct object *o)
 {
     struct error e;
@@ -118,7 +118,7 @@ static void reject_duplicate(lua_State *L, const struct object *o)
     vm_reject_seat(L, &e, label);
 }
 
-/* Raises BADARG if the Lua list of `n` places contains a seat twice, because that is the caller's
+/* Raises BADARG if the Lua list of `n` entries contains a seat twice, because that is the caller's
  * mistake and not a conflict with another customer. An area may appear once per ticket type. If
  * `pairs` is true, the list alternates between the source and the destination of a move. A seat may
  * then appear once as a source and once as a destination, and an area any number of times. */
@@ -153,8 +153,8 @@ static void check_duplicates(lua_State *L, int list, uint32_t n, bool pairs)
     lua_settop(L, list); /* Pops the allocated buffer, if there is one. */
 }
 
-/* Resolves the values [i, end) of one seat argument. Pushes a list of places, or a single place if
- * the argument does not repeat. [-0, +1] */
+/* Resolves the values [i, end) of one seat argument. Pushes a list of `Place` objects (seats and
+ * standing tickets), or a single such object if the argument does not repeat. [-0, +1] */
 static void push_seats(lua_State *L, const struct call *call, size_t i, size_t end,
                        const struct context *c)
 {

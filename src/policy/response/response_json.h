@@ -1,4 +1,4 @@
-/* Renders orders, events and places as JSON.
+/* Renders orders, events, seats and standing tickets as JSON.
  *
  * The fields are part of the public protocol. A log `index` of 0 is omitted from the output. If
  * memory runs out, the buffer's `failed` flag is set. */

@@ -29,9 +29,9 @@ int hooks_atomic(lua_State *L, lua_CFunction f)
     return lua_gettop(L);
 }
 
-/* Pushes the list `removed`, the places that were removed from the order at stack index `order`. If
- * `removed` is NULL, the list depends on the order's status. A held or booked order gives an empty
- * list. Any other order gives all of its places. [-0, +1] */
+/* Pushes the list `removed`, the tickets that were removed from the order at stack index `order`.
+ * If `removed` is NULL, the list depends on the order's status. A held or booked order gives an
+ * empty list. Any other order gives all of its tickets. [-0, +1] */
 static void push_removed_places(lua_State *L, int order, const struct places *removed)
 {
     const struct order *o = object_order(L, order);
@@ -184,7 +184,7 @@ static void run_turns(lua_State *L, enum hook hook, int order, const struct plac
     if (hook == HOOK_RELEASE || hook == HOOK_CANCEL) {
         other = push_remaining_order(L, order);
     }
-    /* Every hook except `booked`, `pay` and `refund` receives the list of removed places. */
+    /* Every hook except `booked`, `pay` and `refund` receives the list of removed tickets. */
     if (hook != HOOK_BOOKED && hook != HOOK_PAY && hook != HOOK_REFUND) {
         push_removed_places(L, order, removed);
         removed_list = lua_gettop(L);
@@ -193,7 +193,7 @@ static void run_turns(lua_State *L, enum hook hook, int order, const struct plac
      * iteration 0 if the policy has no hook to run. */
     size_t start = first == 0 && set_count == 0 ? 1 : first;
     for (size_t turn = start; turn <= last; turn++) {
-        /* A hook may modify the list of removed places. The policy and each plugin therefore get
+        /* A hook may modify the list of removed tickets. The policy and each plugin therefore get
          * their own copy, except that the last one to run gets the original. */
         if (removed_list != 0 && turn < last) {
             push_copy(L, removed_list);

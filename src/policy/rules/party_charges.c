@@ -117,7 +117,7 @@ static bool has_charges(const struct ruleset *set)
     return set->charges != NULL || set->charges_function != LUA_NOREF;
 }
 
-/* Returns whether any of the places belongs to an event that has charges, such as fees or taxes. */
+/* Returns whether any ticket in `seats` is for an event with charges, such as fees or taxes. */
 bool charges_apply(lua_State *L, const struct places *seats)
 {
     bool any = false;
@@ -240,7 +240,7 @@ static void add_charges(lua_State *L, const struct ask *ask, const struct rulese
     }
 }
 
-/* Returns whether no earlier place in the list belongs to the same event as place `i`. */
+/* Returns whether entry `i` of `seats` is the first entry for its event. */
 static bool is_first_of_event(const struct places *seats, uint32_t i)
 {
     uint32_t k = 0;

@@ -210,7 +210,7 @@ void rules_complete_ask(lua_State *L, int ask)
     lua_settop(L, top);
 }
 
-/* Examines the events that the places in `seats` belong to. Sets `*has_rules` to whether any of
+/* Examines the events that the tickets in `seats` belong to. Sets `*has_rules` to whether any of
  * these events has rules for requests of the kind `verb`. Sets `*has_prices` to whether any of them
  * has a price function or charges (fees, taxes or discounts). */
 void rules_applicable(lua_State *L, const struct places *seats, enum verb verb, bool *has_rules,
@@ -540,7 +540,7 @@ static int price_entry(lua_State *L)
     return 0;
 }
 
-/* Prices the places like rules_price(), but pushes the rejection, or nil, instead of raising it. */
+/* Prices `seats` like rules_price(), but pushes the rejection, or nil, instead of raising it. */
 void rules_try_price(lua_State *L, int ask, struct places *seats)
 {
     ask = lua_absindex(L, ask);

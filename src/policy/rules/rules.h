@@ -19,12 +19,12 @@ struct ask {
     struct span customer, metadata;
     int order;                   /* Stack index of the order, or 0 if there is none yet. */
     const struct places *seats;  /* All places of the order after the request. */
-    const struct places *gains;  /* The places that the request adds. */
-    const struct places *leaves; /* The places that the request releases, or NULL. */
+    const struct places *gains;  /* The tickets that the request adds. */
+    const struct places *leaves; /* The tickets that the request releases, or NULL. */
     uint64_t until_ms;           /* The expiry time if the request is for a hold, or 0. */
     /* The number of seats that tx:best is searching for. It is 0 once the seats are chosen. */
     uint32_t count;
-    /* For a request to join a waiting list (VERB_WAIT): the event, and the number of places. */
+    /* For a request to join a waiting list (VERB_WAIT): the event, and the number of tickets. */
     const struct event *wait_event;
     lua_Integer size;
     /* True if the request swaps seats between two orders. The rules run after the swap has been
@@ -61,8 +61,9 @@ static inline void rules_reset_costs(struct policy *p)
  * code. Returns NULL if no rule has used at least a quarter of all instructions since then. */
 const struct rule_cost *rules_costliest(struct policy *p);
 
-/* Sets `*has_rules` to whether any of the places' events has rules for requests of the kind `verb`.
- * Sets `*has_prices` to whether any of those events has a price function or charges. */
+/* Sets `*has_rules` to whether any event of the tickets in `seats` has rules for requests of the
+ * kind `verb`. Sets `*has_prices` to whether any of those events has a price function or
+ * charges. */
 void rules_applicable(lua_State *L, const struct places *seats, enum verb verb, bool *has_rules,
                       bool *has_prices);
 /* Returns true if the places include at least one standing area, and every such area belongs to an
@@ -86,7 +87,8 @@ void rules_try_seat(lua_State *L, int ask, uint32_t event, uint32_t seat);
 /* Returns whether any price function that applies to `seats` may read its argument `ask`. If none
  * does, the caller may pass nil to rules_price() instead of that table. */
 bool rules_price_reads_ask(lua_State *L, const struct places *seats);
-/* Sets the price of each place and returns the total. A price function may raise a rejection. */
+/* Sets the price of each entry of `seats` and returns the total. A price function may raise a
+ * rejection. */
 int64_t rules_price(lua_State *L, int ask, struct places *seats);
 /* Like rules_price(), but catches a rejection from a price function. Pushes the rejection, or nil
  * if there was none. Other errors are not caught. [-0, +1] */
@@ -112,7 +114,7 @@ void charges_push(lua_State *L, const struct charges *c);
  * prices, and returns the order's total and a list with the amount of each charge. */
 int charges_order_total(lua_State *L);
 
-/* Returns whether any of the places belongs to an event that has charges (fees, taxes or
+/* Returns whether any ticket in `seats` is for an event that has charges (fees, taxes or
  * discounts). */
 bool charges_apply(lua_State *L, const struct places *seats);
 /* Determines the charges (fees, taxes and discounts) of a request whose seats are already priced,

@@ -157,7 +157,8 @@ void shortcuts_read(lua_State *L, int table, struct ruleset *set)
 
 /* ---- Rules ---- */
 
-/* Returns whether a new order of `size` places at the event `ev` is within the bounds `bounds`. */
+/* Returns whether a new order of `size` tickets for the event `ev` is within the bounds
+ * `bounds`. */
 static bool is_within(const struct store *s, const struct take_bounds *bounds,
                       const struct ask *ask, const struct event *ev, lua_Integer size)
 {
@@ -170,8 +171,8 @@ static bool is_within(const struct store *s, const struct take_bounds *bounds,
     if (bounds->customer_max == LUA_MAXINTEGER && bounds->held_max == LUA_MAXINTEGER) {
         return true;
     }
-    /* Count the places that the customer already has at the event. The argument -1 selects all seat
-     * categories. `held_max` applies only to a hold, which has a nonzero `until_ms`. */
+    /* Count the tickets that the customer already has for the event. The argument -1 selects all
+     * seat categories. `held_max` applies only to a hold, which has a nonzero `until_ms`. */
     struct customer_use use = store_customer(s, ev, ask->customer, -1);
     return size + use.held + use.booked <= bounds->customer_max &&
            (ask->until_ms == 0 || size + use.held <= bounds->held_max);

@@ -8,8 +8,8 @@
 
 #include "policy/vm/vm.h"
 
-/* Returns whether the effect changes the places or the customer of a booked order that has ticket
- * codes. Does not raise. */
+/* Returns whether the effect changes the seats, the standing tickets or the customer of a booked
+ * order that has ticket codes. Does not raise. */
 bool tickets_affected_by(const struct store *s, const struct effect *f);
 /* Calls `apply` to apply the effect `f`, and updates the order's tickets to match. Use it for
  * effects for which tickets_affected_by() is true. If an error is raised, all of these changes are

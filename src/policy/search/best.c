@@ -413,7 +413,8 @@ static int push_failure(const struct search *s, int orphans)
 }
 
 /* Applies the requested ticket types to the list of seats on top of the stack. Each seat for which
- * a type was requested is replaced with a place object of that type. [-0, +0] */
+ * a type was requested is replaced with a `Place` object that holds the seat and the type.
+ * [-0, +0] */
 static void add_ticket_types(const struct search *s)
 {
     /* The list has s->count seats for the first event, then s->count for the second, and so on. */

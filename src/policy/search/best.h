@@ -41,9 +41,9 @@ struct search {
     int order_index;   /* Stack index of the order being reseated, or 0. */
     /* The ticket type of each of the `count` people, or NULL if unknown. */
     const struct span *types;
-    const struct places *leaves; /* The seats that the moved order gives up, or NULL. */
-    const struct places *before; /* The order's current places, or NULL if there is no order. */
-    const struct places *kept_places; /* The places that the order keeps, or NULL. */
+    const struct places *leaves;      /* The seats that the moved order gives up, or NULL. */
+    const struct places *before;      /* The order's current tickets, or NULL without an order. */
+    const struct places *kept_places; /* The tickets that the order keeps, or NULL. */
     unsigned tried, tries_max;        /* Number of blocks tried, and its limit. */
     /* Number of seats checked by the policy's per-seat rules, and its limit. */
     unsigned seats_checked, seats_checked_max;

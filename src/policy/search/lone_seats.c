@@ -18,7 +18,7 @@
 #include "policy/search/best_order.h"
 #include "policy/search/search.h"
 
-/* A list of up to this many places is scanned. A longer list is sorted and searched. */
+/* A list of up to this many entries is scanned. A longer list is sorted and searched. */
 #define UNSORTED_PLACES_MAX 16
 
 /* ---- tx:single ------------------------------------------------------------------------ */
@@ -26,8 +26,9 @@
 struct view {
     const struct store *store;
     const struct event *ev;
-    /* `gains` lists the places that the request takes. `leaves` lists the places that it releases,
-     * and may be NULL. A list longer than UNSORTED_PLACES_MAX is sorted by event and number. */
+    /* `gains` lists the tickets that the request reserves. `leaves` lists the tickets that it
+     * releases, and may be NULL. A list longer than UNSORTED_PLACES_MAX is sorted by event and
+     * number. */
     const struct places *gains, *leaves;
 };
 
@@ -102,8 +103,8 @@ static int64_t find_isolated_near(const struct view *v, uint32_t seat, bool gain
                                                                             : (int64_t)-1;
 }
 
-/* Returns a free seat that would be left without a free neighbor because of the places in `list`,
- * or -1. `gained` is true if the request takes those places, and false if it releases them. If
+/* Returns a free seat that would be left without a free neighbor because of the seats in `list`,
+ * or -1. `gained` is true if the request reserves those seats, and false if it releases them. If
  * `ignore_ends` is true, seats at an aisle or row end are ignored. */
 static int64_t find_isolated(lua_State *L, struct view *v, const struct places *list, bool gained,
                              bool ignore_ends)
@@ -124,9 +125,10 @@ static int64_t find_isolated(lua_State *L, struct view *v, const struct places *
     return -1;
 }
 
-/* Reads the list of places in the field `name` of the request table at stack index 2. A long list
- * is sorted for binary search. Returns NULL if the list is missing or empty. Leaves the field's
- * value on the stack, and above it the userdata that owns the result, if any. [-0, +1 or 2] */
+/* Reads the list of seats and standing tickets in the field `name` of the request table at stack
+ * index 2. A long list is sorted for binary search. Returns NULL if the list is missing or empty.
+ * Leaves the field's value on the stack, and above it the userdata that owns the result, if any.
+ * [-0, +1 or 2] */
 static struct places *read_list(lua_State *L, const char *name)
 {
     lua_pushstring(L, name);

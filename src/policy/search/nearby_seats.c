@@ -255,8 +255,8 @@ static uint32_t search_areas(struct near_areas *n, uint32_t origin)
     return examined;
 }
 
-/* tx:near(area, count[, most]) returns other areas that have at least `count` free places. Areas of
- * the same category come first. */
+/* tx:near(area, count[, most]) returns other areas that have room for at least `count` more people.
+ * Areas of the same category come first. */
 static int near_areas(lua_State *L, const struct object *area)
 {
     lua_Integer count = luaL_checkinteger(L, 3);

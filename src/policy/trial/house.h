@@ -24,7 +24,7 @@
  * - plan(event_id) returns the event's number, rows and areas, or nothing.
  * - status(event, seat) returns "free", "held" and so on. Both arguments are numbers from plan().
  * - owner(event, seat) returns the order and customer.
- * - area(event, area) returns the numbers of held and booked places.
+ * - area(event, area) returns the numbers of held and booked standing tickets.
  * - check() verifies the store's invariants and returns true, or nil, message. */
 #ifndef USHER_POLICY_HOUSE_H
 #define USHER_POLICY_HOUSE_H

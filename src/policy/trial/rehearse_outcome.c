@@ -18,8 +18,8 @@ static int64_t seats_of(const struct place *places, uint32_t count)
     return n;
 }
 
-/* Adds an effect's places and ticket types to the outcome's hash. The hashes of the places are
- * summed, so the result is the same however the places are sorted. */
+/* Adds the entries of f->places and their ticket types to the outcome's hash. The hashes of the
+ * entries are summed, so the result is the same however the entries are sorted. */
 static void hash_places(struct outcome *out, const struct effect *f)
 {
     for (uint32_t i = 0; i < f->places_count; i++) {
@@ -86,7 +86,7 @@ static void count_whole_order(struct order_totals *totals, struct outcome *out)
     }
 }
 
-/* Updates the outcome's seat and money totals for an effect that sets an order's places. */
+/* Updates the outcome's seat and money totals for an effect that sets an order's tickets. */
 static void update_order_totals(struct outcome_reader *o, const struct effect *f,
                                 struct outcome *out)
 {
@@ -108,7 +108,7 @@ static void track_split_or_finish(struct outcome_reader *o, const struct effect 
     if (f->kind == EFFECT_SPLIT) {
         totals->price -= f->price;
         totals_of(o, f->id2)->price = f->price;
-    } else if (f->places_count == 0) { /* An effect without places ends the whole order. */
+    } else if (f->places_count == 0) { /* An effect that lists no tickets ends the whole order. */
         totals->price = 0;
     }
 }

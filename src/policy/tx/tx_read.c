@@ -92,7 +92,7 @@ static int tx_rulesets(lua_State *L)
 }
 
 /* tx:count(event, customer[, category]) returns the customer's numbers of held and booked
- * places. */
+ * tickets. */
 static int tx_count(lua_State *L)
 {
     object_check_tx(L);

@@ -8,8 +8,9 @@
 
 /* Decides what to collect for the call that is about to be evaluated. */
 void diagnostics_begin(struct policy *p);
-/* Stops collecting. If this call was one of those sampled for the metrics, adds the costs of its
- * rules to the metrics. */
+/* Stops collecting printed text, tracebacks and rule costs for the current request. Some requests
+ * are sampled for the metrics. For such a request, adds each rule's cost (its number of Lua
+ * instructions) to the metrics. */
 void diagnostics_end(struct policy *p);
 void diagnostics_free(struct policy *p);
 

@@ -89,8 +89,8 @@ struct ruleset {
     struct rule_flags own_rules;
     bool has_rules[VERBS]; /* For each verb, whether any rule applies to it. */
     bool seat_rules;       /* Some rule has a `seat` function. */
-    /* True if some rule allows selling more places than an area's capacity. That rule enforces a
-     * limit of its own. */
+    /* True if some rule allows selling more standing tickets than an area's capacity. That rule
+     * enforces a limit of its own. */
     bool overbook;
     uint64_t hold_ttl_ms; /* Default duration of a hold. */
     uint64_t hold_max_ms; /* Maximum total duration of a hold. */

@@ -37,10 +37,10 @@ struct charges {
 
 /* Returns how many of the tickets in `places` the charge applies to. */
 uint32_t charge_tickets(const struct charge *c, const struct place *places, uint32_t count);
-/* Computes the amount of each charge (fee, discount or tax) for these priced places, and returns
- * how much the charges add to the price.
+/* Computes the amount of each charge (fee, discount or tax) for the priced tickets in `places`, and
+ * returns how much the charges add to the price.
  *
- * The base of a percentage is the price of the places plus the preceding charges. The amount is
+ * The base of a percentage is the price of the tickets plus the preceding charges. The amount is
  * rounded to the nearest minor unit, with halves away from zero. An included charge, such as VAT,
  * is already part of its base and adds nothing. Consecutive included percentages are all computed
  * from the same net amount. A discount is capped so that the total does not become negative. */

@@ -46,8 +46,8 @@ static void push_line(lua_State *L, const struct order_line *line)
     }
 }
 
-/* Pushes order.lines: the places grouped by event, category, ticket type and price, followed by the
- * charges. */
+/* Pushes order.lines: the tickets grouped by event, category, ticket type and price, followed by
+ * the charges. */
 static void push_lines(lua_State *L, const struct order *order)
 {
     struct order_lines lines;
@@ -122,7 +122,7 @@ bool order_field(lua_State *L, const struct object *o, int field)
     case FIELD_policy: lua_pushinteger(L, order->policy); return true;
     case FIELD_index: lua_pushinteger(L, (lua_Integer)order->index); return true;
     case FIELD_unjudged: lua_pushboolean(L, order->unjudged); return true;
-    case FIELD_event: { /* The event of the order's first place. */
+    case FIELD_event: { /* The event of the order's first ticket. */
         const struct event *ev =
             order->places_count > 0 ? store_event_number(s, order->places[0].event) : NULL;
         if (ev == NULL) {

@@ -8,7 +8,7 @@
  * removed. These strings were saved in the order when the event was removed. */
 struct place_names removed_place_names(const struct store *s, const struct order *o, uint32_t i)
 {
-    /* Prefer the stored order if it has the same number of places as `o`. `o` might be a copy made
+    /* Prefer the stored order if it has the same `places_count` as `o`. `o` might be a copy made
      * before the event was removed, for example by a webhook. Such a copy lacks the event ID and
      * the seat labels, which are saved in the order only when the event is removed. */
     const struct order *newest = store_order(s, order_id(o));

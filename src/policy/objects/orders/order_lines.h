@@ -33,7 +33,7 @@ struct order_lines {
 void order_lines(const struct store *s, const struct order *o, struct order_lines *out);
 /* Returns the amount that the customer gets back if this booked order is cancelled. */
 int64_t order_refund(const struct store *s, const struct order *o);
-/* The event ID, seat label, category and currency of a place. Each is empty if it is unknown. */
+/* The event ID, seat label, category and currency of a ticket. Each is empty if it is unknown. */
 struct place_names {
     struct span event, seat, category, currency;
 };

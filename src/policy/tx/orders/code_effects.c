@@ -211,8 +211,8 @@ void code_effects_find(lua_State *L, const struct ask *ask, bool rules)
 /* ---- Codes given with a confirmation --------------------------------------------------------- */
 
 /* Wraps party_quote() so that it can be called with lua_pcall(). The Lua arguments are the order, a
- * pointer to the places to price, and a pointer to the struct quote to fill. Returns the userdata
- * that owns the priced places. */
+ * pointer to the tickets to price, and a pointer to the struct quote to fill. Returns the userdata
+ * that owns the priced tickets. */
 static int quote_entry(lua_State *L)
 {
     party_quote(L, 1, lua_touserdata(L, 2), lua_touserdata(L, 3));
@@ -240,13 +240,15 @@ static void quote_without_new_codes(lua_State *L, int order, struct places *seat
     }
 }
 
-/* Applies the request's discount codes to the price of the hold `id`. If the price changes, the
- * function runs the policy's "reseat" rules, which validate the codes. It then runs the "reseat"
- * hooks, which count the uses of the codes. The rules are skipped if `rules` is false. [-0, +n] */
+/* Applies the request's discount codes to the price of the hold `id`.
+ *
+ * A new price is treated like a change of seats (a "reseat"), although the seats stay the same. The
+ * policy's reseat rules validate the codes, unless `rules` is false. Its reseat hooks then count
+ * the uses of the codes. The function leaves temporary values on the Lua stack. */
 static void reprice_hold(lua_State *L, struct span id, struct ask *ask, struct places *seats,
                          bool rules)
 {
-    struct quote before, after;
+    struct quote before, after; /* The hold's prices without and with the new codes. */
     quote_without_new_codes(L, ask->order, seats, &before);
     if (before.places == NULL) {
         /* The policy returned no price for the hold as it was before the new discount codes.
@@ -263,7 +265,7 @@ static void reprice_hold(lua_State *L, struct span id, struct ask *ask, struct p
     }
     if (rules) {
         ask->verb = VERB_RESEAT;
-        ask->after = NULL; /* A reseat does not change the order's status. */
+        ask->after = NULL; /* This field is the order's new status. NULL means no change. */
         rules_push_ask(L, ask);
         rules_enforce(L, -1);
     }

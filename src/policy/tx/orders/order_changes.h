@@ -1,4 +1,4 @@
-/* Helpers that the `tx` methods share to change an order: its fields, places and price. */
+/* Helpers that the `tx` methods share to change an order: its fields, tickets and price. */
 #ifndef USHER_POLICY_ORDER_CHANGES_H
 #define USHER_POLICY_ORDER_CHANGES_H
 
@@ -40,12 +40,12 @@ struct refundable {
 };
 struct refundable purchase_value(lua_State *L, const struct order *o);
 /* Computes the refund for a cancellation, and appends it to the order's field `refunds`. `before`
- * is the order's state before the cancellation. `removed` lists the cancelled places, or is NULL if
- * all were cancelled.
+ * is the order's state before the cancellation. `removed` lists the cancelled tickets, or is NULL
+ * if all were cancelled.
  *
  * The refund is what the customer has paid beyond the order's new price, minus two deductions:
  *
- * - The non-refundable charges of the cancelled places, unless `refund_fees` is true.
+ * - The non-refundable charges of the cancelled tickets, unless `refund_fees` is true.
  * - A cancellation fee. `keep` is the maximum amount of this fee.
  *
  * Returns the change in the amount that the venue keeps. [-0, +0] */
@@ -68,32 +68,32 @@ void parts_rewrite(lua_State *L, struct span id, const struct places *all, int64
 
 /* Sets the order's price. Does nothing if the price is unchanged. */
 void price_set(lua_State *L, struct span id, int64_t price);
-/* Returns the order's price minus the prices of its places. The result equals the order's charges
+/* Returns the order's price minus the prices of its tickets. The result equals the order's charges
  * plus any manual adjustment. */
 int64_t price_excluding_places(const struct order *o);
 /* Returns the order's manual price adjustment (tx:amend), which is the total minus the prices of
- * the places and charges. */
+ * the tickets and charges. */
 int64_t price_adjustment(lua_State *L, const struct order *o);
 /* Returns the lowest total price that an order may have after a change. That is normally 0. If an
  * older version of Usher left the order with a negative total (`before`), that total is the
  * minimum. */
 static inline int64_t lowest_price(int64_t before) { return before < 0 ? before : 0; }
 
-/* The prices and charges that a set of places would have in a new sale. */
+/* The prices and charges that a set of tickets would have in a new sale. */
 struct quote {
-    /* The priced places. NULL if the policy has no prices, or if pricing raised a rejection. */
+    /* The priced tickets. NULL if the policy has no prices, or if pricing raised a rejection. */
     struct places *places;
     struct charges charges;
 };
-/* Computes what the places in the list `party` would cost as a new sale to the customer of the
+/* Computes what the tickets in the list `party` would cost as a new sale to the customer of the
  * order at stack index `order`, and stores that in `out`. Pushes the userdata that owns the priced
- * places, and then the policy's rejection or nil. [-0, +2] */
+ * tickets, and then the policy's rejection or nil. [-0, +2] */
 void party_quote(lua_State *L, int order, const struct places *party, struct quote *out);
 
 /* Reprices an order after a change of seats. `old_quote` and `new_quote` are what the old and the
- * new seats would cost in a new sale now. Each place and charge of the order changes by the
- * difference between the two quotes. Price changes since the purchase, due to time, demand or a new
- * policy, affect both quotes and so cancel out.
+ * new seats would cost in a new sale now. Each ticket price and each charge of the order changes by
+ * the difference between the two quotes. Price changes since the purchase, due to time, demand or a
+ * new policy, affect both quotes and so cancel out.
  *
  * `adjustment` is the order's price_adjustment() before the change. If the new total is below
  * lowest_price(), the request is rejected when `strict` is true, and the total is raised to
@@ -101,9 +101,9 @@ void party_quote(lua_State *L, int order, const struct places *party, struct quo
 void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
                    const struct quote *new_quote, int64_t adjustment, bool strict);
 
-/* Reprices a held or booked order after some of its places were removed. `before` has the order's
- * previous places, and `adjustment` is its previous price_adjustment(). If the price function
- * fails, the remaining places keep their prices, because releasing seats must never fail.
+/* Reprices a held or booked order after some of its tickets were removed. `before` has the order's
+ * previous tickets, and `adjustment` is its previous price_adjustment(). If the price function
+ * fails, the remaining tickets keep their prices, because releasing seats must never fail.
  * [-0, +0] */
 void party_reprice_remaining(lua_State *L, struct span id, struct places *before,
                              int64_t adjustment);
@@ -115,12 +115,12 @@ void party_reprice_remaining(lua_State *L, struct span id, struct places *before
 void party_divide_price(lua_State *L, struct span id, struct span part, int64_t total,
                         int64_t adjustment);
 
-/* Divides the price `total` evenly among the tickets of these places. Raises BADARG if `total` is
+/* Divides the price `total` evenly among the tickets in `places`. Raises BADARG if `total` is
  * negative or greater than PRICE_MAX. */
 void party_spread_price(lua_State *L, struct places *places, int64_t total);
 
-/* When an order moves to other seats, copies the prices that the customer paid from the old places
- * `before` to the new places `after`. It does this only at events that have no price function. */
+/* When an order moves to other seats, copies the prices that the customer paid from the old tickets
+ * `before` to the new tickets `after`. It does this only at events that have no price function. */
 void party_keep_prices(lua_State *L, struct places *after, const struct places *before);
 
 #endif

@@ -100,7 +100,8 @@ static bool over_capacity(lua_State *L, const struct order *o)
     return over;
 }
 
-/* Replaces an order's list of places and its price, without evaluating rules or price functions. */
+/* Replaces an order's list of tickets and its price, without evaluating rules or price
+ * functions. */
 void parts_rewrite(lua_State *L, struct span id, const struct places *all, int64_t price)
 {
     const struct order *o = store_order(vm_store(L), id);
@@ -118,13 +119,14 @@ void parts_rewrite(lua_State *L, struct span id, const struct places *all, int64
     do_effect(L, &f);
 }
 
-/* Rewrites an order's list of places so that the places in d->selected come first. The order's
+/* Rewrites an order's list of tickets so that the tickets in d->selected come first. The order's
  * price does not change. */
 static void write_selected_first(lua_State *L, struct span id, struct division *d)
 {
     const struct order *o = d->o;
-    /* Append the remaining places to d->selected, which has space for them. d->remaining has one
-     * entry for each of the order's places. A fully selected place has the count 0 there. */
+    /* Append the remaining tickets to d->selected, which has space for them. d->remaining has one
+     * entry for each entry of o->places. Its count is 0 if all of that entry's tickets were
+     * selected. */
     struct places *all = d->selected;
     for (uint32_t i = 0; i < o->places_count; i++) {
         if (d->remaining->place[i].count > 0) {
@@ -147,8 +149,8 @@ int64_t parts_move_to_front(lua_State *L, struct span id, const struct places *w
         return 0; /* The store reports the error when the caller tries to change the order. */
     }
     struct division d = { .o = o, .want = want };
-    /* d.selected needs at most one entry per requested place plus one per place of the order.
-     * write_selected_first() may then append up to one more per place of the order. */
+    /* d.selected needs at most one entry per entry of `want`, plus one per entry of o->places.
+     * write_selected_first() may then append up to one more per entry of o->places. */
     d.selected = places_new(L, want->count + 2u * o->places_count);
     d.remaining = places_new(L, o->places_count);
     d.selected->count = 0;

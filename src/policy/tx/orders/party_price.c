@@ -32,7 +32,7 @@ int64_t price_excluding_places(const struct order *o)
 }
 
 /* Returns the manual adjustment of an order's price: the order's total, minus the prices of its
- * places, minus its charges (fees, taxes and discounts). */
+ * tickets, minus its charges (fees, taxes and discounts). */
 int64_t price_adjustment(lua_State *L, const struct order *o)
 {
     struct charges charges;
@@ -92,7 +92,7 @@ void party_quote(lua_State *L, int order, const struct places *party, struct quo
         return;
     }
     const struct order *o = object_order(L, order);
-    struct ask ask = { .verb = VERB_TAKE, /* Price the places as if they were a new sale. */
+    struct ask ask = { .verb = VERB_TAKE, /* Price the tickets as if they were a new sale. */
                        .customer = order_customer(o),
                        .metadata = order_metadata(o),
                        .order = order,
@@ -131,7 +131,7 @@ static int reject_negative_price(lua_State *L, struct span id, int64_t price)
         (int)id.len, id.data, (long long)price);
 }
 
-/* Copies the order's places to a new list `*out`, and pushes the userdata that owns it. Adjusts
+/* Copies the order's tickets to a new list `*out`, and pushes the userdata that owns it. Adjusts
  * each price in the copy by the difference from `old_quote` to `new_quote`. No price goes below 0.
  * No price changes if either quote is NULL. Returns whether any difference was found. [-0, +1] */
 static bool reprice_places(lua_State *L, const struct order *o, const struct places *old_quote,
@@ -145,7 +145,7 @@ static bool reprice_places(lua_State *L, const struct order *o, const struct pla
         struct span type = p->type != 0 ? store_name(vm_store(L), p->type) : span_make(NULL, 0);
         int64_t before = old_quote != NULL ? unit_price(old_quote, p, type) : -1;
         int64_t now = new_quote != NULL ? unit_price(new_quote, p, type) : -1;
-        /* Skip the place if either list of quoted prices lacks it, which is indicated by -1. */
+        /* Skip this entry if either list of quoted prices lacks it, which is indicated by -1. */
         if (before >= 0 && now >= 0 && before != now) {
             p->price += (now - before) * p->count;
             p->price = p->price < 0 ? 0 : p->price;
@@ -316,7 +316,7 @@ static uint32_t take_share(struct place *from, struct place *to, uint32_t count)
     return count;
 }
 
-/* Divides the price `total` evenly among the tickets of these places. */
+/* Divides the price `total` evenly among the tickets in `places`. */
 void party_spread_price(lua_State *L, struct places *places, int64_t total)
 {
     if (total < 0 || total > PRICE_MAX) {
@@ -334,8 +334,8 @@ void party_spread_price(lua_State *L, struct places *places, int64_t total)
     }
 }
 
-/* Transfers the prices of an order's old places (`before`) to its new places (`after`). If a new
- * place's event has a price function, the place gets the price 0 and is priced later. */
+/* Transfers the prices of an order's old tickets (`before`) to its new tickets (`after`). If a new
+ * ticket's event has a price function, the ticket gets the price 0 and is priced later. */
 void party_keep_prices(lua_State *L, struct places *after, const struct places *before)
 {
     struct places *old_places = places_new(L, before->count);
@@ -344,7 +344,7 @@ void party_keep_prices(lua_State *L, struct places *after, const struct places *
     uint32_t *unmatched = lua_newuserdatauv(L, (after->count + 1) * sizeof(*unmatched), 0);
     memcpy(old_places->place, before->place, before->count * sizeof(*old_places->place));
     /* First match the seats that the order has both before and after the move. Then match the
-     * remaining old and new places in list order. */
+     * remaining old and new tickets in list order. */
     for (int pass = 0; pass < 2; pass++) {
         bool same_seat = pass == 0;
         for (uint32_t i = 0; i < after->count; i++) {

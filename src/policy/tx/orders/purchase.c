@@ -37,7 +37,7 @@ struct refundable purchase_value(lua_State *L, const struct order *o)
                                 .account = order_account(s, o) };
 }
 
-/* Pushes and returns the places as a JSON list of {event=, seat=, ...}. [-0, +1] */
+/* Pushes and returns the tickets in `removed` as a JSON list of {event=, seat=, ...}. [-0, +1] */
 static struct span push_seats_json(lua_State *L, const struct places *removed)
 {
     struct buf *out = &vm_of(L)->scratch;

@@ -35,7 +35,7 @@ enum {
 
 /* Validates the arguments of tx:judge for a request to join the waiting list or the waiting room of
  * `ev`, and fills in the corresponding fields of `ask`, the description of that request. Returns an
- * empty list of places, because no seats are chosen yet. [-0, +1] */
+ * empty list of tickets, because no seats are chosen yet. [-0, +1] */
 static struct places *read_waiting(lua_State *L, struct ask *ask, const struct event *ev)
 {
     const char *verb = rule_verbs[ask->verb];
@@ -133,8 +133,8 @@ static struct places *read_judge_places(lua_State *L, struct ask *ask)
     if (!lua_isnil(L, JUDGE_LEAVES)) {
         ask->leaves = places_read(L, JUDGE_LEAVES, ev);
     }
-    /* For a change to an existing order, compare the new places with the current ones. For
-     * VERB_TAKE, all places count as added, even if an order was given. */
+    /* For a change to an existing order, compare the new tickets with the current ones. For
+     * VERB_TAKE, all tickets count as added, even if an order was given. */
     if (ask->order != 0 && ask->verb != VERB_TAKE) {
         const struct places *before = places_of_order(L, object_order(L, JUDGE_ORDER));
         ask->gains = places_minus(L, seats, before);

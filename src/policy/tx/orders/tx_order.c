@@ -293,7 +293,7 @@ static void divide_order(lua_State *L, struct effect *f, const struct places *mo
     const struct order *o = store_order(vm_store(L), f->id);
     bool held = o->status == ORDER_HELD;
     int64_t total = o->price, adjustment = price_adjustment(L, o);
-    /* Prepare the order's list of places for the split, and get the price of the moved places. */
+    /* Prepare the order's list of tickets for the split, and get the price of the moved tickets. */
     int64_t moved_price = parts_move_to_front(L, f->id, moved);
     /* The new order can cost at most `total`, or 0 if `total` is negative. */
     int64_t price_max = total - lowest_price(total);

@@ -28,13 +28,13 @@ struct side {
     /* What the seats that the order had before the swap would cost at current prices. */
     struct quote old_quote;
     int64_t price;       /* The order's price before the swap. */
-    int64_t extra_price; /* The order's price minus the prices of its places. */
+    int64_t extra_price; /* The order's price minus the prices of its tickets. */
     int64_t adjustment;  /* The part of `extra_price` that was set manually with tx:amend. */
 };
 
 static struct span side_id(const struct side *s) { return span_make(s->id, s->id_len); }
 
-/* Finds the seat `want` among the order's places, and returns that place with its price and ticket
+/* Finds the seat `want` in o->places, and returns that entry, which has the seat's price and ticket
  * type. Raises NOTFOUND if the order does not have the seat. */
 static const struct place *own_place(lua_State *L, const struct order *o, const struct place *want)
 {
@@ -185,8 +185,8 @@ static void do_exchange(lua_State *L, const struct side *one, const struct side 
 {
     remove_discount(L, one);
     remove_discount(L, two);
-    /* The effect lists the first order's places after the swap: those that it keeps, and then those
-     * that it receives. The store derives the second order's places from them. */
+    /* The effect lists the first order's tickets after the swap: those that it keeps, and then
+     * those that it receives. The store derives the second order's tickets from them. */
     const struct order *o = object_order(L, one->order);
     struct places *after = places_new(L, o->places_count + two->seats->count);
     int64_t price = o->price;
@@ -225,8 +225,8 @@ static void restore_tickets(lua_State *L, const struct side *side)
     for (uint32_t i = 0; i < o->places_count; i++) {
         struct place *p = &all->place[i];
         *p = o->places[i];
-        /* Look for this place among the seats that the order received. `k` equals the length of
-         * that list if the place is not in it. Standing areas are never swapped. */
+        /* Look for the entry `p` among the seats that the order received. `k` equals the length of
+         * that list if `p` is not in it. Standing areas are never swapped. */
         uint32_t k = p->number & PLACE_AREA ? side->gains->count : find_seat(side->gains, p);
         if (k < side->gains->count) {
             /* This entry already has the type and price of the replaced seat. */

@@ -130,7 +130,7 @@ static void set_places(lua_State *L, struct seat_request *t)
 /* ---- take --------------------------------------------------------------------------- */
 
 /* Sets `*ttl` and `*max` to the default and maximum duration of a hold, in milliseconds. If the
- * places span several events, the shortest values apply. */
+ * tickets span several events, the shortest values apply. */
 static void hold_times(lua_State *L, const struct places *seats, uint64_t *ttl, uint64_t *max)
 {
     *ttl = *max = UINT64_MAX;
@@ -549,10 +549,10 @@ static uint32_t count_at(const struct place *list, uint32_t n, uint32_t event)
     return count;
 }
 
-/* Rejects a move to other seats if it would increase the order's number of places at a closed
- * event. People who already have a place may still change seats, for example at check-in. The store
- * cannot do this check, because it must still replay logs from earlier releases, which allowed such
- * moves. */
+/* Rejects a move to other seats if it would increase the order's number of tickets for a closed
+ * event. People who already have a ticket may still change seats, for example at check-in. The
+ * store cannot do this check, because it must still replay logs from earlier releases, which
+ * allowed such moves. */
 static void reject_growth_at_closed_events(lua_State *L, const struct places *after,
                                            const struct order *o)
 {
@@ -603,7 +603,7 @@ static void restore_adjustment(lua_State *L, const struct seat_request *t, int64
     }
 }
 
-/* tx:reseat(order, seats[, {rules=, overbook=}]) replaces all of the order's places with `seats`
+/* tx:reseat(order, seats[, {rules=, overbook=}]) replaces all of the order's tickets with `seats`
  * and returns the order. */
 static int do_reseat(lua_State *L)
 {
