@@ -142,7 +142,7 @@ int search_index_update(struct search_index *index, struct store *s, struct work
 {
     uint32_t next = 0, end = store_slot_end(s);
     follow_store(index, s); /* Discards the index if a snapshot has replaced the store. */
-    /* Starting at slot 0 repeats no work, because an indexed slot no longer counts as changed. */
+    /* Index the changed orders. `next` reaches `end` once all order slots have been checked. */
     bool ok = index_changes(index, s, &next, end, slice);
     *done = next == end;
     return ok ? 0 : fail_no_memory(e);
