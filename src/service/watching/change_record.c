@@ -2,7 +2,7 @@
  *
  * A record is a sequence of changed seats and areas. Each starts with a byte that holds the old
  * status (bits 0-1), the new status (bits 2-3) and the AREA flag. The name follows, with a varint
- * length. An area also has a varint count of places. */
+ * length. An area also has a varint count of standing tickets. */
 #include "service/watching/change_record.h"
 
 #include "base/json.h"
