@@ -1,9 +1,9 @@
 /* Reports the seat and area changes of the oldest uncommitted log entry, just before it commits.
  * The changes are derived from that entry's undo records.
  *
- * The old and new versions of each order are compared. Places that are only in the old version
- * became free, and places that are only in the new version were free before. Places that are in
- * both versions change their status if the order's status changed.
+ * The old and new versions of each order are compared. Seats and standing tickets that are only in
+ * the old version became free. Those that are only in the new version were free before. Those that
+ * are in both versions change their status if the order's status changed.
  *
  * Each change is reported with its event. If a later log entry has already removed that event from
  * the store, the event is taken from the later entry's undo records. */
@@ -34,7 +34,7 @@ static const struct event *find_event_even_if_removed(const struct store *s, uin
     return ev != NULL ? &ev->pub : NULL;
 }
 
-/* Reports a status change of the seat or area `p`. `count` is the number of places affected, and
+/* Reports a status change of the seat or area `p`. `count` is the number of tickets affected, and
  * nothing is reported if it is 0. */
 static void report_change(struct change_feed *f, const struct place *p, uint32_t count, int from,
                           int to, const struct order *o)
@@ -122,8 +122,8 @@ static void report_order(struct change_feed *f, const struct order *from, const 
             report_place(f, from, to, &from->places[i]);
         }
     }
-    /* The first loop covered the old version's places. Now report the places that only the new
-     * version has. */
+    /* The first loop covered the old version's seats and areas. Now report the seats and areas that
+     * only the new version has. */
     for (uint32_t i = 0; to != NULL && order_live(to) && i < to->places_count; i++) {
         if (!is_listed_earlier(to, i, &to->places[i]) && count_places(from, &to->places[i]) == 0) {
             report_place(f, from, to, &to->places[i]);
@@ -131,7 +131,8 @@ static void report_order(struct change_feed *f, const struct order *from, const 
     }
 }
 
-/* Returns true if two versions of an order have the same price, places, customer and metadata. */
+/* Returns true if two versions of an order have the same price, `places` array, customer and
+ * metadata. */
 static bool same_details(const struct order *a, const struct order *b)
 {
     return a->price == b->price && a->places_count == b->places_count &&

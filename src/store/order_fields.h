@@ -117,7 +117,7 @@ bool store_order_row(const struct store *s, const struct order *o, enum order_fi
 /* Returns when the order was booked, or 0 if it was never booked or the time is unknown. */
 uint64_t store_order_booked_ms(const struct store *s, const struct order *o);
 
-/* Returns the number of tickets in these places, which is at most ORDER_SEATS_MAX for an order. */
+/* Returns the number of tickets in `places`, which is at most ORDER_SEATS_MAX for an order. */
 uint32_t places_tickets(const struct place *places, uint32_t count);
 /* Decodes a per-ticket order field (SHAPE_TICKETS) into the array `rows`, with one encoded row per
  * ticket. `tickets` is the number of tickets. A ticket without data gets an empty span. */
@@ -153,7 +153,8 @@ void order_fields_merge(struct buf *out, struct span fields, struct span patch);
 
 /* ---- Orders from before feature level 3 (order_note.c) ---- */
 
-/* The highest tag of the fields that an unmigrated order stores in its legacy JSON note. */
+/* An order in the legacy format stores some of its fields in a JSON object, called its "note".
+ * These are the fields whose number in enum order_field is at most ORDER_NOTE_LAST. */
 #define ORDER_NOTE_LAST      ORDER_NOTE_REST
 #define ORDER_NOTE_PREFIX    "\1order:"
 #define ORDER_NOTE_KEY_BYTES (ID_BYTES_MAX + 8)

@@ -58,7 +58,7 @@ struct place {
     uint32_t number; /* Seat number in the chart, or PLACE_AREA | area number. */
     uint32_t count;  /* Always 1 for a seat. */
     uint32_t type;   /* Ticket type as a store_name() ID, or 0 for none. */
-    int64_t price;   /* Total for all `count` places, in minor currency units. */
+    int64_t price;   /* Total for all `count` tickets, in minor currency units. */
 };
 #define PLACE_AREA 0x80000000u
 /* Returns the price of `count` of the standing places in `p`: their proportional share of p->price,
@@ -72,8 +72,8 @@ static inline int64_t place_share(const struct place *p, uint32_t count)
 /* One immutable version of an order. Every change creates a new version. The store owns each
  * version, and a pointer to it is valid until the next write, undo, commit, rewind or replay.
  *
- * The ID, the metadata and the optional fields are stored after the places, so that an order is a
- * single allocation (see order_id(), order_metadata() and order_fields.h). */
+ * The ID, the metadata and the optional fields are stored after the `places` array, so that an
+ * order is a single allocation (see order_id(), order_metadata() and order_fields.h). */
 struct order {
     uint64_t expires_ms; /* When the hold expires, or 0 if the order is not held. */
     /* When the order was first held. For an order that was booked directly, it is the creation
@@ -125,7 +125,7 @@ static inline struct span order_customer(const struct order *o)
 static inline bool order_live(const struct order *o) { return o->status <= ORDER_BOOKED; }
 
 struct event {
-    uint32_t number; /* Serial number, never reused. Effects and places refer to it. */
+    uint32_t number; /* Serial number, never reused. Effects and orders refer to it. */
     bool open;
     const struct chart *chart;
     /* `attributes` is JSON text. `currency` is an ISO 4217 code, or empty. */
@@ -139,7 +139,7 @@ struct area_use {
 };
 
 struct customer_use {
-    uint32_t held, booked; /* Numbers of places in held and in booked orders. */
+    uint32_t held, booked; /* Numbers of tickets in held and in booked orders. */
 };
 
 struct kv {
@@ -203,8 +203,8 @@ struct change {
 };
 void store_changes(struct store *s, void (*cb)(void *arg, const struct change *c), void *arg);
 /* Like store_changes(), but also reports an order if only its customer, metadata, price or ticket
- * types changed. For such an order, `cb` is called for each of its places, with `count` set to
- * 0. */
+ * types changed. For such an order, `cb` is called for each of its seats and areas, with `count`
+ * set to 0. */
 void store_order_changes(struct store *s, void (*cb)(void *arg, const struct change *c), void *arg);
 /* Calls `cb` for each event that was removed by the oldest uncommitted log entry. */
 void store_events_removed(struct store *s, void (*cb)(void *arg, const struct event *ev),
@@ -262,8 +262,8 @@ void store_prefetch_customer(const struct store *s, struct span id, struct prefe
 /* Loads into the CPU cache the tree nodes that store_kv() will visit for these keys. This helps
  * only if several keys are passed at once. */
 void store_prefetch_keys(const struct store *s, const struct span *keys, size_t count);
-/* Counts the held and booked places that a customer has at an event. If `category` is -1, all
- * places are counted, in O(1). Otherwise only the places in that chart category are counted, in
+/* Counts the held and booked tickets that a customer has for an event. If `category` is -1, all
+ * tickets are counted, in O(1). Otherwise only the tickets in that chart category are counted, in
  * time proportional to the number of the customer's orders. */
 struct customer_use store_customer(const struct store *s, const struct event *ev,
                                    struct span customer, int category);

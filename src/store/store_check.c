@@ -13,7 +13,7 @@ static int fail_invariant(struct error *e, const char *invariant, const char *wh
     return error_set(e, ERR_CORRUPT, "%s: %s (%.*s)", invariant, what, SPAN_ARG(id));
 }
 
-/* Verifies that a live order's places exist, and that each of its seats refers back to it. */
+/* Verifies that a live order's seats and areas exist, and that each seat refers back to it. */
 static int check_places(const struct store *s, uint32_t slot, const struct order *o,
                         struct error *e)
 {
@@ -45,7 +45,7 @@ static int check_places(const struct store *s, uint32_t slot, const struct order
     return 0;
 }
 
-/* Verifies one order: that it can be found by its ID, and that its status, expiry time and places
+/* Verifies one order: that it can be found by its ID, and that its status, expiry time and tickets
  * are valid. A held order must also be in the heap s->held, and an ended order in the heap
  * s->ended, at the position that its record specifies. */
 int check_order(const struct store *s, uint32_t slot, struct error *e)
@@ -89,7 +89,7 @@ static int check_orders(const struct store *s, uint64_t *seats, struct error *e)
         /* An untyped order still stores its optional fields in the older JSON format. */
         untyped += !order_typed(o);
         for (uint32_t i = 0; order_live(o) && i < o->places_count; i++) {
-            *seats += !(o->places[i].number & PLACE_AREA); /* Standing places do not count. */
+            *seats += !(o->places[i].number & PLACE_AREA); /* Standing tickets do not count. */
         }
     }
     struct span subject = span_of("orders");
@@ -299,7 +299,7 @@ static int check_areas(const struct store *s, const struct event_object *ev, str
 {
     uint32_t n = chart_areas(ev->pub.chart);
     /* Allocate two temporary arrays in one block. check_lists() fills them from the orders.
-     * counted[i] is the number of held and booked places in area i. overbooked[i] is true if some
+     * counted[i] is the number of held and booked tickets in area i. overbooked[i] is true if some
      * order was allowed to exceed that area's capacity. */
     size_t bytes = (sizeof(struct area_use) + sizeof(bool)) * n;
     struct slab *slab = (struct slab *)(uintptr_t)&s->slab; /* Casts away const. */

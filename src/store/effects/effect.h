@@ -21,9 +21,9 @@
     X(EFFECT_TAKE, 5)         /* creates a held or booked order */                                 \
     X(EFFECT_CONFIRM, 6)      /* books a hold that has not expired */                              \
     X(EFFECT_EXTEND, 7)                                                                            \
-    X(EFFECT_FINISH, 8) /* releases, cancels or expires all or some places */                      \
+    X(EFFECT_FINISH, 8) /* releases, cancels or expires all or some tickets */                     \
     X(EFFECT_RESEAT, 9) /* changes an order's seats, or swaps two orders' seats */                 \
-    X(EFFECT_SPLIT, 10) /* moves some places to a new order */                                     \
+    X(EFFECT_SPLIT, 10) /* moves some tickets to a new order */                                    \
     X(EFFECT_AMEND, 11) /* changes an order's metadata or price */                                 \
     X(EFFECT_BLOCK, 12)                                                                            \
     X(EFFECT_UNBLOCK, 13)                                                                          \
@@ -95,10 +95,10 @@ struct effect {
     /* The seats and standing tickets that this state change applies to, such as the seats to
      * reserve, release or block. For a move, these are the new seats. */
     const struct place *places;
-    /* The ticket type of each place as text, or NULL. If given, store_do() interns the types and
-     * ignores place.type. */
+    /* The ticket type of each entry of `places` as text, or NULL. If given, store_do() interns the
+     * types and ignores place.type. */
     const struct span *types;
-    uint32_t places_count; /* For EFFECT_FINISH, 0 means all of the order's places. */
+    uint32_t places_count; /* For EFFECT_FINISH, 0 means all of the order's tickets. */
     /* For EFFECT_EVENT_PUT, the new event's number, which must equal store_next_event(). */
     uint32_t number;
     /* For EFFECT_POLICY_PUT, the version number of the policy to add. For EFFECT_TAKE and
@@ -153,8 +153,9 @@ void effect_prefetch_take(const struct store *s, const struct effect *f, struct 
  * the caller must undo the whole transaction. */
 int effect_replay(struct store *s, const struct effect *f, struct error *e);
 void effect_encode(const struct effect *f, struct buf *out);
-/* Decodes one effect. Its spans point into the reader's data, and its places and ticket types are
- * stored in `scratch`, which grows as needed. Returns ERR_CORRUPT if the effect is malformed. */
+/* Decodes one effect. Its spans point into the reader's data, and its arrays `places` and `types`
+ * are stored in `scratch`, which grows as needed. Returns ERR_CORRUPT if the effect is
+ * malformed. */
 int effect_decode(struct reader *r, struct effect *f, struct buf *scratch, struct error *e);
 
 /* ---- Log entries: the payload of a RAFT_COMMAND (log_entry.c) ---- */

@@ -221,7 +221,8 @@ static uint64_t get_at_most(struct reader *r, uint64_t max)
     return v;
 }
 
-/* Decodes one place without its ticket type. `prices` is true if the places have prices. */
+/* Decodes one entry of an effect's `places` array, without its ticket type. `prices` is true if the
+ * entries have prices. */
 static void get_place(struct reader *r, struct place *p, bool prices)
 {
     p->event = (uint32_t)get_at_most(r, UINT32_MAX);
@@ -235,18 +236,18 @@ static void get_place(struct reader *r, struct place *p, bool prices)
     p->type = 0;
 }
 
-/* Decodes an effect's places into `scratch`. A malformed or non-canonical encoding marks the reader
- * as failed. */
+/* Decodes an effect's `places` array into `scratch`. A malformed or non-canonical encoding marks
+ * the reader as failed. */
 static void get_places(struct reader *r, struct effect *f, struct buf *scratch)
 {
     /* In the header, bits 0 and 1 hold the format of the ticket types (TYPES_*). Bit 2 is set if
-     * the places have prices. The higher bits hold the number of places. */
+     * the entries of f->places have prices. The higher bits hold the number of entries. */
     uint64_t head = reader_varint(r);
     uint64_t count = head >> 3;
     unsigned types = head & 3;
     bool prices = (head & 4) != 0, any_price = false, any_type_number = false;
     if (r->failed || types > TYPES_NUMBER || count == 0 || count > CHART_SEATS_MAX ||
-        count > reader_left(r) / 2) { /* A place takes at least 2 bytes. */
+        count > reader_left(r) / 2) { /* An entry takes at least 2 bytes. */
         r->failed = true;
         return;
     }

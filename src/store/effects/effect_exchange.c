@@ -1,13 +1,13 @@
 /* Implements the exchange of seats between two orders, which is an EFFECT_RESEAT with a second
  * order.
  *
- * As in any reseat, f->places lists all places that the first order has afterward. Any place that
- * the first order does not have yet must be a seat of the second order. In return, the second order
- * receives the seats that the first order gives up.
+ * As in any reseat, f->places lists all tickets that the first order has afterward. Any ticket that
+ * the first order does not have yet must be for a seat of the second order. In return, the second
+ * order receives the seats that the first order gives up.
  *
  * A seat can never belong to two live orders, so the exchange takes three steps. The first order
- * releases the seats that it gives up, the second order gets its final places, and then the first
- * order gets its final places. The first order's intermediate version may have no places at all,
+ * releases the seats that it gives up, the second order gets its final tickets, and then the first
+ * order gets its final tickets. The first order's intermediate version may have no tickets at all,
  * and is not visible after the effect.
  *
  * Each seat keeps the price that it was sold for, so the total of both orders stays the same. */
@@ -15,8 +15,8 @@
 
 #include "store/effects/effects_impl.h"
 
-/* Working state of an exchange. `kept` has the places that the first order keeps, and `second` has
- * the second order's final places. Both arrays are in one allocation. */
+/* Working state of an exchange. `kept` has the tickets that the first order keeps, and `second` has
+ * the second order's final tickets. Both arrays are in one allocation. */
 struct exchange {
     struct place *kept, *second;
     uint32_t kept_count, second_count;
@@ -98,8 +98,8 @@ static int exchange_init(struct store *s, const struct order *first, const struc
                          const struct effect_places *p, struct exchange *x, struct error *e)
 {
     memset(x, 0, sizeof *x);
-    /* One allocation holds x->kept followed by x->second. x->kept needs room for the first order's
-     * places. x->second needs room for the places of both orders. */
+    /* One allocation holds x->kept followed by x->second. x->kept needs room for the entries of
+     * first->places. x->second needs room for the entries of both orders. */
     x->bytes = sizeof(struct place) * (first->places_count * 2u + second->places_count);
     x->kept = slab_alloc(&s->slab, x->bytes);
     if (x->kept == NULL) {
@@ -109,14 +109,14 @@ static int exchange_init(struct store *s, const struct order *first, const struc
     memcpy(x->second, second->places, sizeof(struct place) * second->places_count);
     x->second_count = second->places_count;
     int rc = divide_first_order(x, first, p, e);
-    /* `p` lists the first order's final places. Any of them that the first order does not have yet
+    /* `p` lists the first order's final tickets. Any of them that the first order does not have yet
      * must be taken from the second order. */
     for (uint32_t i = 0; i < p->count && rc == 0; i++) {
         if (count_same_places(first->places, first->places_count, &p->places[i]) == 0) {
             rc = take_from_second(x, second, second->places_count, &p->places[i], e);
         }
     }
-    /* Remove the places that the second order gave up, which now have a count of 0. */
+    /* Remove the seats that the second order gave up, which now have a count of 0. */
     uint32_t n = 0;
     for (uint32_t i = 0; i < x->second_count; i++) {
         if (x->second[i].count > 0) {
@@ -155,8 +155,9 @@ static int exchange_orders(struct store *s, const struct effect *f, const uint32
         return error_set(e, ERR_BADARG,
                          "an exchange must not change the total price of both orders");
     }
-    /* The order versions to install, in sequence: the first order with only the places that it
-     * keeps, the second order with its final places, and the first order with its final places. */
+    /* The order versions to install, in sequence: the first order with only the tickets that it
+     * keeps, the second order with its final tickets, and the first order with its final
+     * tickets. */
     struct order *steps[3] = {
         order_make(s, first, order_id(first), customer_of(first), x->kept, x->kept_count,
                    order_metadata(first)),

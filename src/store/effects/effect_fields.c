@@ -106,7 +106,8 @@ static void list_tickets(const struct order *o, struct ticket_list *out)
  * version. These are the criteria for a match, from strictest to loosest. */
 enum likeness { SAME_PLACE_AND_TYPE, SAME_PLACE, SAME_TYPE, ANY_PLACE };
 
-/* Returns true if two places agree in the properties that are selected by `likeness`. */
+/* Returns true if the tickets `a` and `b` agree in the properties that are selected by
+ * `likeness`. */
 static bool are_alike(const struct place *a, const struct place *b, enum likeness likeness)
 {
     bool place = a->event == b->event && a->number == b->number, type = a->type == b->type;
@@ -226,7 +227,7 @@ struct order *draft_drop_tickets(struct store *s, struct order *draft, const str
 /* ---- Removed events ---- */
 
 /* Appends an ORDER_REMOVED_PLACES record for one seat or area, which `number` identifies. The
- * record holds the event's ID and currency, and the place's name and category. */
+ * record holds the event's ID and currency, and the name and category of the seat or area. */
 static void put_place_names(struct buf *out, const struct event *ev, uint32_t number)
 {
     struct order_row row = { .text = {

@@ -142,7 +142,7 @@ static bool derive_sale(struct store *s, const struct order *o, struct ledger_en
 /* ---- Writing entries ---- */
 
 /* Sets a ledger entry's event and currency from its order. The event is that of the order's first
- * place. The currency is the first one found among the order's events. If an event has been
+ * ticket. The currency is the first one found among the order's events. If an event has been
  * removed, its ID and currency are read from the copy in the order's field ORDER_REMOVED_PLACES. */
 static void set_event_and_currency(const struct store *s, const struct order *o,
                                    struct ledger_entry *entry)

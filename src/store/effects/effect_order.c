@@ -167,8 +167,8 @@ int check_expiry_time(const struct store *s, uint64_t until_ms, struct error *e)
     return 0;
 }
 
-/* Checks that the events of the places exist and, if `must_be_open` is true, are open for sale.
- * The events must also use the same currency, because an order has a single total. */
+/* Checks that the events of the tickets in `places` exist and, if `must_be_open` is true, are open
+ * for sale. The events must also use the same currency, because an order has a single total. */
 int check_events(const struct store *s, const struct place *places, uint32_t count,
                  bool must_be_open, struct error *e)
 {
@@ -198,7 +198,7 @@ int check_events(const struct store *s, const struct place *places, uint32_t cou
 
 /* ---- Resolving an effect's ticket types to name IDs ---- */
 
-/* Frees the array of places that `p` owns, if any. */
+/* Frees p->own, the array of seats and standing tickets that `p` owns, if any. */
 void effect_places_free(struct store *s, struct effect_places *p)
 {
     slab_free(&s->slab, p->own, sizeof *p->own * p->count);

@@ -63,7 +63,7 @@ static void put_patch(struct buf *patch, const struct order *o, uint32_t from, u
 }
 
 /* Replaces the order in `slot` with a version that is booked at the event `ev`. `places` is a copy
- * of the order's places. */
+ * of the order's array of seats and standing tickets. */
 static int book_again(struct store *s, uint32_t slot, const struct event *ev, struct place *places,
                       struct error *e)
 {
@@ -74,7 +74,7 @@ static int book_again(struct store *s, uint32_t slot, const struct event *ev, st
         rc = check_events(s, places, o->places_count, /* must_be_open= */ false, e);
     }
     if (rc == 0) {
-        rc = places_check(s, 0 /* no current places */, places, o->places_count, o->overbook, e);
+        rc = places_check(s, 0 /* no current seats */, places, o->places_count, o->overbook, e);
     }
     if (rc != 0) {
         return rc;

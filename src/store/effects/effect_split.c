@@ -5,7 +5,7 @@
 #include "store/effects/effects_impl.h"
 #include "store/order_fields.h"
 
-/* Frees the arrays into which divide_places() divided an order's places. */
+/* Frees the arrays into which divide_places() divided an order's tickets. */
 void parts_free(struct store *s, struct parts *p)
 {
     slab_free(&s->slab, p->kept, p->bytes);
@@ -42,7 +42,7 @@ static void move_part(struct parts *p, struct place *from, uint32_t count)
     p->taken_price += to->price;
 }
 
-/* Moves the requested places (`want`) from p->kept to p->taken. Returns ERR_NOTFOUND if the order
+/* Moves the requested tickets (`want`) from p->kept to p->taken. Returns ERR_NOTFOUND if the order
  * does not have them, or if want->count is 0. */
 static int take_part(const struct store *s, const struct order *o, struct parts *p,
                      const struct place *want, struct error *e)
@@ -59,7 +59,7 @@ static int take_part(const struct store *s, const struct order *o, struct parts 
     return left > 0 || want->count == 0 ? fail_not_held(s, o, want, e) : 0;
 }
 
-/* Divides an order's places into those that the effect lists (p->taken) and the rest (p->kept).
+/* Divides an order's tickets into those that the effect lists (p->taken) and the rest (p->kept).
  * After success, the caller must call parts_free(). */
 int divide_places(struct store *s, const struct order *o, const struct effect *f, struct parts *p,
                   struct error *e)
@@ -88,7 +88,7 @@ int divide_places(struct store *s, const struct order *o, const struct effect *f
         parts_free(s, p);
         return rc;
     }
-    /* Remove the places that were taken completely. */
+    /* Remove the entries of p->kept that have no tickets left. */
     for (uint32_t i = 0; i < o->places_count; i++) {
         if (p->kept[i].count > 0) {
             p->kept[p->kept_count++] = p->kept[i];
@@ -132,8 +132,8 @@ static int split_off(struct store *s, const struct order *o, uint32_t slot, cons
     return change_order(s, new_slot, new_order, e);
 }
 
-/* Applies the effect that moves some places of order f->id into the new order f->id2. At least one
- * place must remain in the original order. */
+/* Applies the effect that moves some tickets of order f->id into the new order f->id2. At least one
+ * ticket must remain in the original order. */
 int do_split(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);

@@ -19,7 +19,7 @@ static void set_take_fields(const struct store *s, const struct effect *f, struc
     o->booked_ms = order_typed(o) && f->until_ms == 0 ? s->time_ms : 0;
 }
 
-/* Creates the new order of an EFFECT_TAKE with the validated places `p`. */
+/* Creates the new order of an EFFECT_TAKE with the validated tickets in `p`. */
 static int create_order(struct store *s, const struct effect *f, const struct effect_places *p,
                         struct error *e)
 {
@@ -44,8 +44,8 @@ static int create_order(struct store *s, const struct effect *f, const struct ef
     return change_order(s, slot, o, e);
 }
 
-/* Returns true if `p` lists exactly the order's places in the same sequence, ignoring prices and
- * ticket types. */
+/* Returns true if `p` lists exactly the order's seats and standing tickets in the same sequence,
+ * ignoring prices and ticket types. */
 static bool lists_same_places(const struct effect_places *p, const struct order *o)
 {
     bool same = p->count == o->places_count;
@@ -83,7 +83,7 @@ static int confirm_late(struct store *s, const struct effect *f, struct effect_p
     }
     int rc = check_events(s, p->places, p->count, /* must_be_open= */ false, e);
     if (rc == 0) {
-        rc = places_check(s, 0 /* no current places */, p->places, p->count, f->overbook, e);
+        rc = places_check(s, 0 /* no current seats */, p->places, p->count, f->overbook, e);
     }
     if (rc != 0) {
         return rc;
@@ -140,7 +140,7 @@ int do_take(struct store *s, const struct effect *f, struct error *e)
             rc = check_events(s, f->places, f->places_count, /* must_be_open= */ true, e);
         }
         if (rc == 0) {
-            rc = places_check(s, 0 /* no current places */, f->places, f->places_count, f->overbook,
+            rc = places_check(s, 0 /* no current seats */, f->places, f->places_count, f->overbook,
                               e);
         }
     }

@@ -22,7 +22,7 @@ struct order_record {
     /* 16 bits of the hash of the order's ID. A lookup compares these bits first, so it rarely has
      * to read an order with a different ID. */
     uint64_t tag : 16;
-    uint32_t event_next, event_prev; /* List of orders whose first place is at the same event. */
+    uint32_t event_next, event_prev; /* List of orders whose first ticket has the same event. */
     uint32_t customer_next, customer_prev; /* List of the customer's orders. */
     uint32_t all_next, all_prev;           /* List of all orders. */
     uint32_t chain;  /* Next slot in the overflow chain of the hash table of order IDs. */
@@ -104,8 +104,8 @@ struct event_object {
     uint64_t hash;        /* Hash of the event's ID, chart and settings. */
     bool sold;            /* The event has had an order, so its currency is fixed. */
     uint32_t first, last; /* List of orders whose first ticket is for this event, oldest first. */
-    /* Slots of the orders that have places at this event but whose first place is at another event,
-     * oldest order first. */
+    /* Slots of the orders that have tickets for this event but whose first ticket is for another
+     * event, oldest order first. */
     uint32_t *extra;
     uint32_t extra_len, extra_cap;
     uint32_t next, prev; /* The numbers of the neighbors in the list of all events. */

@@ -20,8 +20,9 @@ static inline enum seat_status word_status(uint32_t word)
 uint64_t seat_hash(uint32_t event, uint32_t seat, uint32_t word);
 void seat_set(struct store *s, struct event_object *ev, uint32_t seat, uint32_t word);
 int fail_seat_taken(const struct event_object *ev, uint32_t seat, uint32_t word, struct error *e);
-/* Checks that the places are available, without changing anything. `slot` is the slot of the order
- * that requests them, or 0 for a new order. That order's current places count as available. */
+/* Checks that the tickets in `places` are available, without changing anything. `slot` is the slot
+ * of the order that requests them, or 0 for a new order. That order's current tickets count as
+ * available. */
 int places_check(struct store *s, uint32_t slot, const struct place *places, uint32_t count,
                  bool overbook, struct error *e);
 void places_apply(struct store *s, uint32_t slot, const struct order *o, bool take);
@@ -42,7 +43,7 @@ static inline struct customer *customer_of(const struct order *o)
 void customer_add_places(struct store *s, struct customer *c, uint32_t event, bool booked,
                          int64_t places);
 void pair_add(struct store *s, uint32_t event, uint32_t customer, bool booked, int64_t places);
-/* Looks up the counter of a customer's held and booked places at an event. Returns its index in
+/* Looks up the counter of a customer's held and booked tickets for an event. Returns its index in
  * s->pairs, or 0 if there is none. */
 uint32_t pair_number(const struct store *s, uint32_t event, uint32_t customer);
 /* Returns the number that is used in place of a customer number to count the tickets of one type.
@@ -57,7 +58,7 @@ static inline struct order_record *record_at(const struct store *s, uint32_t slo
     return pool_at(&s->records, slot);
 }
 uint32_t order_find(const struct store *s, struct span id); /* Returns the order's slot, or 0. */
-/* Allocates an order version with copies of the given ID, places and metadata, and takes a
+/* Allocates an order version with copies of the given ID, `places` array and metadata, and takes a
  * reference to the customer. The other members are copied from the template order `head`, or zeroed
  * if `head` is NULL. Returns NULL if out of memory. */
 struct order *order_make(struct store *s, const struct order *head, struct span id,

@@ -190,7 +190,7 @@ int places_check(struct store *s, uint32_t slot, const struct place *places, uin
         total += p->count;
     }
     if (rc != 0) {
-        done--; /* The place that failed the check was not changed, so it needs no restoring. */
+        done--; /* The entry that failed the check was not changed, so it needs no restoring. */
     } else if (total > ORDER_SEATS_MAX) {
         rc = error_set(e, ERR_TOOBIG, "the order has %llu places, but the limit is %d",
                        (unsigned long long)total, ORDER_SEATS_MAX);
@@ -209,8 +209,8 @@ int places_check(struct store *s, uint32_t slot, const struct place *places, uin
     return rc;
 }
 
-/* Marks a live order's places as taken if `take` is true, and otherwise as free. It updates the
- * seat states and the counts by area, customer and ticket type. */
+/* Marks a live order's seats and standing tickets as taken if `take` is true, and otherwise as
+ * free. It updates the seat states and the counts by area, customer and ticket type. */
 void places_apply(struct store *s, uint32_t slot, const struct order *o, bool take)
 {
     bool booked = o->status == ORDER_BOOKED;

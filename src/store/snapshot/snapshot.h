@@ -95,8 +95,8 @@ struct order_item {
     struct span id, customer, metadata, fields;
     uint64_t booked_ms;
 };
-/* Decodes an order except for its places. To read the places, call place_get() once for each of
- * them. Their number is in out->places_count. */
+/* Decodes an order except for its `places` array (its seats and standing tickets). To read that
+ * array, call place_get() once for each entry. The number of entries is in out->places_count. */
 bool item_get_order(struct reader *r, struct order_item *out);
 bool place_get(struct reader *r, struct place *p);
 bool item_get_result(struct reader *r, struct result_entry *out);

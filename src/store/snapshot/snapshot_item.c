@@ -175,8 +175,8 @@ static uint32_t get_u32(struct reader *r)
     return (uint32_t)v;
 }
 
-/* Decodes an order from a snapshot, except for its places, which the caller reads with place_get().
- * Returns false if the order is malformed. */
+/* Decodes an order from a snapshot, except for its seats and standing tickets. The caller reads
+ * those with place_get(). Returns false if the order is malformed. */
 bool item_get_order(struct reader *r, struct order_item *out)
 {
     *out = (struct order_item){ .serial = reader_varint(r) };

@@ -125,7 +125,7 @@ void customer_unref(struct store *s, struct customer *c)
     slab_free(&s->slab, c, customer_bytes(c->len));
 }
 
-/* Looks up the counter of a customer's held and booked places at an event. Returns its index in
+/* Looks up the counter of a customer's held and booked tickets for an event. Returns its index in
  * s->pairs, or 0 if there is none. */
 uint32_t pair_number(const struct store *s, uint32_t event, uint32_t customer)
 {
@@ -172,9 +172,9 @@ void pair_add(struct store *s, uint32_t event, uint32_t customer, bool booked, i
     }
 }
 
-/* Adds the number `places`, which may be negative, to a customer's booked or held count at an
- * event. The first event at which the customer gets places becomes c->home. The counts for that
- * event are stored in the customer, and the counts for other events in s->pairs. */
+/* Adds `places`, a number of tickets that may be negative, to a customer's booked or held count for
+ * an event. The first event for which the customer gets tickets becomes c->home. The counts for
+ * that event are stored in the customer, and the counts for other events in s->pairs. */
 void customer_add_places(struct store *s, struct customer *c, uint32_t event, bool booked,
                          int64_t places)
 {
@@ -199,8 +199,8 @@ struct customer_use store_tickets(const struct store *s, const struct event *ev,
                         : (struct customer_use){ 0, 0 };
 }
 
-/* Counts a customer's held and booked places at an event. If `category` is not -1, only the places
- * in that category are counted. */
+/* Counts a customer's held and booked tickets for an event. If `category` is not -1, only the
+ * tickets in that category are counted. */
 struct customer_use store_customer(const struct store *s, const struct event *ev,
                                    struct span customer, int category)
 {
@@ -216,7 +216,7 @@ struct customer_use store_customer(const struct store *s, const struct event *ev
     if (category < 0 || (total.held == 0 && total.booked == 0)) {
         return total;
     }
-    /* No counts are stored per category, so add up the places in the customer's orders. */
+    /* No counts are stored per category, so add up the tickets in the customer's orders. */
     for (uint32_t slot = c->first; slot != 0; slot = record_at(s, slot)->customer_next) {
         const struct order *o = record_at(s, slot)->v;
         for (uint32_t i = 0; order_live(o) && i < o->places_count; i++) {

@@ -42,7 +42,7 @@ static uint32_t *previous_link(const struct list *l, struct order_record *r)
 }
 
 /* Returns the per-event list that an order belongs in. The event is taken from the order's first
- * place. The list's `first` and `last` pointers are NULL if there is no such event. */
+ * ticket. The list's `first` and `last` pointers are NULL if there is no such event. */
 static struct list event_list(const struct store *s, const struct order *o)
 {
     struct event_object *ev = o->places_count > 0 ? event_at(s, o->places[0].event) : NULL;
@@ -116,13 +116,13 @@ static void list_insert(struct store *s, const struct list *l, uint32_t slot)
 
 /* ---- Orders with places at several events ---- */
 
-/* Returns true if the event of places[i] differs from the events of all earlier places in the
- * order. Callers use this to visit each additional event of a multi-event order once. `i` must be
+/* Returns true if the event of o->places[i] differs from the events of all earlier entries of that
+ * array. Callers use this to visit each additional event of a multi-event order once. `i` must be
  * at least 1. */
 static bool is_first_of_extra_event(const struct order *o, uint32_t i)
 {
     uint32_t event = o->places[i].event;
-    /* The first place and the preceding place are the most likely to have the same event, so
+    /* The first entry and the preceding entry are the most likely to have the same event, so
      * compare them before the others. */
     if (event == o->places[0].event || event == o->places[i - 1].event) {
         return false;
@@ -234,7 +234,7 @@ void lists_remove(struct store *s, uint32_t slot, const struct order *o)
     update_extra_arrays(s, slot, o, /* add= */ false);
 }
 
-/* Returns the event number of an order's first place, or 0 if it has no places. */
+/* Returns the event number of an order's first ticket, or 0 if it has no tickets. */
 static uint32_t first_event(const struct order *o)
 {
     return o->places_count > 0 ? o->places[0].event : 0;

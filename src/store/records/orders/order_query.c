@@ -80,6 +80,8 @@ static uint32_t event_list_resume(const struct listing *l, const struct event_ob
 {
     const struct order_record *earlier = l->after;
     uint32_t head = ev->first, tail = ev->last;
+    /* The loop ends when `head` is the result: an order that is newer than l->after, or 0.
+     * If l->after is NULL, `earlier` starts as NULL, and the loop is skipped. */
     while (head != 0 && earlier != NULL && record_at(l->s, head)->serial <= l->after->serial) {
         if (is_in_event_list(earlier->v, ev)) {
             return earlier->event_next; /* `earlier` has reached an order in the event's list. */
@@ -89,6 +91,7 @@ static uint32_t event_list_resume(const struct listing *l, const struct event_ob
         }
         head = record_at(l->s, head)->event_next;
         tail = record_at(l->s, tail)->event_prev;
+        /* `all_prev` is 0 for the oldest order in the store. */
         earlier = earlier->all_prev != 0 ? record_at(l->s, earlier->all_prev) : NULL;
     }
     return head;

@@ -85,14 +85,14 @@ const struct order *store_order(const struct store *s, struct span id)
     return slot != 0 ? record_at(s, slot)->v : NULL;
 }
 
-/* Returns the size of an order in bytes. `places` is its number of places, and `text_len` is the
- * total length of its ID, metadata and fields. */
+/* Returns the size of an order in bytes. `places` is the length of its `places` array, and
+ * `text_len` is the total length of its ID, metadata and fields. */
 static size_t version_bytes(uint32_t places, size_t text_len)
 {
     return sizeof(struct order) + sizeof(struct place) * places + text_len;
 }
 
-/* Returns the allocated size of an order, including its places, ID, metadata and fields. */
+/* Returns the allocated size of an order, including its `places` array, ID, metadata and fields. */
 size_t order_bytes(const struct order *o)
 {
     return version_bytes(o->places_count, (size_t)o->id_len + o->metadata_len + o->fields_len);
@@ -108,9 +108,9 @@ struct order *order_make(struct store *s, const struct order *head, struct span 
                                   head != NULL ? order_fields(head) : SPAN_EMPTY);
 }
 
-/* Allocates an order version with copies of the given ID, places, metadata and encoded fields, and
- * takes a reference to the customer. `head` is an order that serves as a template for all other
- * members. If it is NULL, those members are zeroed. Returns NULL if out of memory. */
+/* Allocates an order version with copies of the given ID, `places` array, metadata and encoded
+ * fields, and takes a reference to the customer. `head` is an order that serves as a template for
+ * all other members. If it is NULL, those members are zeroed. Returns NULL if out of memory. */
 struct order *order_make_with_fields(struct store *s, const struct order *head, struct span id,
                                      struct customer *customer, const struct place *places,
                                      uint32_t count, struct span metadata, struct span fields)
@@ -196,8 +196,9 @@ static uint32_t count_pairs(const struct order *o)
 {
     uint32_t pairs = 0;
     for (uint32_t i = 0; i < o->places_count; i++) {
-        /* Count one (customer, event) pair for the first place, and one whenever the event changes.
-         * Count one (ticket type, event) pair for each place that has a ticket type. */
+        /* Count one (customer, event) pair for the first entry of o->places, and one whenever the
+         * event changes. Count one (ticket type, event) pair for each entry that has a ticket
+         * type. */
         pairs += i == 0 || o->places[i].event != o->places[i - 1].event;
         pairs += o->places[i].type != 0;
     }
@@ -227,7 +228,7 @@ static bool same_places(const struct order *a, const struct order *b)
            memcmp(a->places, b->places, sizeof(struct place) * a->places_count) == 0;
 }
 
-/* Returns true if two order versions have the same status, customer and places. */
+/* Returns true if two order versions have the same status, customer and `places` array. */
 static bool same_status_customer_and_places(const struct order *a, const struct order *b)
 {
     return a->status == b->status && a->customer == b->customer && same_places(a, b);
