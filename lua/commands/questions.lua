@@ -35,7 +35,7 @@ return {
         example = "set-answers 7H2K '{}'",
         description = [[Stores answers to the questions of a held or booked order. Each member of the JSON object
             answers one question, and null removes an answer. The member `tickets` is a list with one object of answers
-            for each ticket, in the order of `seats`. Answers that the object does not mention stay as they are.
+            for each ticket, in the order of `seats`. If you omit a question, its stored answer does not change.
 
             If the order is a hold, the rules are checked and the price is calculated again, so the response shows the
             total with the new answers. The price of a booked order does not change.]],
