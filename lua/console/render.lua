@@ -324,7 +324,7 @@ end
 local function list_table(context, rows, columns)
     local next_command, legend
     rows, next_command = answer_rows.rest_of(rows)
-    rows = with_event(rows) -- Add an `event` field to each order.
+    rows = with_event(rows) -- Add an `event` field to each order that is for a single event.
     -- Use the columns that the caller requested. If there are none, a list of jobs has its own default columns.
     columns = columns and #columns > 0 and columns or job_columns(context, rows)
     -- Hide the payment columns if they add no information. Then split `counts` into one column per seat status.

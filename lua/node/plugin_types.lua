@@ -79,7 +79,8 @@ function PluginContext:keys(prefix, after) end
 ---@field query_all table<string, string[]> All values of each name in the query.
 ---@field raw_query string The text after `?`.
 ---@field headers table<string, string> The headers by lowercase name. The values of a repeated header are joined into
---- one string. The shop's cookies are left out, and so is an `Authorization` header with a staff user's credentials.
+--- one string. The shop's cookies are left out. The `Authorization` header is left out if the route needs a login, or
+--- if the header is a Basic login from a browser.
 ---@field body string The exact bytes of the body.
 ---@field json? any The decoded body, or nil if it is not JSON.
 ---@field form table<string, any> The first value of each field of a URL-encoded or multipart form. A file is a table

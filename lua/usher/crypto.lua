@@ -9,9 +9,9 @@ local native = require("engine.codecs").crypto
 local M = {}
 
 --- A key or password from the cluster's configuration. Printing a secret shows only its name, and a secret cannot be
---- stored or encoded as JSON. A secret can replace a string in the functions of this module, in `mail`, and in the
---- headers and body of an `http` request. Joining a secret to a string, as in `"Bearer " .. secret`, gives another
---- secret.
+--- stored or encoded as JSON. You can pass a secret to this module's parameters of type `Secret`, as the `user` or
+--- `password` of `mail`, and in the headers and body of an `http` request. Joining a secret to a string, as in
+--- `"Bearer " .. secret`, gives another secret.
 ---@class Secret
 
 --- Returns the SHA-256 hash of the data.

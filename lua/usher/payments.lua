@@ -38,8 +38,8 @@ local M = {}
 ---@field refunds? fun(ctx: table, reference: string): ProviderReturn[] Lists a payment's refunds. `refund` requires it.
 ---@field chargebacks? fun(ctx: table, reference: string): ProviderReturn[] Lists a payment's chargebacks.
 ---@field each_payment? fun(ctx: table, from: integer, visit: fun(payment: ProviderPayment)) Calls `visit` for each
---- successful payment of this venue that was created at or after the time `from`. The `reconcile` command exists only
---- if the provider has this function.
+--- successful payment of this venue that was created at or after the time `from`. Without this function, the
+--- `reconcile` command cannot check this provider.
 
 --- What a provider needs to create a checkout.
 ---@class CheckoutDetails
@@ -122,7 +122,7 @@ local function describe_method(tx)
     return { label = tx.plugin.settings.label, at_door = tx.plugin.settings.pay_at_door }
 end
 
---- Returns the argument for `plugin{...}` that implements a provider.
+--- Builds the definition of a plugin for a payment provider. Pass the result to `plugin()`.
 ---@param provider PaymentProvider The provider.
 ---@return table definition The plugin's definition.
 function M.definition(provider)

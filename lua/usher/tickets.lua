@@ -33,8 +33,8 @@ end
 
 --- Returns the parts of a seat's name. For the label `Stalls-A13`, they are "Stalls", "A" and "13".
 ---@param seat Seat The seat.
----@return { section?: string, row: string, number: string, table?: string } name `section` is nil for the default
---- section `main`, which has the seats for which the seating plan names no section.
+---@return { section?: string, row: string, number: string, table?: string } name The parts of the name. `section` is
+--- nil if the seat is in the default section, `main`.
 function M.describe(seat)
     return { section = seat.section ~= "main" and seat.section or nil, row = seat.row.name, table = seat.table,
         number = without_prefix(without_prefix(seat.label, seat.section), seat.row.name) }

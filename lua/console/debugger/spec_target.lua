@@ -132,7 +132,8 @@ function M.run(options, debug_target)
         return table.unpack(results, 1, results.n)
     end
     run_specs(options, function(busted)
-        -- The test run reaches its end only if the wanted request was never sent.
+        -- `debug_target` exits the process. So if busted's "exit" event fires, this second run of the specs never sent
+        -- the request that was chosen for debugging.
         busted.subscribe({ "exit" }, function()
             text.fail("CONFLICT", "the failure cannot be reproduced, because the specs differ from run to run")
         end)

@@ -63,7 +63,8 @@ end
 --- were given up with `move` or `cancel`, so clients that may use those commands can evade it.
 ---@param spec { cooldown: integer|string, lifetime?: integer|string, exempt?: string[] } `cooldown` and `lifetime` are
 --- durations. `lifetime` starts when a customer first holds a seat. During `lifetime`, the customer can hold that seat
---- again without waiting. No hold or extension can last beyond `lifetime`. The customer must then wait for `cooldown`.
+--- again without waiting. A repeated hold, including its extensions, must end within `lifetime`. The customer must then
+--- wait for `cooldown`. The rule does not limit the length of the first hold.
 ---@return Rule rule A rule that rejects with `LIMIT`.
 function M.rehold(spec)
     local given = common.read("rehold", spec, { cooldown = "duration", lifetime = "duration" })

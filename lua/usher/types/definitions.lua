@@ -28,8 +28,8 @@
 ---@field rulesets? table<string, PolicySpec> Named variants that an event selects with `--rules`. A ruleset inherits
 --- every field that it omits.
 ---@field productions? PolicySpec The ruleset for events that belong to a production (a show with one or more dates).
---- Omitted fields come from the main policy, but `price`, `charges` and `types` come from the production's
---- [price list](../guides/price-lists.md).
+--- If you omit `price`, `charges` or `types`, that field comes from the production's
+--- [price list](../guides/price-lists.md). Other omitted fields come from the main policy.
 ---@field commands? table[] Additional commands, made with `command`. They replace built-in commands of the same name.
 ---@field settings? any Custom settings for the policy's own commands to read.
 
@@ -56,7 +56,7 @@
 
 --- The permissions that a plugin asks for. `plugin install` shows them to the operator.
 ---@class PluginNeeds: Closed
----@field tx? string[] The `tx` methods with which the plugin changes the cluster's state, such as `"finish"`.
+---@field tx? string[] The restricted `tx` methods that its hooks and transaction commands use, such as `"finish"`.
 ---@field commands? string[] The commands that its jobs, timers, routes and node commands call.
 ---@field http? boolean Whether it sends HTTP requests.
 ---@field mail? boolean Whether it sends mail.
@@ -160,7 +160,7 @@
 ---@field run fun(tx: Tx, req: Request): any, ... Runs the command and returns its response. To reject the request, it
 --- calls `deny` or returns `nil, message, code`.
 ---@field again? fun(tx: Tx, req: Request): any, ... Builds the response when a client retries a request with the same
---- request ID. It is used only if the original request created no order.
+--- request ID. It is not used if the original request was rejected, or if its response contained exactly one order.
 
 --- A command's arguments and options, by name. The values are already resolved: for example, an `event` argument is
 --- an `Event`, and a `seat` argument is a `Place`.

@@ -24,8 +24,8 @@
 --- and price functions may only read.
 ---@class Tx
 ---@field plugin? { name: string, settings: table } The name and settings of the running plugin, if any. Each plugin has
---- its own key-value data. A plugin can change the state only with the `tx` methods that it
---- [declares](../guides/write-plugin.md#permissions).
+--- its own key-value data. A plugin must [declare](../guides/write-plugin.md#permissions) each `tx` method that changes
+--- anything other than the plugin's own data and jobs.
 ---@field now integer The time of the log entry, or the node's time in a read. This is a policy's only clock.
 ---@field index integer The log index that the entry will have.
 ---@field user User The user who sent the request.
@@ -200,7 +200,7 @@ function Tx:take(t) end
 ---@return Order order The booked order.
 function Tx:confirm(order, options) end
 
---- Changes when a hold expires. The change is checked by each policy rule whose `on` field lists `extend`.
+--- Changes when a hold expires. The change is checked by the rules whose `on` field lists `extend`.
 ---@param order Order The hold.
 ---@param until_ms integer The new expiry time. It is at most `hold_max` after the seats were first held.
 ---@param options? { rules?: boolean } `rules = false` bypasses the rules and `hold_max`.
@@ -264,8 +264,8 @@ function Tx:ledger_page(filter) end
 function Tx:reseat(order, seats, options) end
 
 --- Exchanges seats between two orders. The policy's rules are checked for both orders. Each order keeps its ticket
---- types and is priced again for its new seats. If both orders are holds, a seat cannot move to the hold that was
---- created later, because the seat could then stay held beyond its time limit.
+--- types and is priced again for its new seats. If both orders are holds, a seat cannot move to the hold with the
+--- later `first_held_at`, because the seat could then stay held beyond its time limit.
 ---@param one Order The first order.
 ---@param seats SeatLike[] The seats that the first order gives up.
 ---@param other Order The second order.

@@ -111,8 +111,9 @@ object("MemberChange", "The result of adding, removing or replacing a member.", 
     VOTERS, QUORUM, MESSAGE,
 })
 
-object("QuorumForecast", "The voters and the quorum in one scenario. A dry run of a membership change returns three "
-    .. "scenarios: before the change, after it, and after one more node has failed.", {
+object("QuorumForecast", "A forecast of whether the cluster has enough voters to accept writes. A dry run of a "
+    .. "membership change returns a forecast for each of three scenarios: before the change, after the change, and "
+    .. "after the change if one more node fails.", {
     { "case", "'before'|'after'|'after, and one more failure'", "The scenario." },
     VOTERS, REACHABLE_VOTERS, QUORUM,
     { "may_fail", "integer", "How many more voters may fail before writes stop." },
