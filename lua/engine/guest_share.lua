@@ -103,8 +103,9 @@ local function claim_order(tx, request, declaration, order)
         if is_free and (has_grown or was_held) then claim.free = true end
         if records.places_of(tx, claim) > 0 then
             tx:set(key, claim)
-            -- Check the IP network's seat limit if seats were added. Also check the limit if a guest held the seats on
-            -- another network, and now books them at no charge on this network.
+            -- Check the IP network's seat limit if seats were added, or if a free booking is new to this network. The
+            -- second case occurs when a guest creates a hold from one IP address and confirms it from another. A free
+            -- booking is never paid, so its seats keep counting toward the limit until the event ends.
             if has_grown or (claim.free and not stored_claim) then check_share(tx, scope, counts[event]) end
             if order.status == "held" then
                 -- Update the seats' timers. They limit how long guests from one IP network can hold a seat.
@@ -145,8 +146,9 @@ local function seats_to_avoid(tx, request, chosen)
     return avoided[1] and avoided or nil
 end
 
---- Records a guest's orders before a command runs, so that M.enforce can see what the command changed. For the `best`
---- command, also sets the callback `req.seats_to_avoid`. It returns the seats that the guest is not allowed to hold.
+--- Returns a snapshot of a guest's orders before a command runs. M.enforce uses the snapshot to see what changed.
+--- For the `best` command, this function also sets the callback `req.seats_to_avoid`. `best` calls that callback to
+--- find out which seats the guest is not allowed to hold.
 ---@param tx Tx
 ---@param req table
 ---@param command table The command's definition.

@@ -8,8 +8,10 @@ local M = {}
 local MAIN = "plugin.lua"
 
 --- Finds the upvalues that are reachable from `roots`, a table that holds functions directly or in nested tables.
---- `describe(f)` returns a function's file, first line, last line and upvalues. The result maps each upvalue's ID to a
---- table with its `name` and its `users`, which lists the { first, last } lines of each function that refers to it.
+--- `describe(f)` returns a function's file, first line, last line and upvalues.
+---
+--- Returns a map from upvalue ID to { name, users }. `name` is the variable's name. `users` has one entry for each
+--- function that uses the variable. Each entry is that function's line range, { first, last }.
 local function reachable_variables(describe, roots)
     local variables, seen, queue = {}, {}, { roots }
     local function visit(value)

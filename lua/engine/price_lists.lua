@@ -67,9 +67,9 @@ function M.ticket_price(list, category, kind)
     return entry and (entry.prices[category] or entry.prices.default)
 end
 
---- Returns a list's fees and taxes as charges. Percentage fees come first, so that they apply only to the tickets, and
---- taxes come last, so that they cover the fees. A percentage fee never applies to another fee, and an added tax never
---- applies to another added tax.
+--- Returns a price list's fees and taxes as a list of charges. Percentage fees come first, and each is computed from
+--- the ticket prices alone. Fixed fees come next. Taxes come last, and each is computed from the ticket prices plus
+--- the fees. A tax is never charged on another tax.
 ---@param list StoredPriceList
 ---@return Charge[]
 function M.charges_of(list)

@@ -34,7 +34,7 @@ local function find_layout(lines, mapping)
     return grid.infer(lines)
 end
 
---- Rejects the option --hall, if it was given for a plan that has no halls.
+--- Raises an error if the option --hall was given. Call this function only for a seating plan that has no halls.
 local function reject_hall(options)
     if options.hall then
         report.reject("--hall", nil,

@@ -216,6 +216,7 @@ end
 
 --- Returns the number of seats that a cell gives, such as "12" or "12 seats", or rejects the plan.
 function Reader:count_in(line, column)
+    -- whole_number() returns a string. It rewrites "12.0" as "12", and does not reject other text.
     local text = whole_number(line[column] or "")
     -- Accept "20" or "20 seats", with at most nine digits.
     local digits, unit = text:match "^(%d+)%s*(%D*)$"
