@@ -390,8 +390,9 @@ int client_line(struct client *c, struct span line, const struct client_hooks *h
             client_next_address(c);
             report_retry(c, hooks, e);
         } else if (!sent || !client_is_connection_error(e->code) || user_interrupted(hooks)) {
-            /* No session could be opened. Give up if the line has not been sent yet, if the error
-             * is not a connection error, or if the user has pressed Ctrl-C. */
+            /* No session could be opened. The retries serve only to get the result of a command
+             * that may already have run. If the command was never sent, it cannot have run, so
+             * report the error at once. Also stop on Ctrl-C or on a non-connection error. */
             return -1;
         }
         if (client_now_ms() + CLIENT_RETRY_MS >= deadline) {
