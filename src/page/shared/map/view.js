@@ -241,7 +241,8 @@ function listenToPointers(view) {
 /** Pans for a two-finger swipe on a touchpad, and zooms for a mouse wheel or a touchpad pinch (which sets ctrlKey).
  * @param {Viewport} view @param {WheelEvent} event */
 function handleWheel(view, event) {
-    // After a pause, a new gesture begins, and the page may have scrolled since the frame was last measured.
+    // A wheel event after a pause starts a new gesture. The page may have scrolled during the pause, so measure the
+    // position of the map's container element again.
     if (performance.now() - view.reportedAt > WHEEL_PAUSE_MS) view.measureOrigin();
     const isPinch = event.ctrlKey, isInPixels = event.deltaMode === 0;
     // Unlike a mouse wheel, a touchpad swipe moves in steps that are small or partly horizontal.
