@@ -1,11 +1,13 @@
 /* The policy's scheduled work: advancing waiting rooms, and the once-a-minute work (policy_tick()).
  *
  * Each minute, the `tick` hooks run first. Next, seats that the venue has withheld ("house seats")
- * go on sale if they are due, and old personal data is erased. Then each event's free seats are
- * offered to its waiting list, which is called serving the list. An offer that was rejected earlier
- * may succeed now, because a sales window has opened, a cooldown has ended or the policy has
- * changed. All steps depend only on the state, so it is harmless if a new leader repeats them
- * within the same minute. */
+ * go on sale if they are due, and old personal data is erased. Then the waiting lists are served.
+ * To "serve" a waiting list means to offer the event's free seats to the customers on the list.
+ * An offer that was rejected earlier may succeed now, because a sales window has opened, a cooldown
+ * has ended or the policy has changed.
+ *
+ * All steps depend only on the state, so it is harmless if a new leader repeats them within the
+ * same minute. */
 #include <string.h>
 
 #include "base/text.h"

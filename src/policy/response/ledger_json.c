@@ -10,8 +10,9 @@ static void field_unless_empty(struct buf *out, const char *key, struct span tex
     }
 }
 
-/* Appends the JSON member "lines", with one item for each event, category and ticket type in a
- * ledger entry. Reading the items leaves entry->lines empty. */
+/* Appends a ledger entry's sale lines to `out` as the JSON array "lines". Each sale line covers one
+ * combination of event, category and ticket type. This function consumes entry->lines, so that
+ * field is empty afterwards. */
 static void put_lines(struct buf *out, struct ledger_entry *entry)
 {
     struct ledger_line line;

@@ -244,23 +244,27 @@ static void quote_without_new_codes(lua_State *L, int order, struct places *seat
  *
  * A new price is treated like a change of seats (a "reseat"), although the seats stay the same. The
  * policy's reseat rules validate the codes, unless `rules` is false. Its reseat hooks then count
- * the uses of the codes. The function leaves temporary values on the Lua stack. */
+ * the uses of the codes.
+ *
+ * `ask` describes the booking request to the policy. The party_*() functions price a group of
+ * tickets, here the hold's `seats`. This function leaves temporary values on the Lua stack. */
 static void reprice_hold(lua_State *L, struct span id, struct ask *ask, struct places *seats,
                          bool rules)
 {
-    struct quote before, after; /* The hold's prices without and with the new codes. */
-    quote_without_new_codes(L, ask->order, seats, &before);
-    if (before.places == NULL) {
+    struct quote old_quote, new_quote; /* The hold's prices without and with the new codes. */
+    quote_without_new_codes(L, ask->order, seats, &old_quote);
+    if (old_quote.places == NULL) {
         /* The policy returned no price for the hold as it was before the new discount codes.
          * The price difference therefore cannot be computed. */
         return;
     }
-    party_quote(L, ask->order, seats, &after);
-    if (after.places == NULL) { /* The policy rejects the new codes, so raise its rejection. */
+    party_quote(L, ask->order, seats, &new_quote);
+    if (new_quote.places == NULL) {
+        /* The policy rejected the new codes. Throw the rejection, which party_quote() pushed. */
         lua_error(L);
         return; /* Unreachable. */
     }
-    if (quote_total(&before) == quote_total(&after)) {
+    if (quote_total(&old_quote) == quote_total(&new_quote)) {
         return;
     }
     if (rules) {
@@ -269,8 +273,9 @@ static void reprice_hold(lua_State *L, struct span id, struct ask *ask, struct p
         rules_push_ask(L, ask);
         rules_enforce(L, -1);
     }
-    const bool reject_if_too_low = false; /* Raise the total to lowest_price() instead. */
-    party_reprice(L, id, &before, &after, price_adjustment(L, object_order(L, ask->order)),
+    /* If the new total is below the minimum (normally 0), charge the minimum. */
+    const bool reject_if_too_low = false;
+    party_reprice(L, id, &old_quote, &new_quote, price_adjustment(L, object_order(L, ask->order)),
                   reject_if_too_low);
     field_save(L, id, ORDER_CODES, codes_encode(L, vm_order(L, id)));
     hooks_run(L, HOOK_RESEAT, ask->order, NULL, 0);
