@@ -370,8 +370,8 @@ static void finish_raised(struct task *t)
     lua_State *L = t->vm->sandbox.L;
     bool is_error_table = lua_istable(t->co, -1);
     if (t->vm->sandbox.no_memory && t->vm->kind == VM_PLUGIN) {
-        /* Name the source line at which memory use became high, or the plugin if no such line was
-         * recorded. */
+        /* Name the source line at which a budget check last found high memory use. If no such line
+         * was recorded, name the plugin. */
         const char *location = t->vm->sandbox.high_memory_at;
         (void)error_set(&e, ERR_LIMIT, "%s: the plugin exceeded its memory limit of %u MiB",
                         location[0] != 0 ? location : t->vm->name, PLUGIN_MEMORY_BYTES_MAX >> 20);
@@ -628,9 +628,11 @@ static void run_ready_tasks(void *arg)
     for (const struct task *t = s->run_queue.first; t != NULL; t = t->queue_next) {
         ready++;
     }
-    /* The node counts as busy if it has handled requests or log entries since the previous call. A
-     * busy node pauses between calls. `computing` is false if all tasks were waiting. The check is
-     * then skipped, because the requests might have come from the tasks themselves. */
+    /* Mark the node as busy if it has handled requests or log entries since the previous pass over
+     * the run queue. While the node is busy, schedule_next_turn() waits 1 ms between passes.
+     *
+     * Ignore the activity if the previous pass left the run queue empty (`s->computing` is false).
+     * The tasks may then have been waiting for requests that they sent themselves. */
     if (s->computing && node_activity(s) != s->activity) {
         s->busy_until_ms = s->env->ops->mono_ms(s->env) + IDLE_AFTER_MS;
     }
