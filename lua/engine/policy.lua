@@ -24,7 +24,7 @@ local M = {}
 ---@field code? string An [error code](errors.md). The default is `"DENIED"`.
 ---@field message string The reason for the rejection. The word `SEAT` is replaced by the label of `seat`.
 ---@field hint? string Advice on what to do next.
----@field otherwise? string A hint that is used only if Usher finds no alternative seats to suggest.
+---@field otherwise? string The hint to use if `hint` is nil and Usher finds no nearby seats to suggest.
 ---@field seat? Seat|Area|Place|string The seat or area that caused the rejection, or its label.
 ---@field alternative? (Seat|string)[] Seats to suggest instead. They are suggested only if all rules allow them.
 ---@field rule? string The name of the rule that rejected the request. Usher sets it.
