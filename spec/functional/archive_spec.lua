@@ -39,6 +39,13 @@ local function write_all(c, commands)
     return replies
 end
 
+local function wait_archived(c, i, index)
+    process.wait_for("the archive has entry " .. index, 30, function()
+        local status = c:json(i, "status")
+        return status and status.archive.index >= index
+    end)
+end
+
 --- Starts a cluster whose archive is in its own directory. `settings` are further keys of the profile.
 local function start(n, settings, keep)
     local c = cluster.new { n = n, start = false, profile = "SETTINGS" }
@@ -57,14 +64,9 @@ local function start(n, settings, keep)
     process.wait_for("the cluster accepts jobs", 30,
         function() return (c:json(1, "status") or {}).feature_level == 3 end)
     write(c, "add-event", "1", HALL, "--currency", "EUR")
+    -- Wait for each node's first full backup, because an archive cannot be restored to an earlier point.
+    for i = 1, n do wait_archived(c, i, 1) end
     return c
-end
-
-local function wait_archived(c, i, index)
-    process.wait_for("the archive has entry " .. index, 30, function()
-        local status = c:json(i, "status")
-        return status and status.archive.index >= index
-    end)
 end
 
 --- Books a seat, waits until node 1 has archived the booking, and returns the order.
