@@ -115,7 +115,7 @@ static void reject_read(struct window *w, struct pending *p, const struct error 
 /* Routes a linearizable read. The first case that applies is used:
  *
  * - On the leader, the read waits for a leadership check, unless such a check has just failed.
- * - If another node has forwarded the read, that node is told to retry.
+ * - If another node has forwarded the read, the reply asks that node to retry.
  * - If another node is the leader, the read is forwarded to it.
  * - Otherwise the read is queued until there is a usable leader. */
 static void read_linearizable(struct service *s, struct window *w, struct pending *p)

@@ -14,7 +14,7 @@
 
 /* Forwards a follower's queued requests to the leader, or keeps them queued if there is no leader.
  * The queue may also contain requests that other nodes forwarded while this node was the leader.
- * Those nodes are told to retry, and they find the new leader themselves. */
+ * This node asks those nodes to retry, and they then send the requests to the new leader. */
 static void forward_queue(struct service *s)
 {
     struct pending_list all = s->queue;

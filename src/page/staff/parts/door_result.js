@@ -59,8 +59,8 @@ const customerLine = (order) => order && h("p", { class: "who" }, h("bdi", null,
 const seatNames = (party, places) => fetchSeatNames(party.event, places).catch(() => (/** @type {string} */ label) => label);
 
 /** Returns the panel that tells door staff to collect an order's unpaid balance. Its buttons record the payment, and
- * then replace the panel with the result of the callback `next`. A user who may not record payments is told to send the
- * customer to the box office instead. `text` is shown below the heading, and `details` at the bottom.
+ * then replace the panel with the result of the callback `next`. If the user cannot record payments, the panel says to
+ * send the customer to the box office instead. `text` is shown below the heading, and `details` at the bottom.
  * @param {{ order: string, balance?: number, currency?: string|null }} due @param {string} text
  * @param {() => HTMLElement|Promise<HTMLElement>} next @param {Child[]} details */
 function collectPanel({ order, balance = 0, currency }, text, next, details) {
