@@ -285,8 +285,16 @@ describe("a cluster under load", function()
                 c:start(leader)
             end
             local reply, why = client:receive(90)
-            assert.truthy(reply, tostring(why) .. "\n" .. c:logs())
             client:close()
+            if not reply and why:find("^NOQUORUM ") then
+                -- The election took too long. The change may or may not have started, so repeat it if necessary.
+                process.wait_for("the node is removed", 60, function()
+                    local again, err = members.ask(c, 1, "remove-node", c.nodes[i].address)
+                    return again or err:find("^NOTFOUND "), err
+                end)
+            else
+                assert.truthy(reply, tostring(why) .. "\n" .. c:logs())
+            end
             c:stop(i)
             c:ready() -- Without this wait, the restarting node counts as unreachable and the next change is rejected.
         end

@@ -6,8 +6,8 @@
  *
  * The requesting node can also end a request itself:
  *
- * - If the change is not in the Raft log yet and no leader responds, the request fails with
- *   NOQUORUM.
+ * - If the change is not known to be in the Raft log and no leader responds, the request fails with
+ *   NOQUORUM. A leader that received the request may still have started the change.
  * - If the change is not in the log by the caller's deadline, the request fails with an error that
  *   says what it was waiting for.
  * - Once a change is in the log, the leader enforces the change's deadline. If no result arrives
@@ -46,6 +46,9 @@ struct change_request {
     /* True once a leader has reported that it proposed the change as a log entry. The entry might
      * still be uncommitted. */
     bool logged;
+    /* True once a request to add, remove or replace a node was sent to a leader. The change may
+     * then have started even if `logged` is false, because the leader's response can be lost. */
+    bool forwarded;
     struct cluster_change_state state;
 };
 
@@ -134,7 +137,9 @@ static void send_to_leader(struct cluster *c, struct change_request *request, bo
     request->change.cancel = cancel;
     struct buf b = BUF_INIT;
     wire_put_change(&b, &request->change);
-    peer_send(c, p, &b);
+    if (peer_send(c, p, &b) && request->change.kind < CHANGE_TRANSFER) {
+        request->forwarded = true;
+    }
 }
 
 /* Handles or cancels a request for a membership change locally, because this node is the leader. */
@@ -152,7 +157,7 @@ static void evaluate_locally(struct cluster *c, struct change_request *request, 
 /* ---- Ending a request locally ---------------------------------------------------------------- */
 
 /* Fails a membership change request with ERR_NOQUORUM because no leader responds. The message says
- * whether the change has already started. */
+ * whether the change has started, may have started or has not. */
 static void fail_without_leader(struct change_request *request)
 {
     if (request->logged) {
@@ -160,6 +165,11 @@ static void fail_without_leader(struct change_request *request)
                     "the change is completed or undone automatically once a majority is reachable; "
                     "`nodes` shows the result",
                     "the change has started, but no majority of the voters is reachable any more");
+    } else if (request->forwarded) {
+        change_fail(&request->state, ERR_NOQUORUM,
+                    "start the nodes that `nodes` shows as unreachable, and check the members "
+                    "before you try again",
+                    "no leader responds, and the change may have started");
     } else {
         change_fail(&request->state, ERR_NOQUORUM,
                     "start the nodes that `nodes` shows as unreachable, then try again",
@@ -208,8 +218,12 @@ static bool check_done_locally(struct cluster *c, struct change_request *request
     bool both_leaders_known = leader[0] != '\0' && request->old_leader[0] != '\0';
     bool leader_moved = has_target ? strcmp(leader, request->address) == 0
                                    : both_leaders_known && strcmp(leader, request->old_leader) != 0;
-    bool self_removed = is_removed(c) && request->logged && request->change.kind != CHANGE_ADD &&
-                        strcmp(request->address, c->o.address) == 0;
+    /* This node was a member when the request began, so its removal fulfills a `remove-node`
+     * whether or not a leader has reported progress. A `replace-node` also needs the new node. */
+    bool removal_completes = request->change.kind == CHANGE_REMOVE ||
+                             (request->change.kind == CHANGE_REPLACE && request->logged);
+    bool self_removed =
+        is_removed(c) && removal_completes && strcmp(request->address, c->o.address) == 0;
     if (request->state.stage != STAGE_DONE &&
         (request->change.kind == CHANGE_TRANSFER ? leader_moved : self_removed)) {
         memset(&request->state, 0, sizeof request->state);
@@ -235,16 +249,23 @@ static void check_deadlines(struct cluster *c, struct change_request *request)
     }
 }
 
-/* If this node is not serving requests, sets `st` to a failure and returns true. */
-static bool reject_if_not_serving(struct cluster *c, struct cluster_change_state *st)
+/* If this node is not serving requests, sets `st` to a failure and returns true. `request` is NULL
+ * on the first poll. */
+static bool reject_if_not_serving(struct cluster *c, const struct change_request *request,
+                                  struct cluster_change_state *st)
 {
     struct error e = { 0 };
     if (is_serving(c)) {
         return false;
     }
     (void)cluster_local_ready(c, &e); /* Called only to get the reason in `e`. */
-    change_fail(st, ERR_NOTREADY, "use another node", "%s; nothing was changed",
-                e.message[0] != '\0' ? e.message : "this node is not ready");
+    const char *reason = e.message[0] != '\0' ? e.message : "this node is not ready";
+    if (request != NULL && (request->logged || request->forwarded)) {
+        change_fail(st, ERR_UNKNOWN, "`nodes` on another node shows the result",
+                    "%s; the change may have started", reason);
+    } else {
+        change_fail(st, ERR_NOTREADY, "use another node", "%s; nothing was changed", reason);
+    }
     return true;
 }
 
@@ -263,7 +284,7 @@ void cluster_change_poll(struct cluster *c, const struct cluster_change *change,
         *out = request->state;
         return;
     }
-    if (reject_if_not_serving(c, out)) {
+    if (reject_if_not_serving(c, request, out)) {
         return;
     }
     request = find_or_create_request(c, change);
