@@ -57,7 +57,7 @@ return {
     },
     command {
         name = "seen", kind = "node", access = "client", summary = "How many keys there are", example = "seen",
-        run = function() return { n = #usher.keys { "own" } } end,
+        run = function() return { n = #assert(usher.keys { "own" }) } end,
     },
     command {
         name = "keep", kind = "node", access = "client", summary = "Writes a key", example = "keep x",
@@ -92,7 +92,7 @@ describe("node scripts", function()
         local client = c:connect(c:follower())
         for i = 1, 20 do
             assert(client:call("set", "own" .. 2 * i, "1"))
-            assert.equal(2 * i - 1, client:json("seen").n)
+            assert.equal(2 * i - 1, assert(client:json("seen")).n)
             assert(client:call("keep", "own" .. 2 * i + 1))
             assert.equal(2 * i, #client:json("keys", "own"))
         end

@@ -97,6 +97,7 @@ describe("webhooks in a cluster", function()
         c:must(1, "add-event", "old", '[{"row":"A","seats":9}]')
         sell(c, 1, 3)
         local away = c:follower()
+        c:catch_up() -- The node must not miss the event "old".
         c:stop(away)
         local other = away % 3 + 1
         sell(c, 4, 6)

@@ -145,12 +145,14 @@ function Cluster:running(i)
     return node.process ~= nil and node.process:ended() == nil
 end
 
---- Waits until a linearizable read succeeds on every running node that is not paused.
+--- Waits until a linearizable read and a local read succeed on every running node that is not paused. A follower
+--- forwards the first kind to the leader, but rejects the second kind until it has caught up after its start.
 function Cluster:ready(seconds)
     local ok, err = pcall(process.wait_for, "the cluster is ready", seconds or 30, function()
         for i in ipairs(self.nodes) do
             if self:running(i) and not self.nodes[i].paused then
                 local reply, why = self:call(i, "events", "--linearizable")
+                if reply then reply, why = self:call(i, "events") end
                 if not reply then return nil, why end
             end
         end
