@@ -29,6 +29,7 @@ exports.sells = async (tools) => {
     await seat(page, "B2").click();
     await page.getByText("The price stays the same.").waitFor();
     await page.getByRole("button", { name: "Move", exact: true }).click();
+    await page.getByRole("button", { name: "Move 2 seats" }).waitFor(); // The order's panel is back, so the move is done.
     await seat(page, "B1").and(page.getByRole("gridcell", { selected: true })).waitFor();
 
     await seat(page, "B1").click(); // This deselects B1, so only B2 stays selected.
