@@ -533,6 +533,9 @@ local function masked(line, definition)
     return table.concat(parts) .. line:sub(at)
 end
 
+-- A printed ticket code has four groups of five characters.
+local PRINTED_TICKET_CODE = "%f[%w]" .. ("%w%w%w%w%w"):rep(4, "%-") .. "%f[%W]"
+
 --- Decides whether a line goes into the console's history. Returns "file" and the text to write if the line may be
 --- saved in the history file. Returns "session" if it may be kept only in memory, and nil if it must not be kept.
 function M.keep(line)
@@ -551,6 +554,7 @@ function M.keep(line)
     -- fields `code =` and `codes =`, the command `scan`, and commands such as `set-code`.
     if line:find("%-%-code") or line:find("codes?%s*=") or line:find("^[%w:]*scan%s") or line:find("^[%w:]+%-code%s")
     then return "session" end
+    if line:find(PRINTED_TICKET_CODE) then return "session" end
     local definition = command_of((line:gsub("^usher:", "")))
     if definition then
         -- Masking counts words from the command's name, so a leading `> FILE` must not be passed to it.

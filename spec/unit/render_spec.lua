@@ -488,7 +488,8 @@ describe("line editing help", function()
     end)
 
     it("keeps no secrets in the history file", function()
-        for _, line in ipairs { "hold 1 ann A1 --code X", "usher.hold { codes = { 'X' } }" } do
+        for _, line in ipairs { "hold 1 ann A1 --code X", "usher.hold { codes = { 'X' } }",
+            "usher.scan { '7K2MQ-9XW4B-0HD3T-R8FZC' }", "set lost 7K2MQ-9XW4B-0HD3T-R8FZC" } do
             assert.equal("session", assist.keep(line), line)
         end
         for _, line in ipairs { " private", "config password hunter2", "print(secret)", "auth ops pw", "AUTH ops pw",
