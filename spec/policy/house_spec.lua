@@ -41,6 +41,11 @@ describe("a test house", function()
         assert.is_nil(h:order "nobody")
     end)
 
+    it("explains the sign for accessible seats if its map shows one", function()
+        assert.matches("w accessible", test.house { rows = { "A: w.." } }:picture(), 1, true)
+        assert.not_matches("accessible", test.house { rows = { "A: ..." } }:picture(), 1, true)
+    end)
+
     it("fails a script that contains an unknown command", function()
         local h = test.house { rows = { "A: ..." } }
         assert.error_matches(function() h:play "o = bok 1 ann A1" end, "o = bok 1 ann A1: unknown command 'bok'")

@@ -99,13 +99,13 @@ function M.picture(event, asked)
     local width, lines = 1, {}
     for _, row in ipairs(event.rows) do width = math.max(width, #row.name) end
     local line_format = "  %-" .. width .. "s %s" -- The padded row name, and then the seats.
-    local has_carets
+    local has_carets, has_accessible
     for _, row in ipairs(event.rows) do
         local signs, carets = {}, {}
         local row_has_marks = false
         for i, seat in ipairs(row) do
             local sign = SIGN[seat.status]
-            if sign == "." and seat.accessible then sign = "w" end
+            if sign == "." and seat.accessible then sign, has_accessible = "w", true end
             local gap = (seat.aisle_after and i < #row) and " | " or " "
             signs[#signs + 1] = sign .. gap
             local is_asked = asked and asked[seat.label]
@@ -122,8 +122,8 @@ function M.picture(event, asked)
         local held, booked = area:use()
         lines[#lines + 1] = ("  %s: %d held, %d booked of %d"):format(area.label, held, booked, area.capacity)
     end
-    local legend = "  . free  h held  X booked  # blocked" .. (has_carets and "  ^ requested" or "")
-    lines[#lines + 1] = legend
+    lines[#lines + 1] = "  . free  h held  X booked  # blocked" .. (has_accessible and "  w accessible" or "")
+        .. (has_carets and "  ^ requested" or "")
     return table.concat(lines, "\n")
 end
 
