@@ -59,8 +59,9 @@ describe("the box office views", function()
             demo:terminate()
             demo:wait(20)
         end)
-        process.wait_for("the demo is open", 60, function()
-            return process.run({ "curl", "-sf", ("http://localhost:%d/v1/events/1"):format(web) }) == 0
+        -- The nodes serve pages while the demo still installs plugins and adds events. The greeting comes after that.
+        process.wait_for("the demo's greeting", 120, function()
+            return demo:output():find("The shop is at", 1, true), demo:output()
         end)
         local nodes = { n = 3, web = web, dir = dir, nodes = {}, logs = function() return demo:output() end }
         play(nodes, "staff/rules", "demo", { seconds = 300 })

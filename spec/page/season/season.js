@@ -94,7 +94,10 @@ async function addProductions(manager) {
         await manager.fill("Promotion code", "SPRING");
         await manager.fill("Discount", "10");
     });
-    await addProduction(manager, "The Seagull", "2031-04-10", "2031-04-27", () => manager.choose("Price list", "Hamlet"));
+    await addProduction(manager, "The Seagull", "2031-04-10", "2031-04-27", async () => {
+        await manager.choose("Price list", "Hamlet");
+        await manager.sees("Changes to this list apply to: Hamlet."); // The form has loaded the list.
+    });
     await addProduction(manager, "Cabaret", "2031-05-01", "2031-05-18", () => fillPrices("59", "41", "24"));
 }
 
