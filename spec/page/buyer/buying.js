@@ -1,6 +1,7 @@
 /* Browser scenes in which buyers book with the mouse, alone and in competition with each other. */
 "use strict";
 const assert = require("node:assert");
+const { setTimeout: sleep } = require("node:timers/promises");
 
 /** Counts the mouse clicks on a page, for comparison with the key presses in ear.js. Returns a function that reads the count.
  * @param {import("playwright-core").Page} page */
@@ -12,6 +13,12 @@ async function countClicks(page) {
     }, true));
     return () => clicks;
 }
+
+/** Waits until the basket shows its total. The total arrives with the hold and moves the Continue button down, so an earlier
+ * click on that button can be lost.
+ * @param {import("playwright-core").Page|import("playwright-core").FrameLocator} page */
+const totalShown = (page) => page.locator(".basket .total").waitFor();
+exports.totalShown = totalShown;
 
 /** Fills in the checkout form, submits it and waits for the confirmation.
  * @param {import("playwright-core").Page} page @param {string} name */
@@ -98,10 +105,19 @@ exports.rivals = async ({ buyer, open }) => {
     await loser.getByRole("gridcell", { name: /^Row A, seat 5, .* available$/ }).waitFor();
 };
 
+/** Waits until a node is the leader, and returns its index. @param {any} command @param {string[]} urls */
+async function findLeader(command, urls) {
+    for (const deadline = Date.now() + 20000; Date.now() < deadline; await sleep(100)) {
+        const states = await Promise.all(urls.map((_, i) => command("status", {}, i)));
+        const leader = states.findIndex((state) => state.role === "leader");
+        if (leader >= 0) return leader;
+    }
+    throw new Error("the cluster has no leader");
+}
+
 /** The leader is killed during a hold. The countdown keeps running and the booking succeeds. */
 exports.failover = async ({ buyer, open, command, urls }) => {
-    const states = await Promise.all(urls.map((/** @type {string} */ _, /** @type {number} */ i) => command("status", {}, i)));
-    const leader = states.findIndex((state) => state.role === "leader"), other = (leader + 1) % urls.length;
+    const leader = await findLeader(command, urls), other = (leader + 1) % urls.length;
     const page = await buyer({ node: other });
     await open(page, "/events/2");
     await page.getByRole("gridcell", { name: /^Row H, seat 10,/ }).click();

@@ -2,6 +2,7 @@
 "use strict";
 const assert = require("node:assert");
 const { inspect } = require("../support/inspect.js");
+const { totalShown } = require("./buying.js");
 const { CONFIRMED, press, enterDetails, payWith } = require("./paying.js");
 
 /** @typedef {import("playwright-core").Page} Page */
@@ -17,7 +18,10 @@ async function chooseSeats(page, row, count) {
     for (let chosen = 1; chosen <= count; chosen++) {
         await page.getByRole("gridcell", { name: new RegExp(`^Row ${row}, .* available$`) }).first().click();
         await page.getByText(new RegExp(`Row ${row}, seat \\d+$`)).nth(chosen - 1).waitFor();
+        // The map labels the seat as available until the next animation frame.
+        await page.getByRole("gridcell", { name: new RegExp(`^Row ${row}, .* selected$`) }).nth(chosen - 1).waitFor();
     }
+    await totalShown(page);
 }
 
 exports.tour = async (/** @type {any} */ { buyer, open, shown, command }) => {

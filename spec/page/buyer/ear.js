@@ -104,6 +104,7 @@ exports.party = async ({ buyer, open, command }) => {
 exports.map = async ({ buyer, open }) => {
     const page = await buyer();
     await open(page, "/events/1");
+    await page.locator('.cell[tabindex="0"]').waitFor(); // The map gets its tab stop in the next animation frame.
     const reader = await createReader(page);
     const first = await reader.tabTo("gridcell", / available$/);
     assert.match(first.name, /^Row A, seat 1, Stalls, 69\.50 euros, available$/);
@@ -115,6 +116,7 @@ exports.map = async ({ buyer, open }) => {
     await reader.press("ArrowRight");
     await reader.press("Enter");
     await reader.waitForAnnouncement(/Reserved for you: Stalls, Row B, seat \d; Stalls, Row B, seat \d\. €139\.00\./);
+    await reader.waitForFocus("gridcell", / selected$/); // The map updates its cells in the next animation frame.
     const mine = await reader.focused();
     assert.deepEqual([mine.role, mine.states.selected], ["gridcell", true]);
     await reader.tabTo("button", /^Continue$/);

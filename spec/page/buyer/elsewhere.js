@@ -1,6 +1,7 @@
 /* Books through the shop embedded in a venue's site (embed.js) and pays on a third site (contrib/example-shop). */
 "use strict";
 const assert = require("node:assert");
+const { totalShown } = require("./buying.js");
 
 const { SHOP, SITE } = process.env;
 
@@ -11,6 +12,7 @@ exports.embed = async (/** @type {any} */ { buyer, command }) => {
     // This buyer has used the shop outside the frame before, so the browser has two guests.
     await page.goto(`${SHOP}/events/1`);
     await page.getByRole("gridcell", { name: /^Row F, seat 10,/ }).click();
+    await totalShown(page);
     await page.getByRole("button", { name: "Continue" }).click();
     await page.waitForURL("**/orders/*");
     const earlier = page.url();

@@ -18,7 +18,9 @@ async function mailedCode(address) {
 /** Requests a code and enters it. @param {Page} page @param {string} address */
 async function confirmAddress(page, address) {
     await page.getByRole("textbox", { name: "Email address" }).fill(address);
-    await page.getByRole("button", { name: "Send code" }).click();
+    const send = page.getByRole("button", { name: "Send code" });
+    await send.click();
+    await send.waitFor({ state: "detached" }); // The confirmation that replaces the form takes the focus.
     await page.getByRole("textbox", { name: "Code from the email" }).fill(await mailedCode(address));
     await page.getByRole("button", { name: "Confirm", exact: true }).click();
     await page.locator("form").getByText("Your address is confirmed.").waitFor();

@@ -11,6 +11,7 @@ exports.hurry = async ({ buyer, open }) => {
     await page.getByRole("gridcell", { name: /^Row F, seat 10,/ }).click();
     await page.getByRole("button", { name: "Continue" }).click();
     release();
+    await page.getByRole("heading", { name: "Your details" }).waitFor(); // The event's page lists the seat too.
     await page.getByRole("region", { name: "Your seats" }).getByText("Stalls, Row F, seat 10").waitFor();
 };
 

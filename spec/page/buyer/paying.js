@@ -2,6 +2,7 @@
 "use strict";
 const assert = require("node:assert");
 const { inspect } = require("../support/inspect.js");
+const { totalShown } = require("./buying.js");
 
 /** @typedef {import("playwright-core").Page} Page */
 
@@ -14,6 +15,7 @@ const press = (page, name) => page.getByRole("button", { name, exact: true }).cl
  * @param {Page} page @param {string} seat For example, "A1". */
 async function chooseSeat(page, seat) {
     await page.getByRole("gridcell", { name: new RegExp(`^Row ${seat[0]}, seat ${seat.slice(1)},`) }).click();
+    await totalShown(page);
     await press(page, "Continue");
     await page.getByRole("textbox", { name: "Name" }).waitFor();
     return page.url().split("/").at(-1);

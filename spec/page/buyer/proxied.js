@@ -2,7 +2,7 @@
 "use strict";
 const assert = require("node:assert");
 const { renameSync, writeFileSync } = require("node:fs");
-const { checkOut } = require("./buying.js");
+const { checkOut, totalShown } = require("./buying.js");
 
 const SHOP = process.env.SHOP;
 
@@ -93,6 +93,7 @@ exports.silent = async ({ buyer, open, command }) => {
     await sell(page, command, 0, 1);
     await sell(page, command, 0, 2);
     await page.getByRole("gridcell", { name: /^Row D, seat 7,/ }).click();
+    await totalShown(page);
     await page.getByRole("button", { name: "Continue" }).click();
     await checkOut(page, "Ann Lovell");
     await checkLinks();

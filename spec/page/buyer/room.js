@@ -4,7 +4,7 @@
 const assert = require("node:assert");
 const { readFileSync } = require("node:fs");
 const { inspect } = require("../support/inspect.js");
-const { checkOut } = require("./buying.js");
+const { checkOut, totalShown } = require("./buying.js");
 
 /** @typedef {import("playwright-core").Page} Page */
 
@@ -101,6 +101,7 @@ exports.draw = async ({ buyer, open, shown, command }) => {
     await page.reload();
     await shown(page);
     await page.getByRole("gridcell", { name: /^Row A, seat 5,/ }).click();
+    await totalShown(page);
     await page.getByRole("button", { name: "Continue" }).click();
     await checkOut(page, "Ann Lovell");
 };
