@@ -6,7 +6,8 @@ const box = require("./box.js");
 exports.sells = async (tools) => {
     const { visit, command, seat, show } = box(tools);
     const id = await show("A Christmas Carol");
-    await command("book", { event: id, customer: "grace", seats: ["A1"] });
+    const { index } = await command("book", { event: id, customer: "grace", seats: ["A1"] });
+    await command("event", { event: id, min_index: index }, 1); // The second window's node must know the event.
     const page = await visit("/staff"), other = await visit(`/staff/events/${id}`, { node: 1 });
     await page.locator(`a[href$="${id}"]`).focus();
     await page.keyboard.press("Enter");
@@ -30,7 +31,7 @@ exports.sells = async (tools) => {
     await page.getByText("The price stays the same.").waitFor();
     await page.getByRole("button", { name: "Move", exact: true }).click();
     await page.getByRole("button", { name: "Move 2 seats" }).waitFor(); // The order's panel is back, so the move is done.
-    await seat(page, "B1").and(page.getByRole("gridcell", { selected: true })).waitFor();
+    await page.getByRole("gridcell", { name: "B1, sold", selected: true }).waitFor(); // The map is updated separately.
 
     await seat(page, "B1").click(); // This deselects B1, so only B2 stays selected.
     await page.getByRole("button", { name: "Swap with" }).click();
@@ -52,10 +53,14 @@ exports.sells = async (tools) => {
 exports.blocks = async (tools) => {
     const { visit, command, seat, show } = box(tools);
     const id = await show("Macbeth"), page = await visit(`/staff/events/${id}`);
+    // The map can show a change before the command's response arrives and clears the selection.
+    const startPanel = page.getByRole("heading", { name: "Choose seats" });
     await seat(page, "C1").click();
     await page.getByRole("button", { name: "Block" }).click();
+    await startPanel.waitFor();
     await page.getByRole("gridcell", { name: "C1, blocked" }).click();
     await page.getByRole("button", { name: "Unblock 1" }).click();
+    await startPanel.waitFor();
     await page.getByRole("gridcell", { name: "C1, available" }).waitFor();
 
     await seat(page, "C2").click();

@@ -2,6 +2,7 @@
  * scenes, every control is operated with the keyboard. */
 const assert = require("node:assert");
 const { inspect } = require("../support/inspect.js");
+const { middayZone } = require("./clock.js");
 
 const HOUR = 3600000;
 
@@ -38,7 +39,7 @@ const heading = (page, name) => page.getByRole("heading", { name, exact: true })
 const shownOrder = (page) => page.locator(".order-head .id").textContent();
 
 async function startCheckIn(visit, event) {
-    const page = await visit("/staff/door");
+    const page = await visit("/staff/door", { timezoneId: middayZone() });
     await page.getByLabel("Event").selectOption(event);
     await press(page, "Start check-in");
     return page;
@@ -101,19 +102,19 @@ exports.sells = async (tools) => {
 exports.reserves = async (tools) => {
     const { visit, must, show, moneyOf } = desk(tools);
     await show("phone", "The Seagull", 2);
-    const page = await visit("/staff/events/phone");
+    const page = await visit("/staff/events/phone"), nextYear = new Date().getFullYear() + 1;
     await select(page, "Stalls-A13", "Stalls-A14", "Stalls-A15");
     await choose(page, "Reserve");
     await press(page, "Reserve 3 seats");
     await page.locator("#name:focus[aria-invalid=true]").fill("Ann Lee");
     await page.getByLabel("Phone").fill("020 7946 0000");
-    await page.getByLabel("Reserved until").fill(`${new Date().getFullYear() + 1}-07-01T18:00`);
+    await page.getByLabel("Reserved until").fill(`${nextYear}-07-01T18:00`);
     await inspect(page, "counter-reserve");
     await press(page, "Reserve 3 seats");
     await heading(page, "Ann Lee");
     const id = await shownOrder(page), order = await must("order", { order: id });
     assert.deepEqual([order.status, order.contact, order.expires_at],
-        ["held", { name: "Ann Lee", phone: "020 7946 0000" }, Date.UTC(new Date().getFullYear() + 1, 6, 1, 17)]);
+        ["held", { name: "Ann Lee", phone: "020 7946 0000" }, Date.UTC(nextYear, 6, 1, 17)]);
 
     const other = await must("sell", { event: "phone", customer: "bo", seats: ["Balcony-A13"], unpaid: true, name: "Bo <i>" });
     const door = await startCheckIn(visit, "phone");

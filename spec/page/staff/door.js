@@ -1,10 +1,11 @@
 /* Browser scenes for check-in and for the order search. */
 const assert = require("node:assert");
 const box = require("./box.js");
+const { middayZone } = require("./clock.js");
 
 /** Starts check-in at a door in a new browser context and returns the page. */
 async function startCheckIn(visit, event, door, node) {
-    const page = await visit("/staff/door", { node });
+    const page = await visit("/staff/door", { node, timezoneId: middayZone() });
     await page.getByLabel("Event").selectOption(event);
     await page.getByLabel("Door name").fill(door);
     await page.getByRole("button", { name: "Start check-in" }).click();
@@ -45,11 +46,13 @@ exports.scans = async (tools) => {
     const { order } = await book({ seats: ["C1", "C2", "C3"] }), tomorrow = await book({ event: other, seats: ["C1"] });
     const held = await command("hold", { event, customer: "bob", seats: ["D1", "D2"] });
     const page = await startCheckIn(visit, event, "north", 0);
+    const fieldIsFocused = () => page.waitForFunction(() => document.activeElement?.id === "ticket");
+    await fieldIsFocused();
     /** @param {string} text @param {string} word */
     async function scan(text, word) {
         await page.keyboard.type(`${text}\n`); // The page focuses the field automatically.
         await page.locator(".verdict h1", { hasText: word }).waitFor();
-        await page.waitForFunction(() => document.activeElement?.id === "ticket");
+        await fieldIsFocused();
     }
     const codesOf = async (/** @type {string} */ id) => (await command("tickets", { order: id })).tickets.map((one) => one.code);
     const [first, second] = await codesOf(order);

@@ -2,6 +2,7 @@
 "use strict";
 const assert = require("node:assert/strict");
 const { source } = require("axe-core");
+const { avoidVenueMidnight } = require("./clock.js");
 
 /** Checks that the view passes axe-core and has not parsed text as HTML. @param {any} page @param {string} view */
 async function inspect(page, view) {
@@ -84,6 +85,7 @@ async function boxOffice(page, { open, command }) {
 }
 
 exports.tour = async (/** @type {any} */ tools) => {
+    await avoidVenueMidnight();
     const page = await tools.buyer();
     await shop(page, tools);
     await boxOffice(page, tools);

@@ -53,6 +53,7 @@ exports.season = async (tools) => {
             await inspect(page, "form");
         } else {
             await choose("Price list", "hamlet");
+            await page.getByText("Changes to this list apply to:").waitFor(); // The form has loaded the list.
         }
         await page.getByText("12 dates will be added").waitFor();
         await click("button", "Publish");

@@ -3,6 +3,7 @@
 const assert = require("node:assert");
 const { readFile } = require("node:fs/promises");
 const { inspect } = require("../support/inspect.js");
+const { avoidVenueMidnight } = require("./clock.js");
 
 /** @typedef {import("playwright-core").Page} Page */
 
@@ -71,6 +72,7 @@ exports.team = async (tools) => {
 };
 
 exports.till = async (tools) => {
+    await avoidVenueMidnight();
     const ann = await newKey(tools, "Ann", "cashier"), bob = await newKey(tools, "@Bob", "cashier");
     await book(tools, ann, { event: "lear-1", seats: ["A1", "A2"], method: "cash" });
     await book(tools, ann, { event: "lear-1", seats: ["A3"], method: "card" });

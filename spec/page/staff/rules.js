@@ -1,6 +1,7 @@
 /* Browser scenes that edit, rehearse, deploy and roll back a policy. */
 const assert = require("node:assert");
 const box = require("./box.js");
+const { middayZone } = require("./clock.js");
 
 const RULE = `local rules = require "usher.rules"
 return policy { name = "family",
@@ -11,7 +12,9 @@ exports.deploys = async (tools) => {
     const event = await show("Pericles");
     for (let i = 1; i <= 3; i++) await command("book", { event, customer: `c${i}`,
         seats: [`A${i * 3 - 2}`, `A${i * 3 - 1}`, `A${i * 3}`].slice(0, i) });
-    const page = await visit("/staff/rules"), field = page.getByLabel("Policy source (Lua)"), report = page.getByRole("status");
+    // A rehearsal replays the requests since the browser's last midnight.
+    const page = await visit("/staff/rules", { timezoneId: middayZone() });
+    const field = page.getByLabel("Policy source (Lua)"), report = page.getByRole("status");
 
     // The editor must point to the line that has the error.
     await field.fill(RULE.replace("max_per", "max_pre"));
@@ -54,7 +57,7 @@ exports.ready = async (tools) => {
 
 /** Starting from a fresh demo, sells four seats and then rehearses and deploys a three-line policy that rejects such a sale. */
 exports.demo = async (tools) => {
-    const { visit, command } = box(tools), page = await visit("/staff");
+    const { visit, command } = box(tools), page = await visit("/staff", { timezoneId: middayZone() });
     await page.getByRole("link", { name: "Inception" }).click();
     /** @param {number} count */
     async function find(count) {
