@@ -1,6 +1,7 @@
 /* The scene for the price form, which is part of the form of a production. */
 "use strict";
 const assert = require("node:assert");
+const { delay } = require("../buyer/buying.js");
 const { inspect } = require("../support/inspect.js");
 
 const MARKUP = "<img src=x>";
@@ -88,6 +89,18 @@ exports.edits = async ({ buyer, open, command }) => {
         await page.waitForURL(new RegExp(`${title.toLowerCase()}$`));
         assert.equal((await command("production", { id: title.toLowerCase() })).price_list, list);
     }
+
+    // Saving must wait for a list that was chosen but has not loaded yet.
+    await open(page, "/staff/productions/_new");
+    await page.getByLabel("Title", { exact: true }).fill("Othello");
+    const release = await delay(page, "**/v1/price-list");
+    await page.getByRole("combobox", { name: "Price list" }).selectOption("hamlet");
+    const idChecked = page.waitForResponse("**/v1/usher:production"); // The last request before the prices are saved.
+    await page.getByRole("button", { name: "Save as draft" }).click();
+    await (await idChecked).finished();
+    release();
+    await page.waitForURL(/othello$/);
+    assert.equal((await command("production", { id: "othello" })).price_list, "hamlet");
     assert.deepEqual((await command("price-list", { id: "hamlet" })).definition, definition);
     assert.equal((await command("price-list", { id: "macbeth" })).definition.prices.stalls, "40.00");
 };

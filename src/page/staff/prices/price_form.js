@@ -88,6 +88,8 @@ class PriceForm {
     #errors = h("div");
     #preview = createPreview(() => this.#list.definition, (prices) => this.#showAllIn(prices));
     #dirty = false;
+    /** While a chosen list is loading, a promise of whether it will replace the current one. @type {Promise<boolean>|null} */
+    #loading = null;
     #lists;
     #list;
     #categories;
@@ -126,6 +128,7 @@ class PriceForm {
      * prices.
      * @param {string} defaultId The ID for a new list. @param {string} [title] The name for a new list. */
     async save(defaultId, title) {
+        if (this.#loading && !await this.#loading) return null;
         const { definition, price_list: storedId } = this.#list;
         let id = storedId ?? defaultId;
         for (let n = 2; !storedId && this.#lists.some((one) => one.price_list === id); n++) id = `${defaultId}-${n}`;
@@ -161,13 +164,23 @@ class PriceForm {
     }
 
     /** Replaces the list in the form with the stored price list `id`, or with a new price list if `id` is empty.
+     * Returns false if the user keeps the current list or the other one cannot be loaded.
      * @param {string} id */
-    async #choose(id) {
+    async #load(id) {
+        const before = this.#list;
         await runAction(null, this.#errors, async () => {
             if (this.#dirty && !await confirmDiscard()) return;
             this.#list = id ? await runCommand("price-list", { id }) : await newList(this.#lists);
             this.#dirty = false;
         });
+        return this.#list !== before;
+    }
+
+    /** Handles a choice in the menu of price lists. @param {string} id */
+    async #choose(id) {
+        const loading = this.#loading = this.#load(id);
+        await loading;
+        if (this.#loading === loading) this.#loading = null;
         this.#render();
         this.#field("list")?.focus();
     }
