@@ -15,6 +15,21 @@ exports.hurry = async ({ buyer, open }) => {
     await page.getByRole("region", { name: "Your seats" }).getByText("Stalls, Row F, seat 10").waitFor();
 };
 
+/** The buyer adds a seat to a hold. The page must not announce the seat as reserved before the node has granted it. */
+exports.unconfirmed = async ({ buyer, open }) => {
+    const page = await buyer(), announcement = (/** @type {string} */ text) => page.locator("#announce-polite p",
+        { hasText: new RegExp(`Reserved for you.*${text}`) });
+    await open(page, "/events/1");
+    await page.getByRole("gridcell", { name: /^Row J, seat 6,/ }).click();
+    await announcement("seat 6").waitFor();
+    const release = await delay(page, "**/shop/set-seats");
+    await page.getByRole("gridcell", { name: /^Row J, seat 7,/ }).click();
+    await page.getByRole("gridcell", { name: /^Row J, seat 7,.* selected$/ }).waitFor();
+    assert.equal(await announcement("seat 7").count(), 0);
+    release();
+    await announcement("seat 7.*€101.00").waitFor();
+};
+
 /** The order changes during checkout. The buyer must see the new price before the booking succeeds. */
 exports.dearer = async ({ buyer, open, command }) => {
     const page = await buyer();

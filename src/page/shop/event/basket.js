@@ -150,8 +150,9 @@ export class Basket {
      * @param {Place[]} places */
     select(places) {
         this.#selection = places;
-        this.#on.changed();
+        // Start the request first, so that the page does not take the new selection for a confirmed one.
         if (!this.#pending) this.#synced = this.#sync();
+        this.#on.changed();
         return this.#synced;
     }
 
