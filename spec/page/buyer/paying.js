@@ -113,8 +113,15 @@ exports.transfer = async (/** @type {any} */ tools) => {
 exports.returned = async (/** @type {any} */ tools) => {
     const { page, order } = await atCheckout(tools, "1", "A8");
     const reference = await startTransfer(page);
+    // A poll sees the cancellation before its response arrives. The page must not report that as a failed payment.
+    await page.route("**/cancel/*", async (/** @type {import("playwright-core").Route} */ route) => {
+        const response = await route.fetch();
+        for (let polls = 0; polls < 2; polls++) await page.waitForRequest("**/status/*");
+        await route.fulfill({ response });
+    });
     await press(page, "Cancel payment");
     await page.getByRole("link", { name: "Change seats" }).waitFor();
+    assert.equal(await page.getByText("Your payment did not go through").count(), 0);
     await page.getByRole("radio", { name: "Test payment" }).check();
     await enterDetails(page);
     await payWith(page, "€25.00", "Pay 25.00 EUR");

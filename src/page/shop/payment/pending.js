@@ -54,6 +54,22 @@ export function createPending(attempt, isBooked, ended) {
         errorNote.textContent = paymentError(error);
         errorNote.hidden = false;
     });
+    let isCanceling = false;
+    async function cancel() {
+        isCanceling = true;
+        try {
+            await ended(await cancelAttempt(attempt), true);
+        } finally {
+            isCanceling = false;
+        }
+    }
+    /** Reports the outcome that a poll has found. A pending cancellation reports the outcome itself, so polling only
+     * continues in case that request fails.
+     * @param {Attempt} latest */
+    function onOutcome(latest) {
+        if (isCanceling) follow(attempt, element, onOutcome);
+        else void ended(latest);
+    }
     const element = h("section", { class: "card stack pending", "aria-labelledby": "pending" },
         h("h2", { id: "pending" }, translate("pending")),
         instructions ? transferDetails(attempt, instructions) : h("p", null, translate("pending-text", { price })),
@@ -63,11 +79,9 @@ export function createPending(attempt, isBooked, ended) {
             url && h("button", { type: "button", class: "primary",
                 onclick: withErrorNote(() => goToPayment(url, attempt.orders[0])) }, translate("pending-continue")),
             instructions && h("button", { type: "button", class: "primary", onclick: () => print() }, translate("print")),
-            h("button", { type: "button",
-                onclick: withErrorNote(async () => ended(await cancelAttempt(attempt), true)) },
-                translate("pending-cancel"))),
+            h("button", { type: "button", onclick: withErrorNote(cancel) }, translate("pending-cancel"))),
         !isBooked && h("p", { class: "soft small no-print" }, translate("pending-cancel-text")));
     // Watch the payment's status until it finishes.
-    follow(attempt, element, ended);
+    follow(attempt, element, onOutcome);
     return element;
 }
