@@ -10,9 +10,14 @@ exports.leads = async (tools) => {
     const before = await leads();
     const next = page.getByRole("row").filter({ hasText: "Follower" }).first(),
         name = await next.getByRole("rowheader").textContent();
-    await next.getByRole("button", { name: "Make leader" }).click();
+    // A poll that started before the transfer finishes after it, and must not bring back the old leader.
+    const slowPoll = await new Promise((resolve) => { void page.route("**/v1/doctor", resolve, { times: 1 }); });
+    await next.getByRole("button", { name: "Make leader" }).press("Enter");
     await page.getByRole("dialog").getByRole("button", { name: "Make leader" }).click();
     await page.getByRole("row").filter({ hasText: name }).getByText("Leader", { exact: true }).waitFor();
+    const nextPoll = new Promise((resolve) => { void page.route("**/v1/doctor", resolve, { times: 1 }); });
+    await slowPoll.continue();
+    await nextPoll; // This poll stays pending, so it cannot correct the view.
     assert.notEqual(await leads(), before);
     assert.equal((await command("nodes")).find((node) => node.leader).address, name);
     await page.getByText("quorum", { exact: true }).waitFor();

@@ -66,11 +66,14 @@ export async function open() {
     const checkItem = (check) => h("li", { class: check.status }, h("span", { class: "mark" },
         t(`check-${check.status}`)), h("strong", null, check.check),
         h("span", null, check.text, check.advice && h("small", { class: "below" }, check.advice)));
-    /** Fetches the nodes' status and the health checks, and updates the view. */
+    let latestRefresh = 0;
+    /** Fetches the nodes' status and the health checks, and updates the view unless a newer refresh has started. */
     async function refresh() {
+        const thisRefresh = ++latestRefresh;
         // Failed requests are not retried, because this function runs periodically anyway.
         const [list, doctor] = await Promise.all([runCommand("status", { cluster: true }, { retry: false }),
             runCommand("doctor", {}, { retry: false })]);
+        if (thisRefresh !== latestRefresh) return;
         const focused = document.activeElement?.id;
         fill(nodes, list.map(rowOf));
         const rank = ["error", "warn", "ok"]; // The most severe results are listed first.
