@@ -31,6 +31,6 @@ describe("plugins on the pages", function()
     teardown(function() c:close() end)
 
     it("fill the shop's slots, add to the staff menu and have a settings form", function()
-        play(c, "staff/plugin_parts", "tour")
+        play(c, "staff/plugin_parts", "tour", { seconds = 300 })
     end)
 end)

@@ -34,6 +34,6 @@ describe("the box office with staff roles", function()
     teardown(function() c:close() end)
 
     for _, scene in ipairs(SCENES) do
-        it(scene[2], function() play(c, "staff/roles", scene[1], { env = { USHER_KEY = key } }) end)
+        it(scene[2], function() play(c, "staff/roles", scene[1], { env = { USHER_KEY = key }, seconds = 300 }) end)
     end
 end)

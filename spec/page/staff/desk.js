@@ -282,6 +282,7 @@ exports.pages = async (tools) => {
     await press(page, "Show more");
     await page.locator(".show").nth(30).waitFor();
     await page.getByLabel("Find an event").fill("fina");
+    await page.locator(".show").nth(1).waitFor({ state: "detached" });
     await page.getByRole("link", { name: "Finale" }).waitFor();
     await page.getByLabel("Find an event").fill("old");
     await page.getByText("Past events", { exact: true }).press("Enter");
