@@ -1,5 +1,5 @@
-/* A node's outgoing HTTP requests, which come from webhooks and from the script function
- * http{...}. */
+/* A node's outgoing mail and HTTP requests. The HTTP requests come from webhooks and from the
+ * script function http{...}. */
 #ifndef USHER_NET_OUTGOING_H
 #define USHER_NET_OUTGOING_H
 

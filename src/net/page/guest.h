@@ -30,7 +30,7 @@ struct guest {
 };
 
 void guest_new(struct env *env, struct guest *out);
-/* Fills `out` from a token. Returns false if the token is malformed. */
+/* Fills `out` from a token. Returns false if the token is malformed or has a wrong signature. */
 bool guest_read(struct span secret, struct span token, struct guest *out);
 /* Reads the guest from the value of a Cookie header. Returns false if the header contains no valid
  * guest cookie. */

@@ -14,7 +14,7 @@ struct shown_order {
     char order[ID_BYTES_MAX + 1], customer[ID_BYTES_MAX + 1];
     bool held, booked;
     uint64_t expires_at; /* Unix time in milliseconds, or 0 if the order does not expire. */
-    unsigned seats;      /* Number of seats, including standing places. */
+    unsigned seats;      /* Number of seats, including standing tickets. */
 };
 
 /* Fills `out` from the order details that the service attaches to the response `a`

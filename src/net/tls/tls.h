@@ -10,7 +10,7 @@
  * The certificate is read from PEM files or issued by the cluster's own certificate authority
  * (net/tls/authority.h). It can be replaced at run time, and open connections keep the one they
  * started with. Everything runs on the event loop, except that a background thread reloads the
- * files. */
+ * files or issues the new certificate. */
 #ifndef USHER_NET_TLS_H
 #define USHER_NET_TLS_H
 

@@ -57,7 +57,7 @@ struct order_change {
     const struct order *order; /* NULL if no change has been collected. */
     uint32_t event;   /* The numeric ID of the seats' event, or 0 if they are in several events. */
     bool same_seats;  /* The order's seats did not change. */
-    struct buf freed; /* The released seats and standing places, as comma-separated JSON objects. */
+    struct buf freed; /* Released seats and standing tickets, as comma-separated JSON objects. */
 };
 
 struct message_builder {
@@ -206,7 +206,8 @@ static void flush_order_message(struct message_builder *t)
     t->number++; /* Advance the message sequence number, even if no webhook wanted this message. */
 }
 
-/* Appends a released seat or standing place to a comma-separated list of JSON objects. */
+/* Appends a released seat or released standing tickets to a comma-separated list of JSON objects.
+ */
 static void put_freed(struct buf *b, const struct change *c)
 {
     const struct chart *chart = c->event != NULL ? c->event->chart : NULL;

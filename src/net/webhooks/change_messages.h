@@ -1,10 +1,10 @@
-/* Converts a committed entry to webhook messages, one for each changed order or event. Every node
- * produces the same messages.
+/* Converts a committed entry to webhook messages, one for each changed order or event, check-in,
+ * payment or refund. Every node produces the same messages.
  *
  *   {"type":"order.booked","timestamp":"2026-05-01T10:00:00.250Z","data":{...}}
  *
- * `data` is the order as the `order` command returns it, the event as `events` returns it, or a
- * check-in. */
+ * `data` is the order as the `order` command returns it, the event as `events` returns it, a
+ * check-in, or a ledger entry. */
 #ifndef USHER_NET_CHANGE_MESSAGES_H
 #define USHER_NET_CHANGE_MESSAGES_H
 

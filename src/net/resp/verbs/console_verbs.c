@@ -11,7 +11,7 @@
  *   USHER.CALL arg...             runs a command that may stream progress output
  *   USHER.AGAIN arg...            like CALL, for a command resent after a lost connection
  *
- * LINE, RUN and COMPLETE respond with a sequence of arrays that ends with ["done", ...]. A
+ * LINE, RUN, SCRIPT and COMPLETE respond with a sequence of arrays that ends with ["done", ...]. A
  * connection runs one statement at a time, and responses to later requests wait for it. A script is
  * paused while the client is not reading its output. If the client disconnects, the script is
  * killed and the session is freed.
