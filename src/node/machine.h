@@ -1,4 +1,4 @@
-/* The facts that a node reports to its peers about its binary, profile and machine (see struct
+/* The facts that a node reports to its peers about its binary and machine (see struct
  * cluster_vitals). */
 #ifndef USHER_NODE_MACHINE_H
 #define USHER_NODE_MACHINE_H

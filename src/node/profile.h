@@ -1,6 +1,6 @@
 /* Loads and validates what a profile in config.lua refers to: password hashes, the initial policy,
- * scripts and the Lua directory. Node startup and `usher config check` share this code, so they
- * reject the same profiles. */
+ * scripts and the Lua directory. Node startup and `usher config check` share the code for users and
+ * TLS. Only `usher config check` calls profile_check(). */
 #ifndef USHER_NODE_PROFILE_H
 #define USHER_NODE_PROFILE_H
 
