@@ -14,8 +14,8 @@ import { publicPath } from "./paths.js";
 import { requestMap } from "./seat_states.js";
 
 /** A change in availability, in one of three forms. With `seat`, that seat has the new `status`. With `area` and
- * `count`, that many standing places changed from the status `was` to `status`. With `area` and `free`, the standing
- * area now has that many free places.
+ * `count`, that many standing tickets changed from the status `was` to `status`. With `area` and `free`, the standing
+ * area now has that many tickets available.
  * @typedef {{ seat?: string, area?: string, status: string, count?: number, was?: string, free?: number }} Change */
 
 const OPEN_MS = 4000; // The timeout for opening the stream. The server sends the response headers within 3 s.

@@ -7,7 +7,7 @@
 import { Problem, request } from "./api.js";
 
 /** @typedef {import("./map/house.js").Layout} Layout */
-/** The number of free places in a standing area. @typedef {{ area: string, free: number }} AreaState */
+/** The number of available tickets in a standing area. @typedef {{ area: string, free: number }} AreaState */
 /** The response of `seats`. `taken` has the status of each unavailable seat, by label. `index` is the position in
  * the cluster's log at which this state was read.
  * @typedef {{ taken: Record<string, string>, counts: { free: number }, areas?: AreaState[], index: number }} Seats */

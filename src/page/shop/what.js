@@ -18,7 +18,7 @@ import { dateFormat, formatTime, startOf } from "../shared/time.js";
 /** An event's ticket prices, and the fees (`charges`) for each ticket or order.
  * @typedef {{ currency: string|null, prices: Price[],
  *   charges?: { text: string, per: "ticket"|"order", price: number }[] }} Prices */
-/** A seat of an order, or `count` places in a standing area. `type` is the ticket type.
+/** A seat of an order, or `count` tickets for a standing area. `type` is the ticket type.
  * @typedef {{ event: string, seat: string, type?: string, count?: number }} OrderSeat */
 /** A line of an order's receipt, such as a group of tickets or a fee. `included` is set for an amount that the prices
  * already contain, such as VAT.
@@ -82,7 +82,7 @@ export function isOver(event) {
     return start !== null && start.getTime() + (minutes > 0 ? minutes * 60000 : DEFAULT_DURATION_MS) < serverTime();
 }
 
-/** Returns the number of available seats and standing places of an event. @param {ShopEvent} event */
+/** Returns the number of available seats and standing tickets of an event. @param {ShopEvent} event */
 export const availableCount = (event) => (event.counts.free ?? 0) + (event.area_counts?.free ?? 0);
 
 /** Returns the display name of a price category. @param {string} category */

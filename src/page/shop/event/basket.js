@@ -15,7 +15,7 @@ import { onBasketChange, shareBasket } from "../tabs.js";
  * @param {Place} place */
 const toArgument = ({ seat, type, count }) => seat + (count ? `*${count}` : "") + (type ? `=${type}` : "");
 
-/** Returns a key for comparing lists of seats and standing places, regardless of their order.
+/** Returns a key for comparing lists of seats and standing tickets, regardless of their order.
  * @param {Place[]} places */
 const keyOf = (places) => places.map(toArgument).sort().join(" ");
 
@@ -110,7 +110,7 @@ export class Basket {
     }
 
     /** Sends the request that creates, changes or releases the order so that it holds exactly these seats and standing
-     * places. Resolves to the resulting order, or to null after a release.
+     * tickets. Resolves to the resulting order, or to null after a release.
      * @param {Place[]} places @returns {Promise<Order|null>} */
     async #send(places) {
         const order = this.#order?.order, seats = places.map(toArgument);
@@ -170,7 +170,7 @@ export class Basket {
         return keyOf(this.#heldPlaces()) === expected ? this.#order : null;
     }
 
-    /** Makes an order the basket's current order, and selects the order's seats and standing places. If the order is
+    /** Makes an order the basket's current order, and selects the order's seats and standing tickets. If the order is
      * null or is no longer held, the basket becomes empty.
      * @param {Order|null} order */
     setOrder(order) {

@@ -47,7 +47,7 @@ class Availability {
     taken = new Map();
     /** @type {Map<string, number>} */
     freeByArea = new Map();
-    /** The number of available seats and standing places together. */
+    /** The number of available seats and standing tickets together. */
     free = 0;
 
     /** @param {Seats} seats */

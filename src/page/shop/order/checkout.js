@@ -197,8 +197,8 @@ class Checkout {
         });
     }
 
-    /** Completes the checkout. It starts the online payment, or books the orders directly if they cost nothing or will
-     * be paid at the door. */
+    /** Completes the checkout. If the venue has its own payment page, the buyer always goes there. Otherwise this
+     * starts the online payment, or books the orders directly if they cost nothing or will be paid at the door. */
     async #complete() {
         const orders = this.#orders(), contact = this.contact.read(), { checkout } = this.settings, provider = this.#provider();
         if (checkout || provider !== AT_DOOR) {

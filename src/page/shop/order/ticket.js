@@ -59,7 +59,7 @@ function ticketCode(ticket) {
 }
 
 /** Returns the QR codes for admission to an order's seats. Each ticket has its own code, which only the buyer may see.
- * An order that was booked before ticket codes existed has a single QR code, which contains the order's ID and admits
+ * Until the cluster issues ticket codes, an order has a single QR code, which contains the order's ID and admits
  * everyone in the order.
  * @param {import("../main.js").Settings} settings @param {import("../what.js").Order} order */
 async function codesOf(settings, order) {

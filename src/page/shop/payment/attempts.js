@@ -22,8 +22,7 @@ export const PAY_QUERY = "?pay";
 /** Returns the path of an order's page. @param {string} id */
 export const orderPath = (id) => publicPath(`/orders/${encodeURIComponent(id)}`);
 
-/** Sends a request to a payment provider's plugin. The request is not retried, because each request to start a payment
- * counts as a payment attempt, even if it fails.
+/** Sends a request to a payment provider's plugin. A failed request is not retried automatically.
  * @param {"GET"|"POST"} method @param {string} provider @param {string} path @param {object} [body]
  * @returns {Promise<Attempt>} */
 async function callProvider(method, provider, path, body) {

@@ -3,7 +3,7 @@ import { h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { capitalize } from "../data/words.js";
 
-/** The response of the command `prices`, or null if the event has no prices.
+/** The response of the command `prices`, or null if the request failed.
  * @typedef {{ currency: string|null, prices: { category: string, type?: string, type_name?: string, price: number,
  *   all_in?: number }[] }|null} Prices */
 

@@ -32,7 +32,7 @@ export function newDraft() {
         answers: /** @type {Map<string, import("./questions.js").Answer>} */ (new Map()) };
 }
 
-/** Returns the selected seats and standing places as command arguments, such as "A1=child" and "FLOOR*2".
+/** Returns the selected seats and standing tickets as command arguments, such as "A1=child" and "FLOOR*2".
  * @param {Draft} draft @param {Sale} task */
 function seatArguments(draft, task) {
     const withTicketType = (/** @type {string} */ argument, /** @type {string} */ seatOrArea) =>
@@ -72,7 +72,7 @@ function typeChoice(desk, label, category, changed) {
     return select;
 }
 
-/** Returns the editable list of selected seats and standing places.
+/** Returns the editable list of selected seats and standing tickets.
  * @param {Desk} desk @param {Sale} task @param {() => void} changed */
 function chosenList(desk, task, changed) {
     const drop = (/** @type {string} */ label) => {

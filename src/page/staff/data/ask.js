@@ -3,7 +3,7 @@ import { request, readPages } from "../../shared/api.js";
 
 /** The options of request() in shared/api.js.
  * @typedef {{ key?: string, signal?: AbortSignal, retry?: boolean }} Options */
-/** A seat of an order, or `count` places in a standing area.
+/** A seat of an order, or `count` tickets for a standing area.
  * @typedef {{ event: string, seat: string, type?: string, count?: number }} Place */
 /** A line of an order's bill, such as a group of tickets or a fee.
  * @typedef {{ event?: string, category?: string, type?: string, count: number, price: number, total: number,
@@ -13,7 +13,7 @@ import { request, readPages } from "../../shared/api.js";
  *   price: number, currency: string|null, metadata: any, index?: number,
  *   paid?: number, balance?: number, refund_owed?: number, refunds?: { price: number }[],
  *   answers?: Record<string, any>, ticket_answers?: (Record<string, any>|null)[] }} Order */
-/** The number of seats or standing places in each status.
+/** The number of seats or standing tickets in each status.
  * @typedef {{ free: number, held: number, booked: number, blocked?: number }} Counts */
 /** The response of the `event` command.
  * @typedef {{ event: string, status: string, attributes: Record<string, any>, counts: Counts, area_counts?: Counts,

@@ -83,7 +83,7 @@ export function localizeTimes(text) {
     return text.replace(/\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ/g, (stamp) => shortTime(Date.parse(stamp)));
 }
 
-/** Formats a seat or some standing places, such as "C4" or "FLOOR × 3".
+/** Formats a seat or some standing tickets, such as "C4" or "FLOOR × 3".
  * @param {{ seat: string, count?: number, type?: string }} place */
 export function placeName(place) {
     return place.seat + (place.count ? ` × ${place.count}` : "") + (place.type ? ` (${place.type})` : "");
