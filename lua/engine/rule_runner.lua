@@ -21,11 +21,11 @@ local M = {}
 --- last two requests have no seats.
 ---@field command string The name of the command that made the request.
 ---@field event Event The event being evaluated. Rules run once for each event that the request affects.
----@field seats Place[] All places that the order will have at this event.
----@field size integer The number of places in `seats`. For `wait`, the number of places that the customer waits for.
----@field all Place[] All places that the order will have, at all events.
----@field gains Place[] The places in `seats` that are new. For `take`, that is all of them.
----@field leaves Place[] The places at this event that a move or a swap gives up.
+---@field seats Place[] All seats and standing tickets that the order will have at this event.
+---@field size integer The number of tickets in `seats`. For `wait`, the number that the customer waits for.
+---@field all Place[] All seats and standing tickets that the order will have, at all events.
+---@field gains Place[] The entries of `seats` that are new. For `take`, that is all of them.
+---@field leaves Place[] The seats and standing tickets at this event that a move or a swap gives up.
 ---@field order? Order The existing order that the request changes.
 ---@field customer string The customer who will own the order. For `give`, `order.customer` is the previous owner.
 ---@field user User The user who sent the request. Waiting list requests and waiting list offers have an anonymous
@@ -121,8 +121,8 @@ end
 
 --- Returns the buyer's answers to the event's questions, once per ticket of `place`. A seat has one ticket, and a
 --- standing area can have several. Unanswered questions have their defaults.
----@param place Place One of the request's places.
----@return table[] answers One table for a seat, and one for each ticket of a standing place.
+---@param place Place One of the request's seats or standing areas.
+---@return table[] answers One table for a seat, and one for each ticket of a standing area.
 function Ask:ticket_answers(place)
     return self.answers_by_place[answers.key_of(place)] or { {} }
 end

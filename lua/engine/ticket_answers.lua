@@ -26,8 +26,8 @@ end
 ---@param order Order
 ---@param by_place table<string, (table|false)[]> The result of M.read before the move: for each seat or standing
 --- area, a list with the answers of each ticket. This function removes the answers from those lists as it uses them.
----@param from table[] The places that the order gave up.
----@param to table[] The new place for each element of `from`.
+---@param from table[] The seats and standing tickets that the order gave up.
+---@param to table[] Their replacements, in the same order.
 function M.follow(tx, order, by_place, from, to)
     local moving, answers = {}, {}
     for _, place in ipairs(from) do -- Collect the answers of the old seats in `moving`.

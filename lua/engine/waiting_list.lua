@@ -156,7 +156,7 @@ function M.key_at(tx, event, place)
 end
 
 --- Adds a customer to the end of an event's waiting list, and returns the new entry.
----@param types? string[] The ticket type of each place, with "" for none.
+---@param types? string[] The type of each requested ticket, with "" for none.
 ---@param contact? Contact The details to store with the customer's offer.
 ---@return table wait
 function M.join(tx, event, customer, count, category, codes, types, contact)

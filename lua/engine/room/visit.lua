@@ -172,7 +172,7 @@ function M.join(tx, req)
     catch_up(tx, visit)
     -- With the argument `true`, describe() also gives the customer permission to buy if that is due.
     local current = visit.visitor and describe(tx, visit, true)
-    if current and current.status ~= "over" then return current end -- "over" means that the time to buy has run out.
+    if current and current.status ~= "over" then return current end -- "over" means that the turn or pass has expired.
     append(tx, visit)
     -- If the lottery for queue positions is complete and the customer is next in line, try to admit the customer now.
     if flow.is_drawn(visit.room) and visit.visitor.number == visit.room.called + 1 then advance(tx, visit) end
