@@ -24,7 +24,7 @@ local M = {}
 ---@field definition table
 ---@field ctx PluginContext
 ---@field routes CompiledRoute[]
----@field missing_secrets string The names of the declared secrets that `services.secrets` lacks, or "".
+---@field missing_secrets string The names of the required secrets that `services.secrets` lacks, or "".
 ---@field match fun(method: string, path: string): integer?, string? See engine.plugin_routes.
 ---@field serve fun(position: integer, req: table, output: RouteOutput)
 ---@field run_job fun(name: string, job: table): any

@@ -23,7 +23,7 @@ function plugin(spec) end
 ---@class PluginContext
 ---@field name string The plugin's name.
 ---@field settings table The plugin's settings, with their defaults.
----@field secrets table<string, Secret> The declared secrets. Reading one that this node lacks raises an error.
+---@field secrets table<string, Secret> The declared secrets. Reading a missing required secret raises an error.
 ---@field log table The functions `debug`, `info`, `warn` and `error`, which write to the node's log.
 ---@field site? string The profile's `web.url`.
 ---@field usher table The plugin's `usher` table, for built-in libraries, which do not see the plugin's globals.

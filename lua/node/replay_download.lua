@@ -18,7 +18,7 @@ end
 local parts = {}
 
 --- Tells the client what to download in order to replay the log entries after `index`. In the result, `start` is the
---- index of the snapshot to start from, and `commit` is the index of the last committed entry.
+--- index of the snapshot to start from, and `commit` is the index of the last entry that this node has applied.
 function parts.window(node, _, index)
     -- Catch up with all acknowledged writes. If that fails for lack of a quorum, continue with this node's log.
     node.read()

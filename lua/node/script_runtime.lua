@@ -388,7 +388,7 @@ function M.mail(request) return require "node.mail_request"(host)(request) end
 local LIBRARIES = { "cjson", "cjson.safe", "usher.crypto", "usher.csv", "usher.html", "usher.money", "usher.qr",
     "usher.url" }
 
---- Loads one of the built-in libraries that scripts may use. A script cannot load modules of its own.
+--- Loads one of the built-in libraries that scripts may use. client_script.lua adds a client script's own modules.
 ---@param name string
 function M.require(name)
     for _, library in ipairs(LIBRARIES) do

@@ -112,7 +112,7 @@ function check(name, f) end
 ---@field term integer The entry's Raft term.
 ---@field time integer The entry's time.
 ---@field transactions Transaction[] The commands in the entry.
----@field changes Change[] The seats and standing places that changed.
+---@field changes Change[] The seats and standing tickets that changed.
 ---@field missed? integer The number of earlier events that were dropped because the handler was too slow.
 
 --- One command in a committed log entry.
@@ -129,7 +129,7 @@ function check(name, f) end
 ---@field event string The event's ID.
 ---@field seat? string The seat's label.
 ---@field area? string The area's name.
----@field count? integer The number of places.
+---@field count? integer The number of standing tickets.
 ---@field from string The previous status: `free`, `held`, `booked` or `blocked`.
 ---@field to string The new status.
 ---@field order? string The order's ID.
