@@ -32,7 +32,7 @@ end
 ---@field starts_at integer
 ---@field minutes? integer
 ---@field title string
----@field place? string
+---@field place? string The event's location.
 ---@field description string
 
 --- Returns the text of an iCalendar file with these entries.

@@ -15,7 +15,7 @@ local GONE_SEATS_MAX, GONE_EVENTS_MAX, TEXT_CHARACTERS_MAX = 40, 10, 150
 ---@class MailEvent
 ---@field id string
 ---@field title? string
----@field place? string
+---@field place? string The event's location.
 ---@field starts_at? integer
 ---@field utc_offset_ms? integer
 ---@field zone? string
@@ -82,7 +82,7 @@ local function describe_event(event)
         minutes = minutes and minutes > 0 and minutes or nil }
 end
 
---- Returns a table with a seat's section, row and number, or a text such as "2 × FLOOR" for standing places.
+--- Returns a table with a seat's section, row and number, or a text such as "2 × FLOOR" for standing tickets.
 ---@param place Place
 local function describe_place(place)
     if place.seat then return tickets.describe(place.seat) end
@@ -90,8 +90,8 @@ local function describe_place(place)
     return place.label -- The seat no longer exists, so only its label is known.
 end
 
---- Groups seats and standing places by event, and lists their names for each event. Only the first GONE_EVENTS_MAX
---- events and GONE_SEATS_MAX places are listed. An event's list ends in "…" if some of its places are left out.
+--- Groups seats and standing areas by event, and lists their names for each event. Only the first GONE_EVENTS_MAX
+--- events and GONE_SEATS_MAX names are listed. An event's list ends in "…" if some of its names are left out.
 ---@param places Place[]
 ---@return MailEvent[]
 function M.describe_places(places)

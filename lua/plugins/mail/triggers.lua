@@ -82,7 +82,7 @@ function M.split(tx, _, _, part)
 end
 
 --- The hook that queues a mail about a cancellation, with the amount to be refunded. `gone` lists the cancelled seats
---- and standing places. If the event itself was cancelled, the mail has the kind "called_off".
+--- and standing tickets. If the event itself was cancelled, the mail has the kind "called_off".
 function M.cancel(tx, order, gone)
     if not (order.booked_at and content.address(order)) then return end
     local called_off = gone[1] and gone[1].event and gone[1].event.attributes.cancelled == true

@@ -28,7 +28,7 @@ local function is_other_date(tx, from, to)
         and to.currency == from.currency
 end
 
---- Returns the seats and standing places of `event` that have the same labels as the order's, or nil if one of them is
+--- Returns the seats and standing areas of `event` that have the same labels as the order's, or nil if one of them is
 --- missing or taken at that event.
 local function same_places(order, event)
     local places = {}
@@ -62,7 +62,7 @@ local function accessible_places(tx, order, event, wheelchairs)
 end
 
 --- Returns the best adjacent seats of the order's category at another event, or nil if there are none. It also returns
---- nil for an order with standing places or with seats of several categories.
+--- nil for an order with standing tickets or with seats of several categories.
 local function best_places(tx, order, event)
     local old, types, wheelchairs = order.seats, {}, 0
     for i, place in ipairs(old) do

@@ -35,7 +35,7 @@ local function place_prefix(event, label) return ("%s%s/"):format(event_prefix(e
 --- than OFFERS_PER_EVENT_MAX offers. Each offer frees one seat. The event therefore counts as sold out if the number of
 --- available tickets does not exceed the number of offers.
 local function accepts_offers(tx, event)
-    -- `event.counts` covers only numbered seats, so the loop adds the free places of the standing areas.
+    -- `event.counts` covers only numbered seats, so the loop adds the free tickets of the standing areas.
     local free, offered = event.counts.free, #tx:keys(event_prefix(event))
     for _, area in ipairs(event:areas()) do free = free + math.max(area.free, 0) end
     return event.status == "open" and free <= offered and offered < OFFERS_PER_EVENT_MAX
@@ -74,10 +74,10 @@ end
 
 -- ---- Making an offer ----
 
---- Cancels one ticket so that it can be resold. The buyer gets no refund at this point. Returns two amounts:
+--- Cancels one ticket so that it can be resold. The seller gets no refund at this point. Returns two amounts:
 ---   1. the amount that an ordinary cancellation would have refunded
 ---   2. the ticket's price, including non-refundable charges
---- Neither amount includes fees that the buyer paid for changing the date.
+--- Neither amount includes fees that the seller paid for changing the date.
 local function cancel_and_keep(tx, order, ticket)
     -- For the order's last ticket, `seats` is nil, so that `tx:finish` cancels the whole order. That would also refund
     -- any fees for changing the date, so these fees are withheld with the option `keep`.
@@ -90,7 +90,7 @@ local function cancel_and_keep(tx, order, ticket)
         refund = paid_before - tx:finish(order, "cancelled", seats, { keep = fees }).paid
         deny "undone"
     end)
-    -- Cancel the ticket. The venue keeps the amount `keep`, so the buyer gets no refund yet.
+    -- Cancel the ticket. The venue keeps the amount `keep`, so the seller gets no refund yet.
     tx:finish(order, "cancelled", seats, { keep = refund + fees, owed = true })
     local remaining_price = seats and order.price or 0
     return refund, math.max(refund, price_before - remaining_price)
