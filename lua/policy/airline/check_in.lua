@@ -64,7 +64,7 @@ local function check_in(tx, req)
     local free = seats_by_cabin(tx, order)
     for _, place in ipairs(order.seats) do
         if not (place.area and free[key_of(place)]) then
-            all[#all + 1] = place -- Keep a seat that is already assigned, or an area that is not a cabin.
+            all[#all + 1] = place -- Keep an assigned seat, or the tickets for a flight whose check-in is not open.
         else
             for _ = 1, place.count do
                 all[#all + 1] = { seat = table.remove(free[key_of(place)], 1), type = place.type }
