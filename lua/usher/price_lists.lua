@@ -10,12 +10,12 @@ local lists = require "engine.price_lists"
 
 local M = {}
 
---- Returns the price of one seat or standing place, from the price list of the event's production. The function rejects
---- the request if the list has no price for the place's category and ticket type. It also rejects a guest's request for
---- a ticket type that only staff may sell.
+--- Returns the price of one seat or standing ticket, from the price list of the event's production. The function
+--- rejects the request if the list has no price for the ticket's category and type. It also rejects a guest's request
+--- for a ticket type that only staff may sell.
 ---@param tx Tx The transaction.
 ---@param ask Ask The request.
----@param place Place One of the request's places.
+---@param place Place One of the request's seats or standing areas.
 ---@return integer price The price in minor units.
 function M.price(tx, ask, place) return lists.price(tx, ask, place) end
 

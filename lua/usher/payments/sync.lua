@@ -22,7 +22,7 @@ function M.follow_expiry(ctx, attempt, expires_at)
     end
 end
 
---- Runs the command `settle` to record the provider's `payment` for a payment attempt. Returns the updated attempt.
+--- Runs the command `settle` to record the money that the provider has `reported`. Returns the updated payment attempt.
 --- Logs a warning if the new status is not "paid", unless the attempt had already been settled.
 local function settle(ctx, attempt, reported)
     -- If the payment already has refunds, add a job that records them. The webhooks about those refunds may have been

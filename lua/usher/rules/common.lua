@@ -132,7 +132,7 @@ end
 
 -- ---- Places -----------------------------------------------------------------------
 
---- Counts the seats and standing places in `places` that belong to `event`, one for each person.
+--- Counts the seats and standing tickets in `places` that belong to `event`, one for each person.
 ---@param places Place[]
 ---@param event Event
 ---@return integer
@@ -156,7 +156,7 @@ function M.adds_nothing(ask, count)
     return ask.verb == "reseat" and count(ask.gains, ask.event) <= count(ask.leaves, ask.event)
 end
 
---- Returns whether the request `ask` is a move that keeps the order's number of seats and standing places at the event.
+--- Returns whether the request `ask` is a move that keeps the order's number of tickets for the event.
 ---@param ask Ask
 ---@return boolean
 function M.keeps_size(ask)

@@ -18,8 +18,8 @@ local function each_order(tx, ask, since, visit)
     until #page < PAGE
 end
 
--- Returns the seats and standing places that the request `ask` wants to hold. If the request extends a hold, these are
--- all of the order's places (`ask.seats`). Otherwise they are the places that the request adds (`ask.gains`).
+-- Returns the seats and standing tickets that the request `ask` wants to hold. If the request extends a hold, these are
+-- all of the order's tickets (`ask.seats`). Otherwise they are the tickets that the request adds (`ask.gains`).
 local function requested_places(ask) return ask.verb == "extend" and ask.seats or ask.gains end
 
 --- Returns the customer's earlier holds on the requested seats. A hold counts if it has expired or been released since
