@@ -118,9 +118,10 @@ void scripts_stop(struct scripts *s, void (*cb)(void *arg), void *arg);
  * finish after `cb` is called. */
 void scripts_halt(struct scripts *s, void (*cb)(void *arg), void *arg);
 
-/* Callbacks that receive a task's output. `kind` is "out" (printed text), "progress" (a progress
- * report) or "value" (the JSON of an echoed or returned value). For "value", `columns` is a JSON
- * list or empty. `done` is called last, exactly once. */
+/* Callbacks that receive a task's output. `kind` is, for example, "out" (printed text),
+ * "progress" (a progress report), "exit" (the status passed to exit()) or "value" (the JSON of an
+ * echoed or returned value). For "value", `columns` is a JSON list or empty. `done` is called last,
+ * exactly once. */
 struct task_events {
     void (*output)(void *arg, const char *kind, struct span text, struct span columns);
     /* `status` is 0 on success, n after exit(n), or 1 after an error. For an error, `e` has the

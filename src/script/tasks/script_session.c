@@ -556,9 +556,9 @@ static bool has_request(const char *word, int word_count)
     return false;
 }
 
-/* Starts a task that runs one console line. If the line is a command without its own request ID,
- * `request` is used as the ID. `again` is true if the client resends the line after a lost
- * connection. */
+/* Starts a task that runs one console line. If the line is a transaction command without its own
+ * request ID, `request` is used as the ID. `again` is true if the client resends the line after a
+ * lost connection. */
 struct task *scripts_statement(struct session *x, struct span line, struct span request, bool again,
                                const struct task_events *on, void *arg)
 {

@@ -8,7 +8,7 @@
  *   handler that must wait for the next event.
  * - RUNNING -> DONE when it returns, fails, exits or exceeds its budget.
  * - CALLING, SLEEPING or BLOCKED -> READY when the wait is over.
- * - Any state except RUNNING -> DONE when it is killed.
+ * - Any waiting state -> READY -> DONE when it is killed.
  *
  * A READY task is queued exactly once: in the run queue, or in the throttled queue if its plugin
  * has used too much CPU time. Tasks in other states are in neither queue.
@@ -105,7 +105,8 @@ struct user_copy {
 
 void user_copy_init(struct user_copy *kept, const struct policy_user *user);
 void user_copy_free(struct user_copy *kept);
-/* [-0, +1] Pushes a command's `ctx` table: { user = { name, access, roles } }. MAY_RAISE */
+/* [-0, +1] Pushes a command's `ctx` table: { user = { name, access, staff_role, roles } }.
+ * MAY_RAISE */
 void push_context(lua_State *L, const struct policy_user *user);
 
 /* ---- The console session of one client (script_session.c) ------------------------------------ */
