@@ -12,7 +12,7 @@
  * two quoted keys. */
 #define NEXT_BYTES_MAX 2048
 
-/* Returns the number of seats and standing places in an order's JSON. */
+/* Returns the number of seats and standing tickets in an order's JSON. */
 static uint64_t count_seats(struct span order)
 {
     struct span list, place;

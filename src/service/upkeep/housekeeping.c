@@ -3,9 +3,9 @@
  * the first policy of a new cluster.
  *
  * The leader collects transactions in batches, one per log entry. Each background action is a
- * transaction at the start of a batch, so a request never sees a hold that is past its expiry. If
- * no requests arrive, a timer starts a batch. The work per batch is limited. If work is left over,
- * the next batch starts immediately.
+ * transaction at the start of a batch, so holds expire before the batch's requests are evaluated.
+ * If no requests arrive, a timer starts a batch. The work per batch is limited, so a request may
+ * still see an overdue hold. If work is left over, the next batch starts immediately.
  *
  * If the store rejects an action, the error is logged and the next attempt is delayed. */
 #include <string.h>

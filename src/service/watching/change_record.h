@@ -9,7 +9,7 @@
  * its number, because the seating chart may no longer exist when the record is read. */
 struct place_change {
     struct span name;
-    uint32_t count; /* Number of standing places for an area, or 0 for a seat. */
+    uint32_t count; /* Number of standing tickets for an area, or 0 for a seat. */
     uint8_t from, to;
 };
 

@@ -12,7 +12,7 @@ struct event_reader;
 
 enum event_update_kind {
     UPDATE_NONE,   /* There is no update. The reader's callback runs when one arrives. */
-    UPDATE_LATER,  /* There is nothing yet, because the full state is still loading. */
+    UPDATE_LATER,  /* The full state is still loading, or loading it failed temporarily. */
     UPDATE_CHANGE, /* The changes of one log entry. */
     /* The event's full state, as the `seats` command returns it. The state includes all changes up
      * to the log index of this update. */
