@@ -95,9 +95,9 @@ static int seat_status_for_order(const struct order *o)
 static void report_place(struct change_feed *f, const struct order *from, const struct order *to,
                          const struct place *p)
 {
-    /* Places that are in both versions change their status if the order's status changed. Places
-     * that are only in the old version become free. Places that are only in the new version were
-     * free before. */
+    /* Tickets that are in both versions change their status if the order's status changed.
+     * Tickets that are only in the old version become free. Tickets that are only in the new
+     * version were free before. */
     uint32_t had = count_places(from, p), has = count_places(to, p);
     const struct order *o = to != NULL ? to : from;
     uint32_t both = had < has ? had : has;

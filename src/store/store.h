@@ -22,7 +22,7 @@
  * in-flight groups again. Local reads and the start of a snapshot run between these two calls. No
  * writes are allowed there.
  *
- * Invariants (store_check() verifies them and reports the number of a broken one)
+ * Invariants (store_check() verifies all except S5, and reports the number of a broken one)
  *   S1 A seat has at most one live order, and the order and the seat refer to each other.
  *   S2 An event's seat counts by status add up to the number of seats in its chart.
  *   S3 The customer index matches the live orders.
@@ -52,7 +52,7 @@ const char *seat_status_name(int status);  /* Returns a name such as "free". */
 const char *order_status_name(int status); /* Returns a name such as "held". */
 int order_status_parse(struct span name);  /* Returns -1 for an unknown name. */
 
-/* One item of an order: a numbered seat, or `count` standing places in one area. */
+/* One item of an order: a numbered seat, or `count` standing tickets in one area. */
 struct place {
     uint32_t event;  /* The event's number (event.number). */
     uint32_t number; /* Seat number in the chart, or PLACE_AREA | area number. */
@@ -61,8 +61,8 @@ struct place {
     int64_t price;   /* Total for all `count` tickets, in minor currency units. */
 };
 #define PLACE_AREA 0x80000000u
-/* Returns the price of `count` of the standing places in `p`: their proportional share of p->price,
- * rounded toward zero. */
+/* Returns the price of `count` of the standing tickets in `p`: their proportional share of
+ * p->price, rounded toward zero. */
 static inline int64_t place_share(const struct place *p, uint32_t count)
 {
     return count == p->count ? p->price
@@ -97,7 +97,7 @@ struct order {
     uint64_t booked_ms; /* When the order was booked, or 0. Read it with store_order_booked_ms(). */
     uint32_t fields_len;
     uint32_t spare; /* Padding, always 0. */
-    /* The order's seats and standing places. An ended order still lists the places that it had. */
+    /* The order's seats and standing tickets. An ended order still lists the ones that it had. */
     struct place places[];
 };
 /* This flag means that the order was created at feature level 3 or has been migrated, so its
@@ -143,7 +143,7 @@ struct customer_use {
 };
 
 struct kv {
-    struct span key, value; /* The value is JSON text. */
+    struct span key, value; /* The value is normally JSON text. Job records are binary. */
 };
 
 /* The stored outcome of a request, which is used to respond to a retry with the same request ID.
@@ -190,7 +190,7 @@ void store_group_commit(struct store *s);
 void store_undo_all(struct store *s); /* Undoes the changes of all uncommitted log entries. */
 unsigned store_groups_in_flight(const struct store *s);
 
-/* A change in the status of a seat or of standing places. store_changes() reports the changes of
+/* A change in the status of a seat or of standing tickets. store_changes() reports the changes of
  * the log entry that is about to commit, in order. Call that function just before
  * store_group_commit(). */
 struct change {
@@ -267,7 +267,7 @@ void store_prefetch_keys(const struct store *s, const struct span *keys, size_t 
  * time proportional to the number of the customer's orders. */
 struct customer_use store_customer(const struct store *s, const struct event *ev,
                                    struct span customer, int category);
-/* Counts the places of a ticket type in all held and booked orders for an event, in O(1). */
+/* Counts the tickets of one type in all held and booked orders for an event, in O(1). */
 struct customer_use store_tickets(const struct store *s, const struct event *ev, struct span type);
 /* The filter for store_orders(), which calls a callback for each matching order, oldest first,
  * until the callback returns false. A filter by customer or event uses an index. To resume a
@@ -325,8 +325,8 @@ struct store_stats {
     uint64_t events, seats, orders_live, orders_ended, kv, results, charts, bytes;
 };
 void store_stats(const struct store *s, struct store_stats *out);
-/* Verifies all invariants, which is slow. Returns 0, or ERR_CORRUPT with a message that names the
- * broken invariant and the affected object. */
+/* Verifies all invariants, which is slow. Returns 0, ERR_NOMEM, or ERR_CORRUPT with a message
+ * that names the broken invariant and the affected object. */
 int store_check(const struct store *s, struct error *e);
 
 /* ---- Snapshots ---- */

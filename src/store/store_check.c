@@ -31,7 +31,7 @@ static int check_places(const struct store *s, uint32_t slot, const struct order
         if (ev == NULL) {
             return fail_invariant(e, "S1", "a live order refers to a missing event", id);
         }
-        /* A standing place needs an existing area and a nonzero count. A seat must exist, and its
+        /* Standing tickets need an existing area and a nonzero count. A seat must exist, and its
          * packed state must hold the order's status and slot. */
         if (p->number & PLACE_AREA) {
             if ((p->number & ~PLACE_AREA) >= chart_areas(ev->pub.chart) || p->count == 0) {
@@ -260,7 +260,7 @@ static void add_areas(const struct order *o, uint32_t event, struct area_use *us
 }
 
 /* Verifies both indexes of an event's orders: the linked list, and the `extra` array of orders
- * whose first place is at another event. Also adds the orders' standing tickets to use[area], and
+ * whose first ticket is for another event. Also adds the orders' standing tickets to use[area], and
  * sets over[area] if an order was allowed to exceed that area's capacity. */
 static int check_lists(const struct store *s, const struct event_object *ev, struct area_use *use,
                        bool *over, struct error *e)

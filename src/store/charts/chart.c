@@ -13,7 +13,7 @@
  * for offsets and row numbers, and 5 in the hash table.
  *
  * The bytes come from a log entry, a snapshot or a peer, so the decoder trusts nothing. It checks
- * each count against the remaining input before allocating, and it rejects everything that the
+ * each count against the remaining input before allocating, and it rejects every item that the
  * builder rejects.
  *
  * Invariants

@@ -6,7 +6,7 @@
  * reaches the log.
  *
  * Invariants
- *   1 The decoder accepts exactly the charts that the builder accepts.
+ *   1 The decoder accepts every chart that the builder encodes.
  *   2 A failed add leaves the builder unchanged. */
 #include "store/charts/chart.h"
 

@@ -27,7 +27,7 @@ struct exchange {
     size_t bytes;
 };
 
-/* Returns true if `a` and `b` are the same seat, or the same number of standing places in the same
+/* Returns true if `a` and `b` are the same seat, or the same number of standing tickets in the same
  * area. Prices and ticket types are ignored. */
 static bool same_place(const struct place *a, const struct place *b)
 {
@@ -45,10 +45,10 @@ static uint32_t count_same_places(const struct place *list, uint32_t count, cons
     return n;
 }
 
-/* Divides the first order's places for an exchange between two orders. `p` lists the places that
- * the first order will have after the exchange. A place that is in `p` is added to x->kept. Any
- * other place is added to x->second, and its price is added to x->balance. Returns ERR_BADARG if a
- * standing area would be exchanged. Also returns ERR_BADARG if a kept place does not occur equally
+/* Divides the first order's tickets for an exchange between two orders. `p` lists the tickets that
+ * the first order will have after the exchange. A ticket that is in `p` is added to x->kept. Any
+ * other ticket is added to x->second, and its price is added to x->balance. Returns ERR_BADARG if a
+ * standing area would be exchanged. Also returns ERR_BADARG if a kept ticket does not occur equally
  * often in `p` and in the order. */
 static int divide_first_order(struct exchange *x, const struct order *first,
                               const struct effect_places *p, struct error *e)

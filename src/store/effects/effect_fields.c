@@ -77,7 +77,7 @@ struct order *draft_erase(struct store *s, struct order *draft, unsigned flag)
     return apply_built_patch(s, draft, &patch);
 }
 
-/* ---- Updating per-ticket data when an order's places change ---- */
+/* ---- Updating per-ticket data when an order's tickets change ---- */
 
 #define NO_TICKET UINT16_MAX
 

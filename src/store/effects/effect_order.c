@@ -3,7 +3,7 @@
  *
  * Each effect validates its input, builds the order's next version and passes it to change_order().
  * Error messages name the order or the seat, but never the customer. A hold that is past its expiry
- * time (expires_ms <= now) can only be ended, with EFFECT_FINISH. */
+ * time (expires_ms <= now) cannot be confirmed, extended or reseated. */
 #include "store/effects/effects_impl.h"
 
 #include <string.h>

@@ -12,7 +12,7 @@ void parts_free(struct store *s, struct parts *p)
     p->kept = NULL;
 }
 
-/* Sets the error for an order that does not have the requested seat or standing places (`want`).
+/* Sets the error for an order that does not have the requested seat or standing tickets (`want`).
  * The message contains the label of the seat or area. */
 static int fail_not_held(const struct store *s, const struct order *o, const struct place *want,
                          struct error *e)
@@ -70,8 +70,8 @@ int divide_places(struct store *s, const struct order *o, const struct effect *f
                          f->places_count, ORDER_SEATS_MAX);
     }
     /* The arrays `kept` and `taken` share one allocation. `kept` needs o->places_count elements.
-     * `taken` needs up to o->places_count + f->places_count, because each requested place can split
-     * an entry for a standing area in two. */
+     * `taken` needs up to o->places_count + f->places_count, because each entry of f->places can
+     * split an entry for a standing area in two. */
     uint32_t capacity = o->places_count * 2u + f->places_count;
     p->bytes = sizeof(struct place) * capacity;
     p->kept = slab_alloc(&s->slab, p->bytes);

@@ -1,6 +1,6 @@
 /* Implements EFFECT_TAKE, which creates an order or reserves the seats of an expired order again.
- * This is the store's hottest path. It allocates only the order and, for a new customer, the
- * customer. */
+ * This is the store's hottest path. It normally allocates only the order and, for a new customer,
+ * the customer. */
 #include "store/effects/effects_impl.h"
 #include "store/order_fields.h"
 

@@ -347,7 +347,7 @@ void event_free(struct store *s, struct event_object *ev)
     slab_free(&s->slab, ev, sizeof *ev + ev->id_len);
 }
 
-/* Returns the number of an event's held and booked places, including standing places. */
+/* Returns the number of an event's held and booked tickets, including standing tickets. */
 uint64_t event_live_places(const struct event_object *ev)
 {
     uint64_t n = (uint64_t)ev->pub.counts[SEAT_HELD] + ev->pub.counts[SEAT_BOOKED];

@@ -158,9 +158,9 @@ static void exclude_own_area_places(struct store *s, uint32_t slot, bool subtrac
     }
 }
 
-/* Checks that seats and standing places are available to the order in `slot`, or to a new order if
+/* Checks that seats and standing tickets are available to the order in `slot`, or to a new order if
  * `slot` is 0. If `overbook` is true, standing areas may exceed their capacity. To detect
- * duplicates, the function temporarily marks each place, and removes the marks before it
+ * duplicates, the function temporarily marks each seat, and removes the marks before it
  * returns. */
 int places_check(struct store *s, uint32_t slot, const struct place *places, uint32_t count,
                  bool overbook, struct error *e)
@@ -287,7 +287,7 @@ struct span store_seat_reason(const struct store *s, const struct event *ev, uin
     return word_status(word) == SEAT_BLOCKED ? store_name(s, word & WORD_MASK) : SPAN_EMPTY;
 }
 
-/* Returns the numbers of held and booked places in a standing area. */
+/* Returns the numbers of held and booked tickets in a standing area. */
 struct area_use store_area(const struct store *s, const struct event *ev, uint32_t area)
 {
     (void)s;

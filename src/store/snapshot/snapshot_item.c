@@ -207,7 +207,7 @@ bool item_get_order(struct reader *r, struct order_item *out)
            (out->expires_ms != 0) == (out->status == ORDER_HELD);
 }
 
-/* Decodes one place (a seat or standing places) of an order in a snapshot. Returns false if it is
+/* Decodes one item (a seat or standing tickets) of an order in a snapshot. Returns false if it is
  * malformed. */
 bool place_get(struct reader *r, struct place *p)
 {

@@ -3,8 +3,8 @@
  * A block is processed once it is complete and its chained checksum is correct. Simple objects are
  * added to the store immediately. Events, blocked seats and orders are set aside until the end,
  * because the objects that they refer to may come later (snapshot_link.c). A correct checksum is
- * not enough: every field is validated as store_do() would validate it, and the digest and all
- * invariants are verified at the end.
+ * not enough: each object is validated as it is read, and the digest and all invariants are
+ * verified at the end.
  *
  * Invariants
  *   1 Memory use is proportional to the bytes received.

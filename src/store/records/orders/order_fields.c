@@ -153,7 +153,7 @@ void order_list_put_json(struct buf *out, enum order_field tag, struct span valu
 
 /* ---- Fields with one record per ticket ---- */
 
-/* Returns the total number of tickets in a list of seats and standing places. */
+/* Returns the total number of tickets in a list of seats and standing tickets. */
 uint32_t places_tickets(const struct place *places, uint32_t count)
 {
     uint32_t tickets = 0;

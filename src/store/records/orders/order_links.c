@@ -114,7 +114,7 @@ static void list_insert(struct store *s, const struct list *l, uint32_t slot)
     join_slots(s, l, slot, next);
 }
 
-/* ---- Orders with places at several events ---- */
+/* ---- Orders with tickets for several events ---- */
 
 /* Returns true if the event of o->places[i] differs from the events of all earlier entries of that
  * array. Callers use this to visit each additional event of a multi-event order once. `i` must be
