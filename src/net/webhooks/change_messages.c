@@ -206,8 +206,7 @@ static void flush_order_message(struct message_builder *t)
     t->number++; /* Advance the message sequence number, even if no webhook wanted this message. */
 }
 
-/* Appends a released seat or released standing tickets to a comma-separated list of JSON objects.
- */
+/* Appends a released seat or standing tickets to a comma-separated list of JSON objects. */
 static void put_freed(struct buf *b, const struct change *c)
 {
     const struct chart *chart = c->event != NULL ? c->event->chart : NULL;
