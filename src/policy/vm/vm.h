@@ -5,8 +5,8 @@
  *
  * - It may raise a Lua error. Errors unwind with longjmp, so callers must not hold C resources
  *   across the call. Temporary memory is allocated as userdata on the Lua stack.
- * - It runs in the VM's coroutine, that is, inside policy_load(), policy_evaluate() or
- *   policy_expire().
+ * - It runs in the VM's coroutine, inside a function such as policy_load(), policy_evaluate(),
+ *   policy_expire() or policy_tick().
  * - [-M, +N] in its comment means that it pops M values from the Lua stack and pushes N. */
 #ifndef USHER_POLICY_VM_H
 #define USHER_POLICY_VM_H
@@ -183,7 +183,7 @@ struct policy {
     uint64_t epoch;
     /* The store that the current call works on, or NULL if no call is running. */
     struct store *store;
-    const struct call *call;        /* NULL while expiring an order or serving a waiting list. */
+    const struct call *call;        /* NULL for expiry, waiting lists and scheduled work. */
     const struct policy_user *user; /* The requesting user; NULL whenever `call` is. */
     uint64_t now_ms;                /* The log entry's time, which is equal on all nodes. */
     uint64_t index;                 /* The log index for the call's state changes, if any. */

@@ -93,7 +93,7 @@ static uint32_t find_seat(const struct places *list, const struct place *seat)
     return i;
 }
 
-/* Computes today's prices for the tickets that the order has before the swap, and stores them in
+/* Computes current prices for the tickets that the order has before the swap, and stores them in
  * side->old_quote. If the policy gives no prices, the prices that were paid are used. [-0, +1] */
 static void quote_old_places(lua_State *L, struct side *side)
 {

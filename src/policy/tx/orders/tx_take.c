@@ -1,6 +1,6 @@
 /* Implements tx:take, tx:confirm and tx:reseat.
  *
- * Each method first reads the requested places (seats or standing tickets). If they are all free,
+ * Each method first reads the requested seats and standing tickets. If the seats are all free,
  * it runs the rules of every event involved, and then the price function. Next it applies the
  * change to the store, which may still reject it (TAKEN, EXPIRED and so on). Finally it runs the
  * policy's hooks. The default policy has rules, prices and hooks only for events that belong to a
@@ -115,7 +115,7 @@ static void apply_sale(lua_State *L, struct seat_request *t)
         &(struct sale_details){ .charges = t->priced ? &t->charges : NULL, .places = t->places });
 }
 
-/* Copies the request's places and ticket types to t->f, the pending change to the store. If the
+/* Copies the request's tickets and their types to t->f, the pending change to the store. If the
  * rules allow overbooking, it also lets that change exceed the capacity of standing areas. */
 static void set_places(lua_State *L, struct seat_request *t)
 {
