@@ -14,9 +14,9 @@
  *   snapshot-INDEX-TERM   Complete snapshots. Each is written to a temporary .part file, which is
  *                         synced and then renamed.
  *
- * All asynchronous operations go through one ordered queue. One job at a time writes everything
- * that is queued with a single fsync (group commit). A callback always runs later,
- * from the event loop, and never inside the function that queued its operation.
+ * Votes and changes to the log go through one ordered queue. One job at a time writes a batch from
+ * that queue, whose log records share an fsync (group commit). A callback always runs later, from
+ * the event loop, and never inside the function that queued its operation.
  *
  * A failed write or fsync is never retried. The fatal callback is called once, all current and
  * later operations fail with the error, and the process must exit. A full disk is not fatal:
@@ -128,8 +128,8 @@ void journal_new_segment(struct journal *j, journal_cb cb, void *arg);
 void journal_purge(struct journal *j, uint64_t snapshot_index, journal_cb cb, void *arg);
 
 /* Returns false if the disk is nearly full, in which case requests that grow the state must be
- * rejected with NOSPACE. Free space is checked in the background every second and after ENOSPC, so
- * the journal recovers automatically. */
+ * rejected with NOSPACE. Also returns false after ENOSPC or a fatal error. Free space is checked in
+ * the background every second, so the journal recovers from a full disk automatically. */
 bool journal_has_space(const struct journal *j);
 /* Returns the size of the log entries that have not been compacted, including those that are still
  * queued for writing. The result is accurate to 64 KiB. This is how much space a snapshot would

@@ -75,7 +75,7 @@ bool bytes_are_zero(const uint8_t *p, size_t len)
     return len == 0 || (p[0] == 0 && (len == 1 || memcmp(p, p + 1, len - 1) == 0));
 }
 
-/* ---- Frames: magic, version, content and an 8-byte checksum ---- */
+/* ---- Fixed-size records: magic, version, content and an 8-byte checksum ---- */
 
 /* Starts encoding a file header or other fixed-size record of `len` bytes: zeroes it, and writes
  * its magic number and format version. */

@@ -11,6 +11,7 @@
  *   journal_vote.c           the files for the vote, the synced log position and the identity
  *   journal_snapshot.c       writing snapshot files
  *   journal_snapshot_read.c  reading snapshot files
+ *   journal_import.c         writing the snapshot of a restored backup
  *   journal_format.c         encoding and decoding */
 #ifndef USHER_RAFTIO_JOURNAL_IMPL_H
 #define USHER_RAFTIO_JOURNAL_IMPL_H
@@ -317,7 +318,7 @@ struct journal {
 
     unsigned snapshots; /* Number of snapshot writers that have not been freed yet. */
     uint64_t snapshot_counter;
-    /* Log indexes of the snapshots that are kept in addition to the newest one. Unused elements are
+    /* Log indexes of the snapshots that are kept in addition to the two newest. Unused elements are
      * 0. */
     uint64_t kept_snapshots[JOURNAL_OLDER_SNAPSHOTS];
     struct log_limit snapshot_log;

@@ -152,8 +152,8 @@ static int read_slot(struct slots *s, struct env_file *f, uint64_t at, enum slot
 }
 
 /* Checks the `status` of a record that was read from the file `name`. Returns ERR_CORRUPT if the
- * record belongs to another node or has an unknown version. An incomplete write or disk damage
- * cannot cause these two problems, so they are errors even if the record's other copy is valid. */
+ * record belongs to another node or has an unknown version. An incomplete write cannot cause these
+ * two problems, so they are errors even if the record's other copy is valid. */
 static int reject_foreign_slot(const char *dir, const char *name, uint64_t at,
                                enum format_status status, struct error *e)
 {

@@ -12,7 +12,8 @@
  * log, and starts a new one at the index that follows the snapshot.
  *
  * Invariants
- *   1 Nothing is modified until everything has been read and verified.
+ *   1 The log is not modified until everything has been read and verified. Only a damaged or
+ *     outdated vote file is repaired earlier.
  *   2 Everything returned to the caller is durable. */
 #include <inttypes.h>
 #include <stdio.h>
