@@ -219,7 +219,7 @@ static int crypto_verify(lua_State *L)
 }
 
 /* Implements secret(name, bytes), which wraps the bytes in a value that does not show them when it
- * is printed. Tests and the code that runs plugins use it. */
+ * is printed. The test harness for plugins (lua/usher/test/script_side.lua) uses it. */
 static int crypto_secret(lua_State *L)
 {
     secret_push(L, luaL_checkstring(L, 1), check_bytes(L, 2));
