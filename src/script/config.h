@@ -1,8 +1,8 @@
 /* Loads a profile from the configuration file, for nodes and for clients.
  *
- * The file is Lua. It runs in its own Lua state with limits on instructions and memory. Its only
- * access to the system is reading environment variables and files. The keys, with their meanings
- * and defaults, are declared in lua/node/config_keys.lua.
+ * The file is Lua or JSON. A Lua file runs in its own Lua state with limits on instructions and
+ * memory. Its only access to the system is reading environment variables and files. The keys, with
+ * their meanings and defaults, are declared in lua/node/config_keys.lua.
  *
  * In the structs below, a string is NULL if its key is absent. A list of strings is never NULL and
  * ends with a NULL entry. struct config owns everything that it points to. */

@@ -100,7 +100,7 @@ static bool should_retry(struct task *t, struct await *a)
     return false;
 }
 
-/* Returns a command's result to Lua, or pauses and retries it after a temporary error. */
+/* Returns a command's result to Lua, or pauses and retries it if its outcome is unknown. */
 static int call_done(lua_State *L, int status, lua_KContext context)
 {
     struct task *t = task_current(L);
