@@ -59,7 +59,7 @@ function currencyChoices(current) {
 }
 
 /** Returns the translated message for a field that the server rejected, or undefined if there is none. `path` names the
- * field, such as "fees[0].percent".
+ * field, such as "fees[1].percent".
  * @param {string} path @param {string} code The error code. @param {string} currency */
 function faultText(path, code, currency) {
     // The last part of the path selects the message. A path such as "prices.stalls" ends in a seat category instead of

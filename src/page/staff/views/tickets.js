@@ -1,4 +1,4 @@
-/* Printable tickets for one order or for a whole event. Each seat and standing place gets a separate ticket, as in the
+/* Printable tickets for one order or for a whole event. Each seated or standing guest gets a separate ticket, as in the
  * shop. */
 import { h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
