@@ -62,8 +62,8 @@ void policy_when_busy(struct policy *p, void (*busy)(void *arg), void *arg);
 int policy_load(struct policy *p, uint32_t version, struct span bundle, struct error *e);
 /* Returns the active policy's version, or 0 for the compiled-in default. */
 uint32_t policy_version(const struct policy *p);
-/* Returns the active policy's name, or "" if it has none. The string is valid until the next
- * policy_load(). */
+/* Returns the active policy's name, which is "policy" if it declares none. The string is valid
+ * until the next policy_load(). */
 const char *policy_name(const struct policy *p);
 /* Returns true if the active policy has filled the VM's memory with live data, such as a table that
  * grows with every request. Each occurrence is reported only once. The caller should then reload

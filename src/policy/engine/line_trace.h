@@ -1,7 +1,7 @@
 /* Records the lines that a request executes, for the debugger. A trace can also stop the request at
  * one of those lines and answer a query about its variables (lua/engine/debug_query.lua).
  *
- * Tracing is slow and lifts the limit on CPU time, so it is never enabled in a running server. */
+ * Tracing is slow and raises the CPU time limit, so it is never enabled in a running server. */
 #ifndef USHER_POLICY_LINE_TRACE_H
 #define USHER_POLICY_LINE_TRACE_H
 

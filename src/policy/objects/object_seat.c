@@ -115,7 +115,7 @@ static int seat_next(lua_State *L)
 
 const luaL_Reg seat_methods[] = { { "next", seat_next }, { NULL, NULL } };
 
-/* ---- Places --------------------------------------------------------------------------- */
+/* ---- `Place` objects ------------------------------------------------------------------------- */
 
 /* Pushes a field of the place object `o`, which is at stack index `index`. A place is a seat, or a
  * quantity of tickets for a standing area. Fields that a place does not have itself are read from

@@ -78,9 +78,9 @@ static int64_t find_number(const struct event *ev, struct span label)
     return n < 0 ? -1 : n | PLACE_AREA;
 }
 
-/* Finds the seat or standing area with this label among the order's places. Sets `*number` to the
- * place's number and returns the place's event. Returns NULL if the order has no such place. Raises
- * BADARG if the order has places with this label at several events. */
+/* Finds the seat or standing area with this label among the order's tickets. Sets `*number` to its
+ * number and returns its event. Returns NULL if the order has no such ticket. Raises BADARG if the
+ * order has tickets with this label at several events. */
 static const struct event *find_in_order(lua_State *L, const struct order *o, struct span label,
                                          uint32_t *number)
 {
@@ -334,8 +334,8 @@ static void place_of_object(lua_State *L, struct places *out, uint32_t i, int an
         return;
     }
     int top = lua_gettop(L);
-    /* A `Place` object has either no Lua user values, or its ticket type as user value 1 and its
-     * data as user value 2. */
+    /* A `Place` object keeps its ticket type in Lua user value 1, and its data in user value 2.
+     * Either can be missing. */
     int type = lua_getiuservalue(L, top, 1);
     if (type == LUA_TSTRING) {
         set_place_type(L, out, i, anchors);
@@ -558,8 +558,8 @@ static struct span ticket_json(enum order_field tag, struct span value, uint32_t
     return encoded.len > 0 && order_row_next(tag, &encoded, &row) ? row.text[0] : SPAN_EMPTY;
 }
 
-/* Pushes a list with one place object for each of the order's seats and standing places, including
- * their ticket types, custom data and checkout answers. [-0, +1] */
+/* Pushes a list with one `Place` object for each of the order's seats and groups of standing
+ * tickets, including their ticket types, custom data and checkout answers. [-0, +1] */
 void places_push_order(lua_State *L, const struct order *o)
 {
     struct store *s = vm_store(L);
@@ -599,13 +599,13 @@ struct places *places_of_order(lua_State *L, const struct order *o)
 
 /* ---- Subtracting lists ----------------------------------------------------------------------- */
 
-/* The functions below subtract one list of places from another, to find which places a move adds
+/* The functions below subtract one list of tickets from another, to find which tickets a move adds
  * and which it releases.
  *
  * A numbered seat is either in a list or not. A standing area has one entry, with a count, for each
  * ticket type. Entries of the same type are subtracted first, and then the area's remaining entries
  * regardless of type. A request that only changes a ticket type therefore neither adds nor releases
- * a place. */
+ * a ticket. */
 
 /* Returns true if `a` and `b` are the same seat or standing area of the same event. */
 static bool same_place(const struct place *a, const struct place *b)

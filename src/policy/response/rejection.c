@@ -1,8 +1,9 @@
 /* Converts a Lua error value into a response.
  *
- * A table is a rejection: its `code`, `message` and `hint` become the error, and its other members
- * become fields of the response. Any other value is a bug in Lua code and is reported as INTERNAL,
- * with the file and line that Lua gives. */
+ * A table is a rejection: its `code`, `message` and `hint` become the error. Its members `rule`,
+ * `seat`, `field`, `policy` and `alternative`, and any suggested seats, become fields of the
+ * response. Any other value is a bug in Lua code and is reported as INTERNAL, with the file and
+ * line that Lua gives. */
 #include "policy/response/response.h"
 
 #include <ctype.h>

@@ -50,8 +50,8 @@ static void put_named_order_facts(struct policy *p, struct span id)
     }
 }
 
-/* Adds the cursor of the next page to the response's metadata (`facts`). Does nothing unless the
- * Lua list at `index` ends with the row { more = true, next = CURSOR }. [-0, +0] */
+/* Adds the command that fetches the next page to the response's metadata (`facts`). Does nothing
+ * unless the Lua list at `index` ends with the row { more = true, next = COMMAND }. [-0, +0] */
 static void put_list_facts(lua_State *L, int index, struct buf *facts)
 {
     int top = lua_gettop(L);

@@ -239,7 +239,7 @@ static uint8_t *put_head(struct buf *out, const struct order *o)
     return PUT_LITERAL(to, ",\"seats\":[");
 }
 
-/* Closes an order's list of seats, and writes the JSON members "price", "currency", "metadata" and,
+/* Closes an order's list "lines", and writes the JSON members "price", "currency", "metadata" and,
  * if the order has a booking time, "booked_at". Returns the new write position, or NULL if memory
  * runs out. */
 static uint8_t *put_tail(struct buf *out, uint8_t *to, const struct store *s, const struct order *o)
@@ -402,9 +402,9 @@ static void field_or_null(struct buf *out, const char *key, struct span text)
     }
 }
 
-/* Appends the JSON member "area_counts", with the free, held and booked places of all standing
- * areas together. An overbooked area counts as 0 free places, so it does not reduce the free places
- * of the others. Appends nothing if the event has no standing areas. */
+/* Appends the JSON member "area_counts", with the free, held and booked tickets of all standing
+ * areas together. An overbooked area counts as 0 free tickets, so it does not reduce the free
+ * tickets of the others. Appends nothing if the event has no standing areas. */
 static void put_area_counts(struct buf *out, struct store *s, const struct event *ev)
 {
     uint32_t n = chart_areas(ev->chart);

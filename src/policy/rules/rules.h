@@ -18,7 +18,7 @@ struct ask {
     const char *after;
     struct span customer, metadata;
     int order;                   /* Stack index of the order, or 0 if there is none yet. */
-    const struct places *seats;  /* All places of the order after the request. */
+    const struct places *seats;  /* All tickets of the order after the request. */
     const struct places *gains;  /* The tickets that the request adds. */
     const struct places *leaves; /* The tickets that the request releases, or NULL. */
     uint64_t until_ms;           /* The expiry time if the request is for a hold, or 0. */
@@ -66,7 +66,7 @@ const struct rule_cost *rules_costliest(struct policy *p);
  * charges. */
 void rules_applicable(lua_State *L, const struct places *seats, enum verb verb, bool *has_rules,
                       bool *has_prices);
-/* Returns true if the places include at least one standing area, and every such area belongs to an
+/* Returns true if `seats` includes at least one standing area, and every such area belongs to an
  * event whose ruleset allows overbooking. */
 bool rules_overbook(lua_State *L, const struct places *seats);
 
@@ -169,7 +169,7 @@ bool shortcuts_charges(lua_State *L, uint32_t event, struct charges *out);
  *
  * `other` is the stack index of an extra argument for the hook, or 0. The argument is the new order
  * of a split, or the previous customer of a transferred order. The release and cancel hooks ignore
- * `other`. They always receive the order that contains the buyer's remaining tickets. [-0, +0] */
+ * `other`. They receive the order with the buyer's remaining tickets, if any remain. [-0, +0] */
 void hooks_run(lua_State *L, enum hook hook, int order, const struct places *removed, int other);
 /* Like hooks_run(), but runs only the policy's hook or only one plugin's hook. If `turn` is 0, the
  * policy's hook runs. If it is n > 0, the hook of the nth plugin that defines this hook runs.

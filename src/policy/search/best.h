@@ -20,7 +20,7 @@ struct search {
     const struct event *event[BEST_EVENTS_MAX];
     uint32_t events, count;
     /* The number of events for which tx:best returns seats. The events in the option `also` are not
-     * counted. For those events, tx:best only checks that the same seats are available. */
+     * counted. The same seats must be free at those events, and the rules check them too. */
     uint32_t returned_events;
     uint8_t *seat;        /* The SEAT_ flags of each seat. */
     bool seat_rules;      /* The policy has rules that check individual seats. */

@@ -260,10 +260,10 @@ static uint32_t fill_row(struct search *s, const struct chart_row *row, uint32_t
     return seated;
 }
 
-/* Tries to split a party over consecutive rows. The party must have at least four people, because
- * nobody is seated alone. Returns true if seats were found or the limit on tries was reached.
- * `across_sections` allows rows of different sections. `avoid_single` forbids leaving an isolated
- * free seat. */
+/* Tries to split a party over a row and the rows behind it, skipping rows without suitable seats.
+ * The party must have at least four people, because nobody is seated alone. Returns true if seats
+ * were found or the limit on tries was reached. `across_sections` allows rows of different
+ * sections. `avoid_single` forbids leaving an isolated free seat. */
 static bool try_parts(struct search *s, bool across_sections, bool avoid_single)
 {
     uint32_t rows = chart_rows(s->chart);

@@ -14,7 +14,7 @@
 
 struct outcome {
     int code;
-    uint64_t places_hash; /* A hash of the request's seats and standing places. */
+    uint64_t places_hash; /* A hash of the request's seats and standing tickets. */
     int64_t seats, money; /* The seats and money that the request adds to its orders. */
     uint64_t hold_ms;     /* The hold's expiry time, or 0 if it is not a hold. */
     char rule[RULE_BYTES];

@@ -57,7 +57,7 @@ static void put_statuses(const struct description *d)
     }
 }
 
-/* Appends one changed seat or standing area to the description in `arg`. Consecutive places
+/* Appends one changed seat or standing area to the description in `arg`. Consecutive ones
  * with the same old and new status form one group, as in "gala:A1 gala:A2 free -> held". An area is
  * followed by its number of tickets, as in "gala:pit*2". */
 static void put_change(void *arg, const struct change *change)

@@ -171,8 +171,7 @@ static void read_commands(lua_State *L, int policy, struct loaded_policy *out)
     if (lua_getfield(L, policy, "commands") == LUA_TTABLE) {
         int list = lua_gettop(L);
         for (lua_Integer i = 1; lua_rawgeti(L, list, i) != LUA_TNIL; i++) {
-            /* The element is a command or a list of commands. Lists may be nested up to 3 levels
-             * deep. */
+            /* The element is a command, a list of commands or a list of such lists. */
             command_table_add(L, commands, "policy: commands", 3);
         }
     }

@@ -86,7 +86,7 @@ void command_table_push(lua_State *L, const char *name);
 bool command_is_unmodified(lua_State *L, const char *name);
 
 /* Pops a command or a list of commands and adds them to the table at index `to`. Lists may be
- * nested up to `depth` levels. `from` names their source in error messages. [-1, +0] */
+ * nested up to `depth` - 1 levels. `from` names their source in error messages. [-1, +0] */
 void command_table_add(lua_State *L, int to, const char *from, int depth);
 
 /* tx:completion(command, argument) returns the tab-completion function of a command's argument, or

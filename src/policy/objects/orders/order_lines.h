@@ -25,7 +25,7 @@ struct order_lines {
     struct charges charges; /* Storage for the `text` of the charge lines. */
     struct order_line line[ORDER_LINES_MAX];
 };
-/* Breaks an order's price down into lines, as on a receipt. Places are grouped by event, category,
+/* Breaks an order's price down into lines, as on a receipt. Tickets are grouped by event, category,
  * ticket type and unit price, in order of appearance. If there are more than PLACE_LINES_MAX
  * groups, the rest are merged into the last line, and that line's unit price (the member `each`)
  * becomes 0. The lines for the charges come next. If tx:amend has changed the price, a final line

@@ -1,7 +1,7 @@
-/* Selects places of an order by ticket type, for a partial release or a split.
+/* Selects tickets of an order by ticket type, for a partial release or a split.
  *
- * The log records a release or a split with an event, place and count, but no ticket type. The
- * store removes a standing area's tickets from the start of the order's list of places
+ * The log records a release or a split with an event, a seat or area, and a count, but no ticket
+ * type. The store removes a standing area's tickets from the start of the order's list of tickets
  * (effect_split.c), and existing logs depend on that. To remove tickets of another type, this file
  * first moves them to the start of that list, in the sequence given in the request. The reordering
  * is logged as an EFFECT_RESEAT, which every version of Usher can read. It changes nothing else, so
@@ -9,7 +9,7 @@
  *
  * These invariants hold:
  * P1: If the request names no ticket type, the first matching tickets of any type are selected.
- * P2: The removed places have the prices and types that the order recorded for them. */
+ * P2: The removed tickets have the prices and types that the order recorded for them. */
 #include "policy/tx/orders/order_changes.h"
 
 #include "policy/rules/rules.h"
@@ -18,8 +18,8 @@
 struct division {
     const struct order *o;
     const struct places *want;
-    /* The order's places in two lists: `selected` has the places to remove, and `remaining` has the
-     * places to keep. The tickets of one standing area may be divided between the lists. */
+    /* The order's tickets in two lists: `selected` has those to remove, and `remaining` has those
+     * to keep. The tickets of one standing area may be divided between the lists. */
     struct places *selected, *remaining;
     /* True if the selected tickets must be moved to the front of the order's list. The store
      * removes the first tickets of a standing area, and ignores their ticket type. */
