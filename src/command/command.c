@@ -456,8 +456,7 @@ static void put_brief_fields(struct buf *out, const struct command_def *def)
     buf_free(&usage);
 }
 
-/* Appends a JSON summary of a command. The summary omits the description, the response type and the
- * errors. */
+/* Appends a JSON summary of a command: its names, access level, usage and arguments. */
 void command_brief_json(const struct command_def *def, struct buf *out)
 {
     buf_put_u8(out, '{');

@@ -170,8 +170,9 @@ bool command_names_request(struct span word);
 void command_usage(const struct command_def *def, struct buf *out);
 /* Appends the definition as a JSON object, for help, tab completion and OpenAPI. */
 void command_json(const struct command_def *def, struct buf *out);
-/* Like command_json(), but omits the description, the response and the errors. This is cheaper for
- * code that reads the definition again for every request. */
+/* Like command_json(), but omits `staff_role`, `since`, `description`, `response`, `errors`,
+ * `guest` and `console_only`. This is cheaper for code that reads the definition again for every
+ * request. */
 void command_brief_json(const struct command_def *def, struct buf *out);
 
 /* One argument value of a parsed request. Its syntax is valid, but the event, order or seat that it

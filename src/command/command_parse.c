@@ -18,8 +18,9 @@
  * 1. values_count <= values_cap, the number of values that the arena was sized for.
  * 2. argv and arena are never reallocated once a value points into them.
  * 3. call_digest() depends only on the names and values that were given. It does not depend on the
- *    order of options, the spelling of the command, defaults, or an argument's position in the
- *    definition, so a retry after an upgrade has the same digest. */
+ *    order of options in the request, the spelling of the command, or defaults. A retry after an
+ *    upgrade has the same digest, provided that the definition keeps these arguments in the same
+ *    relative order. */
 #include <string.h>
 
 #include "base/assert.h"
