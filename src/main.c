@@ -345,8 +345,9 @@ static int run_program(struct program_options *o, const char *word, int argc, ch
         return check_main(o->format, o->argc, o->argv);
     }
     /* The next three `if` blocks handle subcommands that can run without a cluster. A user-defined
-     * command of the same name takes precedence, except over `usher policy`. The prefix "usher:"
-     * forces the built-in subcommand. `name` is `word` without that prefix. */
+     * command of the same name takes precedence, except over `usher policy`. The `plugin` and
+     * `verify-draw` blocks look for such a command only if the user has named a cluster. The prefix
+     * "usher:" forces the built-in subcommand. `name` is `word` without that prefix. */
     size_t qualifier_len = strlen(COMMAND_QUALIFIER);
     const char *name =
         strncmp(word, COMMAND_QUALIFIER, qualifier_len) == 0 ? word + qualifier_len : word;

@@ -5,8 +5,9 @@
  *   2 Errors that are temporary or leave the outcome unknown (UNKNOWN, NOTREADY, BUSY) are retried
  *     until the deadline. NOQUORUM is retried for CLIENT_QUORUM_MS. Other error replies are not
  *     retried.
- *   3 Some commands run on a single node instead of going through the Raft log. Such a command is
- *     not retried after the node has responded, whatever the response is. */
+ *   3 Some commands run on a single node instead of going through the Raft log. client_stream()
+ *     does not retry such a command after an error response. client_call() cannot recognize these
+ *     commands, and retries them like any other. */
 #include "console/client/client.h"
 
 #include <errno.h>

@@ -27,8 +27,8 @@ int client_open(const struct client_options *o, struct client **out, struct erro
 void client_close(struct client *c);
 const char *client_address(const struct client *c); /* Returns the address of the current node. */
 
-/* Returns true if the address accepts TCP connections, even if nothing responds on them. Blocks for
- * at most 3 s. */
+/* Returns true if the address accepts TCP connections, even if nothing responds on them. Each
+ * connection attempt blocks for at most 2 s, and "localhost" gets a second attempt. */
 bool client_is_listening(const char *address);
 
 /* Runs one command and appends its response to `json`. Returns 0 or the cluster's error code.

@@ -18,8 +18,8 @@ void interrupt_release(void);
 void interrupt_clear(void); /* Resets the count to 0. */
 unsigned interrupt_count(void);
 const volatile sig_atomic_t *interrupt_counter(void);
-/* Returns a descriptor that becomes readable on Ctrl-C, and stays readable until
- * interrupt_clear(). */
+/* Returns a descriptor that becomes readable on Ctrl-C. It stays readable until the caller reads
+ * from it or calls interrupt_clear(). */
 int interrupt_fd(void);
 
 /* ---- output.c: errors on standard output ---- */

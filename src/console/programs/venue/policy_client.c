@@ -656,9 +656,9 @@ bool policy_is_local(int argc, char **argv)
     return argc == 0 || strcmp(argv[0], "test") == 0 || strcmp(argv[0], "check") == 0;
 }
 
-/* Runs `usher policy VERB ...` and returns the exit status. A verb that needs no local files is
- * sent to the cluster unchanged. `o` holds the connection options, and may be NULL for `test` and
- * `check`, which need no cluster. */
+/* Runs `usher policy VERB ...` and returns the exit status. A verb that the client does not
+ * implement is sent to the cluster unchanged. `o` holds the connection options, and may be NULL for
+ * `test` and `check`, which need no cluster. */
 int policy_main(const struct console_options *o, int argc, char **argv)
 {
     const char *verb = argc > 0 ? argv[0] : "";
@@ -771,8 +771,8 @@ bool policy_line(const struct console_options *o, struct span line, int *status)
         len += (size_t)snprintf(addresses + len, sizeof addresses - len, "%s%s%s",
                                 len > 0 ? "," : "", tls ? "rediss://" : "", tls ? address : *a);
     }
-    /* Pass the console's connection options to the child if the subcommand (words[2]) needs a
-     * cluster, or if the line is `script test` (which folder_is_command() detects). */
+    /* Pass the console's connection options to the child, unless the verb (words[2]) is `test` or
+     * `check`. `script test`, which folder_is_command() detects, gets them too. */
     if (!policy_is_local(1, words + 2) || folder_is_command(words[1], words[2])) {
         n = options_append(words, n, "--at", addresses);
         n = options_append(words, n, "-w", o->format);
