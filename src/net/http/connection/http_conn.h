@@ -204,8 +204,7 @@ struct http {
     void *arg;
 };
 
-/* The following functions are grouped by the source file that defines them. A source file calls
- * only functions of its own group and of the groups above it. */
+/* The following functions are grouped by the source file that defines them. */
 
 /* http_exchange.c */
 /* Schedules sending the connection's output at the end of this event loop iteration. */
@@ -328,6 +327,7 @@ void proxy_strip_prefix(struct http_exchange *x);
 /* Appends the node's absolute public URL, without a trailing slash. */
 void proxy_put_url(const struct http_exchange *x, struct buf *out);
 
+/* Background jobs (http_exchange.c) */
 /* Creates a background job for an exchange. If out of memory, responds with an error and returns
  * NULL. */
 struct http_work *http_work_new(struct http_exchange *x, http_work_fn work, http_work_done_fn done);
@@ -413,6 +413,7 @@ void http_batch_run(struct http_exchange *x);
 /* Frees x->batch, the state of a batch request. Called when the exchange is being freed. */
 void http_batch_free(struct http_exchange *x);
 
+/* The files in net/http/shop */
 /* Handles a request under /shop/, on behalf of the guest who sent it. */
 void shop_serve(struct http_exchange *x);
 /* Applies h->guest_limits to the table that tracks each shop guest's quotas. Does nothing if that
@@ -422,8 +423,8 @@ void shop_update_limits(struct http *h);
 void shop_free(struct http_exchange *x);
 /* Frees the cache of responses that are the same for every shop guest. */
 void shop_free_shared(struct http *h);
-/* Adds a Set-Cookie header with a new guest cookie to the shop page's response, if the browser has
- * no guest cookie. */
+/* Sets the guest cookie in the shop page's response, if the browser has no guest cookie or shows
+ * the page in another site's frame. */
 void shop_set_page_cookie(struct http_exchange *x);
 void shop_layouts_free(struct http *h);
 /* Responds with the QR code of the ticket for the order in `a`. */

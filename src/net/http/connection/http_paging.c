@@ -19,9 +19,9 @@
 #include "base/text.h"
 #include "net/http/connection/http_conn.h"
 
-/* `events` is the only command whose HTTP responses get pagination cursors, because all other lists
- * that are served over HTTP GET are short. The pages of `events` can be cached for all users,
- * because the list is the same for every user who may read it. */
+/* `events` is the only command whose HTTP responses get pagination cursors. Its pages are
+ * prefetched with public access and cached for all users, so a cached page lacks the draft events
+ * that only operators may see. */
 #define LIST_COMMAND "events"
 
 struct list_cursor {

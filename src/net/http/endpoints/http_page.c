@@ -247,8 +247,8 @@ static bool send_bundle(struct http_exchange *x, struct span name)
         return false;
     }
     put_headers(x, name);
-    /* Allow caching only if the URL has this bundle's hash. A link from a node of another version
-     * may have a different hash. */
+    /* Allow caching without revalidation only if the URL has this bundle's hash. A link from a node
+     * of another version may have a different hash. */
     if (span_is(span_make(dot + 1, query.len - dot_at - 1), bundle->hash)) {
         x->cache = CACHE_CUSTOM;
         response_add_header(x, "Cache-Control", "public, max-age=31536000, immutable");

@@ -12,8 +12,8 @@
  *     setting for a public node (`web.proxies`, `web.names` or `web.url`).
  *
  * A plugin's route also accepts an HTML form if the request's headers prove that the form is on a
- * page of this node. A plugin's public route acts for no user, so it accepts any content from any
- * site. */
+ * page of this node. A plugin's route that uses neither a login nor the guest cookie acts for no
+ * user, so it accepts any content from any site. */
 #include <string.h>
 
 #include "base/text.h"

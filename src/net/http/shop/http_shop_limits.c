@@ -114,7 +114,7 @@ static int count_seats(struct span text, int64_t *sum, struct error *e)
     return rc;
 }
 
-/* Counts the seats and standing places that the call asks for, up to COUNT_MAX. If the argument
+/* Counts the seats and standing tickets that the call requests, up to COUNT_MAX. If the argument
  * "events" has a comma-separated list of events, the count is multiplied by the number of
  * events. */
 static int count_places(const struct call *call, unsigned *places, struct error *e)
