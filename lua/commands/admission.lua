@@ -31,7 +31,7 @@ local function event_of(req)
     return event
 end
 
--- Returns the places (seats or standing places) that the request names, or else all of the order's places at the event.
+-- Returns the seats and standing tickets that the request names, or else all that the order has at the event.
 local function places_of(req, event)
     if #req.seats > 0 then
         -- The second result is the order's tickets that match `req.seats`. The call rejects seats that the order lacks.
@@ -119,7 +119,7 @@ local function check_in(tx, req, event, places)
     for _, place in ipairs(places) do
         local key = admissions().key(place)
         local earlier = admitted[key]
-        -- places_of returns how many tickets the order has for this seat or standing area.
+        -- admissions().places_of returns how many tickets the order has for this seat or standing area.
         if earlier and earlier.count + place.count > admissions().places_of(req.order.seats, key) then
             deny_used_ticket(req.order, event, admitted, place, earlier)
         end

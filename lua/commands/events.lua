@@ -387,7 +387,7 @@ local function remove_event(tx, req)
         helpers.productions.link(tx, production, id, nil) -- nil removes the event from the production.
         helpers.productions.save(tx, production)
     end
-    audit.record(tx, "date", "removed", id) -- The audit log calls an event a "date".
+    audit.record(tx, "date", "removed", id) -- The audit trail calls an event a "date".
     return { event = id, removed = true, cancelled = cancelled }
 end
 
