@@ -45,7 +45,7 @@ local COUNTS = { "free", "held", "booked", "blocked" }
 
 local function seat_of(item) return type(item) == "table" and (item.seat or item.area) or nil end
 
---- Formats a seat or some standing places as a command argument, such as "A1=child" or "FLOOR*3". If `show_event` is
+--- Formats a seat or some standing tickets as a command argument, such as "A1=child" or "FLOOR*3". If `show_event` is
 --- true, the event's ID is added as a prefix.
 local function format_place(item, show_event)
     local word = seat_of(item)

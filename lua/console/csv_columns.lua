@@ -36,7 +36,7 @@ local WAITING_ROOM = layout("event status now opens commitment joined draw calle
 local LOG = layout "index term time user what kind request effects"
 
 --- The CSV layouts of each command. A layout matches if the response's first row has the field that the layout's `key`
---- names. The first matching layout is used. An empty list uses the command's first layout.
+--- names. The first matching layout is used. A response without rows uses the command's first layout.
 local LAYOUTS = {
     orders = { ORDERS }, ["my-orders"] = { ORDERS }, swap = { ORDERS }, split = { ORDERS },
     ledger = { layout("entry kind at order event amount currency method reference user payment payment_reference"

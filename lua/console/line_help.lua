@@ -414,8 +414,8 @@ local DANGEROUS = {
     drain = { "move leadership and clients away from this node" },
 }
 
--- The options that take a value, for the commands in DANGEROUS. They are listed here because the command definitions
--- are not available when a command is run from the shell.
+-- The options whose value is skipped when looking for a dangerous command's first argument. They are listed here
+-- because the command definitions are not available when a command is run from the shell.
 local DANGEROUS_OPTIONS = { args = { { name = "timeout", option = true, type = "duration" } } }
 
 --- Parses a command that might need confirmation, such as `drain`. Returns the first positional argument, and the set

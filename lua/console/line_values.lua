@@ -44,7 +44,7 @@ function M.query(words, typed)
     local entries = {}
     for i, word in ipairs(expressions(words, typed)) do
         -- The generated code evaluates `$name` only if the variable `name` exists. Otherwise it yields false, and the
-        -- word stays plain text. `$_` and numbered forms such as `$_1` are always evaluated.
+        -- word stays plain text. `$_` and numbered forms such as `$_2` are always evaluated.
         local is_optional = word.variable and not word.variable:find "^_%d?$"
         entries[i] = (is_optional and ("rawget(_ENV, %q) ~= nil and "):format(word.variable) or "")
             .. ("{ value = %s }"):format(word.expression)
