@@ -159,7 +159,7 @@ end
 --- Creates the demo's plugins, chart, price list and productions if they are missing, and sells half of tonight's
 --- seats.
 local function set_up()
-    -- Plugins and productions need version 3 of the cluster's feature set. A new cluster enables that version once all
+    -- Plugins and productions need feature level 3. A new cluster reaches that level once all
     -- its nodes have connected. Wait up to 10 seconds for that.
     for _ = 1, 200 do
         if must(usher.status {}).feature_level >= 3 then break end
