@@ -69,9 +69,9 @@ end
 
 --- Updates an order's check-ins after its tickets have moved to other seats or standing areas.
 ---@param check_ins table<string, table> The result of M.read before the move. This table is modified.
----@param old_places Place[] The order's places before the move.
----@param from table[] The places that the order gave up.
----@param to table[] The new place for each element of `from`.
+---@param old_places Place[] The order's seats and standing tickets before the move.
+---@param from table[] The seats and standing tickets that the order gave up.
+---@param to table[] The new seat or standing area for each element of `from`.
 function M.follow(tx, order, check_ins, old_places, from, to)
     local moved = {}
     local tickets_left = {} -- For each old seat or area, the number of tickets that have not moved yet.
@@ -95,7 +95,7 @@ end
 
 --- Divides the check-ins between an order and the new order that was split from it.
 ---@param old_check_ins table<string, table> The result of M.read before the split.
----@param old_places Place[] The order's places before the split.
+---@param old_places Place[] The order's seats and standing tickets before the split.
 function M.split(tx, order, new_order, old_check_ins, old_places)
     local kept, moved = {}, {}
     for _, place in ipairs(new_order.seats) do

@@ -82,7 +82,7 @@ end
 --- block[i] is a wheelchair space exactly when wanted[i] is one. Wheelchair spaces are rare, so a search for them
 --- covers the whole venue and all categories.
 ---@param tx Tx
----@param wanted Place[] The requested places, which must be numbered seats of one event.
+---@param wanted Place[] The requested seats. They must belong to one event, and include no standing tickets.
 ---@param options NearOptions It is modified.
 ---@return Seat[][]
 function M.near(tx, wanted, options)
@@ -104,7 +104,7 @@ end
 --- Returns nil if there are no such seats, or if the transaction has too little budget left. It also returns nil if the
 --- seats lack a requested wheelchair space, or include wheelchair or companion seats although none were requested.
 ---@param tx Tx
----@param wanted Place[] The requested places, which must be numbered seats.
+---@param wanted Place[] The requested seats. They must not include standing tickets.
 ---@param request { customer: string, hold?: integer, order?: Order, leaves?: Place[] } `leaves` lists the seats that
 --- the order gives up in a move.
 ---@return Seat[]|nil
@@ -210,13 +210,13 @@ end
 ---@class AreaRequest
 ---@field verb "take"|"reseat"
 ---@field customer string
----@field seats Place[] All places that the order would have after the request.
----@field gains Place[] The places that the request adds.
+---@field seats Place[] All seats and standing tickets that the order would have after the request.
+---@field gains Place[] The seats and standing tickets that the request adds.
 ---@field leaves? Place[]
 ---@field order? Order
 ---@field hold? integer For a new hold, its duration in milliseconds.
 ---@field metadata? string
----@field home? Event The event whose places need no "EVENT:" prefix.
+---@field home? Event The event whose seats and areas need no "EVENT:" prefix.
 
 --- Suggests another standing area to replace the rejected one. Returns the suggestion as command arguments, or nil. It
 --- prefers an area with the same category and price, then one with the same category, and then any area. Among equals,

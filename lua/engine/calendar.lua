@@ -79,7 +79,7 @@ local function parse_seconds_and_offset(text)
 end
 
 --- Parses "2026-05-01", "2026-05-01 10:00", or an RFC 3339 time such as "2026-05-01T10:00:30.250+03:00".
---- text_date_parse() in C accepts the same forms.
+--- text_date_parse() in C accepts the same forms, and also a zone name at the end.
 ---@param text string
 ---@return integer|nil seconds Seconds since 1970, treating a time without an offset as UTC. Nil if the text is
 --- invalid.

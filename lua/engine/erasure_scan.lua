@@ -283,7 +283,7 @@ local function scan_jobs(scan, after)
         local jobs = already_scanned and {} or scan.tx:job_list(queue_name, state, start_after, PAGE)
         for i, job in ipairs(jobs) do
             visit_job(scan, scan.tx:job(queue_name, job.id, true)) -- `true` includes the job's data.
-            -- Stop at the end of the page, or once USED_MAX percent of the instruction budget is spent.
+            -- Stop at the end of the page, or once USED_MAX percent of the transaction's budget is spent.
             if i == #jobs or scan.tx:used() >= USED_MAX then return prefix .. job.id end
         end
     end

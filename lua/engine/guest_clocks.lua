@@ -1,12 +1,12 @@
 --- Prevents the guests at one IP address from restarting a hold's time limit by releasing seats and holding them again.
 ---
---- A "clock" is a stored timer. It measures how long the guests at one address have held one place (a seat or a
---- standing ticket). A new hold continues the clocks of its places. One clock per guest would not be enough, because a
+--- A "clock" is a stored timer. It measures how long the guests at one address have held one seat or one
+--- standing ticket. A new hold continues the clocks of its tickets. One clock per guest would not be enough, because a
 --- guest can delete the session cookie and become a new guest. One clock for a whole address would be unfair, because
 --- many buyers may share an address. The clocks have these names:
 ---   seat LABEL    a numbered seat
 ---   slot NUMBER   a standing ticket. These have no labels, so each is assigned a numbered slot. An address that may
----                 have N places has N slots. They are used in rotation, so a slot is reused as late as possible.
+---                 have N tickets has N slots. They are used in rotation, so a slot is reused as late as possible.
 ---   guest ORDER   all standing tickets of one guest. ORDER is the guest's first order, so no customer ID is stored.
 local records = require "engine.guest_records"
 
@@ -16,7 +16,7 @@ local M = {}
 ---@class GuestScope
 ---@field network string
 ---@field event Event
----@field limit integer The maximum number of places that the network may have.
+---@field limit integer The maximum number of unpaid seats and standing tickets that the network may have.
 
 local function key_of(scope, name) return records.key(scope.network, scope.event, "clock", name) end
 local function read(tx, scope, name) return records.read_clock(tx, tx:get(key_of(scope, name))) end

@@ -20,9 +20,9 @@ local M = {}
 ---@field clocks? string[] The names of the clocks that run for the order.
 
 ---@class Clock
----@field order string The ID of the last order that held the place.
----@field since integer When the hold would have begun if the network had held the place without a break.
----@field stopped_at? integer When the order gave up the place, if it kept others.
+---@field order string The ID of the last order that held the seat or standing ticket.
+---@field since integer When the hold would have begun if the network had held the ticket without a break.
+---@field stopped_at? integer When the order gave up the ticket, if it kept others.
 ---@field rest_ms integer How long after the end of the hold the clock is forgotten.
 
 local PREFIX, PAGE = "\1guests/", 200
@@ -71,7 +71,7 @@ local function is_counted_booking(tx, claim, order, event)
     return tx.now < (productions.ends_at(event) or booked_at + UNDATED_MS)
 end
 
---- Returns how many places of a guest's order or waiting list entry (`claim`) currently count toward the seat limit of
+--- Returns how many tickets of a guest's order or waiting list entry (`claim`) currently count toward the seat limit of
 --- the guest's IP network.
 ---@param tx Tx
 ---@param claim Claim
@@ -94,7 +94,7 @@ end
 ---@param tx Tx
 ---@param clock? Clock
 ---@return integer? held_ms
----@return boolean? is_running Whether the place is still held.
+---@return boolean? is_running Whether the seat or standing ticket is still held.
 function M.read_clock(tx, clock)
     local order = clock and tx:order(clock.order)
     if not clock or not order or order.status == "booked" and not clock.stopped_at then return nil end

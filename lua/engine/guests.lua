@@ -76,8 +76,8 @@ end
 ---@param req table
 ---@param command table The command's definition, which has `guest`.
 ---@param customer string The guest's customer ID, or "" if it is unknown.
----@param share? string The guest's IP address prefix and the limit on unpaid seats for that prefix, encoded as text for
---- engine/guest_share.lua. It is nil unless the setting `web.guests` is configured.
+---@param share? string A hash of the guest's IP network and the values of the setting `web.guests`, encoded as text for
+--- engine/guest_share.lua. It is nil unless that setting is configured and the request is a write.
 function M.run(tx, req, command, customer, share)
     local declaration = command.guest
     local order = argument(req, declaration.order)

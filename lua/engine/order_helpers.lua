@@ -147,8 +147,8 @@ end
 --- request if the order lacks any of `given`.
 ---@param order Order
 ---@param given Place[]
----@return table[] rest The remaining places, in the form that tx:reseat accepts.
----@return table[] found The removed places, with the ticket types that they have in the order.
+---@return table[] rest The remaining seats and standing tickets, in the form that tx:reseat accepts.
+---@return table[] found The removed seats and standing tickets, with the ticket types that they have in the order.
 function M.without(order, given)
     local places, found = order.seats, {}
     local left = {} -- left[i] is the number of tickets that remain of places[i].
@@ -196,10 +196,10 @@ end
 
 --- Parses a party's size and ticket types. For example, a `count` of 2 and the `words` { "1=child" } mean three
 --- tickets: two without a type and one child ticket.
----@param count integer The number of places without a ticket type.
+---@param count integer The number of tickets without a ticket type.
 ---@param words string[]|nil The arguments of the form N=TYPE.
----@return integer count The total number of places.
----@return string[]|nil types The ticket type of each place, with "" for none. Nil if no place has a type.
+---@return integer count The total number of tickets.
+---@return string[]|nil types The type of each ticket, with "" for none. Nil if no ticket has a type.
 function M.party(count, words)
     if not words or #words == 0 then return count, nil end
     local types = {}
@@ -248,12 +248,12 @@ local function area_places(area, count, types)
 end
 
 --- Finds the standing areas that could fit `count` people, and returns for each a list that can be passed to tx:take as
---- `seats`. This complements tx:best, which considers only numbered seats. Areas with enough free places come first,
+--- `seats`. This complements tx:best, which considers only numbered seats. Areas with enough free capacity come first,
 --- followed by areas that may be overbooked.
 ---@param event Event
 ---@param category string|nil The category, or nil for any.
 ---@param count integer
----@param types? string[] The ticket type of each place.
+---@param types? string[] The type of each ticket.
 ---@return table[][]
 function M.areas_for(event, category, count, types)
     local choices, overbooked = {}, {}

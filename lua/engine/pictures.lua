@@ -13,7 +13,7 @@ local M = {}
 local PREFIX = "\1picture:"
 local BYTES_MAX = 512 * 1024 -- A picture's size is limited, because every node keeps all pictures in memory.
 local SIDE_PIXELS_MAX = 4096 -- Even a small file can decode to a picture too large for a phone's memory.
-local PART_BYTES = 30000 -- Small enough to store as one base64 value, even if JSON escapes every character.
+local PART_BYTES = 30000 -- Its base64 fits in one value. A multiple of 3, so that the encoded parts can be joined.
 
 --- Reads an unsigned integer from a string. `high` and `low` are the positions of its most and least significant bytes,
 --- so both byte orders work.
