@@ -48,7 +48,7 @@ struct env_job {
     /* True if requests are waiting for this job. The env implementation may then run the job on a
      * dedicated thread. */
     bool urgent;
-    /* The job is long and no request waits for it, so it has the lowest priority. Its `run`
+    /* The job is long and no request waits for it, so it has a low priority. Its `run`
      * function must call env_ops.rest() often. */
     bool background;
     /* If the job consists of a single durable write, this member may describe that write. Otherwise
@@ -68,7 +68,7 @@ struct env_defer {
     void (*cb)(void *arg);
     void *arg;
     /* If true, this callback has the lowest priority. The event loop first runs the other deferred
-     * callbacks, and starts its network writes and background jobs. Disks and followers are then
+     * callbacks, and starts its network writes and queued jobs. Disks and followers are then
      * already working while this callback runs. */
     bool late;
     struct env_defer *next;

@@ -1,4 +1,4 @@
-/* All of Usher's limits, each with the reason for its value. */
+/* Usher's main limits, with the reasons for their values. */
 #ifndef USHER_BASE_LIMITS_H
 #define USHER_BASE_LIMITS_H
 
@@ -70,8 +70,8 @@
 #define BATCH_EXPIRE_MAX        256
 /* The default deadline of a request. It matches the timeout of the console and of most clients. */
 #define REQUEST_DEADLINE_MS     30000
-/* Waiting requests fail once the cluster has had no leader for this long. The wait is long enough
- * for an election, which takes at most two election timeouts. */
+/* Waiting requests that cannot be in any node's log fail once the cluster has had no leader for
+ * this long. The wait is long enough for an election, which takes at most two election timeouts. */
 #define LEADERLESS_MS           1500
 /* How long a follower waits for the response to a forwarded request before it resends the request
  * to the same leader. The wait doubles with each of the first four resends. */
@@ -80,7 +80,7 @@
  * frame. Once the frame reaches this size, it is sent without waiting for more requests. */
 #define FORWARD_BYTES_SOFT      (1024 * 1024)
 /* The maximum number of callback sets that can be registered with service_listen(). There is one
- * each for the node itself, metrics, script hooks, webhooks and a program that embeds Usher. */
+ * each for the node itself, metrics, script hooks, webhooks and notifications to systemd. */
 #define SERVICE_LISTENERS_MAX   5
 /* Ended orders are kept for this long, so that the commands `order` and `explain` can still show
  * them. */
@@ -432,7 +432,8 @@
 /* The largest file in `web.files`. Photographs of the venue are the largest in practice. */
 #define PAGE_FILE_BYTES_MAX    (4 * 1024 * 1024)
 /* The maximum number of commands, and of ticketed events, that get their own time series in the
- * Prometheus metrics. Any others are omitted from the metrics. */
+ * Prometheus metrics. Further commands are counted together as "other", and further events are
+ * omitted. */
 #define METRICS_COMMANDS_MAX   128
 #define METRICS_NAME_BYTES     64
 #define METRICS_EVENTS_MAX     500
@@ -513,7 +514,7 @@
 #define WEBHOOK_WINDOW            256
 #define WEBHOOK_WINDOW_BYTES      (1024 * 1024)
 /* The retry delay of webhooks and jobs doubles from the minimum to the maximum. A receiver that was
- * down for a day gets its messages within ten minutes of coming back. */
+ * down for a day gets its messages about ten minutes after coming back at the latest. */
 #define BACKOFF_MIN_MS            1000
 #define BACKOFF_MAX_MS            600000
 /* A webhook's delivery progress is saved in the replicated log at most once in this interval. A new

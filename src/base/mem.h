@@ -23,7 +23,8 @@ char *mem_must_strndup(const char *s, size_t len);
 /* For tests: makes allocation number `fail_at` fail, counting from 1 after this call. 0 disables
  * the failure. */
 void mem_test_fail_at(uint64_t fail_at);
-/* Returns the number of allocations since the last mem_test_fail_at(). */
+/* Returns the number of allocations since the last mem_test_fail_at(), or 0 if that call disabled
+ * the failure. */
 uint64_t mem_test_count(void);
 int64_t mem_test_live(void); /* Returns the number of blocks not yet freed. */
 
