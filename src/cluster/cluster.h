@@ -15,7 +15,8 @@
  * C2: No message is sent before the term and vote of its step are durable.
  * C3: In an AppendEntries passed to libraft, only the first entry can be a configuration change.
  * C4: Speculative changes exist only while the node leads in the term in which it made them.
- * C5: An entry is applied only if the state hash (digest) in it matches the store's. */
+ * C5: An entry is applied only if the state hash (digest) in it matches the store's, or if a
+ *     majority of the voters has the same state as this node (see log/apply.c). */
 #ifndef USHER_CLUSTER_H
 #define USHER_CLUSTER_H
 
@@ -206,8 +207,8 @@ bool cluster_is_ready_leader(struct cluster *c);
  * cluster_batch_propose() or cluster_batch_abandon() before it returns to the event loop.
  *
  * Fails with ERR_NOTLEADER, ERR_NOSPACE, ERR_NOTREADY (a new leader has not applied its whole log
- * yet, or the clocks disagree) or ERR_BUSY (too many entries are uncommitted, or UNSTORED_BYTES_MAX
- * bytes are waiting for the disk). */
+ * yet, or the clocks disagree) or ERR_BUSY (too many entries are uncommitted, leadership is being
+ * transferred, or UNSTORED_BYTES_MAX bytes are waiting for the disk). */
 int cluster_batch_open(struct cluster *c, uint64_t *index, uint64_t *time_ms, struct error *e);
 /* Returns the hash (digest) that the store had before the open batch began. Pass it to
  * entry_begin(). The store's current digest already differs, because opening a batch sets the
@@ -337,7 +338,7 @@ struct cluster_change {
     uint64_t id; /* Chosen at random by the requester. It identifies the change on every node. */
     int kind;
     /* Address of the node to add, remove, replace or make the leader. For CHANGE_TRANSFER, ""
-     * selects the most up-to-date voter. CHANGE_PROBE only commits an empty entry, so its address
+     * selects the best suited voter. CHANGE_PROBE only commits an empty entry, so its address
      * is always "". */
     const char *address;
     const char *other; /* The new node for REPLACE, otherwise "". */
@@ -379,8 +380,8 @@ void cluster_change_poll(struct cluster *c, const struct cluster_change *change,
 void cluster_drain(struct cluster *c, bool on);
 bool cluster_draining(const struct cluster *c);
 
-/* Transfers leadership to the voter at `address`, or to the most up-to-date voter if `address` is
- * "". */
+/* Transfers leadership to the voter at `address`, or to the best suited voter if `address` is ""
+ * (see transfer_choose_target()). */
 void cluster_transfer(struct cluster *c, const char *address, cluster_read_cb cb, void *arg);
 
 #endif

@@ -42,7 +42,7 @@ enum lifecycle {
 struct cluster {
     struct env *env;                      /* Clocks, timers, background jobs, disk and network. */
     const struct announcements *announce; /* Callbacks that notify other submodules of events. */
-    /* A copy of the options, including copies of their strings. */
+    /* A copy of the options. `dir`, `address` and `nodes` point to copies of the strings. */
     struct cluster_options o;
     size_t nodes_count; /* Number of addresses in o.nodes. */
     /* Raft's election timeout and heartbeat interval. Most other timeouts in the cluster are

@@ -20,7 +20,7 @@ struct core_state {
     struct env_timer *yield_timer;
     bool yielding; /* The work loop is paused until yield_timer fires. */
     QUEUE(struct deferred_callback) deferred;
-    struct error failure; /* The most recent fatal error. */
+    struct error failure; /* The fatal error that cluster_fail() chose to report. */
     bool failed;          /* `failure` holds an error. */
     bool failure_pending; /* The cluster's owner has not been notified of `failure` yet. */
     bool failure_stops;   /* The process must exit because of `failure`. */

@@ -207,7 +207,7 @@ static int check_can_open(struct cluster *c, struct error *e)
 /* Does the leader's recurring work:
  * - Sets c->ready once a new leader has applied its whole log, including an entry of its own term.
  * - Transfers leadership and returns if this node's clock differs from the majority's.
- * - Calls c->o.on.ready if cluster_batch_open() failed earlier and would succeed now. */
+ * - Calls c->o.on.ready if log_state.ready_wanted is set and cluster_batch_open() would succeed. */
 void propose_run(struct cluster *c)
 {
     if (!cluster_is_leader(c)) {

@@ -377,7 +377,7 @@ void member_tick(struct cluster *c)
             continue;
         }
         /* The caller has stopped polling. Free the request if the membership change has ended or
-         * never reached the log, or after 2 * GONE_MS. Otherwise try to cancel the change. */
+         * is not known to be in the log, or after 2 * GONE_MS. Otherwise try to cancel it. */
         bool can_free =
             request->state.stage == STAGE_DONE || !request->logged || since_poll_ms >= 2 * GONE_MS;
         if (!can_free && cluster_is_leader(c)) {

@@ -32,7 +32,8 @@ struct members_state {
     char logged_status[ERROR_MESSAGE_BYTES];
 
     /* The latest notice from a peer that this node was removed (member_removed.c): the log index of
-     * the removal, the sender's term and its address. The index is 0 if there is no notice. */
+     * the sender's committed configuration, and the sender's term and address. The index is 0 if
+     * there is no notice. */
     uint64_t notice_index, notice_term;
     char notice_sender[ADDRESS_BYTES_MAX + 1];
 

@@ -240,7 +240,7 @@ static int deliver_message(struct cluster *c, struct raft_message *m)
     bool vote_request = m->type == RAFT_REQUEST_VOTE;
     /* If this node is a learner (RAFT_STANDBY), make it a voter. The role is restored below. */
     bool learner = vote_request && swap_own_role(c, RAFT_STANDBY, RAFT_VOTER);
-    /* `founder` is true if this node is an original member of the cluster and has an empty log.
+    /* `founder` is true if this node has an empty log, as an original member of the cluster may.
      * Such a node needs a temporary Raft configuration in order to vote. */
     bool founder = vote_request && use_temporary_conf(c, m);
     bool append_pending = vote_request && appends_oldest(c) != 0;

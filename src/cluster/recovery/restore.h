@@ -30,7 +30,7 @@ struct restore;
  * any new store, even after an error. */
 int restore_load(struct env *env, const char *file, const char *const *keys,
                  struct restore_result *result, struct store **store, struct error *e);
-/* Returns ERR_CONFLICT unless `dir` is empty or absent. */
+/* Returns ERR_CONFLICT unless both `dir` and DIR.restoring are empty or absent. */
 int restore_check_directory(struct env *env, const char *dir, struct error *e);
 /* Pauses the job queues in `store`, and writes the new data directory under the temporary name
  * DIR.restoring. restore_finish() later renames it to `dir`. `result` must have been filled in

@@ -1,5 +1,5 @@
-/* The in-memory copy of the Raft log. It holds every entry that is still in the journal, without
- * gaps.
+/* The in-memory copy of the Raft log. It holds every entry that compaction has not removed,
+ * without gaps.
  *
  * libraft keeps only the terms of entries, so their contents are stored here. Payloads are
  * reference-counted, which lets the cache, a pending disk write and the caller share one without

@@ -1,5 +1,5 @@
 /* Encodes and decodes cluster frames. An encoder fails only if memory runs out, which sets
- * buf.failed. A decoder accepts only what the matching encoder writes. */
+ * buf.failed. A decoder rejects a frame that is truncated or has bytes left over. */
 #include "cluster/wire/peer_frame.h"
 
 /* The bits of the flags byte in a WIRE_CHANGE_REQUEST. */
