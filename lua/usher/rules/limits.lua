@@ -198,7 +198,7 @@ end
 
 --- Limits the number of tickets that one customer can have on hold at an event. Booked tickets do not count. A move
 --- that adds no tickets is allowed even if the customer is already over the limit.
----@param n integer The maximum number of held places.
+---@param n integer The maximum number of held tickets.
 ---@param spec? { exempt?: string[] } The exempt roles.
 ---@return Rule rule A rule that rejects with `LIMIT`.
 function M.hold_cap(n, spec)

@@ -148,7 +148,7 @@ end
 ---@field seats? string[] Seat labels, ranges within a row such as `"A1..A8"`, and area names.
 ---@field sections? string[] Sections whose seats belong to the channel.
 ---@field categories? string[] Categories whose seats and areas belong to the channel.
----@field release? integer|string The time from which the channel's places are sold to everyone.
+---@field release? integer|string The time from which the channel's seats and areas are sold to everyone.
 
 --- Reserves seats and areas for sales channels, such as a fan club or the press. A seat in several channels is
 --- available through any of them. A seat in no channel is available to everyone.

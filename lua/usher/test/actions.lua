@@ -41,7 +41,7 @@ local function with_type(crowd, word)
     return word
 end
 
--- Appends places to a command: usually adjacent seats, and sometimes scattered seats or standing places.
+-- Appends seat arguments to a command: usually adjacent seats, and sometimes scattered seats or standing tickets.
 local function add_places(crowd, line, event)
     local random = crowd.random
     local count = random:int(1, crowd.party)
@@ -90,12 +90,12 @@ local function pick_occupied_seat(crowd, event)
     end
 end
 
--- Returns whether one of an order's places is in a standing area. Only areas have a `capacity`.
+-- Returns whether one of an order's items is in a standing area. Only areas have a `capacity`.
 local function in_area(crowd, place)
     return crowd.house:event(place.event).by_label[place.seat].capacity ~= nil
 end
 
--- Formats one of an order's places as a command argument: "A1" for a seat, or "FLOOR*2" for `count` standing places.
+-- Formats one of an order's items as a command argument: "A1" for a seat, or "FLOOR*2" for `count` standing tickets.
 -- If the ticket type `kind` is given, it is appended, as in "A1=student".
 local function order_place_argument(crowd, place, count, kind)
     local word = place_argument(crowd, place.event, place.seat)

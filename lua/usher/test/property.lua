@@ -331,7 +331,7 @@ end
 ---@field steps? integer The total number of commands. The default is 20,000.
 ---@field customers? integer The total number of customers, as an alternative to `steps`.
 ---@field length? integer The maximum number of commands before the fixture is reset. The default is 150.
----@field party? integer The maximum number of places per request. The default is 6.
+---@field party? integer The maximum number of tickets per request. The default is 6.
 ---@field types? string[] Ticket types that customers request.
 ---@field codes? string[] Codes that customers give with `--code`.
 ---@field roles? string[] Roles that the user sometimes has.

@@ -2,8 +2,8 @@
 --- LuaCATS annotations for the tables that define policies, plugins, rules and commands.
 --- Editors read them, and docs/reference/lua-api.md is generated from them.
 
---- The table that you pass to the function `policy`. A ruleset accepts the same fields except `name`, `commands` and
---- `rulesets`.
+--- The table that you pass to the function `policy`. A ruleset accepts the same fields except `name`, `commands`,
+--- `codes`, `productions` and `rulesets`.
 ---@class PolicySpec: Closed
 ---@field name? string The policy's name.
 ---@field hold_ttl? string|integer How long a new hold lasts, as a duration or in seconds. The default is `"10m"`.

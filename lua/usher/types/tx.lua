@@ -484,10 +484,10 @@ function Tx:forget(customer, replacement) end
 ---@param customer string The order's customer from now on, which may be its current one.
 function Tx:forget_order(id, customer) end
 
---- Calls the policy's hook `forget`, so that the policy can anonymize the customer in its own data.
+--- Calls the `forget` hooks, so that the policy and the plugins can anonymize the customer in their own data.
 ---@param customer string The customer's ID.
 ---@param replacement string The ID to use instead.
----@return boolean found Whether the hook found any data about the customer.
+---@return boolean found Whether any hook found data about the customer.
 function Tx:forget_kept(customer, replacement) end
 
 --- Returns the deployment record of a policy version.
