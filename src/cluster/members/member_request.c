@@ -61,6 +61,12 @@ static struct change_request *find_request(struct cluster *c, uint64_t id)
     return request;
 }
 
+/* Returns false if the change is certainly not in any leader's log. */
+static bool may_have_started(const struct change_request *request)
+{
+    return request->logged || request->forwarded;
+}
+
 /* Finds or creates the request that tracks the membership change `change`. Returns NULL if there
  * are too many requests or memory runs out. */
 static struct change_request *find_or_create_request(struct cluster *c,
@@ -260,7 +266,7 @@ static bool reject_if_not_serving(struct cluster *c, const struct change_request
     }
     (void)cluster_local_ready(c, &e); /* Called only to get the reason in `e`. */
     const char *reason = e.message[0] != '\0' ? e.message : "this node is not ready";
-    if (request != NULL && (request->logged || request->forwarded)) {
+    if (request != NULL && may_have_started(request)) {
         change_fail(st, ERR_UNKNOWN, "`nodes` on another node shows the result",
                     "%s; the change may have started", reason);
     } else {
@@ -377,9 +383,9 @@ void member_tick(struct cluster *c)
             continue;
         }
         /* The caller has stopped polling. Free the request if the membership change has ended or
-         * is not known to be in the log, or after 2 * GONE_MS. Otherwise try to cancel it. */
-        bool can_free =
-            request->state.stage == STAGE_DONE || !request->logged || since_poll_ms >= 2 * GONE_MS;
+         * cannot have started, or after 2 * GONE_MS. Otherwise try to cancel it. */
+        bool can_free = request->state.stage == STAGE_DONE || !may_have_started(request) ||
+                        since_poll_ms >= 2 * GONE_MS;
         if (!can_free && cluster_is_leader(c)) {
             evaluate_locally(c, request, /*cancel=*/true);
         } else if (!can_free) {

@@ -1,5 +1,6 @@
 /* Tests what a node reports when it has forwarded a membership change and the leader's responses
  * are lost. The change takes effect, so the node must not claim that nothing was changed. */
+#include "cluster/members/members.h"
 #include "unit/cluster/member_fixture.h"
 
 /* Returns a follower other than `by`. */
@@ -59,6 +60,32 @@ static void test_removed_requester_leaves_the_outcome_open(void **state)
     world_free(w);
 }
 
+/* The operator interrupts `add-node` before the node has heard that the change has started. */
+static void test_abandoned_change_is_canceled(void **state)
+{
+    (void)state;
+    struct world *w = start_members(504, 3, 4);
+    struct node *by = follower(w), *leader = world_leader(w), *d = &w->nodes[3];
+    struct change_attempt a = change_attempt_new(by, CHANGE_ADD, d->address, "");
+    struct member_op op;
+    node_start(d);
+    sim_run(w->sim, 1500);
+    sim_block(w->sim, leader->address, by->address, true);
+    assert_false(poll_done(&a));
+    sim_run(w->sim, 20);
+    member_load(leader->c, &op);
+    assert_int_equal(op.step, MEMBER_RUNNING);
+    sim_isolate(w->sim, d->address); /* Keeps the change from completing before it is canceled. */
+    sim_reset(w->sim, leader->address, by->address); /* Discards the leader's response. */
+    sim_run(w->sim, 20);
+    sim_block(w->sim, leader->address, by->address, false);
+    sim_run(w->sim, 6000);
+    sim_heal(w->sim);
+    sim_run(w->sim, 6000);
+    assert_int_equal(voters(w), 3);
+    world_free(w);
+}
+
 /* A request that reached no leader has certainly changed nothing. */
 static void test_unsent_request_changes_nothing(void **state)
 {
@@ -80,6 +107,7 @@ int main(void)
         cmocka_unit_test(test_own_removal_succeeds),
         cmocka_unit_test(test_silent_leader_leaves_the_outcome_open),
         cmocka_unit_test(test_removed_requester_leaves_the_outcome_open),
+        cmocka_unit_test(test_abandoned_change_is_canceled),
         cmocka_unit_test(test_unsent_request_changes_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
