@@ -369,13 +369,10 @@ enum access_result access_check(const struct access *a, struct span name, struct
 {
     unsigned char digest[DIGEST_BYTES];
     const struct account *found = NULL;
-    bool user_exists = false, user_has_hash = false;
     digest_of(a, password, digest);
     for (const struct account *account = a->accounts; account != NULL; account = account->next) {
         bool same_digest = CRYPTO_memcmp(digest, account->digest, DIGEST_BYTES) == 0;
         if (has_name(account, name)) {
-            user_exists = true;
-            user_has_hash = user_has_hash || account->hashed;
             found = account->has_digest && same_digest ? account : found;
         }
     }
@@ -383,10 +380,9 @@ enum access_result access_check(const struct access *a, struct span name, struct
         *user = user_of(found);
         return ACCESS_GRANTED;
     }
-    /* An unknown user name also goes through the slow PBKDF2 check, unless no password is hashed at
-     * all (max_iterations is 0). A fast rejection would reveal which users exist. */
-    bool needs_pbkdf2 = user_exists ? user_has_hash : a->max_iterations > 0;
-    return needs_pbkdf2 ? ACCESS_SLOW : ACCESS_DENIED;
+    /* If any password is hashed, every mismatch goes through the slow PBKDF2 check, whoever the
+     * user is. Otherwise the time of a rejection would reveal which users exist. */
+    return a->max_iterations > 0 ? ACCESS_SLOW : ACCESS_DENIED;
 }
 
 static bool pbkdf2(struct span password, const unsigned char *salt, size_t salt_len,

@@ -88,7 +88,8 @@ static void test_reload_retires_changed_accounts(void **state)
     access_replace(a, next);
     assert_true(access_is_retired(a, &old));
     assert_false(access_is_retired(a, &kept));
-    assert_int_equal(check(a, "ann", "old", &old), ACCESS_DENIED);
+    assert_int_equal(check(a, "ann", "old", &old), ACCESS_SLOW);
+    assert_false(check_slow(a, span_of("ann"), span_of("old")));
     access_attempt_run(&t, span_of("pw"));
     assert_int_equal(access_attempt_end(a, &t, span_of("pw"), &bob), ACCESS_SLOW);
     assert_true(check_slow(a, span_of("bob"), span_of("pw")));
@@ -115,6 +116,25 @@ static void test_hashed_password_is_cached(void **state)
     assert_true(check_slow(a, span_of("slow"), span_of("slow")));
     assert_int_equal(check(a, "slow", "slow", &u), ACCESS_GRANTED);
     assert_int_equal(check(a, "slow", "wrong", &u), ACCESS_SLOW);
+    access_free(a);
+}
+
+/* If any password is hashed, every rejection takes the slow check. Otherwise the response time
+ * would reveal the users whose passwords are in plain text. */
+static void test_rejections_take_equally_long(void **state)
+{
+    (void)state;
+    struct error e;
+    struct policy_user u;
+    char hash[ACCESS_HASH_BYTES];
+    struct access *a = access_new();
+    assert_int_equal(access_hash(span_of("pw"), 1000, hash, &e), 0);
+    assert_int_equal(access_add(a, "ann", "plain", ACCESS_CLIENT, NULL, &e), 0);
+    assert_int_equal(access_add(a, "bob", hash, ACCESS_CLIENT, NULL, &e), 0);
+    assert_int_equal(check(a, "eve", "wrong", &u), ACCESS_SLOW);
+    assert_int_equal(check(a, "ann", "wrong", &u), ACCESS_SLOW);
+    assert_false(check_slow(a, span_of("ann"), span_of("pw")));
+    assert_int_equal(check(a, "ann", "plain", &u), ACCESS_GRANTED);
     access_free(a);
 }
 
@@ -231,6 +251,7 @@ int main(void)
         cmocka_unit_test_teardown(test_anonymous_access_level, no_leaks),
         cmocka_unit_test_teardown(test_plain_text_password, no_leaks),
         cmocka_unit_test_teardown(test_hashed_password_is_cached, no_leaks),
+        cmocka_unit_test_teardown(test_rejections_take_equally_long, no_leaks),
         cmocka_unit_test_teardown(test_reload_retires_changed_accounts, no_leaks),
         cmocka_unit_test_teardown(test_rejects_invalid_users, no_leaks),
         cmocka_unit_test_teardown(test_generated_hash_verifies, no_leaks),
