@@ -415,7 +415,7 @@ int policy_new(const struct policy_options *o, struct registry *registry, struct
     p->diagnostics.in_spec = o->in_spec;
     engine->registry = registry;
     engine->budget = o->instructions_max != 0 ? o->instructions_max : POLICY_INSTRUCTIONS;
-    engine->operator_ms_max = o->operator_ms_max;
+    engine->operator_ms_max = o->operator_ms_max != 0 ? o->operator_ms_max : SANDBOX_CPU_MS_MAX;
     engine->co_ref = LUA_NOREF;
     p->active.commands = engine->candidate.commands = p->plugins.commands = LUA_NOREF;
     random_init(&p->random, o->seed);

@@ -67,7 +67,7 @@ static void set_budget_error(struct policy *p, uint64_t budget, struct error *e)
     }
     const char *where = sb->where[0] != 0 ? sb->where : "its start";
     /* If the instruction budget is not used up, it was the CPU time limit that stopped the call. */
-    if (sb->spent <= budget && sb->cpu_ms_max != 0) {
+    if (sb->spent <= budget) {
         (void)error_set(e, ERR_INTERNAL, "ran over its budget of %llu ms of CPU time at %s%s",
                         (unsigned long long)sb->cpu_ms_max, where, culprit);
     } else {

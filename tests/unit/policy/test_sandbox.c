@@ -272,6 +272,19 @@ static void test_long_strings(void **state)
     close_vm(&vm);
 }
 
+/* Loading a policy has the default CPU time limit, and the error must name that limit. */
+static void test_default_cpu_limit_is_reported(void **state)
+{
+    (void)state;
+    struct vm vm;
+    struct error e = { 0 };
+    open_with(&vm, &(struct policy_options){ .seed = { 1, 2 } });
+    const char *text = "local s = (' '):rep(8 << 20) .. '1' while true do local n = s + 1 end";
+    assert_int_not_equal(load_text(&vm, span_of(text), &e), 0);
+    assert_non_null(strstr(e.message, "5000 ms of CPU time"));
+    close_vm(&vm);
+}
+
 /* Effects count against the budget, because the interpreter does not see their cost in the
  * store. */
 static void test_effects_are_charged(void **state)
@@ -547,6 +560,7 @@ int main(void)
         cmocka_unit_test(test_unstoppable_features_are_absent),
         cmocka_unit_test(test_work_in_c_is_charged),
         cmocka_unit_test(test_long_strings),
+        cmocka_unit_test(test_default_cpu_limit_is_reported),
         cmocka_unit_test(test_effects_are_charged),
         cmocka_unit_test(test_string_metatable),
         cmocka_unit_test(test_unsafe_globals_are_absent),
