@@ -174,6 +174,23 @@ describe("HTTP", function()
             path = headers.link and headers.link:match('^<(/[^>]+)>; rel="next"$')
         end
         assert.same({ 2020, 3 }, { #seen, pages })
+
+        -- Later pages show a draft to an operator, but never to the public, although both read the same state.
+        c:must(1, "add-production", "unannounced", "--title", "Unannounced", "--chart", "1", "--zone", "UTC",
+            "--currency", "EUR")
+        c:must(1, "add-dates", "unannounced", "--from", "2099-03-01", "--to", "2099-03-01", "--times", "19:30")
+        local function count_events(...)
+            local next_path, count = "/v1/events", 0
+            while next_path do
+                local status, list, headers = web:get(1, next_path, ...)
+                assert.equal(200, status)
+                for _, event in ipairs(list) do count = count + (event.event and 1 or 0) end
+                next_path = headers.link and headers.link:match("^<(/[^>]+)>")
+            end
+            return count
+        end
+        assert.equal(2021, count_events())
+        assert.equal(2020, count_events("-H", "Via: 1.1 proxy")) -- Proxied requests do not get local admin access.
     end)
 
     it("accepts API keys until they are revoked", function()

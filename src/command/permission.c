@@ -75,3 +75,8 @@ int user_nearest_level(const struct policy_user *user)
     }
     return user->staff_role == STAFF_DOOR ? ACCESS_CLIENT : ACCESS_OPERATOR;
 }
+
+bool user_may_see_drafts(const struct policy_user *user)
+{
+    return user_nearest_level(user) >= ACCESS_OPERATOR && user->guest == NULL;
+}

@@ -24,5 +24,8 @@ int user_check_command(const struct policy_user *user, const struct command_def 
  * keeps their own level. The result is the level that Lua code sees. Never use it to decide whether
  * the user may run a command. */
 int user_nearest_level(const struct policy_user *user);
+/* Returns whether the user may see draft events. Operators and admins may, unless they are acting
+ * for a guest of the shop. */
+bool user_may_see_drafts(const struct policy_user *user);
 
 #endif

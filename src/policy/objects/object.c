@@ -243,13 +243,11 @@ const struct event *object_event(lua_State *L, int index)
 }
 
 /* Returns whether the current user may know that the event exists. Only draft events are hidden.
- * Operators and admins may see drafts, unless they are acting for a shop guest. Internal calls,
- * which have no user, may see drafts too. */
+ * Internal calls, which have no user, may see drafts. */
 bool vm_may_see_event(lua_State *L, const struct event *ev)
 {
     const struct policy_user *user = vm_of(L)->user;
-    return user == NULL || (user_nearest_level(user) >= ACCESS_OPERATOR && user->guest == NULL) ||
-           !event_is_draft(ev);
+    return user == NULL || user_may_see_drafts(user) || !event_is_draft(ev);
 }
 
 /* Returns the event with this ID, or NULL if it does not exist or is hidden from the current

@@ -17,11 +17,11 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "command/permission.h"
 #include "net/http/connection/http_conn.h"
 
-/* `events` is the only command whose HTTP responses get pagination cursors. Its pages are
- * prefetched with public access and cached for all users, so a cached page lacks the draft events
- * that only operators may see. */
+/* `events` is the only command whose HTTP responses get pagination cursors. Its result depends
+ * on the user only in whether it includes draft events, so there are two kinds of cached pages. */
 #define LIST_COMMAND "events"
 
 struct list_cursor {
@@ -30,6 +30,7 @@ struct list_cursor {
     uint64_t first_index, index;
     size_t after_len;
     char after[ID_BYTES_MAX];
+    bool with_drafts; /* This follows from the request's user, and is not part of the URL. */
 };
 
 struct cached_page {
@@ -89,6 +90,7 @@ static bool read_cursor(const struct http_exchange *x, struct list_cursor *c)
         (q.len - CURSOR_ID_AT) / 2 > sizeof c->after) {
         return false;
     }
+    c->with_drafts = user_may_see_drafts(&x->user);
     c->after_len = (q.len - CURSOR_ID_AT) / 2;
     bool ok = read_hex(q.data + CURSOR_NAME_LEN, INDEX_DIGITS, &c->first_index) &&
               read_hex(q.data + CURSOR_NAME_LEN + INDEX_DIGITS, INDEX_DIGITS, &c->index);
@@ -139,13 +141,13 @@ static bool read_continuation(const struct answer *a, struct list_cursor *c)
 
 /* ---- Prefetched pages ------------------------------------------------------------------------ */
 
-/* Returns the cached page with the same log index and starting ID as the cursor, or NULL.
- * `first_index` is not compared, because it does not affect a page's contents. */
+/* Returns the cached page that the cursor requests, or NULL. `first_index` is not compared, because
+ * it does not affect a page's contents. */
 static struct cached_page *find_page(const struct http *h, const struct list_cursor *c)
 {
     struct cached_page *p = h->cached_pages;
-    while (p != NULL &&
-           (p->cursor.index != c->index || !span_eq(after_of(&p->cursor), after_of(c)))) {
+    while (p != NULL && (p->cursor.index != c->index || p->cursor.with_drafts != c->with_drafts ||
+                         !span_eq(after_of(&p->cursor), after_of(c)))) {
         p = p->older;
     }
     return p;
@@ -215,7 +217,8 @@ static void prefetch_page(struct http *h, const struct list_cursor *c, unsigned 
                      .argc = 4,
                      .cb = on_page,
                      .arg = p,
-                     .user = { .name = span_of(""), .access = ACCESS_PUBLIC } },
+                     .user = { .name = span_of(""),
+                               .access = c->with_drafts ? ACCESS_OPERATOR : ACCESS_PUBLIC } },
         .submitted = true,
     };
     h->cached_pages = p;
@@ -280,6 +283,7 @@ void paging_put_headers(struct http_exchange *x, const struct answer *a)
     /* The cursor records the log indexes at which the first page and this page were read. */
     c.first_index = is_first_page ? index : c.first_index;
     c.index = index;
+    c.with_drafts = user_may_see_drafts(&x->user);
     if (c.first_index != index) {
         response_add_header(x, "Usher-Changed-Since", "%" PRIu64, c.first_index);
     }
