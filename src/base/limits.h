@@ -213,7 +213,7 @@
 /* The instruction budget for loading a script: about a tenth of a second. Loading needs little
  * time, because it only defines commands and hooks. */
 #define SCRIPT_LOAD_INSTRUCTIONS  20000000ull
-/* The budget for one run of a hook or timer: about three seconds of computing. */
+/* The budget for one run of a hook or timer: a few seconds of computing. */
 #define SCRIPT_HOOK_INSTRUCTIONS  200000000ull
 /* The maximum number of changes that may be queued for a hook. Further changes are dropped, and the
  * hook is notified of how many it missed. */
@@ -251,7 +251,7 @@
  * streamed. */
 #define PLUGIN_RESPONSE_BYTES_MAX (8 * 1024 * 1024)
 /* The Lua instruction budget of one run of a plugin's code, such as a request, a job or a timer:
- * about two seconds of computing. */
+ * a few seconds of computing. */
 #define PLUGIN_INSTRUCTIONS_MAX   200000000ull
 /* A plugin that computes continuously gets 1/PLUGIN_CPU_DIVISOR of the event loop's time. */
 #define PLUGIN_CPU_DIVISOR        4
