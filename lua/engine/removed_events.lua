@@ -71,8 +71,8 @@ end
 ---@param removal Removal
 function M.put(tx, removal) tx:set(RECORD .. removal.event, removal) end
 
---- Deletes the record of a removed event, including the batches of its orders and seats that were not restored. If the
---- transaction's budget does not suffice for all batches, the record stays so that a later call can continue.
+--- Deletes the record of a removed event and its remaining parts. Each part lists some of the event's orders or blocked
+--- seats. If the transaction's budget runs out first, the record stays so that a later call can continue.
 ---@param tx Tx
 ---@param id string
 function M.delete(tx, id)

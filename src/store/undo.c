@@ -74,14 +74,16 @@ static void apply_order(struct store *s, const struct undo *u, bool forward, boo
 static void apply_event(struct store *s, const struct undo *u, bool forward)
 {
     struct event_object *ev = event_at(s, u->number);
-    /* `to` is the value to store. Depending on u->kind, it is a number (u) or a pointer (p). */
+    /* `to` is the value to store, as a number in `to.u` or as a pointer in `to.p`. */
     union undo_side to = forward ? u->new : u->old;
     switch (u->kind) {
-    case UNDO_SEAT: seat_set(s, ev, u->word, (uint32_t)to.u); break;
+    case UNDO_SEAT: seat_set(s, ev, /* seat= */ u->word, (uint32_t)to.u); break;
     case UNDO_BODY: event_swap_body(s, ev, to.p); break;
     /* UNDO_TOUCH sets the log index of the event's latest change, and the event's `sold` flag. */
     case UNDO_TOUCH: event_set_touch(s, ev, to.u, forward ? u->flags_new : u->flags_old); break;
-    default: /* UNDO_EVENT: `old` is NULL for an added event, and `new` for a removed one. */
+    default:
+        /* UNDO_EVENT adds an event (`old` is NULL) or removes one (`new` is NULL). In either
+         * direction, the event exists afterwards if `to` points to it. */
         event_link(s, u->old.p != NULL ? u->old.p : u->new.p, /* present= */ to.p != NULL);
         if (u->old.p == NULL) {
             /* Adding an event uses up its number. Reverting makes that number available again. */

@@ -43,7 +43,7 @@
 ---@field included integer|nil An amount that is already part of the price, such as a tax. The line's `total` is 0.
 ---@field refundable boolean|nil False if the amount is not refunded when the booking is cancelled.
 
---- A customer's hold or booking. An order is live while it is held or booked, and has ended in any other status.
+--- A customer's hold or booking. An order is live if it is held or booked. Otherwise it has ended.
 ---@class Order
 ---@field id string The order's ID.
 ---@field customer string The customer's ID.

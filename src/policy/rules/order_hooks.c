@@ -161,21 +161,21 @@ bool hooks_apply(const struct policy *p, const struct store *s, enum hook hook,
            (p->plugins.hooks_count[hook] > 0 || collect_rulesets(p, s, hook, o, sets) > 0);
 }
 
-/* Calls the handlers of an order hook, from number `first` to number `last`. Number 0 is the
- * policy, and number n is the nth plugin that has the hook.
+/* Calls the handlers of an order hook in turns, from turn `first` to turn `last`. Turn 0 is the
+ * policy's, and turn n belongs to the nth plugin that has a handler.
  *
  * `order` is the order's stack index. `removed` lists the tickets that were removed from the order.
- * `other` is the stack index of the hook's last argument, or 0 for none. `other` is ignored for
- * HOOK_RELEASE and HOOK_CANCEL. */
+ * `other` is the stack index of the hook's last argument, or 0 for none. For HOOK_RELEASE and
+ * HOOK_CANCEL, this function replaces `other` with what remains of the order. */
 static void run_turns(lua_State *L, enum hook hook, int order, const struct places *removed,
                       int other, size_t first, size_t last)
 {
-    /* Collect the rulesets first, because a hook may change or delete the order. */
+    /* Collect the rulesets first, because a handler may change or delete the order. */
     const struct ruleset *sets[ORDER_HOOKS_MAX];
     size_t set_count =
         first == 0 ? collect_rulesets(vm_of(L), vm_store(L), hook, object_order(L, order), sets)
                    : 0;
-    /* Return if there is no hook to run in a ruleset (`set_count`) or in a plugin (`last`). */
+    /* Return if neither a ruleset nor a plugin has a handler. */
     if (set_count == 0 && last == 0) {
         return;
     }
@@ -189,18 +189,17 @@ static void run_turns(lua_State *L, enum hook hook, int order, const struct plac
         push_removed_places(L, order, removed);
         removed_list = lua_gettop(L);
     }
-    /* Iteration 0 runs the policy's hooks, and each later iteration runs one plugin's hook. Skip
-     * iteration 0 if the policy has no hook to run. */
+    /* Skip the policy's turn if it has no handler. */
     size_t start = first == 0 && set_count == 0 ? 1 : first;
     for (size_t turn = start; turn <= last; turn++) {
-        /* A hook may modify the list of removed tickets. The policy and each plugin therefore get
-         * their own copy, except that the last one to run gets the original. */
+        /* A handler may modify the list of removed tickets. The policy and each plugin therefore
+         * get their own copy, except that the last one to run gets the original. */
         if (removed_list != 0 && turn < last) {
             push_copy(L, removed_list);
         }
         int removed_arg = removed_list != 0 ? lua_gettop(L) : 0;
-        /* For the policy (turn 0), call the hook function of each of the order's rulesets. For a
-         * plugin, call its single hook function. */
+        /* For the policy (turn 0), call the handler of each of the order's rulesets. For a
+         * plugin, call its single handler. */
         for (size_t i = 0; i < (turn == 0 ? set_count : 1); i++) {
             if (turn == 0) {
                 lua_rawgeti(L, LUA_REGISTRYINDEX, sets[i]->hooks[hook]);

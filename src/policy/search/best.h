@@ -69,7 +69,7 @@ void best_push_block(const struct search *s);
  * against the rules at once. With a score function, the block is scored and saved, and
  * best_finish_tier() checks it later. Returns true if the search is over. */
 bool best_try(struct search *s);
-/* Finishes one stage of the seat search. If the search uses a score function, tries the collected
+/* Finishes one tier (stage) of the search. If the search uses a score function, tries the collected
  * blocks of seats, highest score first. Returns true if a block is accepted, or if `search_over` is
  * already true. */
 bool best_finish_tier(struct search *s, bool search_over);

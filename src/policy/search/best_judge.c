@@ -251,13 +251,14 @@ static void read_block(const struct search *s)
     lua_pop(L, 1);
 }
 
-/* Finishes one stage of the seat search. If the search has a score function, checks the stage's
- * candidate groups of seats, highest score first, until one is accepted. Returns true if a
- * candidate was accepted or `search_over` is true. */
+/* Finishes one tier (a stage of the seat search). If the search has a score function, checks the
+ * tier's blocks of seats, highest score first, until the rules accept one. Returns true if the
+ * search should stop, because a block was accepted or `search_over` was already true. */
 bool best_finish_tier(struct search *s, bool search_over)
 {
     lua_State *L = s->L;
-    if (s->scored == 0) { /* There is no score function. */
+    /* `scored` is the stack index of the list of scored blocks, or 0 without a score function. */
+    if (s->scored == 0) {
         return search_over;
     }
     int top = lua_gettop(L);
@@ -271,7 +272,7 @@ bool best_finish_tier(struct search *s, bool search_over)
         lua_pop(L, 1);
     }
     lua_settop(L, top);
-    lua_newtable(L); /* Start an empty list for the next search stage. */
+    lua_newtable(L); /* Start an empty list for the next tier. */
     lua_replace(L, s->scored);
     return s->found || search_over;
 }

@@ -11,6 +11,8 @@
 #include "policy/trial/rejection_record.h"
 #include "store/effects/effect.h"
 
+/* The store applies the transactions of one log entry as a group, which sets its index and time. A
+ * rejected request has no entry, so it gets an empty group that only sets the index and time. */
 enum open_group { NO_GROUP, REJECTION_GROUP, ENTRY_GROUP };
 
 struct request_log {
@@ -258,8 +260,8 @@ struct request_log *request_log_open(const struct request_log_options *o)
  * saw. Returns false at the end or after an error. */
 bool request_log_next(struct request_log *log, struct recorded_request *out, struct error *e)
 {
-    /* If the previous request was a rejection with its own temporary transaction group, discard
-     * that group. */
+    /* A rejected request has no log entry, so the store's index and time may have been advanced
+     * just for it (REJECTION_GROUP). Undo that. */
     if (log->group == REJECTION_GROUP) {
         cancel_group(log);
     }
@@ -276,7 +278,7 @@ bool request_log_next(struct request_log *log, struct recorded_request *out, str
         }
         /* Each log entry goes through three steps: begin the entry, return its transactions (one
          * per call), and end the entry. `position` counts the transactions read so far. */
-        if (log->group == NO_GROUP) {
+        if (log->group == NO_GROUP) { /* The entry has not begun yet. */
             rc = begin_entry(log, e);
         } else if (log->position == log->head.transactions) {
             rc = end_entry(log, e);

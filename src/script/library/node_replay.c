@@ -87,8 +87,8 @@ static int replay_log(lua_State *L)
     return await_yield(L, a, return_bytes);
 }
 
-/* Passes the rejected requests that all nodes have recorded to the waiting task, and wakes the
- * task. `missing` is the number of nodes that did not respond. */
+/* Wakes the waiting task, and gives it the records of rejected requests that were collected from
+ * the nodes. `missing` is the number of nodes that did not respond. */
 static void on_rejections(void *arg, struct span records, unsigned missing)
 {
     struct await *a = arg;

@@ -252,9 +252,9 @@ int save_place_names(struct store *s, uint32_t slot, const struct event *ev, str
     struct span saved = order_fields_find(order_fields(o), ORDER_REMOVED_PLACES);
     struct buf patch = BUF_INIT, row = BUF_INIT;
     size_t start = order_field_begin(&patch, ORDER_REMOVED_PLACES);
-    /* For each seat or standing area, write its ticket count and its names. If it belongs to an
-     * event other than `ev`, copy the names that are already saved. `ticket` is the number of
-     * tickets before o->places[i]. */
+    /* For each seat or standing area, write its ticket count and `names`: its label, its category,
+     * and the event's ID and currency. For a seat of another event, keep what is already saved.
+     * `ticket` is the number of tickets before o->places[i]. */
     for (uint32_t i = 0, ticket = 0; i < o->places_count; ticket += o->places[i++].count) {
         struct span names = order_ticket_row(saved, ticket);
         if (o->places[i].event == ev->number) {

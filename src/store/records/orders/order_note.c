@@ -247,8 +247,11 @@ uint64_t order_note_parse(struct span json, bool patch, struct buf *out)
 static void put_element(struct buf *out, enum order_field tag, struct order_row *row)
 {
     json_put_comma(out);
-    /* A charge is written as an array [TEXT, numbers...], a code as the member "CODE":true, and a
-     * check-in as the member "KEY":{other columns}. */
+    /* All three forms start with the row's first text:
+     * - A charge is an array of that text and the charge's numbers.
+     * - A code is an object member with that text as its key and the value true.
+     * - A check-in is an object member with that text as its key, and the row's other values in a
+     *   nested object. */
     buf_put_str(out, tag == ORDER_CHARGES ? "[" : "");
     json_put_string(out, row->text[0]);
     if (tag == ORDER_CHARGES) {
