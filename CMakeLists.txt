@@ -87,6 +87,17 @@ if(USHER_RELEASE)
 endif()
 
 # ---- Lua files, compiled in -------------------------------------------------
+find_program(LUA_PROGRAM lua5.4 REQUIRED)
+function(embed_files kind output)
+  set(generator ${PROJECT_SOURCE_DIR}/src/base/embed.lua)
+  add_custom_command(
+    OUTPUT ${output}
+    COMMAND ${LUA_PROGRAM} ${generator} ${kind} ${output} ${PROJECT_SOURCE_DIR} ${ARGN}
+    DEPENDS ${generator} ${PROJECT_SOURCE_DIR}/lua/engine/currencies.lua ${ARGN}
+    COMMENT "Embedding the ${kind} files"
+    VERBATIM)
+endfunction()
+
 file(GLOB_RECURSE USHER_LUA CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lua/usher/*.lua
      ${PROJECT_SOURCE_DIR}/lua/engine/*.lua ${PROJECT_SOURCE_DIR}/lua/console/*.lua
      ${PROJECT_SOURCE_DIR}/lua/node/*.lua ${PROJECT_SOURCE_DIR}/lua/templates/*
@@ -97,12 +108,7 @@ file(GLOB_RECURSE USHER_LUA CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lua/usher/*.
 # The specs of plugins stay, for `usher plugin test` and `usher plugin new`.
 list(FILTER USHER_LUA EXCLUDE REGEX "/lua/policy/[^/]+/[^/]+_spec[.]lua$")
 set(USHER_EMBED ${PROJECT_BINARY_DIR}/embed_files.c)
-add_custom_command(
-  OUTPUT ${USHER_EMBED}
-  COMMAND ${CMAKE_COMMAND} -DOUT=${USHER_EMBED} -DROOT=${PROJECT_SOURCE_DIR}/lua
-          "-DFILES=${USHER_LUA}" -P ${PROJECT_SOURCE_DIR}/src/base/embed.cmake
-  DEPENDS ${USHER_LUA} ${PROJECT_SOURCE_DIR}/src/base/embed.cmake
-  VERBATIM)
+embed_files(lua ${USHER_EMBED} ${USHER_LUA})
 
 # ---- Modules, lowest first (docs/internals/contributing.md) ----
 function(usher_module name)
@@ -176,18 +182,12 @@ file(GLOB_RECURSE USHER_PAGE CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/page/*.
      ${PROJECT_SOURCE_DIR}/src/page/*.css ${PROJECT_SOURCE_DIR}/src/page/*.js
      ${PROJECT_SOURCE_DIR}/src/page/*.svg ${PROJECT_SOURCE_DIR}/src/page/*.png)
 set(USHER_PAGE_FILES ${PROJECT_BINARY_DIR}/page_files.c)
-add_custom_command(
-  OUTPUT ${USHER_PAGE_FILES}
-  COMMAND ${CMAKE_COMMAND} -DOUT=${USHER_PAGE_FILES} -DROOT=${PROJECT_SOURCE_DIR}/src/page
-          "-DFILES=${USHER_PAGE}" -DCURRENCIES=${PROJECT_SOURCE_DIR}/lua/engine/currencies.lua
-          -P ${PROJECT_SOURCE_DIR}/src/net/page/page_files.cmake
-  DEPENDS ${USHER_PAGE} ${PROJECT_SOURCE_DIR}/lua/engine/currencies.lua
-          ${PROJECT_SOURCE_DIR}/src/net/page/page_files.cmake
-          ${PROJECT_SOURCE_DIR}/src/net/page/page_sources.cmake
-  VERBATIM)
+embed_files(page ${USHER_PAGE_FILES} ${USHER_PAGE})
 # So are the shop's minified bundles.
 find_program(ESBUILD esbuild REQUIRED)
 find_program(BROTLI brotli REQUIRED)
+set(USHER_SHOP ${USHER_PAGE})
+list(FILTER USHER_SHOP EXCLUDE REGEX "/src/page/staff/")
 set(USHER_PAGE_BUNDLES ${PROJECT_BINARY_DIR}/page_bundles.c)
 add_custom_command(
   OUTPUT ${USHER_PAGE_BUNDLES}
@@ -195,9 +195,8 @@ add_custom_command(
           -DESBUILD=${ESBUILD} -DBROTLI=${BROTLI}
           -DCURRENCIES=${PROJECT_SOURCE_DIR}/lua/engine/currencies.lua
           -P ${PROJECT_SOURCE_DIR}/src/net/page/page_bundles.cmake
-  DEPENDS ${USHER_PAGE} ${PROJECT_SOURCE_DIR}/lua/engine/currencies.lua
+  DEPENDS ${USHER_SHOP} ${PROJECT_SOURCE_DIR}/lua/engine/currencies.lua
           ${PROJECT_SOURCE_DIR}/src/net/page/page_bundles.cmake
-          ${PROJECT_SOURCE_DIR}/src/net/page/page_sources.cmake
   VERBATIM)
 usher_module(net EXTRA ${USHER_PAGE_FILES} ${USHER_PAGE_BUNDLES}
              LINK usher_service PkgConfig::UV PkgConfig::SSL PkgConfig::CURL PkgConfig::ZLIB)

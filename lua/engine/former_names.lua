@@ -3,8 +3,7 @@
 --- The old names must keep working, because stored policies, specs and override folders use them. For example, `require
 --- "usher.plan"` loads engine/seating_plan.lua, and the override DIR/usher/plan.lua still replaces that file.
 ---
---- Add a line here when you move a file. The build converts these lines to a C table (src/base/embed.cmake), so each
---- must have the form ["old path"] = "new path". Paths are relative to lua/ and have no extension.
+--- Add a line here when you move a file. Paths are relative to lua/ and have no extension.
 ---@type table<string, string>
 return {
     ["commands/change"] = "commands/move",

@@ -1,4 +1,4 @@
-/* Access to the Lua files that are compiled into the binary. src/base/embed.cmake generates the
+/* Access to the Lua files that are compiled into the binary. src/base/embed.lua generates the
  * tables. A file's name is its path below lua/ without the extension, such as "usher/rules". */
 #ifndef USHER_BASE_EMBED_H
 #define USHER_BASE_EMBED_H

@@ -1,0 +1,64 @@
+-- Writes the C source of the files that are compiled into the binary.
+--
+--   lua5.4 embed.lua lua OUT PROJECT FILE...     embed_files[] and embed_renames[] of base/embed.h
+--   lua5.4 embed.lua page OUT PROJECT FILE...    page_files[] of net/page/page_files.h
+--
+-- The contents are string literals, which compile many times faster than arrays of numbers.
+local kind, out, project = ...
+local paths = { select(4, ...) }
+
+local ESCAPES = { ["\n"] = '\\n"\n"' }
+for byte = 0, 255 do ESCAPES[string.char(byte)] = ESCAPES[string.char(byte)] or ("\\%03o"):format(byte) end
+
+---@param text string
+---@return string literal A question mark is escaped too, because it could start a trigraph.
+local function c_string(text) return '"' .. text:gsub('[%c"?\\\128-\255]', ESCAPES) .. '"' end
+
+---@param map table<string, any>
+---@param format fun(key: string, value: any): string
+---@return string text The formatted entries, sorted by key.
+local function sorted_text(map, format)
+    local keys = {}
+    for key in pairs(map) do keys[#keys + 1] = key end
+    table.sort(keys)
+    for i, key in ipairs(keys) do keys[i] = format(key, map[key]) end
+    return table.concat(keys)
+end
+
+---@param root string The folder below the project that the names are relative to.
+---@return table<string, string> contents The contents of `paths`, by name.
+local function read_files(root)
+    local contents = {}
+    for _, path in ipairs(paths) do
+        local file <close> = assert(io.open(path, "rb"))
+        contents[path:sub(#project + #root + 3)] = file:read "a"
+    end
+    return contents
+end
+
+local function lua_source()
+    local files = sorted_text(read_files "lua", function(name, text)
+        return ("{ %s,\n%s, %d },\n"):format(c_string((name:gsub("%.lua$", ""))), c_string(text), #text)
+    end)
+    local renames = sorted_text(dofile(project .. "/lua/engine/former_names.lua"), function(former, present)
+        return ("{ %s, %s },\n"):format(c_string(former), c_string(present))
+    end)
+    return '#include "base/embed.h"\nconst struct embed_file embed_files[] = {\n' .. files .. "{ 0, 0, 0 } };\n"
+        .. "const struct embed_rename embed_renames[] = {\n" .. renames .. "{ 0, 0 } };\n"
+end
+
+local function page_source()
+    local contents = read_files "src/page"
+    local exponents = sorted_text(dofile(project .. "/lua/engine/currencies.lua"), function(code, exponent)
+        return ("%s: %d, "):format(code, exponent)
+    end)
+    contents["shared/currencies.js"] = ("export const EXPONENTS = { %s};\n"):format(exponents)
+    local files = sorted_text(contents, function(name, text)
+        return ("{ %s, (const unsigned char *)\n%s, %d },\n"):format(c_string(name), c_string(text), #text)
+    end)
+    return '#include "net/page/page_files.h"\nconst struct page_file page_files[] = {\n' .. files .. "{ 0, 0, 0 } };\n"
+end
+
+local source = ({ lua = lua_source, page = page_source })[kind]()
+local file <close> = assert(io.open(out, "w"))
+assert(file:write('/* Made by src/base/embed.lua. */\n#pragma GCC diagnostic ignored "-Woverlength-strings"\n', source))
