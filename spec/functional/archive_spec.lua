@@ -62,7 +62,7 @@ local function start(n, settings, keep)
     for i = 1, n do c:start(i) end
     c:ready()
     process.wait_for("the cluster accepts jobs", 30,
-        function() return (c:json(1, "status") or {}).feature_level == 3 end)
+        function() return (c:json(1, "status") or {}).feature_level >= 3 end)
     write(c, "add-event", "1", HALL, "--currency", "EUR")
     -- Wait for each node's first full backup, because an archive cannot be restored to an earlier point.
     for i = 1, n do wait_archived(c, i, 1) end

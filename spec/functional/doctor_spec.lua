@@ -37,7 +37,7 @@ describe("doctor", function()
         local function wait_for_purge_row(pattern)
             process.wait_for(pattern, 60, function() return (finding(c, "purge") or "none"):find(pattern) end)
         end
-        process.wait_for("feature level 3", 30, function() return c:must(1, "status").feature_level == 3 end)
+        process.wait_for("feature level 3", 30, function() return c:must(1, "status").feature_level >= 3 end)
         c:must(1, "add-event", "1", '[{"row":"A","seats":2}]')
         c:must(1, "book", "1", "ann", "A1")
         -- The node cannot record a completed purge while a folder is in the way.
@@ -63,7 +63,7 @@ describe("doctor", function()
             table.move({ "--request", "r" .. requests }, 1, 2, #words + 1, words)
             return process.wait_for(words[1], 30, function() return c:json(1, table.unpack(words)) end)
         end
-        process.wait_for("feature level 3", 30, function() return c:must(1, "status").feature_level == 3 end)
+        process.wait_for("feature level 3", 30, function() return c:must(1, "status").feature_level >= 3 end)
         write("add-event", "1", '[{"row":"A","seats":2}]')
         write("book", "1", "ann", "A1")
         write("forget", "ann")

@@ -38,7 +38,7 @@ describe("web.guests", function()
         c:must(1, "add-event", "2", "1")
         for node = 1, 3 do
             process.wait_for("feature level 3 and the events", 30, function()
-                return web:get(node, "/shop/events/2") == 200 and c:json(node, "status").feature_level == 3
+                return web:get(node, "/shop/events/2") == 200 and c:json(node, "status").feature_level >= 3
             end)
         end
     end)
