@@ -72,9 +72,10 @@ end
 
 --- Adds a warning to the `doctor` report for each stuck webhook or job queue. If jobs are waiting and no job queue has
 --- a problem, it adds an "ok" row instead.
----@param node table The functions that C provides to built-in commands.
 ---@param rows table[] The rows of `doctor`.
-function M.add(node, rows)
+---@param view DoctorView
+function M.add(rows, view)
+    local node = view.node
     for _, webhook in ipairs(node.webhooks()) do rows[#rows + 1] = webhook_problem(webhook) end
     local rows_before, waiting = #rows, 0
     local queues, limits = node.jobs()

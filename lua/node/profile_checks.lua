@@ -93,11 +93,10 @@ end
 
 --- Appends up to three rows to the `doctor` report. The row `profile` is always added. The row `secret` is added if the
 --- profile has a cluster secret, and the row `guests` if the web shop is enabled.
----@param node table The functions that C provides to built-in commands.
----@param members table[] The members that have recently reported their status.
----@param total integer The number of all members.
 ---@param rows table[] The rows of `doctor`.
-function M.add(node, members, total, rows)
+---@param view DoctorView
+function M.add(rows, view)
+    local node, members, total = view.node, view.fresh, #view.members
     rows[#rows + 1] = check_profiles(members)
     if node.config().secret then rows[#rows + 1] = check_secrets(members, total) end
     rows[#rows + 1] = check_guests(node.config()) -- The result is nil if the web shop is disabled.

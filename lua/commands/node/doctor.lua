@@ -1,9 +1,20 @@
 --- The command `doctor`, which checks the whole cluster from this node and gives advice. Scripts can add their own
 --- checks with check(name, fn); see docs/guides/scripts.md.
 local node = ...
-local delivery_checks = node.require "node.delivery_checks"
-local payment_checks = node.require "node.payment_checks"
-local profile_checks = node.require "node.profile_checks"
+
+---@class DoctorView What `doctor` knows about the cluster when it runs a module of checks.
+---@field node table The functions that C provides to built-in commands.
+---@field status table This node's status.
+---@field members table[] All members.
+---@field fresh table[] The members that have recently reported their status, which is in the field `vitals`.
+
+--- Further checks, in the order of their rows. Each module exports `add(rows, view)`, which appends rows of the type
+--- Check. `view` is a DoctorView. A check reads only this node's state, because `doctor` must work without a leader.
+local CHECK_MODULES = {
+    node.require "node.profile_checks",
+    node.require "node.delivery_checks",
+    node.require "node.payment_checks",
+}
 
 local SEVERITIES = { ok = 0, warn = 1, error = 2 }
 local CLOCK_TOLERANCE_MS = 1000 -- Smaller clock differences are not reported.
@@ -476,14 +487,13 @@ return {
             rows[#rows + 1] = check_same(members, "binary", "build_hash", "binaries",
                 "finish the upgrade: install the same version and restart, one node at a time")
             rows[#rows + 1] = check_policy(members)
-            profile_checks.add(node, fresh(members), #members, rows)
             rows[#rows + 1] = check_tzdata(members)
             rows[#rows + 1] = check_disk(members)
             rows[#rows + 1] = check_files(members)
             rows[#rows + 1] = check_scripts(members)
             check_plugin_hosts(members, rows)
-            delivery_checks.add(node, rows)
-            payment_checks.add(rows)
+            local view = { node = node, status = status, members = members, fresh = fresh(members) }
+            for _, checks in ipairs(CHECK_MODULES) do checks.add(rows, view) end
             check_migration(rows, status)
             rows[#rows + 1] = check_backup(status)
             rows[#rows + 1] = check_archive(node.archive())
