@@ -26,8 +26,6 @@ find_package(Threads REQUIRED)
 # Versions before 0.22 can lose entries, and later ones change who owns an entry's memory.
 pkg_check_modules(RAFT REQUIRED IMPORTED_TARGET raft>=0.22 raft<0.23)
 pkg_check_modules(UV REQUIRED IMPORTED_TARGET libuv)
-pkg_check_modules(LUA REQUIRED IMPORTED_TARGET lua5.4)
-pkg_check_modules(CJSON REQUIRED IMPORTED_TARGET lua5.4-cjson)
 if(PROJECT_IS_TOP_LEVEL)
   pkg_check_modules(HIREDIS REQUIRED IMPORTED_TARGET hiredis)
   pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)
@@ -45,8 +43,8 @@ find_library(AIO aio REQUIRED) # libaio has no pkg-config file.
 pkg_check_modules(CMOCKA IMPORTED_TARGET cmocka)
 
 # Libraries whose file names differ between distributions are linked statically, so that one binary
-# runs on all of them. This also makes calls into Lua cheaper.
-option(USHER_LINK_IN "Link libraft, Lua, hiredis, libaio and liburing into the program" ${USHER_RELEASE})
+# runs on all of them.
+option(USHER_LINK_IN "Link libraft, hiredis, libaio and liburing into the program" ${USHER_RELEASE})
 if(USHER_LINK_IN)
   include(contrib/package/link_in.cmake)
 endif()
@@ -85,6 +83,8 @@ if(USHER_RELEASE)
     add_compile_options($<$<C_COMPILER_ID:GNU>:-mstringop-strategy=libcall>)
   endif()
 endif()
+
+include(contrib/package/lua.cmake)
 
 # ---- Lua files, compiled in -------------------------------------------------
 find_program(LUA_PROGRAM lua5.4 REQUIRED)
@@ -129,10 +129,10 @@ endfunction()
 
 usher_module(base EXTRA ${USHER_EMBED} LINK PkgConfig::XXHASH PkgConfig::CRYPTO Threads::Threads)
 usher_module(store LINK usher_base)
-usher_module(sandbox LINK usher_base PkgConfig::LUA PkgConfig::ZLIB PkgConfig::EXPAT
+usher_module(sandbox LINK usher_base usher_lua PkgConfig::ZLIB PkgConfig::EXPAT
              PkgConfig::UTF8PROC PkgConfig::QRENCODE m)
 usher_module(command LINK usher_sandbox)
-usher_module(policy LINK usher_store usher_command PkgConfig::CJSON PkgConfig::CRYPTO)
+usher_module(policy LINK usher_store usher_command usher_cjson PkgConfig::CRYPTO)
 
 set(USHER_PROFILED base store sandbox command policy)
 
@@ -146,7 +146,7 @@ if(CMAKE_INTERPROCEDURAL_OPTIMIZATION AND CMAKE_C_COMPILER_ID STREQUAL "GNU"
   add_executable(usher_train EXCLUDE_FROM_ALL tests/bench/bench_policy.c)
   target_include_directories(usher_train PRIVATE src)
   target_link_options(usher_train PRIVATE -fprofile-generate)
-  target_link_libraries(usher_train PRIVATE PkgConfig::LUA PkgConfig::CJSON PkgConfig::CRYPTO
+  target_link_libraries(usher_train PRIVATE usher_lua usher_cjson PkgConfig::CRYPTO
                         PkgConfig::XXHASH PkgConfig::ZLIB PkgConfig::EXPAT PkgConfig::UTF8PROC
                         PkgConfig::QRENCODE Threads::Threads m)
   add_custom_command(
@@ -163,7 +163,7 @@ if(CMAKE_INTERPROCEDURAL_OPTIMIZATION AND CMAKE_C_COMPILER_ID STREQUAL "GNU"
     get_target_property(sources usher_${module} SOURCES)
     add_library(usher_train_${module} OBJECT EXCLUDE_FROM_ALL ${sources})
     target_include_directories(usher_train_${module} PRIVATE src include)
-    target_link_libraries(usher_train_${module} PRIVATE PkgConfig::LUA PkgConfig::CJSON)
+    target_link_libraries(usher_train_${module} PRIVATE usher_lua usher_cjson)
     target_compile_options(usher_train_${module} PRIVATE -fprofile-generate=${profile} ${options})
     target_link_libraries(usher_train PRIVATE usher_train_${module})
     target_compile_options(usher_${module} PRIVATE -fprofile-use=${profile}
@@ -216,9 +216,7 @@ usher_module(console LINK usher_node PkgConfig::EDIT PkgConfig::HIREDIS)
 if(EXISTS ${PROJECT_SOURCE_DIR}/src/main.c)
   add_executable(usher src/main.c)
   target_link_libraries(usher PRIVATE usher_console)
-  if(USHER_LINK_IN)
-    export_lua(usher)
-  endif()
+  export_lua(usher)
   add_custom_target(usher_commit BYPRODUCTS ${PROJECT_BINARY_DIR}/made/usher_commit.h
     COMMAND ${CMAKE_COMMAND} -DOUT=${PROJECT_BINARY_DIR}/made/usher_commit.h
             -DROOT=${PROJECT_SOURCE_DIR} -P ${PROJECT_SOURCE_DIR}/src/base/commit.cmake VERBATIM)
@@ -240,19 +238,26 @@ set_target_properties(usher_house PROPERTIES PREFIX "" POSITION_INDEPENDENT_CODE
 target_include_directories(usher_house PRIVATE ${PROJECT_SOURCE_DIR}/src)
 target_compile_options(usher_house PRIVATE -O2 -fno-sanitize=all)
 target_link_options(usher_house PRIVATE -fno-sanitize=all)
-target_include_directories(usher_house SYSTEM PRIVATE ${LUA_INCLUDE_DIRS})
+target_include_directories(usher_house SYSTEM PRIVATE ${LUA_FOLDER})
 target_link_libraries(usher_house PRIVATE PkgConfig::CRYPTO PkgConfig::XXHASH PkgConfig::ZLIB
                       PkgConfig::EXPAT ${UTF8PROC_LINK_LIBRARIES} ${QRENCODE_LINK_LIBRARIES}
                       Threads::Threads m)
+
+# Specs run on this interpreter, so that the policies in them run on the Lua that Usher contains.
+add_executable(lua_interpreter EXCLUDE_FROM_ALL ${LUA_FOLDER}/lua.c)
+set_target_properties(lua_interpreter PROPERTIES OUTPUT_NAME lua)
+target_link_options(lua_interpreter PRIVATE -fno-sanitize=all)
+export_lua(lua_interpreter)
+add_dependencies(usher_house lua_interpreter)
 
 # ---- Embedding: include/usher/usher.h ------------------------------------------
 add_executable(usher-embed-example tests/embed/example.c)
 target_include_directories(usher-embed-example PRIVATE include)
 target_link_libraries(usher-embed-example PRIVATE usher_node)
 
-# libusher.a combines all modules into one object that exports only the usher_* symbols, so that no
-# internal name can clash with the embedding program. `cmake --install` builds it.
-set(USHER_MODULES base store sandbox command policy raftio cluster script service net node)
+# libusher.a combines all modules and Lua into one object that exports only the usher_* symbols, so
+# that no internal name can clash with the embedding program. `cmake --install` builds it.
+set(USHER_MODULES lua base store sandbox command policy raftio cluster script service net node)
 list(TRANSFORM USHER_MODULES PREPEND usher_)
 list(TRANSFORM USHER_MODULES REPLACE "(.+)" "$<TARGET_FILE:\\1>" OUTPUT_VARIABLE USHER_ARCHIVES)
 if(CMAKE_INTERPROCEDURAL_OPTIMIZATION)
@@ -262,7 +267,7 @@ endif()
 add_custom_command(
   OUTPUT libusher.a
   COMMAND ${CMAKE_C_COMPILER} -r -nostdlib -o usher_all.o
-          ${USHER_MERGE} -Wl,--whole-archive ${USHER_ARCHIVES} -Wl,--no-whole-archive
+          ${USHER_MERGE} -Wl,--whole-archive ${USHER_ARCHIVES} ${CJSON_ARCHIVE} -Wl,--no-whole-archive
   COMMAND ${CMAKE_OBJCOPY} --wildcard "--keep-global-symbol=usher_*" usher_all.o
   COMMAND ${CMAKE_COMMAND} -E rm -f libusher.a
   COMMAND ${CMAKE_AR} rcs libusher.a usher_all.o
@@ -282,13 +287,15 @@ add_library(usher_shared SHARED EXCLUDE_FROM_ALL ${shared_sources})
 set_target_properties(usher_shared PROPERTIES OUTPUT_NAME usher VERSION ${PROJECT_VERSION}
                       SOVERSION ${PROJECT_VERSION_MAJOR} INTERPROCEDURAL_OPTIMIZATION OFF)
 target_include_directories(usher_shared PRIVATE src include)
-file(CONFIGURE OUTPUT usher.map CONTENT "{ global: usher_*; local: *; };\n")
+# The shared lua-cjson needs the Lua API.
+file(CONFIGURE OUTPUT usher.map CONTENT "{ global: usher_*; lua_*; luaL_*; luaopen_*; local: *; };\n")
 target_link_options(usher_shared PRIVATE -Wl,--no-undefined
                     -Wl,--version-script=${PROJECT_BINARY_DIR}/usher.map)
 # Link shared libraries here. The archives of link_in.cmake are not position-independent.
-target_include_directories(usher_shared SYSTEM PRIVATE ${RAFT_INCLUDE_DIRS} ${LUA_INCLUDE_DIRS})
-target_link_libraries(usher_shared PRIVATE aio ${RAFT_LINK_LIBRARIES} ${LUA_LINK_LIBRARIES}
-                      ${CJSON_LINK_LIBRARIES} ${QRENCODE_LINK_LIBRARIES} PkgConfig::UV
+target_include_directories(usher_shared SYSTEM PRIVATE ${RAFT_INCLUDE_DIRS} ${LUA_FOLDER})
+target_compile_options(usher_shared PRIVATE -idirafter${CJSON_FOLDER})
+target_link_libraries(usher_shared PRIVATE aio ${RAFT_LINK_LIBRARIES} ${CMAKE_DL_LIBS}
+                      lua5.4-cjson ${QRENCODE_LINK_LIBRARIES} PkgConfig::UV
                       PkgConfig::SSL PkgConfig::CURL ${URING_LINK_LIBRARIES}
                       PkgConfig::EXPAT ${UTF8PROC_LINK_LIBRARIES}
                       PkgConfig::ZLIB PkgConfig::CRYPTO PkgConfig::XXHASH Threads::Threads m)
@@ -299,7 +306,7 @@ prefix=${pcfiledir}/../..
 Name: usher
 Description: Seat reservation node, to be embedded
 Version: @PROJECT_VERSION@
-Requires: raft >= 0.22, raft < 0.23, libuv, lua5.4, lua5.4-cjson, libssl, libcrypto, libcurl, libqrencode, zlib, expat, libutf8proc, libxxhash, liburing
+Requires: raft >= 0.22, raft < 0.23, libuv, libssl, libcrypto, libcurl, libqrencode, zlib, expat, libutf8proc, libxxhash, liburing
 Libs: -L${prefix}/@CMAKE_INSTALL_LIBDIR@ -lusher -laio -lm -pthread
 Cflags: -I${prefix}/@CMAKE_INSTALL_INCLUDEDIR@
 ]])
@@ -353,7 +360,7 @@ if(CMOCKA_FOUND)
   list(FILTER sources EXCLUDE REGEX case_filter)
   add_library(test_support STATIC ${sources})
   target_include_directories(test_support PUBLIC tests src)
-  target_link_libraries(test_support PUBLIC PkgConfig::CMOCKA PRIVATE PkgConfig::LUA)
+  target_link_libraries(test_support PUBLIC PkgConfig::CMOCKA PRIVATE usher_lua)
 
   add_custom_target(tests) # Builds all unit test programs.
   file(GLOB folders CONFIGURE_DEPENDS LIST_DIRECTORIES true ${PROJECT_SOURCE_DIR}/tests/unit/*)
@@ -393,7 +400,7 @@ target_link_libraries(hostile_peer PRIVATE usher_raftio)
 # Specs load this module into lua5.4, so it must not be instrumented either.
 add_library(loop_disk MODULE ${PROJECT_SOURCE_DIR}/tests/shim/loop_disk.c)
 set_target_properties(loop_disk PROPERTIES PREFIX "")
-target_include_directories(loop_disk SYSTEM PRIVATE ${LUA_INCLUDE_DIRS})
+target_include_directories(loop_disk SYSTEM PRIVATE ${LUA_FOLDER})
 target_compile_options(loop_disk PRIVATE -fno-sanitize=all)
 target_link_options(loop_disk PRIVATE -fno-sanitize=all)
 
@@ -403,7 +410,7 @@ file(GLOB_RECURSE specs CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
      ${PROJECT_SOURCE_DIR}/lua/plugins/*_spec.lua)
 foreach(spec ${specs})
   string(REPLACE "_spec.lua" "" name ${spec})
-  add_test(NAME ${name} COMMAND lua5.4 /usr/bin/busted --ignore-lua -o TAP ${spec}
+  add_test(NAME ${name} COMMAND lua_interpreter /usr/bin/busted --ignore-lua -o TAP ${spec}
            WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   cmake_path(GET spec PARENT_PATH label)
   if(label MATCHES "^spec/unit|^spec/policy|^lua/")

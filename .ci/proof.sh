@@ -32,7 +32,7 @@ cmd_proof() {
 test_release() { # Tests the release build, which uses link-time and profile-guided optimization.
     say "release build"
     local programs=(test_model test_commands test_rules test_policy_best)
-    step build build release usher "${programs[@]}"
+    step build build release usher lua_interpreter "${programs[@]}"
     run_tests release -R "^($(IFS='|'; echo "${programs[*]}")|spec/functional/readme)\$"
     step "targets that link shared libraries" build release usher_shared bench_raft_uv
     step package test_package

@@ -1,5 +1,6 @@
 /* The entry point of the `usher` binary. It parses the command line and runs the requested
  * subcommand. */
+#include <lua.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -421,8 +422,8 @@ static int choose_program(int argc, char **argv)
         }
         /* A build from a source archive has no commit hash. */
         bool has_commit = USHER_COMMIT[0] != 0;
-        (void)printf("usher %s%s%s%s\n", USHER_VERSION, has_commit ? " (commit " : "", USHER_COMMIT,
-                     has_commit ? ")" : "");
+        (void)printf("usher %s%s%s%s with %s\n", USHER_VERSION, has_commit ? " (commit " : "",
+                     USHER_COMMIT, has_commit ? ")" : "", LUA_RELEASE);
         return EXIT_DONE;
     }
     if (is_help(word)) {

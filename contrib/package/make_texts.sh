@@ -1,8 +1,8 @@
 #!/bin/sh
-# make_texts.sh PROGRAM OUT LICENSE writes the manual page and the copyright file. The copyright file has the
-# licences of Usher and of the statically linked libraries, taken from their Debian packages.
+# make_texts.sh PROGRAM OUT LICENSE LUA_H writes the manual page and the copyright file. The copyright file has the
+# licences of Usher and of the statically linked libraries, taken from lua.h and from their Debian packages.
 set -eu
-program=$1 out=$2 licence=$3
+program=$1 out=$2 licence=$3 lua_h=$4
 # Fail if the program needs a shared library that the package's Depends (package.cmake) do not provide.
 for library in $(LC_ALL=C readelf -d "$program" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p'); do
     case $library in
@@ -14,7 +14,9 @@ done
 {
     printf 'Usher\n=====\n\n'
     cat "$licence"
-    for library in libraft-dev liblua5.4-dev lua-cjson-dev libhiredis-dev libaio-dev libxxhash-dev libqrencode-dev \
+    printf '\n\nIn the program: lua\n==============================\n\n'
+    sed -n '/^\* Copyright (C)/,/^\*\*\*/s/^\* \?\([^*].*\)\?$/\1/p' "$lua_h"
+    for library in libraft-dev lua-cjson-dev libhiredis-dev libaio-dev libxxhash-dev libqrencode-dev \
         liburing-dev libutf8proc-dev; do
         printf '\n\nIn the program: %s\n==============================\n\n' "${library%-dev}"
         cat "/usr/share/doc/$library/copyright"

@@ -29,7 +29,7 @@ configure_file(${package}/usher.pc.in made/usher.pc @ONLY)
 add_custom_target(usher_stripped COMMAND ${CMAKE_STRIP} --strip-debug -o made/libusher.a libusher.a)
 add_dependencies(usher_stripped usher_library)
 install_package(FILES ${PROJECT_BINARY_DIR}/made/libusher.a DESTINATION usr/lib)
-foreach(library aio uring utf8proc raft lua5.4-cjson lua5.4)
+foreach(library aio uring utf8proc raft)
   if(USHER_ARCHIVE_${library})
     file(REAL_PATH ${USHER_ARCHIVE_${library}} archive)
     install_package(FILES ${archive} RENAME libusher-${library}.a DESTINATION usr/lib)
@@ -45,6 +45,7 @@ set(made ${PROJECT_BINARY_DIR}/made)
 add_custom_command(
   OUTPUT ${made}/usher.1.gz ${made}/copyright
   COMMAND ${package}/make_texts.sh $<TARGET_FILE:usher> ${made} ${PROJECT_SOURCE_DIR}/LICENSE
+          ${LUA_FOLDER}/lua.h
   DEPENDS usher ${package}/make_texts.sh LICENSE
   VERBATIM)
 add_custom_target(usher_texts DEPENDS ${made}/usher.1.gz ${made}/copyright)

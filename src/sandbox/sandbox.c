@@ -33,27 +33,6 @@ struct sandbox *sandbox_of(lua_State *L)
     return sb;
 }
 
-/* The Lua stack slots reserved for each thread. They suffice for about 50 nested calls of ordinary
- * functions, and take 8 KiB. */
-#define RESERVED_STACK_SLOTS 512
-
-/* Reserves stack space for a Lua thread, and returns false if memory runs out. Call it while no
- * function is running in the thread, so that the garbage collector never releases the space. */
-bool sandbox_reserve_stack(lua_State *thread)
-{
-    return lua_checkstack(thread, RESERVED_STACK_SLOTS) != 0;
-}
-
-/* Pushes and returns a new coroutine whose stack space is already reserved. */
-lua_State *sandbox_new_thread(lua_State *L)
-{
-    lua_State *co = lua_newthread(L);
-    if (!sandbox_reserve_stack(co)) {
-        luaL_error(L, "not enough memory");
-    }
-    return co;
-}
-
 /* ---- Budget ---------------------------------------------------------------- */
 
 /* Returns the CPU time that the calling thread has used, in nanoseconds. */

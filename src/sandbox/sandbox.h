@@ -97,15 +97,6 @@ void sandbox_close(struct sandbox *sb);
 struct sandbox *sandbox_of(lua_State *L);
 bool sandbox_is_sandboxed(lua_State *L); /* Returns false for a Lua state without a sandbox. */
 
-/* Makes the thread's stack large enough that Lua does not move it in ordinary use. Debian 12's Lua
- * computes a wrong result for `..` if the stack moves during a `__concat` metamethod
- * (docs/internals/sandbox.md). Call this while no function runs in the thread. Returns false if
- * memory ran out. */
-bool sandbox_reserve_stack(lua_State *thread);
-/* Pushes and returns a new coroutine whose stack has been enlarged by sandbox_reserve_stack(). Use
- * this function instead of lua_newthread(). [-0, +1] MAY_RAISE */
-lua_State *sandbox_new_thread(lua_State *L);
-
 /* Starts a run of Lua code that may use `budget` instructions, by installing the counting hook on
  * the coroutine `co`. If sb->slice is not 0, the hook pauses the run as soon as possible after
  * sb->slice instructions: it sets sb->sliced and yields. To continue, call sandbox_arm() again and

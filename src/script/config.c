@@ -412,8 +412,6 @@ static int load(struct config_source source, struct config *out, struct error *e
     source.profile = source.profile != NULL ? source.profile : "default";
     source.text = buf_span(&text);
     source.out = out;
-    /* The result is ignored, because lua_pcall() below also reports a lack of memory. */
-    (void)sandbox_reserve_stack(L);
     lua_pushcfunction(L, load_protected);
     lua_pushlightuserdata(L, &source);
     if (lua_pcall(L, 1, 0, 0) != LUA_OK) {

@@ -11,6 +11,7 @@ local node = ...
 --- Further checks, in the order of their rows. Each module exports `add(rows, view)`, which appends rows of the type
 --- Check. `view` is a DoctorView. A check reads only this node's state, because `doctor` must work without a leader.
 local CHECK_MODULES = {
+    node.require "node.lua_checks",
     node.require "node.profile_checks",
     node.require "node.delivery_checks",
     node.require "node.payment_checks",

@@ -118,7 +118,7 @@ static void stop_request(struct line_trace *t, lua_State *L)
     struct sandbox *sb = &t->p->sb;
     int results;
     sb->on_line = NULL;
-    lua_State *co = sandbox_new_thread(L);
+    lua_State *co = lua_newthread(L);
     lua_pushcfunction(co, run_query);
     lua_pushlightuserdata(co, L);
     sb->cpu_ms_max = QUERY_CPU_MS_MAX;

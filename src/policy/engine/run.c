@@ -22,7 +22,7 @@
 static int make_coroutine(lua_State *L)
 {
     struct policy_engine *engine = engine_of(vm_of(L));
-    lua_State *co = sandbox_new_thread(L);
+    lua_State *co = lua_newthread(L);
     luaL_unref(L, LUA_REGISTRYINDEX, engine->co_ref);
     engine->co_ref = LUA_NOREF; /* In case luaL_ref() raises an out-of-memory error. */
     engine->co_ref = luaL_ref(L, LUA_REGISTRYINDEX);

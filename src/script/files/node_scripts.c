@@ -82,7 +82,7 @@ static int begin_protected(lua_State *L)
     }
     push_script_globals(L);
     lua_setupvalue(L, -2, 1); /* A chunk's first upvalue is _ENV, its table of globals. */
-    l->co = sandbox_new_thread(L);
+    l->co = lua_newthread(L);
     lua_setfield(L, LUA_REGISTRYINDEX, "loading"); /* Pop the new coroutine into the registry. */
     lua_xmove(L, l->co, 1); /* Move the compiled chunk onto the coroutine's stack. */
     return 0;

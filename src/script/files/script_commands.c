@@ -167,7 +167,7 @@ static void push_request(lua_State *L, const struct call *call)
 static int build_command(lua_State *L)
 {
     struct task *t = lua_touserdata(L, 1);
-    t->co = sandbox_new_thread(L);
+    t->co = lua_newthread(L);
     t->ref = luaL_ref(L, LUA_REGISTRYINDEX);
     /* The coroutine calls the runtime's node_command(run, ctx, req), where `run` is the command's
      * function. */

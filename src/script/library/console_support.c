@@ -23,7 +23,7 @@ static int build_completion(lua_State *L)
     struct completion *c = lua_touserdata(L, 1);
     struct error e;
     const struct embed_file *file = embed_find("node/line_completion");
-    lua_State *co = sandbox_new_thread(L);
+    lua_State *co = lua_newthread(L);
     /* Give the coroutine to the task c->t. luaL_ref() pops the coroutine and keeps it alive. */
     c->t->co = co;
     c->t->ref = luaL_ref(L, LUA_REGISTRYINDEX);

@@ -355,6 +355,8 @@ int script_push_node(lua_State *L)
     lua_getfield(L, -1, "distance");
     lua_setfield(L, -3, "distance"); /* The stack ends with: node, codecs, the function. */
     lua_pop(L, 1);
+    lua_pushliteral(L, LUA_RELEASE);
+    lua_setfield(L, -2, "lua_release");
     node_push_replay(L);
     lua_setfield(L, -2, "replay");
     script_add_node_member(L);

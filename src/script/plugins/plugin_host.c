@@ -174,7 +174,7 @@ static void push_native(lua_State *L, const struct vm *vm)
 static int begin_load(lua_State *L)
 {
     struct script_load *l = lua_touserdata(L, 1);
-    l->co = sandbox_new_thread(L);
+    l->co = lua_newthread(L);
     /* Keep the coroutine in the registry, so that it is not garbage collected. */
     lua_setfield(L, LUA_REGISTRYINDEX, "loading");
     /* Call plugin_loader(record, native), with the plugin's files in record.files. The function

@@ -327,7 +327,7 @@ static int build_route_task(lua_State *L)
 {
     const struct route_start *start = lua_touserdata(L, 1);
     const struct route_call *c = start->call;
-    c->task->co = sandbox_new_thread(L);
+    c->task->co = lua_newthread(L);
     c->task->ref = luaL_ref(L, LUA_REGISTRYINDEX);
     /* Move the function `serve` and its three arguments to the coroutine. The arguments are the
      * route's one-based index, the request, and the table of output functions. */

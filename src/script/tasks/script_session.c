@@ -413,7 +413,7 @@ static void check_name_defined(lua_State *L, const struct build *b)
 static int build_protected(lua_State *L)
 {
     struct build *b = lua_touserdata(L, 1);
-    b->t->co = sandbox_new_thread(L);
+    b->t->co = lua_newthread(L);
     b->t->ref = luaL_ref(L, LUA_REGISTRYINDEX);
     lua_State *co = b->t->co;
     int top = lua_gettop(L);

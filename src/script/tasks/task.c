@@ -694,7 +694,7 @@ struct call_build {
 static int build_call(lua_State *L)
 {
     const struct call_build *b = lua_touserdata(L, 1);
-    b->t->co = sandbox_new_thread(L);
+    b->t->co = lua_newthread(L);
     b->t->ref = luaL_ref(L, LUA_REGISTRYINDEX);
     /* Set up the coroutine to call runtime[b->name](fn, text, ctx). `fn` and `text` are the
      * arguments of task_call(), and `ctx` describes the user. */

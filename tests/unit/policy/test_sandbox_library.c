@@ -199,7 +199,7 @@ static void test_table_functions(void **state)
     close_vm(&vm);
 }
 
-/* A `__concat` metamethod may need more stack than a new coroutine has (see sandbox_new_thread). */
+/* A `__concat` metamethod may need more stack than a new coroutine has. */
 static void test_concat_metamethod(void **state)
 {
     (void)state;

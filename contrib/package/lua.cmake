@@ -1,0 +1,80 @@
+# Builds Lua from its source as the library usher_lua, because the Lua of Debian 12 has bugs that
+# crash a node. Sets LUA_SOURCES and LUA_FOLDER, and defines usher_cjson.
+set(USHER_LUA_SOURCE "$ENV{USHER_LUA_SOURCE}" CACHE PATH
+    "The source archive or folder of Lua 5.4. By default it is downloaded from Debian.")
+
+set(LUA_FOLDER ${USHER_LUA_SOURCE})
+if(NOT LUA_FOLDER)
+  set(LUA_FOLDER ${PROJECT_BINARY_DIR}/lua.tar.gz)
+  if(PROJECT_IS_TOP_LEVEL) # The presets share one download.
+    cmake_path(GET PROJECT_BINARY_DIR PARENT_PATH builds)
+    if(builds STREQUAL "${PROJECT_SOURCE_DIR}/build")
+      set(LUA_FOLDER ${builds}/lua.tar.gz)
+    endif()
+  endif()
+  if(NOT EXISTS ${LUA_FOLDER})
+    execute_process(COMMAND ${CMAKE_CURRENT_LIST_DIR}/fetch_lua.sh ${LUA_FOLDER}
+                    COMMAND_ERROR_IS_FATAL ANY)
+  endif()
+endif()
+if(NOT IS_DIRECTORY ${LUA_FOLDER})
+  file(SHA256 ${LUA_FOLDER} hash)
+  string(SUBSTRING ${hash} 0 8 hash)
+  file(ARCHIVE_EXTRACT INPUT ${LUA_FOLDER} DESTINATION ${PROJECT_BINARY_DIR}/lua-${hash})
+  file(GLOB LUA_FOLDER ${PROJECT_BINARY_DIR}/lua-${hash}/*)
+endif()
+if(EXISTS ${LUA_FOLDER}/src/lua.h)
+  set(LUA_FOLDER ${LUA_FOLDER}/src)
+endif()
+
+if(EXISTS ${LUA_FOLDER}/lua.h)
+  file(STRINGS ${LUA_FOLDER}/lua.h lines REGEX "^#define LUA_VERSION_(MAJOR|MINOR|RELEASE)[ \t]")
+  string(REGEX MATCHALL "[0-9]+" LUA_VERSION "${lines}")
+  list(JOIN LUA_VERSION . LUA_VERSION)
+endif()
+if(NOT LUA_VERSION MATCHES "^5[.]4[.]" OR LUA_VERSION VERSION_LESS 5.4.7)
+  message(FATAL_ERROR "${LUA_FOLDER} is not the source of Lua 5.4.7 or a later 5.4: "
+                      "set USHER_LUA_SOURCE to the archive or folder of Lua 5.4.9")
+endif()
+
+file(GLOB LUA_SOURCES ${LUA_FOLDER}/l*.c)
+list(FILTER LUA_SOURCES EXCLUDE REGEX "/(lua|luac|ltests)[.]c$")
+# Scripts may rely on Debian's options: the functions of Lua 5.3, and the folders in which `usher
+# policy test` finds busted.
+set(lua_path "")
+foreach(folder /usr/local/share/lua/5.4 /usr/local/lib/lua/5.4 /usr/share/lua/5.4 .)
+  string(APPEND lua_path "${folder}/?.lua;${folder}/?/init.lua;")
+endforeach()
+set(lua_cpath "/usr/local/lib/lua/5.4/?.so;/usr/lib/${CMAKE_LIBRARY_ARCHITECTURE}/lua/5.4/?.so")
+string(APPEND lua_cpath ";/usr/lib/lua/5.4/?.so;/usr/local/lib/lua/5.4/loadall.so;./?.so")
+string(REGEX REPLACE ";$" "" lua_path "${lua_path}")
+file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/lua_options.h CONTENT [[
+#define LUA_USE_LINUX
+#define LUA_COMPAT_5_3
+#define LUA_PATH_DEFAULT "${lua_path}"
+#define LUA_CPATH_DEFAULT "${lua_cpath}"
+]])
+# Lua is optimized and without sanitizers in every build, because limits on CPU time apply to it.
+set_source_files_properties(${LUA_SOURCES} ${LUA_FOLDER}/lua.c PROPERTIES COMPILE_OPTIONS
+  "-include;${PROJECT_BINARY_DIR}/lua_options.h;-O2;-w;-fno-sanitize=all;-fstack-protector-strong")
+add_library(usher_lua STATIC ${LUA_SOURCES})
+target_include_directories(usher_lua SYSTEM PUBLIC ${LUA_FOLDER})
+target_link_libraries(usher_lua PUBLIC m ${CMAKE_DL_LIBS})
+
+# Lua C modules, which busted needs, get the Lua API from the program that loads them. The program
+# must therefore contain and export all of it.
+function(export_lua program)
+  target_link_libraries(${program} PRIVATE usher_lua)
+  target_link_options(${program} PRIVATE
+    -Wl,--whole-archive,$<TARGET_FILE:usher_lua>,--no-whole-archive
+    -Wl,--export-dynamic-symbol=lua_* -Wl,--export-dynamic-symbol=luaL_*
+    -Wl,--export-dynamic-symbol=luaopen_*)
+endfunction()
+
+# pkg-config is not used for lua-cjson, because it would add the system's Lua.
+find_library(CJSON_ARCHIVE liblua5.4-cjson.a REQUIRED)
+find_path(CJSON_FOLDER lua-cjson.h PATH_SUFFIXES lua5.4 REQUIRED)
+add_library(usher_cjson STATIC IMPORTED)
+set_target_properties(usher_cjson PROPERTIES IMPORTED_LOCATION ${CJSON_ARCHIVE}
+                      INTERFACE_LINK_LIBRARIES usher_lua
+                      INTERFACE_COMPILE_OPTIONS -idirafter${CJSON_FOLDER})
