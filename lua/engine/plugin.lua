@@ -91,9 +91,9 @@ local function read_needs(needs)
 end
 
 --- Checks that a plugin's `hooks` maps known hook names to functions, and returns it. A plugin can have the hooks of a
---- policy, and `reschedule`.
+--- policy, `reschedule` and `notice`.
 local function read_hooks(hooks)
-    local known = { reschedule = true }
+    local known = { reschedule = true, notice = true }
     for name in pairs(policy.HOOKS) do known[name] = true end
     for name, hook in pairs(hooks) do
         if not known[name] then

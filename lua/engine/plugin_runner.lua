@@ -92,6 +92,20 @@ local function add_data_methods(own, name, tx)
     end
 end
 
+local notice_hooks = {}
+
+--- Runs the plugins' `notice` hooks, which report a change of an order that has no hook of its own.
+---@param tx Tx
+---@param order Order
+---@param name string
+---@param details? table
+---@param source? string The plugin that announces the change, or nil for a built-in command.
+function M.announce(tx, order, name, details, source)
+    for _, hook in ipairs(notice_hooks) do
+        hook(tx, order, { name = name, source = source, data = copy(details or {}) })
+    end
+end
+
 local SHARED_FIELDS = { now = true, index = true, dry_run = true, policy = true, feature_level = true }
 
 --- Creates a plugin's restricted `tx`. It has the methods that all plugins get (`methods.granted`). It also has each
@@ -105,6 +119,13 @@ local function new_tx(record)
     end
     add_data_methods(members, name, tx)
     function members.settings(_, event) return copy(tx:settings(event)) end
+    function members.announce(_, order, notice, data)
+        order = type(order) == "userdata" and tx:order(order.id)
+        if not order or type(notice) ~= "string" or type(data or {}) ~= "table" then
+            error("tx:announce expects an order, a name and optionally a table", 2)
+        end
+        M.announce(tx, order, notice, data, name)
+    end
     -- `tx.plugin` has the plugin's name and settings. Reading any other field of it raises an error.
     local function reject_plugin_field(_, key)
         error(key == "secrets" and OUTSIDE:format "a secret" or ("tx.plugin has no field '%s'"):format(key), 2)
@@ -239,7 +260,7 @@ local records, prepared, reschedule_hooks = {}, {}, {}
 ---@param installed table[] The records of all installed plugins, from the C function plugins_push().
 ---@return integer
 function M.begin(installed)
-    records, prepared, reschedule_hooks = {}, {}, {}
+    records, prepared, reschedule_hooks, notice_hooks = {}, {}, {}, {}
     M.rules, M.seat_rules = nil, false
     M.questions, M.shop = {}, {}
     for _, record in ipairs(installed) do
@@ -304,7 +325,7 @@ function M.finish()
     end
     records, prepared = {}, {} -- Free the data that was needed only while the plugins were loading.
     M.rules = #rules > 0 and by_verb or nil
-    reschedule_hooks = hooks.reschedule or {}
+    reschedule_hooks, notice_hooks = hooks.reschedule or {}, hooks.notice or {}
     return hooks, rules, commands, chain_prices(prices)
 end
 
