@@ -452,6 +452,21 @@
  * and an organizer has only a few layouts. */
 #define LAYOUTS_KEPT            16
 
+/* The body of a request without a login. An order's answers can have 128 KiB, and three times as
+ * much if the client escapes every non-ASCII character. */
+#define GUEST_BODY_BYTES_MAX     (512 * 1024)
+/* A text or JSON argument of a guest, with all its values. It fits 2,000 characters, like the
+ * longest answer to a question. */
+#define GUEST_ARGUMENT_BYTES_MAX 8192
+/* One seat of a guest, with its ticket type and its `data`. */
+#define GUEST_SEAT_BYTES_MAX     512
+/* All codes in a guest's request. A stored code has up to 40 bytes, but a policy may accept longer
+ * ones, such as signed invitations. */
+#define GUEST_CODES_BYTES_MAX    512
+/* A guest's request counts as one more change for each multiple of this size, so that the quota of
+ * changes also limits how much an address can store. */
+#define GUEST_BYTES_PER_CHANGE   1024
+
 /* ---- Durable jobs (src/store/jobs.h, src/script/jobs) ---------------------------------------- */
 /* The size limits of a job's name, key, data and error text, and the number of job names that one
  * plugin or the policy can use at a time. The sizes are limited by the storage format, in which a
