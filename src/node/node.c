@@ -591,14 +591,8 @@ static int start_cluster(struct node *n, struct error *e)
     scripts_begin(n->scripts);
     scripts_update_plugins(n->scripts);
     listener_set_cluster(n->listener, n->cluster);
-    /* If one of the next two calls fails, this function still returns 0. The error is stored in
-     * n->failed, and node_run() returns it after the shutdown. */
-    if (outgoing_attach(n->outgoing, n->cluster, &n->failed) != 0 ||
-        start_purge(n, &n->failed) != 0) {
-        log_error("%s", n->failed.message);
-        begin_stop(n); /* The cluster is already running, so it needs an orderly shutdown. */
-    }
-    return 0;
+    code = outgoing_attach(n->outgoing, n->cluster, e);
+    return code != 0 ? code : start_purge(n, e);
 }
 
 /* ---- Cleanup ------------------------------------------------------------------------------ */
@@ -621,30 +615,20 @@ static void forget_listener(void *arg)
 
 static void ignore_close(void *arg) { (void)arg; }
 
-/* A uv_walk() callback that closes the handles that belong to the node `arg`. */
-static void close_node_handle(uv_handle_t *handle, void *arg)
+/* Closes the components that a failed start has left open, and waits for their background work,
+ * such as closing the journal. It does not wait until the event loop is empty, because any
+ * component may keep a handle open until it is freed. Returns false if work is still pending after
+ * STOP_MS. */
+static bool close_after_failed_start(struct node *n)
 {
-    if (handle->data == arg) {
-        close_handle(handle, NULL);
-    }
-}
-
-/* Cleans up after the node has failed to start. Closes the node's handles, and runs the event loop
- * until the pending work is done. For example, a journal that is being closed has background jobs
- * that still need the I/O environment. The loop is certain to end, because no connections to other
- * nodes exist yet. */
-static void finish_jobs(struct node *n)
-{
+    n->stopping = true; /* There is no cluster that a signal could stop. */
     if (n->listener != NULL) {
         listener_close(n->listener, forget_listener, n);
     } else if (n->tls != NULL) {
         /* listener_close() would also close the TLS state. Without a listener, do it here. */
         tls_close(n->tls, ignore_close, NULL);
     }
-    if (n->loop_ready) {
-        uv_walk(&n->loop, close_node_handle, n);
-        (void)uv_run(&n->loop, UV_RUN_DEFAULT);
-    }
+    return n->env == NULL || env_uv_finish_work(n->env, STOP_MS);
 }
 
 /* Frees the node, even if it only partly started. If `clean` is false, background work is still
@@ -731,9 +715,13 @@ int node_start(const struct node_options *o, struct node **out, struct error *e)
     code = code != 0 ? code : start_outgoing(n, e);
     code = code != 0 ? code : start_listener(n, e);
     code = code != 0 ? code : start_cluster(n, e);
+    if (code != 0 && n->cluster != NULL) { /* A running cluster needs an orderly shutdown. */
+        n->failed = *e;
+        begin_stop(n);
+        return node_run(n, e);
+    }
     if (code != 0) {
-        finish_jobs(n);
-        node_free(n, true); /* `true` means that no background job is still running. */
+        node_free(n, close_after_failed_start(n));
         return code;
     }
     log_info("usher %s serves on %s, profile %s, data in %s", o->version, o->address,

@@ -87,8 +87,8 @@ void scripts_tap(struct scripts *s, const struct script_tap *tap);
  * before notifying the scripts of any commit or any change of the node's Raft role. */
 void scripts_begin(struct scripts *s);
 /* Starts the scripts' timers. It does not fire the `start` hook, so it works without a cluster.
- * Loading a script does not start its timers, because an active timer would prevent the process
- * from exiting if the node fails to start. */
+ * Loading a script does not start its timers, because they must not run on a node that fails to
+ * start. */
 void scripts_start_timers(struct scripts *s);
 /* Fires the `commit` hook. `mine` is true if this node proposed the entry. Call this function from
  * the callback service_events.committed, because the hook needs store_changes(), which is valid

@@ -288,6 +288,25 @@ void env_uv_handle_closed(uv_handle_t *h)
     }
 }
 
+static bool has_work(struct env_uv *u)
+{
+    /* The loop would not sleep if a timer is due or a handle is closing. */
+    bool callback_is_due = uv_loop_alive(u->loop) != 0 && uv_backend_timeout(u->loop) == 0;
+    return callback_is_due || u->jobs_pending > 0 || env_uv_is_dirty(u) ||
+           u->deferred[false].first != NULL || u->deferred[true].first != NULL;
+}
+
+bool env_uv_finish_work(struct env *env, uint64_t timeout_ms)
+{
+    struct env_uv *u = (struct env_uv *)env;
+    uint64_t deadline_ms = env->ops->mono_ms(env) + timeout_ms;
+    while (has_work(u) && env->ops->mono_ms(env) < deadline_ms) {
+        uv_sleep(1);
+        (void)uv_run(u->loop, UV_RUN_NOWAIT);
+    }
+    return !has_work(u);
+}
+
 /* Closes the env's libuv handles. The memory is freed later, when the event loop has finished
  * closing them. `env` may be NULL. */
 void env_uv_free(struct env *env)
