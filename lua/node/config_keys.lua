@@ -161,16 +161,17 @@ local guests = types.record {
 }
 
 local web = types.record {
-    { "listen", address, required = '"localhost:8000"',
+    { "listen", address, per_node = true, required = '"localhost:8000"',
         help = "The address of the HTTP listener. Nodes on the same machine use consecutive ports." },
     { "url", public_url,
         help = "The URL at which buyers reach the shop, including any sub-path. QR codes and links use it." },
     { "names", types.list(types.text("host name", "^[%w%.%-_]+$", "write tickets.example, without a port")),
+        per_node = true,
         help = "Host names accepted in the `Host` header, in addition to IP addresses, `localhost` and the hosts "
             .. "in `nodes`. Other names get status 421." },
     { "origins", types.list(origin),
         help = "Other sites whose pages may call the API. Responses to those sites have CORS headers." },
-    { "files", types.string,
+    { "files", types.string, per_node = true,
         help = "A folder whose files override or add to the built-in files under `/page/`.",
         reload = "An edited file is served at the next page load." },
     { "embed", types.list(origin),
@@ -179,7 +180,7 @@ local web = types.record {
         help = "`true` opens the shop to guests and `false` closes it. A table opens it and sets its appearance." },
     { "guest_limits", guest_limits, reloaded = true, default = {}, default_text = "the defaults of its keys",
         help = "The limits for all guests of the shop at one IP address. Each node keeps its own counts." },
-    { "capacity", capacity, default = {}, default_text = "the defaults of its keys",
+    { "capacity", capacity, per_node = true, default = {}, default_text = "the defaults of its keys",
         help = "The load at which a node is [full](../guides/overload.md). It then serves buyers and staff, and "
             .. "rejects newcomers." },
     { "guests", guests, reloaded = true, default_text = "no limit",
@@ -187,7 +188,7 @@ local web = types.record {
     { "checkout", types.text("URL", "^https?://[%w%.%-_%[%]:]+[%w/%.%-_~?&=%%+]*$", "write https://shop.example/pay"),
         help = "The page of your own server where buyers pay. Guests can then only hold seats, and your server "
             .. "confirms the order." },
-    { "proxies", types.list(ip_range),
+    { "proxies", types.list(ip_range), per_node = true,
         help = "The reverse proxies whose `X-Forwarded-*` headers are trusted, as addresses or CIDR ranges." },
 }
 
@@ -219,7 +220,7 @@ local function expand_staff_role(path, value)
 end
 
 local user = types.with_short_form("table", types.record {
-    { "password", rotating, required = 'env "SOME_VARIABLE"', show = false,
+    { "password", rotating, rotates = true, required = 'env "SOME_VARIABLE"', show = false,
         help = "The password as plain text, or the hash that `usher config password` prints. With a list "
             .. "of two passwords, both work, so that you can [rotate them](../guides/rotate.md#rotate-a-password)." },
     { "access", types.choice("access level", { "public", "client", "operator", "admin" }), default = "client",
@@ -232,7 +233,7 @@ local user = types.with_short_form("table", types.record {
             .. "new connection within this time, such as `\"10s\"`, counts as the same request." },
 }, expand_staff_role)
 
-local CA = { "ca", types.string, show = false, default_text = "the system's certificate authorities",
+local CA = { "ca", types.string, per_node = true, show = false, default_text = "the system's certificate authorities",
     help = "A PEM file with the certificate authority to trust when connecting to this server." }
 
 local outgoing = types.with_short_form("URL or table", types.record {
@@ -245,7 +246,7 @@ local webhook = types.record {
     CA,
     { "secret", types.with_short_form("string or list", types.list(webhook_secret, { nonempty = true }),
         function(path, value) return type(value) == "table" and value or { webhook_secret.check(path, value) } end),
-        required = 'env "SOME_VARIABLE"', show = false,
+        required = 'env "SOME_VARIABLE"', show = false, rotates = true,
         help = "The signing secret: `whsec_` followed by 24 to 64 bytes in base64. With a list, each message is "
             .. "signed with every secret, so that you can rotate them." },
     { "events", types.list(types.choice("webhook event", ALL_WEBHOOK_EVENTS), { nonempty = true }),
@@ -315,16 +316,18 @@ local function unless_empty(t) return t and next(t) and t or nil end
 
 ---@type ConfigKey[]
 return {
-    { "extends", types.string, show = false,
+    { "extends", types.string, per_node = true, show = false,
         help = "The name of another profile. This profile inherits every top-level key that it does not set." },
     { "nodes", types.list(address, { nonempty = true, unique = true }), required = '{ "localhost:6000" }',
+        per_node = true,
         help = "The nodes, as `\"host:port\"` or `\"[IPv6]:port\"`. `--id N` selects a node from this list, "
             .. "counting from 0. The first node bootstraps a new cluster.",
         reload = "The list defines the members only at the first start. Use `add-node` and `remove-node` after that." },
-    { "data", types.string, default_text = "`\"data\"`",
+    { "data", types.string, per_node = true, default_text = "`\"data\"`",
         help = "The folder that contains the data directories. A node stores its data in `DATA/PROFILE/ADDRESS`." },
     { "web", web, help = "Enables HTTP: the API, the shop and the staff page." },
-    { "tls", tls, help = "Enables TLS for clients. With `\"auto\"`, the cluster derives its own certificate "
+    { "tls", tls, per_node = true,
+        help = "Enables TLS for clients. With `\"auto\"`, the cluster derives its own certificate "
         .. "authority from `secret`, which must then have at least 24 characters." },
     { "policy", types.string, shared = true, default_text = "the default policy",
         help = "The first policy of a new cluster: a Lua file, or a folder with `policy.lua`.",
@@ -342,15 +345,17 @@ return {
         default_text = "64 MiB or the size of the last snapshot, whichever is larger",
         help = "A node writes a snapshot each time its log has grown by this many bytes." },
     { "replay_window", retention, shown_as = "replay_window_ms", default = 2 * 86400000, default_text = '`"2d"`',
+        per_node = true,
         help = "How long a node keeps past requests for the debugger and for rehearsals. "
             .. "A node also writes a snapshot at this interval." },
-    { "replay_bytes", types.integer(1 << 16, 1 << 34),
+    { "replay_bytes", types.integer(1 << 16, 1 << 34), per_node = true,
         default_text = "32 MiB, or an eighth of `snapshot_bytes` if that is set",
         help = "The memory limit for the log entries that a node keeps only so that requests can be replayed." },
-    { "archive", archive, help = "Archives the log continuously, so that `restore --until` can return to any point." },
+    { "archive", archive, per_node = true,
+        help = "Archives the log continuously, so that `restore --until` can return to any point." },
     { "backup_key", types.with_short_form("string or list", types.list(backup_key, { nonempty = true }),
         function(path, value) return type(value) == "table" and value or { backup_key.check(path, value) } end),
-        show = function(list) return #list > 0 or nil end,
+        show = function(list) return #list > 0 or nil end, rotates = true,
         help = "A random key of at least 32 characters that encrypts backups and the archive. If you give a list of "
             .. "keys, Usher encrypts with the first, and can decrypt with any of them." },
     { "script_memory_bytes", types.integer(1 << 20, 1 << 30), shared = true, default = 128 << 20,
