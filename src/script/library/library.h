@@ -18,6 +18,8 @@ void script_push_definition(lua_State *L, const struct command_def *def);
 void script_add_node_member(lua_State *L); /* node_member.c */
 void log_open_lib(lua_State *L);           /* Adds `entry` and `log_range` (log_view.c). */
 
+/* Implements node.call_within(timeout_ms, word, ...), which is host.call() with a time limit. */
+int node_call_within(lua_State *L);
 int host_http(lua_State *L);
 int host_mail(lua_State *L);
 int host_mail_sender(lua_State *L);
