@@ -21,6 +21,7 @@ local METHODS = { "GET", "POST", "PUT", "PATCH", "DELETE", "OPTIONS" }
 local ANONYMOUS = { public = true, guest = true, client = false, operator = false, admin = false }
 local ROUTE_FIELDS = { true, true, access = true, staff_role = true, run = true, timeout = true, max_body = true,
     rate = true, priority = true }
+local TIMER_FIELDS = { every = true, at_start = true, run = true }
 local ROUTES_MAX, TIMERS_MAX, PATH_BYTES_MAX = 200, 50, 200
 local BODY_BYTES_MAX, ANONYMOUS_BODY_BYTES, ANONYMOUS_RATE = 1 << 20, 64 << 10, 600
 local UNIT_MS = { ms = 1, s = 1000, m = 60000, h = 3600000, d = 86400000 }
@@ -179,8 +180,9 @@ function M.read_timers(timers)
         end
         local where = "timers." .. name
         for key in pairs(timer) do
-            if key ~= "every" and key ~= "run" then fail(where, "unknown field `%s`", tostring(key)) end
+            if not TIMER_FIELDS[key] then fail(where, "unknown field `%s`", tostring(key)) end
         end
+        if type(timer.at_start or false) ~= "boolean" then fail(where, "`at_start` must be true or false") end
         if not is_schedule(timer.every) then
             fail(where, '`every` must be a duration of 10ms to 7d, or a time such as "24h at 03:00 Europe/Berlin"')
         end

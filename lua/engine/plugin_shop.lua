@@ -5,11 +5,13 @@ local is_label = require("engine.questions").is_label
 
 local M = {}
 
---- Returns true if `value` is a table with a valid `label`, an optional boolean `at_door` and nothing else.
+local PAYMENT_OPTIONS = { at_door = "boolean", test = "boolean", lead_ms = "number" }
+
+--- Returns true if `value` is a table with a valid `label`, and otherwise only PAYMENT_OPTIONS.
 local function is_payment_method(value)
     if type(value) ~= "table" or value.label == nil or not is_label(value.label) then return false end
     for key, member in pairs(value) do
-        if key ~= "label" and (key ~= "at_door" or type(member) ~= "boolean") then return false end
+        if key ~= "label" and type(member) ~= PAYMENT_OPTIONS[key] then return false end
     end
     return true
 end
@@ -18,7 +20,8 @@ local ROUTE = { expected = 'the path of one of the plugin\'s routes, such as "/r
     accepts = function(value) return type(value) == "string" and value:find "^/[%w_/%-]+$" ~= nil end }
 
 local MEMBERS = {
-    payment = { expected = "{ label = TEXT, at_door = BOOLEAN }", accepts = is_payment_method },
+    payment = { expected = "{ label = TEXT, at_door = BOOLEAN, test = BOOLEAN, lead_ms = NUMBER }",
+        accepts = is_payment_method },
     sends_mail = { expected = "true or false", accepts = function(value) return type(value) == "boolean" end },
     resend_route = ROUTE,
     waiting_route = ROUTE,

@@ -183,7 +183,7 @@ function M.load(installed, services)
 
     local secrets, missing = new_secrets(definition, services)
     local ctx = { name = installed.name, settings = installed.settings, secrets = secrets, log = log,
-        site = services.site, usher = commands_of_plugin, now = services.now }
+        site = services.site, usher = commands_of_plugin, now = services.now, sleep = services.sleep }
     add_storage(ctx, installed.name, services)
 
     local routes, commands = definition.routes, {}

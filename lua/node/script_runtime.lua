@@ -528,7 +528,7 @@ function M.plugin_loader(installed, native)
         end
         for name, timer in pairs(instance.definition.timers) do
             M.every(timer.every, function() instance.run_timer(name) end,
-                { where = "leader", label = ("timer %s/%s"):format(installed.name, name) })
+                { where = "leader", label = ("timer %s/%s"):format(installed.name, name), at_start = timer.at_start })
         end
         native.loaded(instance)
     end
