@@ -8,6 +8,9 @@
 --- Returns the text in lower case and without accents, for comparisons. Invalid text, or text over 1,024 bytes, is
 --- returned unchanged.
 ---@field fold fun(text: string): string
+--- These two are the functions of src/sandbox/email_address.h. `ascii_domain` returns nothing for an invalid name.
+---@field ascii_domain fun(domain: string): string?
+---@field normal_email fun(address: string): string
 --- Returns the edit distance, ignoring ASCII case. Swapping two adjacent bytes counts as one edit. The result is 64 if
 --- either text is longer than 63 bytes.
 ---@field distance fun(a: string, b: string): integer

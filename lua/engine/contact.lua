@@ -1,9 +1,10 @@
 --- Validates the contact details that a guest enters in the shop. The details are printed on tickets and lists and are
 --- used to send email, so characters that are special in those uses are rejected.
+local is_email = require("usher.email").is_valid
+
 local M = {}
 
 local NAME_BYTES_MAX = 200
-local EMAIL_BYTES_MAX, EMAIL_LOCAL_BYTES_MAX = 254, 64 -- From RFC 5321.
 local LANGUAGE_BYTES_MAX = 35 -- RFC 5646 recommends supporting tags of this length.
 local JSON_BYTES_MAX = 16384
 
@@ -12,23 +13,6 @@ local FIELD_TYPES = { name = "string", email = "string", language = "string", co
 --- Returns a true value if `text` is short enough for a name, is not blank and has no control characters.
 local function is_name(text)
     return #text <= NAME_BYTES_MAX and text:find "[^ ]" and not text:find "[\0-\31\127]"
-end
-
--- Returns whether the text is a domain name with at least two dot-separated parts. Each part consists of letters,
--- digits, non-ASCII characters and hyphens, and does not start or end with a hyphen.
-local function is_domain(text)
-    for label in (text .. "."):gmatch "([^.]*)%." do
-        if not label:find "^[%w\128-\255%-]+$" or label:find "^%-" or label:find "%-$" then return false end
-    end
-    return text:find(".", 1, true) ~= nil
-end
-
--- Returns whether the text is an address that <input type="email"> accepts, with a dot in its domain.
-local function is_email(text)
-    if #text > EMAIL_BYTES_MAX then return false end
-    -- The part before the "@" must not have control characters, spaces, double quotes, or any of ( ) , : ; < > @ [ \ ]
-    local user, domain = text:match '^([^\0- \127"(),:;<>@%[\\%]]+)@(.*)$'
-    return user and #user <= EMAIL_LOCAL_BYTES_MAX and is_domain(domain)
 end
 
 local function is_language(text) return #text <= LANGUAGE_BYTES_MAX and text:find "^%a%a[%w%-]*$" end

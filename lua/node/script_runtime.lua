@@ -385,8 +385,8 @@ M.http = require "node.http_request"(host, milliseconds)
 --- Sends an e-mail. The implementation is loaded on first use, because most scripts send none.
 function M.mail(request) return require "node.mail_request"(host)(request) end
 
-local LIBRARIES = { "cjson", "cjson.safe", "usher.crypto", "usher.csv", "usher.html", "usher.money", "usher.qr",
-    "usher.url" }
+local LIBRARIES = { "cjson", "cjson.safe", "usher.crypto", "usher.csv", "usher.email", "usher.html", "usher.money",
+    "usher.qr", "usher.url" }
 
 --- Loads one of the built-in libraries that scripts may use. client_script.lua adds a client script's own modules.
 ---@param name string

@@ -16,6 +16,7 @@
 #include "base/limits.h"
 #include "base/text.h"
 #include "base/text_decode.h"
+#include "sandbox/email_address.h"
 #include "sandbox/qr_code.h"
 #include "sandbox/sandbox.h"
 
@@ -117,6 +118,25 @@ static int codec_fold(lua_State *L)
     return map_unicode(L, UTF8PROC_COMPOSE | UTF8PROC_COMPAT | UTF8PROC_CASEFOLD |
                               UTF8PROC_STRIPMARK | UTF8PROC_IGNORE);
 }
+
+/* Returns argument 1 to Lua as `convert` changes it, or nothing if `convert` rejects it. */
+static int map_email(lua_State *L, struct span (*convert)(struct span, char *))
+{
+    char out[EMAIL_TEXT_BYTES_MAX];
+    struct span text;
+    text.data = luaL_checklstring(L, 1, &text.len);
+    lua_codecs_charge(L, text.len < sizeof out ? text.len : sizeof out);
+    struct span result = convert(text, out);
+    if (result.len == 0 && text.len > 0) {
+        return 0;
+    }
+    lua_pushlstring(L, result.data, result.len);
+    return 1;
+}
+
+static int codec_ascii_domain(lua_State *L) { return map_email(L, email_ascii_domain); }
+
+static int codec_normal_email(lua_State *L) { return map_email(L, email_normal); }
 
 /* ---- Bytes ---- */
 
@@ -414,9 +434,17 @@ static int codec_distance(lua_State *L)
 void lua_codecs_open(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        { "nfc", codec_nfc },   { "fold", codec_fold },         { "qr", codec_qr },
-        { "text", codec_text }, { "inflate", codec_inflate },   { "crc32", codec_crc32 },
-        { "xml", codec_xml },   { "distance", codec_distance }, { NULL, NULL },
+        { "nfc", codec_nfc },
+        { "fold", codec_fold },
+        { "qr", codec_qr },
+        { "text", codec_text },
+        { "inflate", codec_inflate },
+        { "crc32", codec_crc32 },
+        { "xml", codec_xml },
+        { "distance", codec_distance },
+        { "ascii_domain", codec_ascii_domain },
+        { "normal_email", codec_normal_email },
+        { NULL, NULL },
     };
     luaL_newlib(L, functions);
     lua_crypto_open(L);

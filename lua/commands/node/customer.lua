@@ -25,7 +25,7 @@ end
 --- Returns whether the search result `row` is an order of `person`. If the person has an email address, the addresses
 --- must match. Otherwise the caller found `row` by searching for the phone number, and the names must match too.
 local function is_order_of(person, row)
-    if person.email then return row.email and node.require("engine.addresses").is_same(person.email, row.email) end
+    if person.email then return node.require("usher.email").same(person.email, row.email) end
     return row.phone and row.name and row.name:lower() == person.name:lower()
 end
 

@@ -3,6 +3,7 @@
 --   code/CUSTOMER     the code that the guest has to enter
 --   guest/CUSTOMER    exists while the guest's email address counts as confirmed
 --   mailbox/ADDRESS   when the last code was sent, which guest last confirmed the address, and when
+local addresses = require "usher.email"
 local words = require "words"
 
 local MINUTE_MS = 60000
@@ -22,7 +23,7 @@ end
 ---Returns the storage key for an email address. Addresses that differ only in case or a `+tag` share a key.
 ---@param email string
 ---@return string
-local function mailbox_key(email) return "mailbox/" .. email:lower():gsub("%+[^@]*", "", 1) end
+local function mailbox_key(email) return "mailbox/" .. addresses.normal(email):gsub("%+[^@]*", "", 1) end
 
 ---Rejects the request if another guest has recently confirmed the same email address. Without this check, one person
 ---could use a single address to get many guests confirmed, one after another. `mailbox` is the address's stored record.
@@ -43,7 +44,7 @@ local request_code = command {
             button = words.request_button, show = applies_to } },
     run = function(tx, req)
         local email = req.email:match "^%s*(.-)%s*$"
-        if #email > 254 or not utf8.len(email) or not email:find '^[^%s%c@<>,;"]+@[^%s%c@<>,;"]+%.[^%s%c@<>,;".]+$' then
+        if not addresses.is_valid(email) then
             deny { code = "BADARG", message = "Please enter an address such as ann@example.org." }
         end
         local key = mailbox_key(email)
@@ -133,10 +134,15 @@ local function forget(tx, customer)
     local found = false
     for _, key in ipairs { "code/" .. customer, "guest/" .. customer } do
         local value = tx:get(key)
-        local mailbox = value and tx:get(mailbox_key(value.email))
+        local address_key = value and mailbox_key(value.email)
+        -- An earlier version of this plugin made the key from the address with only its ASCII letters in lower case.
+        if value and not tx:get(address_key) then
+            address_key = "mailbox/" .. value.email:lower():gsub("%+[^@]*", "", 1)
+        end
+        local mailbox = value and tx:get(address_key)
         -- Also delete the record of the email address, unless a different customer has confirmed that address.
         -- `mailbox.customer` is nil if the address is unconfirmed.
-        if mailbox and (mailbox.customer or customer) == customer then tx:set(mailbox_key(value.email), nil) end
+        if mailbox and (mailbox.customer or customer) == customer then tx:set(address_key, nil) end
         if value then tx:set(key, nil) end
         found = found or value ~= nil
     end

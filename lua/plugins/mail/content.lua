@@ -1,5 +1,6 @@
 --- Collects the data that a mail shows. The data is read in a single transaction, just before the mail is sent.
 local crypto = require "usher.crypto"
+local email = require "usher.email"
 local tickets = require "usher.tickets"
 
 local M = {}
@@ -136,12 +137,12 @@ end
 --- key gives access to all of that guest's orders. The result is therefore also nil if one of the guest's orders has a
 --- different e-mail address.
 local function link_key(tx, order)
-    local address = M.address(order):lower()
+    local address = M.address(order)
     local key = tx:guest_key(order.customer)
     local guest_orders = key and tx:orders { customer = order.customer } or {}
     for _, other in ipairs(guest_orders) do
         local other_address = M.address(other)
-        if other_address and other_address:lower() ~= address then return nil end
+        if other_address and not email.same(other_address, address) then return nil end
     end
     return key
 end

@@ -3,6 +3,7 @@
 ---   wait/CUSTOMER/EVENT   the address to notify when the waiting list offers seats
 ---   find/RANDOM           an address whose tickets should be sent again
 ---   cursor                the last key that delete_outdated has examined
+local addresses = require "usher.email"
 local crypto = require "usher.crypto"
 local triggers = require "triggers"
 
@@ -11,14 +12,8 @@ local M = {}
 local DAY_MS = 24 * 3600 * 1000
 local RESENT_ORDERS_MAX = 10 -- The maximum number of orders whose tickets are mailed again for one request to /resend.
 local KEYS_PER_TICK = 200
-local ADDRESS_BYTES_MAX, EVENT_ID_BYTES_MAX, LANGUAGE_TAG_BYTES_MAX = 254, 200, 35
+local EVENT_ID_BYTES_MAX, LANGUAGE_TAG_BYTES_MAX = 200, 35
 local WAIT_ADDRESS_KEEP_MS = 366 * DAY_MS -- How long to keep the email address of a customer on a waiting list.
-
---- Returns whether a value looks like one e-mail address. The function `mail` checks it fully when sending.
-local function is_address(value)
-    return type(value) == "string" and #value <= ADDRESS_BYTES_MAX and utf8.len(value) ~= nil
-        and value:find '^[^%s%c@<>,;"]+@[^%s%c@<>,;"]+$' ~= nil
-end
 
 local function bad_request(detail) return { status = 400, body = { code = "BADARG", detail = detail } } end
 
@@ -34,7 +29,7 @@ local function body_of(req) return type(req.json) == "table" and req.json or {} 
 ---@param req RouteRequest
 function M.resend_route(ctx, req)
     local email = body_of(req).email
-    if not is_address(email) then return bad_request(ADDRESS_REQUIRED) end
+    if not addresses.is_valid(email) then return bad_request(ADDRESS_REQUIRED) end
     local key = "find/" .. crypto.hex(crypto.random(12))
     ctx:set(key, { email = email, expires_at = now() + DAY_MS })
     ctx:enqueue("find", { key = key })
@@ -54,8 +49,7 @@ function M.find_orders(ctx, job)
     if not rows and code ~= "BADARG" then return nil, problem end
     local count = 0
     for _, row in ipairs(rows or {}) do
-        if count < RESENT_ORDERS_MAX and row.status == "booked" and (row.email or ""):lower() == request.email:lower()
-        then
+        if count < RESENT_ORDERS_MAX and row.status == "booked" and addresses.same(row.email, request.email) then
             local result, message, result_code = usher.mail_tickets { row.order, for_visitor = true }
             -- CONFLICT means that the order is no longer booked or has no address. Such an order is skipped.
             if not result and result_code ~= "CONFLICT" then return nil, message end
@@ -76,7 +70,7 @@ local function wait_key(customer, event_id) return ("wait/%s/%s"):format(custome
 ---@param req RouteRequest
 function M.wait_route(ctx, req)
     local body = body_of(req)
-    if not is_address(body.email) then return bad_request(ADDRESS_REQUIRED) end
+    if not addresses.is_valid(body.email) then return bad_request(ADDRESS_REQUIRED) end
     if type(body.event) ~= "string" or #body.event > EVENT_ID_BYTES_MAX or not body.event:find "^[^%s%c]+$" then
         return bad_request "the ID of an event is required"
     end

@@ -12,6 +12,7 @@
 #include "base/limits.h"
 #include "base/text.h"
 #include "policy/policy.h"
+#include "sandbox/email_address.h"
 #include "store/order_fields.h"
 
 #define ERASED_PREFIX      POLICY_INTERNAL_PREFIX "erased/"
@@ -37,13 +38,16 @@ static bool is_erased(const struct store *s, const char *kind, struct span text,
  * `index`. */
 static bool has_erased_address(const struct store *s, struct span text, uint64_t index)
 {
-    char lower[ADDRESS_BYTES];
+    char lower[ADDRESS_BYTES], normal[EMAIL_TEXT_BYTES_MAX];
     for (struct span address; (address = text_next_address(&text)).len > 0;) {
         size_t len = address.len < sizeof lower ? address.len : sizeof lower;
         for (size_t i = 0; i < len; i++) {
             lower[i] = (char)tolower((unsigned char)address.data[i]);
         }
-        if (is_erased(s, "email", span_make(lower, len), index)) {
+        /* Version 0.3.0 hashed addresses with only their ASCII letters in lower case. */
+        struct span former = span_make(lower, len), current = email_normal(former, normal);
+        if (is_erased(s, "email", former, index) ||
+            (!span_eq(former, current) && is_erased(s, "email", current, index))) {
             return true;
         }
     }
