@@ -1,6 +1,7 @@
 --- Formats an e-mail message (RFC 5322 and MIME). Names, subjects and file names are encoded, so that no text from a
 --- user can add a header or a recipient.
 local crypto = require "usher.crypto"
+local email = require "usher.email"
 local url = require "usher.url"
 
 local M = {}
@@ -46,21 +47,8 @@ local function header_text(text)
     return is_plain(text) and text or encoded_words(text)
 end
 
---- Returns whether the text is a single e-mail address of the plain form USER@DOMAIN, with at most 254 bytes. Quotes,
---- parentheses and spaces are not allowed. Non-ASCII UTF-8 characters are allowed (RFC 6531).
----@param text any
----@return boolean
-function M.is_address(text)
-    if type(text) ~= "string" or #text > 254 or not utf8.len(text) then return false end
-    -- The user name may contain the punctuation that RFC 5322 allows without quotes. \128-\255 matches non-ASCII bytes.
-    local user, domain = text:match "^([%w.!#$%%&'*+/=?^_`{|}~\128-\255-]+)@([%w.\128-\255-]+)$"
-    -- The user name and the domain must not start with a dot, end with a dot, or contain two dots in a row. In the
-    -- string ".USER.DOMAIN.", each of these mistakes shows up as "..".
-    return user ~= nil and not (".%s.%s."):format(user, domain):find("..", 1, true)
-end
-
 --- Converts an address to the form { name =, address = }. The input may be "a@b", "Name <a@b>" or a table in that form.
---- Returns nil if the address is invalid, or if the string is longer than 1,000 bytes.
+--- The result has an ASCII domain. It is nil if the address is invalid, or if the string is longer than 1,000 bytes.
 ---@param value string|MailAddress
 ---@return MailAddress?
 function M.mailbox(value)
@@ -69,7 +57,8 @@ function M.mailbox(value)
         local name, address = value:match '^"?([^<>@%c]-)"? ?<([^<>]*)>$'
         value = { name = name, address = address or value }
     end
-    return type(value) == "table" and M.is_address(value.address) and value or nil
+    local address = type(value) == "table" and email.for_relay(value.address)
+    return address and { name = value.name, address = address } or nil
 end
 
 --- Formats a list of mailboxes for a From, To, Cc or Reply-To header.
@@ -117,7 +106,7 @@ local function text_part(subtype, text)
 end
 
 --- Returns the MIME part of an attachment. A file name with unusual characters is encoded as in RFC 2231.
-local function attachment_part(file)
+local function attachment_part(file, content_id)
     local name = single_line(file.name)
     local is_simple = name:find "^[%w ._-]+$"
     local parameter = is_simple and ('filename="%s"'):format(name) or "filename*=UTF-8''" .. url.encode(name)
@@ -125,7 +114,7 @@ local function attachment_part(file)
     local disposition = file.id and "inline" or "attachment"
     local headers = ("Content-Type: %s\r\nContent-Disposition: %s;\r\n %s")
         :format(file.type or "application/octet-stream", disposition, parameter)
-    if file.id then headers = ("%s\r\nContent-ID: <%s>"):format(headers, file.id) end
+    if file.id then headers = ("%s\r\nContent-ID: <%s>"):format(headers, content_id) end
     return single_part(headers, file.body)
 end
 
@@ -141,13 +130,31 @@ local function multipart(subtype, parts)
         root_type, boundary, body, boundary)
 end
 
+--- Returns the Content-ID of each attachment by its `id`. A Content-ID must be unique in the world (RFC 2045, section
+--- 7), because mail programs cache images by it. An `id` with a domain counts as one.
+local function content_ids(attachments, unique, domain)
+    local ids = {}
+    for _, file in ipairs(attachments) do
+        local id = file.id and tostring(file.id)
+        if id then
+            local digest = crypto.sha256(unique .. id .. crypto.sha256(file.body)):sub(1, 16)
+            ids[id] = id:find("@", 1, true) and id or crypto.hex(digest) .. "@" .. domain
+        end
+    end
+    return ids
+end
+
 --- Returns the body with its MIME headers: the text, the HTML with its images, and the other attachments.
-local function format_body(message)
+local function format_body(message, unique, domain)
+    local ids = content_ids(message.attachments or {}, unique, domain)
+    -- A "cid:" URL (RFC 2392) is the value of an attribute, or the argument of url() in a style.
+    local html = message.html and message.html:gsub("([=(\"';]%s?[Cc][Ii][Dd]:)([%w@._-]+)",
+        function(before, id) return ids[id] and before .. ids[id] end)
     -- The parts are nested as mixed(alternative(text, related(HTML, images)), attachments).
-    local related, alternatives, mixed = { message.html and text_part("html", message.html) }, {}, {}
+    local related, alternatives, mixed = { html and text_part("html", html) }, {}, {}
     for _, file in ipairs(message.attachments or {}) do
-        local is_image_in_html = file.id and message.html
-        table.insert(is_image_in_html and related or mixed, attachment_part(file))
+        local is_image_in_html = file.id and html
+        table.insert(is_image_in_html and related or mixed, attachment_part(file, file.id and ids[tostring(file.id)]))
     end
     -- The message can lack the text or the HTML. multipart() returns nil for an empty list, and nil adds no part.
     alternatives[1] = message.text and text_part("plain", message.text)
@@ -163,15 +170,16 @@ end
 function M.format(message, date)
     -- Messages with the same `id` get the same Message-ID, so that a receiver can recognize a repeated one.
     local unique = message.id and crypto.sha256(message.id):sub(1, 16) or crypto.random(16)
+    local domain = message.from[1].address:match "@(.*)"
     local lines = { "Date: " .. format_date(date), "Subject: " .. header_text(message.subject), "MIME-Version: 1.0",
-        ("Message-ID: <%s@%s>"):format(crypto.hex(unique), message.from[1].address:match "@(.*)"),
+        ("Message-ID: <%s@%s>"):format(crypto.hex(unique), domain),
         "Auto-Submitted: auto-generated" } -- This header prevents out-of-office replies (RFC 3834).
     for _, header in ipairs { "From", "To", "Cc", "Reply-To" } do
         local field = header:lower():gsub("-", "_") -- For example, "Reply-To" becomes "reply_to".
         local mailboxes = message[field]
         if #mailboxes > 0 then lines[#lines + 1] = header .. ": " .. format_mailboxes(mailboxes) end
     end
-    return table.concat(lines, "\r\n") .. "\r\n" .. format_body(message)
+    return table.concat(lines, "\r\n") .. "\r\n" .. format_body(message, unique, domain)
 end
 
 return M

@@ -248,7 +248,7 @@ function http(request) end
 ---
 --- | Error code | Meaning |
 --- |---|---|
---- | `NOTREADY` | Nothing was sent, but a retry may work: the connection or login failed, or the relay replied 4xx. |
+--- | `NOTREADY` | Nothing was sent, but a retry may work: no connection, a 4xx reply, or a rejected login or sender. |
 --- | `DENIED` | The relay rejected the message or one of its recipients permanently. Nothing was sent. |
 --- | `UNKNOWN` | The relay did not reply to the message. It may still deliver it. |
 --- | `NOPERM` | The profile has no relay. |
@@ -288,7 +288,8 @@ function mail(message) end
 ---@field name string The file's name.
 ---@field body string The file's contents.
 ---@field type? string The media type. The default is `application/octet-stream`.
----@field id? string Makes the file an inline image, which the HTML body shows with `<img src="cid:ID">`.
+---@field id? string Makes the file an inline image, which the HTML body shows with `<img src="cid:ID">`. An
+--- ID without `@` is replaced in both places by one that no other mail has.
 
 -- ---- Time ----
 
@@ -328,7 +329,8 @@ json = nil
 --- Loads a built-in module. A client script can also load the files in its own folder, and the module `usher.script`
 --- (see `ScriptModule`). A node script is a single file, so it cannot load modules of its own.
 ---@param name string `cjson` or `cjson.safe`, which have the interface of lua-cjson 2.1.0, or one of the
---- [libraries](libraries.md): `usher.crypto`, `usher.csv`, `usher.html`, `usher.money`, `usher.qr` or `usher.url`.
+--- [libraries](libraries.md): `usher.crypto`, `usher.csv`, `usher.email`, `usher.html`, `usher.money`, `usher.qr` or
+--- `usher.url`.
 ---@return table module The module.
 function require(name) end
 

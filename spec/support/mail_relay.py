@@ -1,18 +1,24 @@
-"""An SMTP relay for specs: mail_relay.py PORT [CERTIFICATE KEY].
+"""An SMTP relay for specs: mail_relay.py PORT [CERTIFICATE KEY [MECHANISM_TO_OMIT...]].
 
 It prints each message as one line of JSON, as Python's own mail parser reads it. With a certificate, it requires
-STARTTLS and the login box-office:relay-password. The recipient's name selects a fault: unknown@, full@ or slow@.
+STARTTLS and the login box-office:relay-password, and offers SMTPUTF8. The name in an address selects a fault: slow@, or
+one of the tables below.
 """
 import asyncio
 import email
 import email.policy
+import hmac
 import json
 import ssl
 import sys
 
 from aiosmtpd.smtp import SMTP, AuthResult
 
-REJECTIONS = {"unknown": "550 no such user", "full": "452 mailbox full"}
+SENDER_REJECTIONS = {"blocked": "550 daily limit exceeded"}
+REJECTIONS = {"unknown": "550 no such user", "full": "452 mailbox full", "gone": "550 5.1.1 no such user",
+              "limited": "554 5.7.1 you have exceeded your quota"}
+MESSAGE_REJECTIONS = {"quota": "550-5.4.5 daily sending limit exceeded\r\n550 5.4.5 see the help pages",
+                      "spam": "554 5.7.1 this looks like spam"}
 
 
 def describe_part(part):
@@ -22,14 +28,26 @@ def describe_part(part):
 
 
 class Handler:
+    async def auth_CRAM__MD5(self, server, arguments):
+        answer = await server.challenge_auth("<1@relay.example>")
+        digest = hmac.new(b"relay-password", b"<1@relay.example>", "md5").hexdigest()
+        return AuthResult(success=answer == b"box-office " + digest.encode(), handled=False, auth_data="CRAM-MD5")
+
+    async def handle_MAIL(self, server, session, envelope, address, options):
+        envelope.mail_from = address
+        return SENDER_REJECTIONS.get(address.split("@")[0], "250 OK")
+
     async def handle_RCPT(self, server, session, envelope, address, options):
         envelope.rcpt_tos.append(address)
         return REJECTIONS.get(address.split("@")[0], "250 OK")
 
     async def handle_DATA(self, server, session, envelope):
+        if rejection := MESSAGE_REJECTIONS.get(envelope.rcpt_tos[0].split("@")[0]):
+            return rejection
         message = email.message_from_string(envelope.content.decode(), policy=email.policy.SMTPUTF8)
         print(json.dumps({
             "sender": envelope.mail_from, "recipients": envelope.rcpt_tos,
+            "greeting": session.host_name, "mechanism": session.auth_data,
             "headers": {name.lower(): str(value) for name, value in message.items()},
             "to": [[one.display_name, one.addr_spec] for one in message["To"].addresses],
             "structure": [part.get_content_type() for part in message.walk()],
@@ -43,11 +61,12 @@ class Handler:
 
 
 def check_login(server, session, envelope, mechanism, login):
-    return AuthResult(success=(login.login, login.password) == (b"box-office", b"relay-password"), handled=False)
+    return AuthResult(success=(login.login, login.password) == (b"box-office", b"relay-password"), handled=False,
+                      auth_data=mechanism)
 
 
-async def main(port, certificate=None, key=None):
-    options = {"enable_SMTPUTF8": True, "hostname": "relay.example"}
+async def main(port, certificate=None, key=None, *omitted):
+    options = {"enable_SMTPUTF8": bool(certificate), "hostname": "relay.example", "auth_exclude_mechanism": omitted}
     if certificate:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(certificate, key)

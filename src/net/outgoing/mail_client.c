@@ -9,6 +9,7 @@
 #include <curl/curl.h>
 #include <fcntl.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -16,8 +17,14 @@
 #include "base/limits.h"
 #include "base/list.h"
 #include "base/mem.h"
+#include "net/outgoing/smtp_replies.h"
 
 #define SOCKETS_MAX 16 /* libcurl opens one socket for each address of the relay that it tries. */
+
+/* By itself, libcurl prefers Kerberos, NTLM and digests, which relays offer even for accounts that
+ * cannot use them. */
+#define USUAL_LOGINS "AUTH=PLAIN;AUTH=LOGIN"
+#define OTHER_LOGINS "AUTH=CRAM-MD5;AUTH=DIGEST-MD5;AUTH=NTLM"
 
 /* One message on its way to the relay. */
 struct mail_submission {
@@ -31,10 +38,12 @@ struct mail_submission {
     atomic_int sockets_count;
     CURL *easy;
     struct curl_slist *recipients;
+    size_t recipients_count;
+    bool needs_utf8; /* An address has characters beyond ASCII. */
     struct buf message;
     size_t sent_bytes;
     CURLcode result;
-    char reason[CURL_ERROR_SIZE];
+    struct smtp_replies replies;
     void (*cb)(void *arg, const struct error *e); /* NULL after the message was cancelled. */
     void *arg;
 };
@@ -93,20 +102,34 @@ static int is_aborted(void *arg, curl_off_t download_total, curl_off_t downloade
     return atomic_load(&m->aborted);
 }
 
-/* libcurl calls this for each reply line from the SMTP server. It saves the first error reply, such
- * as "550 unknown user", because libcurl's own error message omits that text. */
-static size_t keep_error_reply(char *line, size_t size, size_t count, void *arg)
+/* libcurl calls this for each reply line from the SMTP server. */
+static size_t read_reply(char *line, size_t size, size_t count, void *arg)
 {
     struct mail_submission *m = arg;
-    size_t len = 0;
-    if (m->reason[0] == 0 && size * count > 3 && (line[0] == '4' || line[0] == '5')) {
-        /* Copy up to the first control character, which is normally the line's CR. */
-        while (len < size * count && len < sizeof m->reason - 1 && line[len] >= ' ') {
-            len++;
-        }
-        memcpy(m->reason, line, len); /* The buffer is zeroed, so the text ends with a NUL. */
-    }
+    smtp_replies_read(&m->replies, span_make(line, size * count));
     return size * count;
+}
+
+static bool lacks_utf8(const struct mail_submission *m)
+{
+    return m->needs_utf8 && m->replies.logged_in && !m->replies.offers_utf8;
+}
+
+/* libcurl calls this after the login. It would send a UTF-8 address to any relay, which RFC 6531,
+ * section 3.2, forbids. */
+// NOLINTNEXTLINE(readability-non-const-parameter): libcurl defines the signature.
+static int begin_message(void *arg, char *relay_ip, char *own_ip, int relay_port, int own_port)
+{
+    struct mail_submission *m = arg;
+    (void)relay_ip, (void)own_ip, (void)relay_port, (void)own_port;
+    smtp_replies_begin_message(&m->replies);
+    return lacks_utf8(m) ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
+}
+
+/* Returns whether the relay offered none of the login mechanisms that libcurl was allowed. */
+static bool found_no_login(const struct mail_submission *m)
+{
+    return m->result == CURLE_LOGIN_DENIED && m->replies.rejection[0] == 0;
 }
 
 /* Sends one message on its own thread, and wakes the event loop when it has finished. */
@@ -114,6 +137,10 @@ static void run_submission(void *arg)
 {
     struct mail_submission *m = arg;
     m->result = curl_easy_perform(m->easy);
+    if (found_no_login(m)) {
+        (void)curl_easy_setopt(m->easy, CURLOPT_LOGIN_OPTIONS, OTHER_LOGINS);
+        m->result = curl_easy_perform(m->easy);
+    }
     /* Stop receiving first, so that curl_easy_cleanup() does not wait for the reply to its QUIT. */
     stop_receiving(m);
     curl_easy_cleanup(m->easy);
@@ -146,28 +173,33 @@ static void free_submission(struct mail_submission *m)
 
 /* Describes in `e` why sending a message failed. The error code is:
  *   ERR_CANCELED     if the message was aborted
- *   ERR_DENIED       for a permanent failure, which is a 5xx reply (RFC 5321, 4.2.1)
+ *   ERR_DENIED       if the message or a recipient can never pass this relay
  *   ERR_UNKNOWN      if the relay may have accepted the message
- *   ERR_UNREACHABLE  for a temporary failure, such as a 4xx reply
- *
- * A failed login counts as temporary, because the message itself is not the cause. */
+ *   ERR_UNREACHABLE  for any other failure, such as a 4xx reply, a failed login or a quota */
 static void describe_failure(const struct mail_submission *m, struct error *e)
 {
-    /* `reason` is the relay's error reply, if any. The code 530 means "authentication required". */
-    bool login_failed = m->result == CURLE_LOGIN_DENIED || strncmp(m->reason, "530", 3) == 0;
+    const char *rejection = m->replies.rejection;
     /* If the relay does not offer TLS, report libcurl's error and ignore the relay's reply. */
-    bool replied = m->reason[0] != 0 && m->result != CURLE_USE_SSL_FAILED;
+    bool replied = rejection[0] != 0 && m->result != CURLE_USE_SSL_FAILED;
+    const char *reason = replied ? rejection : curl_easy_strerror(m->result);
     int code = ERR_UNREACHABLE;
     if (atomic_load(&m->aborted)) {
         code = ERR_CANCELED;
-    } else if (replied && m->reason[0] == '5' && !login_failed) {
+    } else if (lacks_utf8(m)) {
+        code = ERR_DENIED;
+        reason = "it lacks SMTPUTF8, which an address with such letters before the @ needs";
+    } else if (found_no_login(m)) {
+        reason = "it offers no login with a password";
+    } else if (smtp_replies_are_final(&m->replies, m->recipients_count)) {
         code = ERR_DENIED;
     } else if (!replied && m->sent_bytes == m->message.len) {
         code = ERR_UNKNOWN; /* The whole message was sent, so the relay may have accepted it. */
     }
-    (void)error_set(e, code, "the mail relay %s: %s", m->client->config->relay,
-                    replied ? m->reason : curl_easy_strerror(m->result));
-    if (login_failed) {
+    (void)error_set(e, code, "the mail relay %s: %s", m->client->config->relay, reason);
+    if (found_no_login(m)) {
+        error_hint(e, "use a relay that offers AUTH PLAIN or AUTH LOGIN");
+    } else if (m->result == CURLE_LOGIN_DENIED || strncmp(rejection, "530", 3) == 0) {
+        /* The code 530 means "authentication required". */
         error_hint(e, "check mail.user and mail.password in config.lua");
     } else if (m->result == CURLE_USE_SSL_FAILED) {
         error_hint(
@@ -201,12 +233,25 @@ static void on_wakeup(uv_async_t *handle)
     }
 }
 
+/* Sets the relay's URL, whose path libcurl sends as the name in its greeting. Without a path it
+ * would send the machine's short name, although RFC 5321, 4.1.4, asks for a domain or an address.
+ */
+static void set_url(CURL *easy, const char *relay, const char *sender)
+{
+    char url[1024];
+    const char *at = strrchr(sender, '@');
+    const char *name = at != NULL && strchr(at, '.') != NULL ? at + 1 : "%5B127.0.0.1%5D";
+    bool has_name = strchr(relay + sizeof "smtps://" - 1, '/') != NULL;
+    int len = snprintf(url, sizeof url, "%s/%s", relay, name);
+    (void)curl_easy_setopt(easy, CURLOPT_URL, has_name || len >= (int)sizeof url ? relay : url);
+}
+
 /* Sets the libcurl options of a submission. libcurl copies the strings. */
 static void set_options(struct mail_submission *m, const struct mail_call *call)
 {
     const struct config_mail *config = m->client->config;
     CURL *easy = m->easy;
-    (void)curl_easy_setopt(easy, CURLOPT_URL, config->relay);
+    set_url(easy, config->relay, call->sender);
     (void)curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "smtp,smtps");
     /* An empty proxy also overrides the proxy environment variables. */
     (void)curl_easy_setopt(easy, CURLOPT_PROXY, "");
@@ -219,13 +264,16 @@ static void set_options(struct mail_submission *m, const struct mail_call *call)
     (void)curl_easy_setopt(easy, CURLOPT_USERNAME, call->user != NULL ? call->user : config->user);
     (void)curl_easy_setopt(easy, CURLOPT_PASSWORD,
                            call->password != NULL ? call->password : config->password);
+    (void)curl_easy_setopt(easy, CURLOPT_LOGIN_OPTIONS, USUAL_LOGINS);
     (void)curl_easy_setopt(easy, CURLOPT_MAIL_FROM, call->sender);
     (void)curl_easy_setopt(easy, CURLOPT_MAIL_RCPT, m->recipients);
     (void)curl_easy_setopt(easy, CURLOPT_UPLOAD, 1L);
     (void)curl_easy_setopt(easy, CURLOPT_READFUNCTION, read_message);
     (void)curl_easy_setopt(easy, CURLOPT_READDATA, m);
-    (void)curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, keep_error_reply);
+    (void)curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, read_reply);
     (void)curl_easy_setopt(easy, CURLOPT_HEADERDATA, m);
+    (void)curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, begin_message);
+    (void)curl_easy_setopt(easy, CURLOPT_PREREQDATA, m);
     (void)curl_easy_setopt(easy, CURLOPT_XFERINFOFUNCTION, is_aborted);
     (void)curl_easy_setopt(easy, CURLOPT_XFERINFODATA, m);
     (void)curl_easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, keep_socket);
@@ -238,6 +286,16 @@ static void set_options(struct mail_submission *m, const struct mail_call *call)
     (void)curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)OUTGOING_CONNECT_MS);
 }
 
+static bool is_ascii(struct span text)
+{
+    for (size_t i = 0; i < text.len; i++) {
+        if ((uint8_t)text.data[i] >= 0x80) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Copies the message and starts the submission's thread. Returns false if resources run out. */
 static bool start_submission(struct mail_submission *m, const struct mail_call *call)
 {
@@ -247,7 +305,11 @@ static bool start_submission(struct mail_submission *m, const struct mail_call *
             return false;
         }
         m->recipients = longer;
+        m->recipients_count++;
+        m->needs_utf8 = m->needs_utf8 || !is_ascii(span_of(*address));
     }
+    /* Everything in a message is encoded as ASCII, except the addresses in its headers. */
+    m->needs_utf8 = m->needs_utf8 || !is_ascii(call->message);
     buf_put(&m->message, call->message.data, call->message.len);
     m->easy = curl_easy_init();
     if (m->easy == NULL || m->message.failed) {
