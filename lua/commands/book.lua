@@ -9,6 +9,7 @@
 local alternatives = require "engine.alternatives"
 local helpers = require "engine.order_helpers"
 local overrides = require "engine.overrides"
+local plugins = require "engine.plugin_runner"
 local staff = require "engine.staff"
 local pcall = pcall -- A local is faster to look up than a global.
 
@@ -265,7 +266,9 @@ local function extend(tx, req)
         end
         if req.ttl then deny { code = "BADARG", message = "--ttl and --until cannot be combined" } end
         helpers.check_deadline(tx, req["until"])
-        return tx:extend(order, req["until"], { rules = false })
+        tx:extend(order, req["until"], { rules = false })
+        if plugins.announce then plugins.announce(tx, order, "extended") end -- Version 0.3.0 lacks the function.
+        return order
     end
     local ends_at = tx.now + (req.ttl or helpers.hold_ttl(tx, order.seats))
     -- If the hold already lasts longer, return the order unchanged, with the extra field `already`.

@@ -1,6 +1,7 @@
 --- The commands that change existing orders: move, set-seats, swap, split and give.
 local helpers = require "engine.order_helpers"
 local overrides = require "engine.overrides"
+local plugins = require "engine.plugin_runner"
 
 --- Returns the module that moves check-ins along with seats, loading it on first use. A policy may contain a copy of
 --- this file. That copy must also load on older Usher versions, which lack the module.
@@ -184,6 +185,7 @@ end
 local function give(tx, req)
     helpers.need_live(req.order)
     if req.order.customer == req.customer then return helpers.with(tx, req.order, { already = true }) end
+    if plugins.announce then plugins.announce(tx, req.order, "passing") end -- Version 0.3.0 lacks the function.
     return tx:give(req.order, req.customer)
 end
 
