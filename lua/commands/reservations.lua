@@ -3,6 +3,7 @@ local attempts = require "engine.payment_attempts"
 local audit = require "engine.audit"
 local helpers = require "engine.order_helpers"
 local overrides = require "engine.overrides"
+local plugins = require "engine.plugin_runner"
 local queue = require "usher.queue"
 local waiting_list = require "engine.waiting_list"
 
@@ -22,7 +23,9 @@ local function reserve(tx, req)
     if contact then tx:set_contact(order, contact) end
     -- tx:take has created a hold of the default duration, and checked the policy's rules for it. Now extend the hold to
     -- the deadline. This step skips the rules, so that they cannot limit the duration.
-    return tx:extend(order, req["until"], { rules = false })
+    tx:extend(order, req["until"], { rules = false })
+    plugins.announce(tx, order, "reserved")
+    return order
 end
 
 -- ---- Calling off an event ----

@@ -83,19 +83,4 @@ function M.remove(value, is_erased, whole)
     return rest, true, others
 end
 
---- Returns whether two email addresses are equal, ignoring case. The comparison is loose for international domains: a
---- part that starts with "xn--" (Punycode) matches any non-ASCII part. Use this function only to check search results,
---- because the search has already compared the domains exactly.
----@param a string
----@param b string
----@return boolean
-function M.is_same(a, b)
-    -- Returns the address in lower case, with "*" in place of each dot-separated part that matches `pattern`. The two
-    -- %f patterns match the start and the end of a part.
-    local function masked(address, pattern) return (address:lower():gsub("%f[^@.]" .. pattern .. "%f[.\0]", "*")) end
-    local ASCII_FORM, UNICODE_FORM = "xn%-%-[%w-]+", "[^@.]*[\128-\255][^@.]*"
-    return a:lower() == b:lower() or masked(a, ASCII_FORM) == masked(b, UNICODE_FORM)
-        or masked(a, UNICODE_FORM) == masked(b, ASCII_FORM)
-end
-
 return M

@@ -7,6 +7,7 @@
 local addresses = require "engine.addresses"
 local audit = require "engine.audit"
 local crypto = require "usher.crypto"
+local email = require "usher.email"
 local erasures = require "engine.erasures"
 local queue = require "usher.queue"
 local waiting_list = require "engine.waiting_list"
@@ -31,7 +32,11 @@ local function count(scan, name, number) scan.counts[name] = scan.counts[name] +
 local function is_wanted(scan, kind, text, since)
     -- `next` avoids computing the hash when there is nothing of this kind to erase.
     local time = next(scan.wanted[kind]) and scan.wanted[kind][erasures.hash(text)]
-    return time ~= nil and time >= (since or 0)
+    if time ~= nil and time >= (since or 0) then return true end
+    -- An address is listed in its normal form, or by version 0.3.0 with only its ASCII letters in lower case.
+    local normal = kind == "email" and text:find "[\128-\255]" and email.normal(text) or text
+    time = normal ~= text and scan.wanted.email[erasures.hash(normal)]
+    return time and time >= (since or 0) or false
 end
 
 --- Returns a true value if a customer ID is on the scan's list of things to erase, either as a customer or as an email

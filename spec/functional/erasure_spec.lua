@@ -164,6 +164,21 @@ describe("erasure", function()
         assert.equal(shops.signature(request, shops.SECRET), request.headers["webhook-signature"])
     end)
 
+    it("finds another spelling of an address, in orders and in waiting webhooks", function()
+        shop = shops.start()
+        shop.status = 503
+        start { n = 1, profile = shops.profile(shop.port, 'events = { "booked" }') }
+        must(1, "add-event", "1", '[{"row":"A","seats":6}]')
+        local order = must(1, "book", "1", "ann", "A1", "--metadata",
+            '{"email":"ann@example.org","friend":"Öla@BÜCHER.example"}').order
+        assert.equal(1, must(1, "forget", "--email", "öla@xn--bcher-kva.example").orders)
+        assert.equal("[erased]", must(1, "order", order).metadata.friend)
+        process.wait_for("a redacted attempt", 30, function()
+            must(1, "webhooks", "--retry", "shop")
+            return shop.requests[1] and not shop.requests[#shop.requests].body:find "friend"
+        end)
+    end)
+
     it("applies erasures and revoked keys again after a restore", function()
         start { n = 1 }
         must(1, "add-event", "1", '[{"row":"A","seats":6}]')

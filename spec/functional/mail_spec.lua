@@ -6,11 +6,11 @@ local process = require "spec.support.process"
 describe("mail{}", function()
     local dir, relays, clusters
 
-    --- Starts a relay, with TLS and a login if `secure` is set.
-    local function start_relay(secure)
+    --- Starts a relay, with TLS and a login if `secure` is set. `...` are login mechanisms that it does not offer.
+    local function start_relay(secure, ...)
         local port = cluster.free_port()
         local relay = process.start({ "/usr/bin/python3", "spec/support/mail_relay.py", tostring(port),
-            secure and dir .. "/relay.pem" or nil, secure and dir .. "/relay.key" or nil },
+            secure and dir .. "/relay.pem" or nil, secure and dir .. "/relay.key" or nil, ... },
             { out = ("%s/relay-%d.out"):format(dir, port), err = dir .. "/relay.err" })
         relays[#relays + 1], relay.url = relay, "smtp://127.0.0.1:" .. port
         process.wait_for("the relay", 30, function() return relay:output():find "ready" end)
@@ -68,12 +68,62 @@ describe("mail{}", function()
             { message.headers.subject, message.headers.from, message.headers.bcc })
         assert.same({ "multipart/mixed", "multipart/alternative", "text/plain", "multipart/related", "text/html",
             "image/png", "text/calendar" }, message.structure)
-        assert.same({ "Row A\r\n.\r\nSeat 1", "00ff", "<code>", "Théâtre.ics" },
-            { message.parts[1].content, message.parts[3].content, message.parts[3].id, message.parts[4].name })
+        assert.same({ "Row A\r\n.\r\nSeat 1", "00ff", "Théâtre.ics" },
+            { message.parts[1].content, message.parts[3].content, message.parts[4].name })
         assert.is_true(message.longest_line <= 78, message.longest_line)
 
         assert.equal("sent", send(c, HELLO .. ', id = "job-7"'))
         assert.equal(message.headers["message-id"], last_message(relay).headers["message-id"])
+    end)
+
+    it("gives each inline image a Content-ID that no other mail has", function()
+        local ids = {}
+        for i = 1, 2 do
+            assert.equal("sent", send(c, [[to = "ann@example.org", subject = "Tickets",
+                html = '<img src="cid:t-1"><img src="cid:t-10"><img src="cid:own@venue.example"> cid:t-1',
+                attachments = { { name = "a", body = "a", id = "t-1" }, { name = "b", body = "a", id = "t-10" },
+                    { name = "c", body = "c", id = "own@venue.example" } }]]))
+            local parts = last_message(relay).parts
+            local first, second = parts[2].id:match "^<(%x+@venue.example)>$", parts[3].id:match "^<(.*)>$"
+            assert.equal(('<img src="cid:%s"><img src="cid:%s"><img src="cid:own@venue.example"> cid:t-1')
+                :format(first, second), parts[1].content)
+            assert.equal("<own@venue.example>", parts[4].id)
+            assert.are_not.equal(first, second)
+            ids[i] = first
+        end
+        assert.are_not.equal(ids[1], ids[2])
+    end)
+
+    it("greets with a full name, and prefers PLAIN or LOGIN to other logins", function()
+        assert.equal("sent", send(c, HELLO))
+        assert.equal("venue.example", last_message(relay).greeting)
+        assert.is_true(({ PLAIN = true, LOGIN = true })[last_message(relay).mechanism])
+        local old = start_relay(true, "PLAIN", "LOGIN")
+        assert.equal("sent", send(start_node(('relay = "%s/node1.venue.example", user = "box-office", '
+            .. 'password = "relay-password", ca = %q'):format(old.url, dir .. "/relay.pem")), HELLO))
+        assert.same({ "node1.venue.example", "CRAM-MD5" }, { last_message(old).greeting, last_message(old).mechanism })
+    end)
+
+    it("sends a domain as Punycode, and other Unicode only to a relay that offers SMTPUTF8", function()
+        local plain = start_relay(false)
+        local node = start_node(('relay = %q, tls = "none"'):format(plain.url))
+        assert.equal("sent", send(node, 'from = "t@théâtre.example", ' .. HELLO:gsub("example.org", "Bücher.example")))
+        local message = last_message(plain)
+        assert.same({ "ann@xn--bcher-kva.example", "ann@xn--bcher-kva.example", "t@xn--thtre-4qa2c.example" },
+            { message.recipients[1], message.headers.to, message.headers.from })
+        for _, field in ipairs { "bcc", "reply_to" } do
+            local code, output = send(node, ('%s, %s = "zoë@example.org"'):format(HELLO, field))
+            assert.equal("DENIED", code)
+            assert.matches("SMTPUTF8", output)
+        end
+    end)
+
+    it("treats a quota or a rejected sender as temporary, even with a 5xx reply", function()
+        for name, code in pairs { quota = "NOTREADY", limited = "NOTREADY", gone = "DENIED", spam = "DENIED" } do
+            assert.equal(code, send(c, (HELLO:gsub("ann", name))), name)
+        end
+        assert.equal("NOTREADY", send(c, HELLO .. ', from = "blocked@venue.example"'))
+        assert.equal("DENIED", send(c, HELLO .. ', cc = "unknown@example.org"'))
     end)
 
     it("keeps a user's text out of the headers", function()

@@ -40,10 +40,8 @@ describe("search", function()
         assert.equal("c1", found("munoz", "ines"))
     end)
 
-    it("makes `forget-email` fail if it cannot look up the other form of a domain name", function()
-        local reply, why = c:call(leader, "forget-email", "--email", ("a"):rep(256) .. "@müller.example")
-        assert.is_nil(reply)
-        assert.matches("^BADARG the address was erased only as given", why)
+    it("is not needed for `forget-email` to find the other form of a domain name", function()
+        assert.equal(0, c:must(leader, "forget-email", "--email", ("a"):rep(256) .. "@müller.example").orders)
     end)
 
     it("finds an international domain name in either form", function()

@@ -36,19 +36,19 @@ local function erase(list)
     return totals
 end
 
---- Returns the set of lower-case spellings of an email address. An international domain may be stored in Unicode or in
---- Punycode, so the orders are searched for both. If that search fails, the second result is its error.
+--- Returns the set of the spellings of an email address whose hashes are erased. Its normal form is enough, except that
+--- version 0.3.0 compares only ASCII letters without case. While such a node runs, the orders are searched for the
+--- other spellings. If that search fails, the second result is its error.
 local function spellings_of(address)
-    local spellings = { [address:lower()] = true }
-    -- The domain is international if it has a non-ASCII byte or the Punycode prefix "xn--".
-    local has_international_domain = address:find "@.*[\128-\255]" or address:lower():find "@.*xn%-%-"
-    if has_international_domain then
+    local email = node.require "usher.email"
+    local spellings = { [email.normal(address)] = true }
+    if node.status().feature_level >= 4 then return spellings end
+    spellings[address:lower()] = true
+    if address:find "[\128-\255]" or address:lower():find "@.*xn%-%-" then
         local rows, message, code = usher.call("usher:search", { text = json.list { address }, limit = 1000 })
         if not rows then return spellings, { message = message, code = code } end
         for _, row in ipairs(rows) do
-            if row.email and node.require("engine.addresses").is_same(address, row.email) then
-                spellings[row.email:lower()] = true
-            end
+            if email.same(address, row.email) then spellings[row.email:lower()] = true end
         end
     end
     return spellings

@@ -2,6 +2,7 @@
 -- action is a form on the buyer's order page. See docs/guides/self-service.md.
 local change_fees = require "change_fees"
 local dates = require "dates"
+local email = require "usher.email"
 local formats = require "formats"
 local resale = require "resale"
 local terms = require "terms"
@@ -38,16 +39,14 @@ end
 local function pass(tx, req)
     local order = req.order
     local places, _, is_whole = terms.select(tx, order, "pass", req.tickets)
-    -- The text must be a single address of the form NAME@HOST.DOMAIN, without spaces, control characters or any of
-    -- <>,;". The part after the @ must not start or end with a dot. SMTP limits an address to 254 bytes.
-    local is_address = #req.email <= 254
-        and req.email:find '^[^%s%c@<>,;"]+@[^%s%c@<>,;".]+%.[^%s%c@<>,;"]*[^%s%c@<>,;".]$'
-        and not req.email:find("..", 1, true)
-    if not is_address or #req.name > 200 or req.name:find "%c" then words.reject(order, "BADARG", "bad_recipient") end
+    if not email.is_valid(req.email) or #req.name > 200 or req.name:find "%c" then
+        words.reject(order, "BADARG", "bad_recipient")
+    end
     -- The seller must keep an order that has open resale offers, because the money from a resale is refunded to it.
     if is_whole and resale.has_offers(tx, order) then words.reject(order, "CONFLICT", "offer_open") end
     local language = (order.contact or {}).language
     local part = is_whole and order or tx:split(order, places)
+    tx:announce(part, "passing", { from = order.id })
     tx:set_contact(tx:give(part, new_guest(tx)), { name = req.name, email = req.email, language = language })
     return { message = words.label("pass_done", { email = req.email }) }
 end

@@ -87,6 +87,16 @@
 --- own data, and returns true if the policy had data about that customer.
 ---@field reschedule? fun(tx: Tx, event: Event, previous: integer|nil) Only in a plugin. Runs when `set-event` changes
 --- an event's start. `previous` is the former `event.starts_at`.
+---@field notice? fun(tx: Tx, order: Order, notice: Notice) Only in a plugin. Runs when a command or a plugin announces
+--- a change of an order that has no hook of its own.
+
+--- An announced change of an order. Built-in commands announce `reserved` and `extended` (a hold has a new deadline),
+--- `passing` (the order is about to be transferred, and still has its contact details), `readdressed`, `reissued`, and
+--- `instructions` (`data` has a payment attempt's `instructions` and `orders`). Plugins use `tx:announce`.
+---@class Notice
+---@field name string What has happened.
+---@field data table The details, which depend on the name.
+---@field source? string The plugin that announced it. It is nil for a built-in command.
 
 --- A fee, discount or tax that appears as a line on each order's bill. A charge has either `price` or `percent`.
 ---@class Charge: Closed

@@ -149,6 +149,12 @@ function Tx:key_at(prefix, position) end
 ---@param value? any Its data, which must be encodable as JSON.
 function Tx:emit(name, value) end
 
+--- Runs the `notice` hooks of all plugins. Only a plugin has this method.
+---@param order Order The order that has changed.
+---@param name string What has happened, such as `resale_offered`.
+---@param data? table The details.
+function Tx:announce(order, name, data) end
+
 --- Adds a [durable job](../guides/jobs.md). The leader runs the job at least once, after the transaction has committed.
 ---@param name string The name that selects the job's handler. It consists of letters, digits, `_`, `-` and `.`.
 ---@param data? any What the handler receives as `job.data`. It must be encodable as at most 32 KiB of JSON.
