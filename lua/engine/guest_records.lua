@@ -7,6 +7,7 @@
 ---   \1guests/NETWORK EVENT clock NAME   a timer for how long the network has held a ticket (engine/guest_clocks.lua)
 ---   \1guests/NETWORK EVENT slot         where the last search for an unused timer ended; valid until `expires_at`
 ---   \1guests/NETWORK EVENT total        a cached upper bound on the seats of all claims; valid until `expires_at`
+---   \1guests/changes ORDER              how often guests have changed an order (engine/guest_changes.lua)
 ---   \1guests/                           the last key that M.sweep has examined
 local productions = require "engine.productions"
 
@@ -44,6 +45,11 @@ local USED_MAX = 10
 function M.key(network, event, kind, name)
     return ("%s%s %s %s%s"):format(PREFIX, network, event.id, kind, name and " " .. name or "")
 end
+
+--- Returns the key of the record that counts the changes to an order.
+---@param order_id string
+---@return string
+function M.changes_key(order_id) return PREFIX .. "changes " .. order_id end
 
 --- Counts a hold toward the seat limit of a guest's IP network. The hold is an offer from the waiting list.
 ---@param tx Tx
@@ -109,6 +115,10 @@ end
 
 --- Returns whether a stored record about a guest's IP network no longer affects any limit, and so can be deleted.
 local function is_outdated(tx, record)
+    if record.changes then
+        local order = tx:order(record.order)
+        return not order or order.status ~= "held" and order.status ~= "booked"
+    end
     -- A record with `since` measures how long a seat has been held. read_clock returns nil if that no longer matters.
     if record.since then return not M.read_clock(tx, record) end
     -- A record with `event` points to an order or a waiting list entry.

@@ -1,5 +1,6 @@
 --- Runs commands for guests of the shop, as the `guest` declarations of the commands specify (docs/guides/guests.md).
 local answers = require "engine.answers"
+local guest_changes = require "engine.guest_changes"
 local guest_share = require "engine.guest_share"
 local sale_dates = require "engine.sale_dates"
 
@@ -78,7 +79,8 @@ end
 ---@param customer string The guest's customer ID, or "" if it is unknown.
 ---@param share? string A hash of the guest's IP network and the values of the setting `web.guests`, encoded as text for
 --- engine/guest_share.lua. It is nil unless that setting is configured and the request is a write.
-function M.run(tx, req, command, customer, share)
+---@param count_records fun(): integer Its result grows with each new job and ledger entry.
+function M.run(tx, req, command, customer, share, count_records)
     local declaration = command.guest
     local order = argument(req, declaration.order)
     if order then check_order(declaration, order, customer) end
@@ -88,8 +90,10 @@ function M.run(tx, req, command, customer, share)
     local needs_answers = order and order.status == "held" and (declaration.books or declaration.contact)
     -- To enforce the limit on unpaid seats per IP address, compare the guest's orders before and after the command.
     local before = share and guest_share.before(tx, req, command, customer, share)
+    local changes = order and not command.read and guest_changes.before(tx, order, count_records)
     local response, message, code = command.run(tx, req) -- `message` is nil on success.
     if before and message == nil then guest_share.enforce(tx, req, command, before, response) end
+    if changes and message == nil then guest_changes.enforce(tx, changes) end
     if needs_answers and message == nil then answers.require_all(tx, order) end
     return response, message, code
 end

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "base/limits.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "command/permission.h"
@@ -291,6 +292,35 @@ static bool is_named(const struct arg_def *arg, const char *name)
     return name != NULL && strcmp(arg->name, name) == 0;
 }
 
+/* Returns how many bytes a guest may pass in an argument. The limit for seats applies to each seat,
+ * and any other limit to all values of the argument together. */
+static size_t guest_bytes_max(const struct command_def *def, const struct arg_def *arg)
+{
+    if (arg->type == ARG_SEAT) {
+        return GUEST_SEAT_BYTES_MAX;
+    }
+    if (is_named(arg, "code")) {
+        return GUEST_CODES_BYTES_MAX;
+    }
+    /* Built-in commands, and all that sell tickets, check each answer against its question. */
+    bool has_questions = def->since != NULL || def->guest->reserves || def->guest->books;
+    return has_questions && is_named(arg, "answers") ? GUEST_BODY_BYTES_MAX
+                                                     : GUEST_ARGUMENT_BYTES_MAX;
+}
+
+static int check_guest_size(const struct call *c, const struct arg_def *arg, struct error *e)
+{
+    size_t bytes = 0, most = guest_bytes_max(c->def, arg);
+    for (size_t i = 0; i < c->values_count && bytes <= most; i++) {
+        if (c->values[i].def == arg && c->values[i].given) {
+            bytes = (arg->type == ARG_SEAT ? 0 : bytes) + c->values[i].text.len;
+        }
+    }
+    return bytes <= most ? 0
+                         : error_set(e, ERR_TOOBIG, "%s: guests can pass at most %zu bytes%s",
+                                     arg->name, most, arg->type == ARG_SEAT ? " per seat" : "");
+}
+
 /* Checks that an anonymous shop visitor (a guest) may make the call `c`. `customer` is the guest's
  * customer ID, or "" to accept any.
  *
@@ -314,6 +344,11 @@ int guest_check_call(const struct call *c, const char *customer, struct error *e
         } else if (v->given && !is_named(v->def, guest->contact) &&
                    !guest_may_pass(guest, span_of(v->def->name))) {
             return error_set(e, ERR_BADARG, "guests cannot pass '%s' here", v->def->name);
+        }
+    }
+    for (size_t i = 0; i < c->def->args_count; i++) {
+        if (check_guest_size(c, &c->def->args[i], e) != 0) {
+            return e->code;
         }
     }
     return 0;

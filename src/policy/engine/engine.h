@@ -110,6 +110,8 @@ bool direct_join(lua_State *L);
  * therefore run through engine/guests.lua. Raises a rejection if the field `guest` of the command's
  * definition does not allow the call. [-0, +0] */
 bool guest_request_begin(lua_State *L);
+/* A Lua function whose result grows when the current call adds a job or a ledger entry. */
+int guest_count_records(lua_State *L);
 /* tx:guest_forms() returns a list with {guest=, definition=} for each command that the shop shows
  * to guests as a web form. */
 int tx_guest_forms(lua_State *L);

@@ -95,15 +95,16 @@ static int run_command(lua_State *L)
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     request_table_push(L);
     if (guest) {
-        /* For an anonymous buyer, call guests.run(tx, req, command, customer, share) in place of
+        /* For an anonymous buyer, call guests.run(tx, req, command, ...) in place of
          * command.run(tx, req). The stack now ends with: command, command.run, tx, req. */
         vm_push_builtin_function(L, "engine.guests", "run");
         lua_replace(L, -4);   /* Replace command.run. */
         lua_pushvalue(L, -4); /* Push the command. */
         lua_pushstring(L, p->user->guest);
         lua_pushstring(L, p->user->guest_share);
+        lua_pushcfunction(L, guest_count_records);
     }
-    int argument_count = guest ? 5 : 2, result_count = 3;
+    int argument_count = guest ? 6 : 2, result_count = 3;
     lua_callk(L, argument_count, result_count, 0, handle_results);
     return handle_results(L, LUA_OK, 0);
 }

@@ -7,6 +7,7 @@
 #include "policy/objects/object.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
+#include "store/ledger/ledger.h"
 
 /* Returns whether the current call is from a shop guest and must run through engine/guests.lua.
  * Raises a rejection if guests may not make the call. */
@@ -27,6 +28,14 @@ bool guest_request_begin(lua_State *L)
         vm_reject(L, &e);
     }
     return true;
+}
+
+int guest_count_records(lua_State *L)
+{
+    const struct policy *p = vm_of(L);
+    lua_Integer jobs = p->jobs.epoch == p->epoch ? p->jobs.enqueued : 0;
+    lua_pushinteger(L, jobs + ledger_count(vm_store(L)));
+    return 1;
 }
 
 /* Implements tx:guest_forms(), which lists the commands that the shop shows to guests as web forms.

@@ -266,6 +266,11 @@ bool guard_accepts(struct http_exchange *x)
     if (cross_origin || !uses_login || !is_local_admin(x)) {
         x->user.access = ACCESS_PUBLIC;
     }
+    /* A plugin's route has its own limit. A wrong login is rejected before the body is read. */
+    if (route == NULL && x->user.access == ACCESS_PUBLIC &&
+        !(uses_login && has_header(x, "authorization"))) {
+        x->conn->reader.body_max = GUEST_BODY_BYTES_MAX;
+    }
     bool from_unlisted_site = cross_origin && !origin_listed;
     if (!open_to_all && is_write_request(x) && !check_write(x, from_unlisted_site)) {
         return false;

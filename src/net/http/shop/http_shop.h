@@ -85,6 +85,8 @@ void shop_run_command(struct http_exchange *x);
 /* http_shop_limits.c: quotas per client IP address. If a quota would be exceeded, these functions
  * respond with an error and return false. */
 bool shop_check_quota(struct http_exchange *x, int quota, unsigned count, const char *what);
+/* Counts a write toward the quota of changes. A large body counts as several changes. */
+bool shop_count_change(struct http_exchange *x);
 /* Counts each `code` argument of the call, such as a discount code, toward the number of codes that
  * one IP address may try. */
 bool shop_count_codes(struct http_exchange *x, const struct call *call);

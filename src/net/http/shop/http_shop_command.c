@@ -15,14 +15,9 @@
 #include "base/hash.h"
 #include "base/json.h"
 #include "base/json_read.h"
+#include "command/answer_facts.h"
 #include "net/http/shop/http_shop.h"
 #include "policy/policy.h"
-
-static uint64_t now_ms(const struct http_exchange *x)
-{
-    struct env *env = x->conn->server->o.env;
-    return env->ops->mono_ms(env);
-}
 
 /* ---- The body ------------------------------------------------------------------------------- */
 
@@ -153,7 +148,10 @@ static bool args_from_body(struct http_exchange *x)
     }
     /* Write the command's arguments to visit->body, as JSON. */
     if (build_json_arguments(x, json, &e) != 0) {
-        respond_problem(x, 0, &e, SPAN_EMPTY);
+        struct buf fields = BUF_INIT; /* Receives the list from reject_argument(). */
+        (void)offer_put_from_hint(&fields, OFFER_POSSIBLE, span_of(e.hint));
+        respond_problem(x, 0, &e, fields.failed ? SPAN_EMPTY : buf_span(&fields));
+        buf_free(&fields);
         return false;
     }
     return args_from_json(x, span_of(visit->command_name), buf_span(&visit->body),
@@ -271,13 +269,7 @@ void shop_run_command(struct http_exchange *x)
         return;
     }
     bool is_write = visit->command->read == READ_NONE;
-    if (is_write) {
-        if (!shop_check_quota(x, QUOTA_CHANGES, 1, "too many requests")) {
-            return;
-        }
-        visitors_count(h->visitors, visit->address, QUOTA_CHANGES, 1, now_ms(x));
-    }
-    if (!parse_request(x)) {
+    if ((is_write && !shop_count_change(x)) || !parse_request(x)) {
         return;
     }
     /* rules->order is the name of the argument that holds an order ID, or NULL. */

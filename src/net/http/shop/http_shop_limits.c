@@ -60,6 +60,19 @@ bool shop_check_quota(struct http_exchange *x, int quota, unsigned count, const 
         what);
 }
 
+bool shop_count_change(struct http_exchange *x)
+{
+    struct http *h = x->conn->server;
+    uint64_t count = 1 + x->in.body.len / GUEST_BYTES_PER_CHANGE, limit = h->guest_limits.changes;
+    /* Under a low limit, a large request uses up the quota instead of never being allowed. */
+    count = count > limit && limit > 0 ? limit : count;
+    if (!shop_check_quota(x, QUOTA_CHANGES, (unsigned)count, "too many requests")) {
+        return false;
+    }
+    visitors_count(h->visitors, x->shop->address, QUOTA_CHANGES, (unsigned)count, now_ms(x));
+    return true;
+}
+
 /* Counts the values of the argument named "code", such as discount codes, toward the quota of codes
  * that one IP address may try. If the quota is exceeded, responds with an error and returns
  * false. */
