@@ -5,6 +5,8 @@
 ---   \1code-payment:ENTRY  { code = CODE, amount = the part that has not been refunded }
 ---   \1code-payments       a counter that gives each payment a unique reference
 local code_data = require "engine.code_data"
+local deny = require("engine.policy").deny
+local productions = require "engine.productions"
 
 local M = {}
 
@@ -30,20 +32,48 @@ function M.pay(tx, order, name, card)
     return true
 end
 
+local function has_future_event(tx, ids)
+    for _, id in ipairs(ids) do
+        local event = tx:event(id)
+        local is_called_off = not event or event.attributes.cancelled == true or event.attributes.removed_until
+        if not is_called_off and tx.now < (productions.ends_at(event) or math.maxinteger) then return true end
+    end
+    return false
+end
+
+--- Returns why the buyer could not spend a refund in `currency` that is credited to the card `name`, or nil.
+local function credit_obstacle(tx, name, currency)
+    local card = code_data.find(tx, name)
+    if not card or card.kind ~= "gift-card" then return "has been removed" end
+    if card.to and tx.now >= card.to then return "has expired" end
+    if card.amount < code_data.used(tx, name) then return "has a lower amount than it has already paid" end
+    if card.currency and card.currency ~= currency then return "is now in another currency" end
+    if card.events and not has_future_event(tx, card.events) then return "is not valid for any future event" end
+end
+
 --- Implements the `refund` hook for payments that were made with a gift card. An `entry` of the kind "refund_owed"
 --- means that money is due to the buyer, and the hook then makes that refund immediately. Any other entry is a
 --- completed refund. The hook credits a completed refund to the card only if the refund's method is "gift-card".
+--- If the buyer could not spend the credit, the refund stays owed, and a refund to the card is rejected.
 ---@param order Order
 ---@param entry table The ledger entry.
 function M.refund(tx, order, entry)
     local key = PAYMENT .. (entry.payment or "")
     local payment = tx:get(key)
     if not payment then return end
+    local obstacle = credit_obstacle(tx, payment.code, entry.currency)
     if entry.kind == "refund_owed" then
-        tx:refund(order, { payment = entry.payment, amount = entry.amount }) -- This calls M.refund again.
+        -- tx:refund calls M.refund again.
+        if not obstacle then tx:refund(order, { payment = entry.payment, amount = entry.amount }) end
         return
     end
-    if entry.method == METHOD then code_data.add_used(tx, payment.code, -entry.amount) end
+    if entry.method == METHOD then
+        if obstacle then
+            deny { code = "CONFLICT", message = "the gift card that paid for the order " .. obstacle,
+                hint = "refund in another way with --method, or make the card valid again with set-code" }
+        end
+        code_data.add_used(tx, payment.code, -entry.amount)
+    end
     -- Track how much of the payment is still refundable. Delete the record once nothing is left.
     payment.amount = payment.amount - entry.amount
     tx:set(key, payment.amount > 0 and payment or nil)

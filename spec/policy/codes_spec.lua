@@ -188,6 +188,35 @@ describe("a gift card", function()
         assert.equal(0, used(h, "G"))
     end)
 
+    local UNUSABLE = {
+        ["has expired"] = function(h) h:pass "2d" end,
+        ["was removed"] = function(h) h:grants "remove-code G" end,
+        ["was replaced by a voucher"] = function(h) h:play "remove-code G\nset-code G voucher --amount 5" end,
+        ["was reduced below what it has paid"] = function(h) h:grants "set-code G gift-card --amount 1" end,
+        ["is only for a cancelled event"] = function(h)
+            h:play "set-code G gift-card --amount 3000 --event 2\ncancel-orders 2"
+        end,
+    }
+    for name, spoil in pairs(UNUSABLE) do
+        it("that " .. name .. " leaves its refund owed", function()
+            local h = house ""
+            h:play(("set-code G gift-card --amount 3000 --to %d\no = book 1 ann A1 --code G"):format(h.now + 3600000))
+            spoil(h)
+            h:grants("cancel $o", { refund_owed = 2000 })
+            assert.matches("%-%-method", h:refuses("refund $o", { code = "CONFLICT" }).hint)
+            h:grants("refund $o 500 --method cash", { refund_owed = 1500 })
+        end)
+    end
+
+    it("receives an owed refund once it is valid again", function()
+        local h = house ""
+        h:play "set-code G gift-card --amount 3000\no = hold 1 ann A1 --code G\nremove-code G"
+        h:pass "11m"
+        h:grants("order $o", { status = "expired", refund_owed = 2000 })
+        h:play "set-code G gift-card --amount 3000\nrefund $o"
+        assert.same({ 0, {} }, { used(h, "G"), h:grants "ledger --owed" })
+    end)
+
     it("pays in only one currency", function()
         local h = house(CARD)
         for event, currency in pairs { eur = "EUR", yen = "JPY" } do
