@@ -133,19 +133,24 @@ function M.change(tx, req)
     local places = is_other_date(tx, event_of(order), req.date) and find_places(tx, order, req.date)
     if not places then words.reject(order, "DENIED", "no_date") end
     -- The calls below update `order` in place, so save the values that are needed afterward.
-    local paid_before, refunded_before, answers = order.paid, order.refunded, order.ticket_answers
+    local paid_before, entries_before, answers = order.paid, #tx:ledger(order), order.ticket_answers
     -- Charge the fee before changing the seats. If the new seats are cheaper, the fee is then deducted from the refund.
     local fee = count * tx.plugin.settings.change_fee
     if fee > 0 then change_fees.charge(tx, order, fee) end
     local fee_counts_as_paid = order.paid > paid_before
     tx:reseat(order, places)
     if answers then tx:set_answers(order, nil, answers) end
+    local refund, is_refunded_elsewhere = 0, false -- A gift card has `refund` at once. Other buyers are owed it.
+    for i, entry in ipairs(tx:ledger(order)) do
+        local kind = i > entries_before and entry.kind
+        if kind == "refund_owed" then refund = refund + entry.amount end
+        if kind == "refund" and entry.method == "elsewhere" then is_refunded_elsewhere = true end
+    end
     -- If the order was paid outside Usher, the calls above record the fee and the price difference as already paid or
     -- refunded. No money has really moved, so reject the change.
-    if fee_counts_as_paid or order.paid > paid_before or order.refunded > refunded_before then
+    if fee_counts_as_paid or order.paid > paid_before or is_refunded_elsewhere then
         words.reject(order, "DENIED", "paid_elsewhere")
     end
-    local refund = paid_before - order.paid -- The amount that is now owed to the buyer. It has not been paid out yet.
     local key = "change_done"
     if order.balance > 0 then
         key = "change_balance"

@@ -144,6 +144,20 @@ describe("changing the date", function()
         assert.same({ "cancelled", 0, 0, 4 * 2800 }, money(house, second))
     end)
 
+    it("credits the difference to a gift card", function()
+        local house, ann = new_house()
+        house:deploy((POLICY:gsub("charges =", 'codes = { G = { kind = "gift-card", amount = 2600 } }, %0')))
+        local order = house:grants("book 1 ann A3 --code G").order
+        ann:grants(("change-date %s 2"):format(order), { refund = 500 })
+        assert.same({ "booked", 2100, 0, 0 }, money(house, order))
+        assert.equal(500, house:grants("codes G")[1].left)
+    end)
+
+    it("moves a complimentary ticket to a cheaper date without promising a refund", function()
+        local house, ann = new_house()
+        ann:grants(("change-date %s 2"):format(house:grants("book 1 ann A3 --method comp").order), { refund = 0 })
+    end)
+
     it("does not count a difference as paid or refunded elsewhere", function()
         local house, ann = new_house()
         local order = house:grants("book 1 ann A3").order
