@@ -1,8 +1,12 @@
 --- The transactions that implement `plugin VERB` (lua/commands/node/plugin.lua). Only the install transaction runs a
 --- plugin's code. A plugin that no longer loads can therefore still be disabled, rolled back or removed.
 local audit = require "engine.audit"
+local manifests = require "engine.plugin_manifest"
+local permissions = require "engine.plugin_permissions"
 local plugin = require "engine.plugin"
+local runner = require "engine.plugin_runner"
 local settings = require "engine.plugin_settings"
+local shipped = require "engine.plugin_shipped"
 local staff = require "engine.staff"
 
 -- These keys are described in docs/internals/storage-formats.md, and src/policy/plugins/plugin_store.c reads them.
@@ -68,47 +72,20 @@ end
 
 -- ---- Permissions ----------------------------------------------------------------------
 
---- Describes who may use a plugin's command or route.
-local function access_text(entry)
-    return (entry.access or "client") .. (entry.staff_role and ", staff role: " .. entry.staff_role or "")
+--- Returns the manifest that describes an installed plugin best.
+local function manifest_of(record) return runner.completed_manifests[record.sha256] or record.manifest end
+
+--- Returns the permissions in `manifest`. If `record` is given, those of that installed plugin are left out.
+local function grants_of(manifest, record)
+    return permissions.list(manifest, runner.native.is_builtin, record and manifest_of(record))
 end
 
---- Returns the permissions that a plugin requests in its manifest, as one short phrase for each.
-local function permissions_of(manifest)
-    local out = json.list {}
-    local function add(text, ...) out[#out + 1] = text:format(...) end
-    for _, name in ipairs(manifest.needs.commands) do add("call the command %s", name) end
-    for _, name in ipairs(manifest.needs.tx) do add("change the state with tx:%s", name) end
-    if manifest.needs.http then add "send HTTP requests to the hosts in the profile's `outgoing`" end
-    if manifest.needs.mail then add "send mail" end
-    for _, name in ipairs(manifest.secrets) do add("use the secret %s", name) end
-    for _, name in ipairs(manifest.hooks) do add("run the hook %s inside transactions", name) end
-    for _, one in ipairs(manifest.rules) do
-        add("reject requests to %s with the rule '%s'", table.concat(one.on, ", "), one.name)
-    end
-    for _, one in ipairs(manifest.commands) do
-        add("define the %s command %s (access: %s)", one.kind, one.name, access_text(one))
-    end
-    for _, one in ipairs(manifest.routes) do
-        add("serve %s /x/%s%s (access: %s)", one.method, manifest.name, one.path, access_text(one))
-    end
-    for _, name in ipairs(manifest.timers) do add("run the timer %s", name) end
-    if manifest.questions > 0 then add "ask buyers questions" end
-    if manifest.price then add "change the prices of tickets" end
-    local page = manifest.page or {}
-    for _, entry in ipairs(page.menu or {}) do add("add '%s' to the menu of the box office", entry.label) end
-    if next(page.slots or {}) then add "run its own scripts in the shop's pages" end
-    return out
-end
+local function added_permissions(manifest, record) return permissions.texts(grants_of(manifest, record)) end
 
---- Returns the permissions that a plugin's new `manifest` requests and its installed version (`record`) does not have.
-local function added_permissions(manifest, record)
-    local had, out = {}, json.list {}
-    for _, text in ipairs(record and permissions_of(record.manifest) or {}) do had[text] = true end
-    for _, text in ipairs(permissions_of(manifest)) do
-        if not had[text] then out[#out + 1] = text end
-    end
-    return out
+--- Adds the permissions in `manifest` to a response, as data and in words.
+local function add_permissions(response, manifest)
+    response.grants = grants_of(manifest)
+    response.permissions = permissions.texts(response.grants)
 end
 
 -- ---- Changing a record ------------------------------------------------------------------
@@ -212,9 +189,11 @@ local function is_path(path)
         and not path:find "/$"
 end
 
+local function is_bundle(source) return source:find "^%s*{" ~= nil end
+
 --- Returns the files of `source`, which is a JSON bundle or the name of a shipped plugin.
 local function files_of(tx, source)
-    if not source:find "^%s*{" then
+    if not is_bundle(source) then
         -- A shipped plugin can be named as NAME or as usher:NAME.
         local name = source:gsub("^usher:", "")
         return plugin.is_name(name) and tx:plugin_files(name) or reject("NOTFOUND",
@@ -271,8 +250,9 @@ local function install(tx, req)
     local old = tx:get(RECORD .. manifest.name)
     check_expected(req, manifest.name, old)
     local base64, sha256 = tx:plugin_bundle(files)
+    manifest.shipped = sha256 == shipped.hash(tx, manifest.name) or nil
     local adds = added_permissions(manifest, old)
-    local is_installed = old and old.sha256 == sha256
+    local is_installed = old and old.sha256 == sha256 and not manifests.difference(old.manifest, manifest)
     local response
     if req.check then
         check_command_names(tx, manifest)
@@ -280,6 +260,10 @@ local function install(tx, req)
     elseif is_installed then
         response = change_settings(tx, req, old)
     else
+        if not is_bundle(req.source) and not shipped.suits_all_nodes(tx, manifest.name, sha256) then
+            reject("CONFLICT", ("the shipped plugin %s needs version 0.4.0 on every node"):format(manifest.name),
+                "finish the upgrade first")
+        end
         if not old and #tx:keys(RECORD) >= PLUGINS_MAX then
             reject("LIMIT", ("%d plugins are installed, which is the limit"):format(PLUGINS_MAX))
         end
@@ -293,8 +277,8 @@ local function install(tx, req)
                 "`plugin check` shows the full list; add --yes to install it")
         end
     end
-    response.before = old and old.revision or 0
-    response.permissions, response.adds = permissions_of(manifest), adds
+    response.before, response.adds = old and old.revision or 0, adds
+    add_permissions(response, manifest)
     return response
 end
 
@@ -425,7 +409,8 @@ end
 --- Returns a plugin's full description, with its permissions, settings, revisions and file names.
 local function details(tx, record)
     local out, manifest = list_entry(record), record.manifest
-    out.permissions, out.secrets, out.jobs = permissions_of(manifest), manifest.secrets, manifest.jobs
+    add_permissions(out, manifest_of(record))
+    out.secrets, out.jobs = manifest.secrets, manifest.jobs
     out.settings, out.revisions, out.files = manifest.settings, json.list {}, json.list {}
     out.data_bytes = tx:get(USAGE .. record.name) or 0
     for _, field in ipairs(out.settings) do field.value = record.values[field.name] end
@@ -456,6 +441,14 @@ local function read(tx, req)
         end
     end
     return out
+end
+
+local function outdated(tx)
+    local list = json.list {}
+    for _, record in ipairs(installed(tx)) do
+        if shipped.is_outdated(tx, record) then list[#list + 1] = list_entry(record) end
+    end
+    return list
 end
 
 --- Returns the enabled plugins' menu entries, omitting entries that the user may not open.
@@ -502,7 +495,7 @@ return {
             DENIED = "`--yes` is missing.",
             NOTFOUND = "No shipped plugin has this name.",
             CONFLICT = "The active revision is not the expected one, another plugin has a command with the same name, "
-                .. "or the cluster is below feature level 3.",
+                .. "or a node runs a version that is too old for the plugin.",
             LIMIT = "32 plugins are already installed.",
             TOOBIG = "The plugin has more than 256 files or 1 MiB.",
         },
@@ -550,6 +543,17 @@ return {
         options = { { "only", "string", meta = "FILE", help = "also return the text of this file" } },
         errors = { NOTFOUND = "The plugin is not installed, or has no such file." },
         run = read,
+    },
+    command {
+        name = "outdated-plugins", group = "policy", kind = "transaction", access = "operator", read = "local",
+        staff_role = "none",
+        since = "0.4.0", response = "PluginListEntry[]",
+        summary = "List the shipped plugins that can be updated",
+        example = "outdated-plugins",
+        description = [[Lists the installed copies of shipped plugins that differ from those in this version of Usher.
+            `plugin install usher:NAME` updates one. Your own plugins are never listed, even if they have the name of a
+            shipped one.]],
+        run = outdated,
     },
     command {
         name = "plugin-menu", group = "policy", kind = "transaction", access = "client", read = "local",

@@ -2,6 +2,7 @@
 --- they agree on what a plugin is (docs/guides/write-plugin.md).
 local bundle = require "engine.bundle"
 local did_you_mean = require "engine.did_you_mean"
+local manifests = require "engine.plugin_manifest"
 local methods = require "engine.plugin_methods"
 local page = require "engine.plugin_page"
 local policy = require "engine.policy"
@@ -15,6 +16,7 @@ local NAME_BYTES_MAX = 32 -- The same as PLUGIN_NAME_BYTES_MAX in src/base/limit
 local COMMANDS_MAX = 32 -- The same as PLUGIN_COMMANDS_MAX.
 local TEXT_BYTES_MAX = 200
 local JOB_NAME_BYTES_MAX <const> = 64
+local DEPTH_MAX = 16
 local RESERVED_NAMES = { policy = true, usher = true }
 
 local function fail(text, ...) error(text:format(...), 0) end
@@ -49,12 +51,25 @@ local function name_list(what, list, pattern)
     return out
 end
 
-local function sorted_keys(t)
-    local out = json.list {}
-    for key in pairs(t) do out[#out + 1] = tostring(key) end
-    table.sort(out)
+--- Returns a deep copy of `value` without metatables. Each function `f` in it becomes replace(f), or is omitted if
+--- `replace` is nil.
+---@param value any
+---@param replace? fun(f: function): function
+---@param depth? integer Only the recursive calls pass it.
+---@return any
+function M.copy(value, replace, depth)
+    if type(value) == "function" then return replace and replace(value) or nil end
+    if type(value) ~= "table" then return value end
+    depth = depth or 1
+    if depth > DEPTH_MAX then fail("a table is nested more than %d deep", DEPTH_MAX) end
+    local out = json.is_list(value) and json.list {} or {}
+    for key, member in next, value do out[key] = M.copy(member, replace, depth + 1) end
     return out
 end
+
+local function unchanged(value) return value end
+
+local function snapshot(value) return M.copy(value, unchanged) end
 
 --- Returns whether `name` is a valid name for a plugin.
 ---@param name any
@@ -90,18 +105,18 @@ local function read_needs(needs)
     return out
 end
 
---- Checks that a plugin's `hooks` maps known hook names to functions, and returns it. A plugin can have the hooks of a
---- policy, `reschedule` and `notice`.
+--- Checks that a plugin's `hooks` maps known hook names to functions, and returns a copy. A plugin can have the hooks
+--- of a policy, `reschedule` and `notice`.
 local function read_hooks(hooks)
-    local known = { reschedule = true, notice = true }
+    local known, out = { reschedule = true, notice = true }, {}
     for name in pairs(policy.HOOKS) do known[name] = true end
     for name, hook in pairs(hooks) do
         if not known[name] then
             fail("hooks: unknown hook '%s'%s", tostring(name), did_you_mean.hint(name, known))
         end
-        check_type("hooks." .. name, hook, "function")
+        out[name] = check_type("hooks." .. name, hook, "function")
     end
-    return hooks
+    return out
 end
 
 --- Validates a plugin's `rules`, and returns them in normalized form, each with a name.
@@ -131,23 +146,25 @@ local function read_commands(list, out)
         if is_nested_list then
             read_commands(entry, out)
         else
-            local name = check_type(("commands[%d].name"):format(i), entry.name, "string")
-            check_type(("command '%s': run"):format(name), entry.run, "function")
-            out[#out + 1] = entry
+            local command = snapshot(entry)
+            local name = check_type(("commands[%d].name"):format(i), command.name, "string")
+            check_type(("command '%s': run"):format(name), command.run, "function")
+            out[#out + 1] = command
         end
     end
     return out
 end
 
---- Checks that a plugin's `jobs` maps valid names to functions, and returns it.
+--- Checks that a plugin's `jobs` maps valid names to functions, and returns a copy.
 local function read_jobs(jobs)
+    local out = {}
     for name, handler in pairs(jobs) do
         if type(name) ~= "string" or #name > JOB_NAME_BYTES_MAX or not name:find "^[%w_.%-]+$" then
             fail("jobs: '%s' is not a valid name for a job", tostring(name))
         end
-        check_type("jobs." .. name, handler, "function")
+        out[name] = check_type("jobs." .. name, handler, "function")
     end
-    return jobs
+    return out
 end
 
 --- Returns a plugin's validated `questions`, or raises an error.
@@ -156,10 +173,9 @@ local function read_questions(list)
     return out or fail("%s", problem)
 end
 
-local function unchanged(section) return section end
-
 --- The validator for each section of `plugin{...}`. A validator receives the section's table, which is empty if the
---- plugin omits the section. It returns the validated section or raises an error.
+--- plugin omits the section. It returns the validated section or raises an error. The result is never the plugin's own
+--- table, whose metatable could show one thing to the manifest and another to the code that runs the plugin.
 ---@type table<string, fun(section: table): table>
 local SECTIONS = {
     settings = settings.schema,
@@ -170,10 +186,10 @@ local SECTIONS = {
     commands = read_commands,
     jobs = read_jobs,
     questions = read_questions,
-    shop = shop.read,
+    shop = function(section) return shop.read(snapshot(section)) end,
     timers = routes.read_timers,
     routes = routes.read_routes,
-    page = unchanged, -- M.load validates this section, because that needs the plugin's files.
+    page = snapshot, -- M.load validates this section, because that needs the plugin's files.
 }
 
 local KEYS = { name = true, version = true, summary = true, price = true }
@@ -209,13 +225,14 @@ end
 
 ---@class PluginLoadOptions
 ---@field name? string The name under which the plugin is installed. It is nil before the installation.
+---@field manifest? PluginManifest The manifest that was stored by the installation, if `name` is given.
 ---@field files table<string, string> The contents of each file, by its path.
 ---@field chunks table The functions of src/sandbox/chunks.h.
 ---@field builtin fun(name: string): any Returns a built-in module, or raises an error.
 ---@field globals? table Globals in addition to those of the VM. The value false hides one.
 
 --- Runs the plugin's main file, plugin.lua, in its own environment, and returns the plugin's validated definition.
---- Raises an error if the file fails or the definition is invalid.
+--- Raises an error if the file fails, or if the definition is invalid or differs from the stored manifest.
 ---@param options PluginLoadOptions
 ---@return table definition
 function M.load(options)
@@ -245,39 +262,9 @@ function M.load(options)
     if options.name and definition.name ~= options.name then
         fail("%splugin.lua: the name is now '%s'", prefix, definition.name)
     end
+    local difference = options.name and manifests.difference(options.manifest, manifests.of(definition))
+    if difference then fail("%splugin.lua: %s", prefix, difference) end
     return definition
-end
-
-local function map(list, f)
-    local out = json.list {}
-    for i, one in ipairs(list) do out[i] = f(one) end
-    return out
-end
-
---- Returns a plugin's manifest: a summary of its definition that has only plain data and no functions.
----@param definition table
----@return table manifest
-function M.manifest(definition)
-    local commands = json.list {}
-    for _, kind in ipairs { "commands", "node_commands" } do
-        for _, entry in ipairs(definition[kind]) do
-            commands[#commands + 1] = { name = entry.name, kind = kind == "commands" and "transaction" or "node",
-                access = entry.guest and "guest" or entry.access, staff_role = entry.staff_role }
-        end
-    end
-    return {
-        name = definition.name, version = definition.version, summary = definition.summary,
-        settings = definition.settings, secrets = definition.secrets, needs = definition.needs, commands = commands,
-        hooks = sorted_keys(definition.hooks), jobs = sorted_keys(definition.jobs),
-        timers = sorted_keys(definition.timers),
-        rules = map(definition.rules, function(entry) return { name = entry.name, on = sorted_keys(entry.on) } end),
-        routes = map(definition.routes, function(entry)
-            return { method = entry.method, path = entry.path, access = entry.access, staff_role = entry.staff_role }
-        end),
-        questions = #definition.questions,
-        price = definition.price and true, -- True if the plugin has a price function.
-        page = next(definition.page) and definition.page or nil,
-    }
 end
 
 return M

@@ -8,6 +8,14 @@ local function set_of(names)
     return out
 end
 
+local function kinds_of(groups)
+    local out = {}
+    for kind, names in pairs(groups) do
+        for name in pairs(set_of(names)) do out[name] = kind end
+    end
+    return out
+end
+
 return {
     --- Every plugin has these methods. Each either is read-only or changes only the plugin's own data.
     ---@type table<string, true>
@@ -15,11 +23,19 @@ return {
         attempt best chart chart_plan charts code_applied codes count each_order enqueue event events events_by_start
         judge ledger near order order_field orders random raw rulesets seats_view single ticket tickets used within
     ]],
-    --- A plugin has these methods if it lists them in `needs.tx`.
-    ---@type table<string, true>
-    declared = set_of [[
-        amend block chart_put chart_remove confirm emit event_put event_rechart event_remove event_set extend finish
-        forget give guest_key order_drop pay refund reissue reseat set_answers set_contact split swap take unblock
-        waive
-    ]],
+    --- A plugin has these methods if it lists them in `needs.tx`. Each maps to the kind of permission under which
+    --- engine/plugin_permissions.lua shows it.
+    ---@type table<string, string>
+    declared = kinds_of {
+        book = "confirm extend take",
+        ["change-orders"] = "give reissue reseat set_answers set_contact split swap",
+        amend = "amend",
+        cancel = "finish order_drop",
+        money = "pay refund waive",
+        block = "block unblock",
+        events = "chart_put chart_remove event_put event_rechart event_remove event_set",
+        forget = "forget",
+        links = "guest_key",
+        emit = "emit",
+    },
 }

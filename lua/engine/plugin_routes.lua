@@ -168,11 +168,11 @@ local function is_schedule(every)
     return ms and ms >= 10 and ms <= 7 * UNIT_MS.d
 end
 
---- Validates a plugin's `timers`. Raises an error that names an invalid timer.
+--- Validates a plugin's `timers`, and returns a copy. Raises an error that names an invalid timer.
 ---@param timers table
 ---@return table<string, PluginTimer> timers
 function M.read_timers(timers)
-    local count = 0
+    local out, count = {}, 0
     for name, timer in pairs(timers) do
         count = count + 1
         if type(name) ~= "string" or #name > 64 or not name:find "^[%w_.-]+$" or type(timer) ~= "table" then
@@ -190,9 +190,10 @@ function M.read_timers(timers)
         local known, problem = require("engine.time_zone").check(zone or "UTC")
         if not known then fail(where, "%s", problem) end
         if type(timer.run) ~= "function" then fail(where, "`run` must be a function(ctx)") end
+        out[name] = { every = timer.every, run = timer.run }
     end
     if count > TIMERS_MAX then fail("timers", "a plugin can have at most %d timers", TIMERS_MAX) end
-    return timers
+    return out
 end
 
 return M

@@ -3,6 +3,7 @@
 --- A plugin's code never receives anything that the policy or another plugin also uses. Each plugin has its own `tx`,
 --- its own instances of the built-in modules, and copies of all tables. A plugin can therefore do only what its `tx`
 --- allows. The `tx` gets its permissions from the plugin's stored manifest, which the operator has approved.
+local manifests = require "engine.plugin_manifest"
 local methods = require "engine.plugin_methods"
 local plugin = require "engine.plugin"
 
@@ -28,21 +29,15 @@ M.questions = {}
 ---@type { plugin: string, section: table }[]
 M.shop = {}
 
+--- For each loaded plugin whose stored manifest is from version 0.3.0, the manifest with today's fields, by the hash of
+--- the plugin's files. It only serves to describe the plugin.
+---@type table<string, PluginManifest>
+M.completed_manifests = {}
+
 local DATA_PREFIX = "\1plugin-data/"
 local KEY_BYTES_MAX = 400
-local DEPTH_MAX = 16
 
---- Returns a deep copy of `value` without metatables. Each function `f` in it becomes replace(f), or is omitted if
---- `replace` is nil.
-local function copy(value, replace, depth)
-    if type(value) == "function" then return replace and replace(value) or nil end
-    if type(value) ~= "table" then return value end
-    depth = depth or 1
-    if depth > DEPTH_MAX then error(("a table is nested more than %d deep"):format(DEPTH_MAX), 0) end
-    local out = json.is_list(value) and json.list {} or {}
-    for key, member in next, value do out[key] = copy(member, replace, depth + 1) end
-    return out
-end
+local copy = plugin.copy
 
 -- ---- What a plugin sees -----------------------------------------------------------------
 
@@ -61,12 +56,13 @@ end
 local SCRIPT_GLOBALS = { "usher", "http", "mail", "now", "time", "date", "sleep", "log", "show", "append" }
 
 --- Runs a plugin's files, and returns its validated definition. The files get the policy's globals `rule`, `deny` and
---- `print`, and placeholders for the globals that only scripts may call.
-local function load_definition(name, files)
+--- `print`, and placeholders for the globals that only scripts may call. `name` and `manifest` are nil before the
+--- installation.
+local function load_definition(files, name, manifest)
     ---@type table<string, any>
     local globals = { rule = rule, deny = deny, print = print }
     for _, global in ipairs(SCRIPT_GLOBALS) do globals[global] = script_global(global) end
-    return plugin.load { name = name, files = files, chunks = M.native.chunks, globals = globals,
+    return plugin.load { name = name, manifest = manifest, files = files, chunks = M.native.chunks, globals = globals,
         builtin = M.native.new_require() }
 end
 
@@ -262,7 +258,7 @@ local records, prepared, reschedule_hooks = {}, {}, {}
 function M.begin(installed)
     records, prepared, reschedule_hooks, notice_hooks = {}, {}, {}, {}
     M.rules, M.seat_rules = nil, false
-    M.questions, M.shop = {}, {}
+    M.questions, M.shop, M.completed_manifests = {}, {}, {}
     for _, record in ipairs(installed) do
         if record.enabled then records[#records + 1] = record end
     end
@@ -273,7 +269,9 @@ end
 ---@param i integer
 function M.load(i)
     local record = records[i]
-    prepared[i] = prepare(record, load_definition(record.name, record.files))
+    local definition = load_definition(record.files, record.name, record.manifest)
+    prepared[i] = prepare(record, definition)
+    if not record.manifest.format then M.completed_manifests[record.sha256] = manifests.of(definition) end
 end
 
 --- Replaces a plugin that failed to load with a stub, so that no sale bypasses the plugin. The stub has the hooks,
@@ -360,18 +358,16 @@ end
 ---@param files table<string, string>
 ---@return table manifest, table definition
 function M.inspect(files)
-    local definition = load_definition(nil, files)
+    local definition = load_definition(files)
     for kind, list in pairs { transaction = definition.commands, node = definition.node_commands } do
         for _, command in ipairs(list) do
-            -- Copy the command without its metatables. The callback keeps the command's functions unchanged.
-            local plain_command = copy(command, function(f) return f end)
             -- The last argument makes the check reject reserved names.
-            M.native.check_command(plain_command, kind, true)
+            M.native.check_command(command, kind, true)
         end
     end
     -- Check that the plugin does not try to share variables between the policy VM and the script VM.
     require("engine.plugin_sharing").check(definition, files["plugin.lua"], M.native)
-    return json.decode(json.encode(plugin.manifest(definition))), definition -- The round trip leaves only plain data.
+    return json.decode(json.encode(manifests.of(definition))), definition -- The round trip leaves only plain data.
 end
 
 return M

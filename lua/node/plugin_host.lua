@@ -60,12 +60,10 @@ end
 
 --- Returns the commands that a plugin may call: its own, and those in `needs.commands`. The result maps the name that
 --- the plugin uses to the name that is sent, such as "order" to "usher:order".
-local function callable_commands(definition)
+local function callable_commands(manifest)
     local names = {}
-    for _, list in ipairs { definition.commands, definition.node_commands } do
-        for _, command in pairs(list) do names[command.name] = command.name end
-    end
-    for _, name in ipairs(definition.needs.commands) do
+    for _, command in ipairs(manifest.commands) do names[command.name] = command.name end
+    for _, name in ipairs(manifest.needs.commands) do
         names[name] = name
         names[name:gsub("^usher:", "")] = name -- The plugin may also call the command without "usher:".
     end
@@ -107,9 +105,9 @@ end
 
 --- Returns the table ctx.secrets, and a list of the required secrets that this node lacks. Reading a missing required
 --- secret or an undeclared secret from the table raises an error.
-local function new_secrets(definition, services)
+local function new_secrets(manifest, services)
     local secrets, declared, missing = {}, {}, {}
-    for _, declaration in ipairs(definition.secrets) do
+    for _, declaration in ipairs(manifest.secrets) do
         local name, suffix = declaration:match "^([^?]+)(.?)$" -- A trailing "?" marks an optional secret.
         secrets[name] = services.secrets[name]
         declared[name] = suffix == "?" and "optional" or "required"
@@ -122,7 +120,7 @@ local function new_secrets(definition, services)
                 error(("the plugin does not declare the secret `%s`"):format(tostring(name)), 2)
             end
             error(("this node lacks the secret `%s`; set plugins.%s.secrets.%s in its profile")
-                :format(name, definition.name, name), 2)
+                :format(name, manifest.name, name), 2)
         end,
     }), missing
 end
@@ -162,26 +160,27 @@ local function with_context(command, plugin_ctx)
 end
 
 --- Runs a plugin's file plugin.lua, and returns the loaded plugin. Raises an error if the file's code fails, or if the
---- plugin definition that it returns is invalid.
----@param installed { name: string, files: table<string, string>, settings: table }
+--- plugin definition that it returns is invalid or differs from the stored manifest.
+---@param installed { name: string, files: table<string, string>, settings: table, manifest: PluginManifest }
 ---@param services PluginServices
 ---@return PluginInstance
 function M.load(installed, services)
     -- `callable` and `needs` start empty, so the plugin's top-level code cannot call commands or send requests.
     local state, log = { name = installed.name, callable = {}, needs = {} }, new_log(services)
     local commands_of_plugin = new_usher(state, services)
+    local manifest = installed.manifest
     local definition = plugin_loader.load {
-        name = installed.name, files = installed.files, chunks = services.chunks, builtin = services.require,
+        name = installed.name, manifest = manifest, files = installed.files, chunks = services.chunks,
+        builtin = services.require,
         globals = {
             usher = commands_of_plugin, http = guarded_service(state, services, "http"),
             mail = guarded_service(state, services, "mail"), log = log, print = log.info,
             now = services.now, sleep = services.sleep, time = services.time, date = services.date,
         },
     }
-    state.callable = callable_commands(definition)
-    state.needs = { http = definition.needs.http, mail = definition.needs.mail }
+    state.callable, state.needs = callable_commands(manifest), manifest.needs
 
-    local secrets, missing = new_secrets(definition, services)
+    local secrets, missing = new_secrets(manifest, services)
     local ctx = { name = installed.name, settings = installed.settings, secrets = secrets, log = log,
         site = services.site, usher = commands_of_plugin, now = services.now, sleep = services.sleep }
     add_storage(ctx, installed.name, services)

@@ -23,7 +23,7 @@ local LEVEL = {
         admit admissions webhooks ps kill log monitor reserve cancel-event cancel-orders reconcile search lookup-orders
         takings sales codes set-code remove-code ticket scan jobs audit
         add-production set-production remove-production cancel-production add-dates
-        set-price-list price-list price-lists remove-price-list preview-prices
+        set-price-list price-list price-lists remove-price-list preview-prices outdated-plugins
         add-showtime remove-showtime get-logs get-raw-logs get-node-status]],
     admin = [[reload
         key add-node remove-node replace-node transfer-leader drain snapshot backup backup-chunk policy policies

@@ -48,10 +48,11 @@ describe("installing a plugin", function()
 
     it("reports what an upgrade adds, and ignores the same files", function()
         local house = new_house()
-        assert.same({ "call the command order" }, house:install(source("a", "needs = { commands = { 'order' } }")).adds)
+        local first = house:install(source("a", "needs = { commands = { 'order' } }"))
+        assert.same(first.permissions, first.adds)
         local second = source("a", "needs = { commands = { 'order' }, tx = { 'block' } }")
         local response = house:install(second)
-        assert.same({ 2, 1, 2, { "change the state with tx:block" } },
+        assert.same({ 2, 1, 2, { "withdraw seats from sale and put them back: tx:block" } },
             { response.revision, response.before, #response.permissions, response.adds })
         assert.is_true(house:install(second).already)
         rejected(house, install_line(source "a", "--yes", "--expect", "1"), "CONFLICT")

@@ -137,7 +137,7 @@ return command {
         BADARG = "The arguments do not fit the verb, the plugin does not load, or a setting is missing or invalid.",
         DENIED = "`install` needs `--yes`.",
         NOTFOUND = "The plugin, the revision or the file does not exist.",
-        CONFLICT = "The active revision is not the expected one, or the cluster is below feature level 3.",
+        CONFLICT = "The active revision is not the expected one, or a node is too old for the plugin.",
     },
     run = run,
 }

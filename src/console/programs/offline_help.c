@@ -1,6 +1,5 @@
 /* Produces help, the manual page and shell completions without a node, using
- * lua/console/offline_help.lua. To learn which commands exist, this file loads the default policy
- * and the built-in scripts, as a node does when it starts. */
+ * lua/console/offline_help.lua. */
 #include "console/programs/program.h"
 
 #include <lauxlib.h>
@@ -10,67 +9,12 @@
 #include <string.h>
 
 #include "base/embed.h"
-#include "base/json.h"
 #include "base/mem.h"
-#include "command/command.h"
-#include "console/programs/offline.h"
 #include "console/programs/venue/venue_programs.h"
-#include "policy/policy.h"
 #include "sandbox/lua_codecs.h"
 #include "sandbox/lua_json.h"
-#include "script/script.h"
 
 #define HELPER "console/offline_help"
-
-/* ---- Commands and usage texts ---- */
-
-/* Loads the default policy and the built-in scripts, which add their commands to the registry `r`.
- * Then appends the definitions of all those commands to `json` as an array. */
-static int add_definitions(struct offline *o, struct registry *r, struct buf *json, struct error *e)
-{
-    /* No command is executed here, so the random seed does not matter. */
-    const struct policy_options policy_settings = { .seed = { 1, 2 } };
-    struct policy *p = NULL;
-    struct scripts *scripts = NULL;
-    int code = policy_new(&policy_settings, r, &p, e);
-    const struct scripts_options settings = { .env = o->env,
-                                              .registry = r,
-                                              .policy = p,
-                                              .config_json = span_of("{}"),
-                                              .profile = "default",
-                                              .version = USHER_VERSION,
-                                              /* No user script runs here. The limits only have to
-                                               * be high enough to load the built-in commands. */
-                                              .memory_max = 64 << 20,
-                                              .instructions_max = 1000000000 };
-    code = code != 0 ? code : scripts_new(&settings, &scripts, e);
-    buf_put_u8(json, '[');
-    for (size_t i = 0; code == 0 && i < registry_count(r); i++) {
-        json_put_comma(json);
-        command_json(registry_at(r, i), json);
-    }
-    buf_put_u8(json, ']');
-    if (scripts != NULL) {
-        scripts_free(scripts);
-    }
-    policy_free(p);
-    return code;
-}
-
-/* Appends the definitions of the built-in commands as a JSON array, without contacting a node. */
-int offline_commands(struct buf *json, struct error *e)
-{
-    struct offline o;
-    int code = offline_open(&o, e);
-    if (code != 0) {
-        return code;
-    }
-    struct registry *r = registry_new();
-    code = r != NULL ? add_definitions(&o, r, json, e) : error_set(e, ERR_NOMEM, "out of memory");
-    registry_free(r);
-    offline_close(&o);
-    return code == 0 && json->failed ? error_set(e, ERR_NOMEM, "out of memory") : code;
-}
 
 /* Returns the usage texts of `usher`, `usher policy` and `usher plugin` as one string, or NULL if
  * out of memory. Free it with free(). */

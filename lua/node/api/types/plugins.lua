@@ -14,6 +14,11 @@ local AUTHOR = { "author", "string", "Who installed the revision. It may be empt
 local TIME = { "time", "time", "When it was installed." }
 local SHA256 = { "sha256", "string", "The hash of its files." }
 
+object("PluginGrant", "One kind of thing that a plugin may do, for programs that word it themselves.", {
+    { "kind", "string", "The kind, such as `replace`, `payment` or `read`. Later versions may add kinds." },
+    { "names", "string[]", "The commands, routes, secrets or other parts that it concerns, if any." },
+})
+
 object("PluginChange", "The result of checking, installing or changing a plugin.", {
     { "name?", "string", "The plugin's name. A repeated installation omits it if its files were replaced since." },
     { "version?", "string", "The version that the plugin gives itself." },
@@ -22,6 +27,7 @@ object("PluginChange", "The result of checking, installing or changing a plugin.
     { "sha256?", "string", "The hash of its files." },
     { "before?", "integer", "The revision that was active before, or 0 if the plugin was not installed." },
     { "permissions?", "string[]", "Everything that the plugin asks for, in words." },
+    { "grants?", "PluginGrant[]", "The same as data, in the same order." },
     { "adds?", "string[]", "The permissions that the previous revision did not have." },
     { "already?", "boolean", "True if nothing had to change." },
     { "removed?", "boolean", "True if the plugin was removed." },
@@ -51,6 +57,7 @@ object("PluginRevision", "A stored revision of a plugin.", {
 object("PluginDetails", "An installed plugin with its permissions, settings and revisions.", {
     NAME, VERSION, SUMMARY, ENABLED, REVISION, AUTHOR, TIME, SHA256,
     { "permissions", "string[]", "Everything that the plugin asks for, in words." },
+    { "grants", "PluginGrant[]", "The same as data, in the same order." },
     { "settings", "PluginSettingField[]", "Its settings, sorted by name." },
     { "secrets", "string[]", "The names of the secrets that it needs from each node's profile." },
     { "jobs", "string[]", "The names of its jobs." },

@@ -22,6 +22,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "console/client/client.h"
+#include "console/programs/offline_commands.h"
 #include "console/programs/venue/venue_programs.h"
 #include "console/terminal/render.h"
 #include "policy/engine/bundles/bundle_files.h"
@@ -154,26 +155,23 @@ static int evaluate_in_empty_store(struct policy *p, const struct call *call,
 static int check_locally(const char *folder, struct span source, struct policy_response *response,
                          struct error *e)
 {
-    /* The random seed can be any constant, because the temporary store is discarded. */
-    const struct policy_options o = { .seed = { 1, 2 } };
     /* With --check, the command only loads the plugin and does not install it. */
     const struct span words[] = { span_of(INSTALL_COMMAND), source, span_of("--check") };
-    struct registry *r = registry_new();
-    struct policy *p = NULL;
+    struct offline_builtins builtins;
     struct call call = { 0 };
-    int rc = r == NULL ? error_set(e, ERR_NOMEM, "out of memory") : policy_new(&o, r, &p, e);
-    if (rc == 0) {
-        rc = call_parse(r, sizeof words / sizeof *words, words, &call, e);
+    int rc = offline_builtins_open(&builtins, e);
+    if (rc != 0) {
+        return rc;
     }
+    rc = call_parse(builtins.registry, sizeof words / sizeof *words, words, &call, e);
     if (rc == 0) {
-        rc = evaluate_in_empty_store(p, &call, response, e);
+        rc = evaluate_in_empty_store(builtins.policy, &call, response, e);
     }
     if (rc == ERR_BADARG && e->hint[0] == 0) {
         error_hint(e, "in %s", folder);
     }
     call_free(&call);
-    policy_free(p);
-    registry_free(r);
+    offline_builtins_close(&builtins);
     return rc;
 }
 

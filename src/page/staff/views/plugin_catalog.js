@@ -2,6 +2,7 @@
  * it. */
 import { h } from "../../shared/dom.js";
 import { runCommand } from "../data/ask.js";
+import { pluginTitle } from "../data/plugin_names.js";
 import { useStyles, useWords } from "../parts/assets.js";
 import { confirmDialog, runAction } from "../parts/problem.js";
 
@@ -9,6 +10,8 @@ import { confirmDialog, runAction } from "../parts/problem.js";
  * keys that the operator must set in each node's configuration file. Passwords go there, because they are never stored
  * in the cluster.
  * @typedef {{ name: string, settings?: string[], profile?: string[] }} Offer */
+/** What a plugin may do, in English and as data. A leader that runs an older version sends no `grants`.
+ * @typedef {{ permissions: string[], grants?: { kind: string, names: string[] }[] }} Permissions */
 
 const t = useWords("catalog");
 useStyles("catalog");
@@ -23,21 +26,49 @@ const OFFERS = [
     { name: "transfer", settings: ["holder", "iban"] },
 ];
 
-/** Shows what a plugin needs and what it may do, and installs it if the user confirms. The page then reloads, because the menu
- * may change.
- * @param {Offer} offer @param {string[]} set The plugin's settings, each as "name=value". */
-async function install({ name, profile }, set) {
+/** Returns a list item for each of a plugin's permissions. One that has no translation is shown in the server's words.
+ * @param {Permissions} plugin */
+export function permissionItems({ grants, permissions }) {
+    return permissions.map((english, i) => {
+        const key = `may-${grants?.[i].kind}`;
+        if (!grants || t(key) === key) return h("li", { lang: "en" }, english);
+        const { names } = grants[i];
+        return h("li", null, t(key), names.length > 0 && h("code", { class: "below soft" }, names.join(", ")));
+    });
+}
+
+/** Shows what a shipped plugin may do, and installs it if the user confirms. The page then reloads, because the menu may
+ * change.
+ * @param {string} name
+ * @param {{ question: string, action: string, note?: HTMLElement, set?: string[], expect: number }} options `set` has the
+ *   plugin's settings, each as "name=value". The installation fails unless the revision `expect` is still active, or no
+ *   revision if it is 0. */
+async function confirmAndInstall(name, { question, action, note, set = [], expect }) {
     const source = `usher:${name}`;
-    /** @type {{ permissions: string[] }} */
-    const { permissions } = await runCommand("usher:install-plugin", { source, check: true });
-    const text = h("div", { class: "stack" },
-        profile && h("p", { class: "note" }, t("needs-profile"), profile.map((key) => h("code", { class: "below" }, key))),
-        h("p", null, t("may")), h("ul", { class: "catalog-permissions small", lang: "en", tabindex: 0, "aria-label": t("may") },
-            permissions.map((one) => h("li", null, one))));
-    if (!await confirmDialog(t("install-question", { title: t(`title-${name}`) }), t("install"), { text })) return;
-    // `expect: 0` makes the command fail if someone else has installed the plugin in the meantime.
-    await runCommand("usher:install-plugin", { source, set, yes: true, expect: 0 });
+    const checked = await runCommand("usher:install-plugin", { source, check: true });
+    const text = h("div", { class: "stack" }, note, h("p", null, t("may")),
+        h("ul", { class: "catalog-permissions small", tabindex: 0, "aria-label": t("may") }, permissionItems(checked)));
+    if (!await confirmDialog(question, action, { text })) return;
+    await runCommand("usher:install-plugin", { source, set, yes: true, expect });
     location.reload();
+}
+
+/** @param {Offer} offer @param {string[]} set */
+function install({ name, profile }, set) {
+    const note = profile && h("p", { class: "note" }, t("needs-profile"),
+        profile.map((key) => h("code", { class: "below" }, key)));
+    return confirmAndInstall(name, { question: t("install-question", { title: t(`title-${name}`) }), action: t("install"), note,
+        set, expect: 0 });
+}
+
+/** Returns the notice and the button that update an outdated copy of a shipped plugin.
+ * @param {{ name: string, revision: number }} plugin @param {HTMLElement} errorSlot */
+export function updateOffer({ name, revision }, errorSlot) {
+    const button = h("button", null, t("update"));
+    button.onclick = () => runAction(button, errorSlot, () => confirmAndInstall(name, {
+        question: t("update-question", { title: pluginTitle(name) }), action: t("update"),
+        note: h("p", { class: "note" }, t("update-keeps")), expect: revision }));
+    return h("div", { class: "line" }, h("span", { class: "badge warn" }, t("outdated")), button);
 }
 
 /** Returns the form that installs one plugin. @param {Offer} offer */

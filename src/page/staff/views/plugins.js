@@ -4,14 +4,14 @@ import { runCommand } from "../data/ask.js";
 import { describeSetting, pluginSummary, pluginTitle } from "../data/plugin_names.js";
 import { LANGUAGES, useWords } from "../parts/assets.js";
 import { confirmDialog, runAction } from "../parts/problem.js";
-import { pluginCatalog } from "./plugin_catalog.js";
+import { permissionItems, pluginCatalog, updateOffer } from "./plugin_catalog.js";
 
 /** The definition of a plugin's setting, and its current `value`.
  * @typedef {{ name: string, type: string, required: boolean, help?: string, choices?: string[], min?: number,
  *   max?: number, default?: any, value?: any }} Setting */
 /** An installed plugin.
  * @typedef {{ name: string, version: string, summary: string, enabled: boolean, revision: number, settings: Setting[],
- *   permissions: string[], secrets: string[] }} Plugin */
+ *   secrets: string[] } & import("./plugin_catalog.js").Permissions} Plugin */
 
 const t = useWords("admin");
 
@@ -106,27 +106,29 @@ function switchButton(plugin, result) {
 
 /** Returns the card for an installed plugin. If the plugin has settings, also appends a function to `dirtyChecks`. That
  * function returns whether the settings form has unsaved changes.
- * @param {Plugin} plugin @param {(() => boolean)[]} dirtyChecks */
-function pluginCard(plugin, dirtyChecks) {
+ * @param {Plugin} plugin @param {(() => boolean)[]} dirtyChecks @param {boolean} isOutdated */
+function pluginCard(plugin, dirtyChecks, isOutdated) {
     const result = h("div"), title = pluginTitle(plugin.name), summary = pluginSummary(plugin);
     return h("section", { class: "card stack plugin", "aria-label": title },
         h("div", { class: "line" }, h("h2", null, title),
             h("span", { class: "soft small" }, title.toLowerCase() !== plugin.name && `${plugin.name} `, plugin.version),
             !plugin.enabled && h("span", { class: "badge warn" }, t("disabled")), switchButton(plugin, result)),
         summary && h("p", { class: "soft" }, summary),
+        isOutdated && updateOffer(plugin, result),
         plugin.settings.length > 0 && settingsForm(plugin, result, dirtyChecks), result,
         plugin.permissions.length > 0 && h("details", null, h("summary", null, t("plugin-permissions")),
-            h("ul", { class: "note" }, plugin.permissions.map((text) => h("li", null, text)))));
+            h("ul", { class: "note" }, permissionItems(plugin))));
 }
 
 /** Opens the Plugins view, with a card for each installed plugin and a list of those that can be added. */
 export async function open() {
-    /** @type {{ name: string }[]} */
-    const installed = await runCommand("usher:plugins");
+    /** @type {{ name: string }[][]} */
+    const [installed, outdated] = await Promise.all([runCommand("usher:plugins"), runCommand("usher:outdated-plugins")]);
     const plugins = await Promise.all(installed.map(({ name }) => runCommand("usher:plugins", { name })));
     /** @type {(() => boolean)[]} */
     const dirtyChecks = [];
     return { title: t("nav-plugins"), unsaved: () => dirtyChecks.some((isDirty) => isDirty()),
         element: h("div", { class: "stack" }, h("h1", null, t("nav-plugins")),
-            plugins.map((plugin) => pluginCard(plugin, dirtyChecks)), pluginCatalog(installed)) };
+            plugins.map((plugin) => pluginCard(plugin, dirtyChecks, outdated.some(({ name }) => name === plugin.name))),
+            pluginCatalog(installed)) };
 }

@@ -171,16 +171,46 @@ static int native_describe(lua_State *L)
     return 4;
 }
 
+/* Returns the built-in command with this name, even if a plugin has taken the name, or NULL. */
+static const struct command_def *find_builtin(lua_State *L, const char *name)
+{
+    const struct registry *registry = engine_of(vm_of(L))->registry;
+    char qualified[sizeof COMMAND_QUALIFIER + ID_BYTES_MAX];
+    (void)snprintf(qualified, sizeof qualified, COMMAND_QUALIFIER "%s", name);
+    const struct command_def *def = registry_find(registry, span_of(qualified));
+    def = def != NULL ? def : registry_find(registry, span_of(name)); /* It may be an alias. */
+    return def != NULL && def->since != NULL && def->plugin == NULL ? def : NULL;
+}
+
+/* is_builtin(name) returns whether a built-in command has this name. */
+static int native_is_builtin(lua_State *L)
+{
+    lua_pushboolean(L, find_builtin(L, luaL_checkstring(L, 1)) != NULL);
+    return 1;
+}
+
 /* Returns whether plugins are forbidden to define a command with this name. The reserved names are
  * those of the built-in commands that existed before version 0.3.0, and those of the commands that
  * manage policies and plugins. */
-static bool is_reserved_command(const struct registry *registry, const char *name)
+static bool is_reserved_command(lua_State *L, const char *name)
 {
-    const struct command_def *def = registry_find(registry, span_of(name));
-    /* `since` is the version of Usher that introduced the command, or NULL if none is declared. */
-    return def != NULL && def->since != NULL &&
-           (strcmp(def->since, "0.1.0") == 0 || strcmp(def->since, "0.2.0") == 0 ||
-            strcmp(def->group, "policy") == 0);
+    const struct command_def *def = find_builtin(L, name);
+    return def != NULL && (strcmp(def->since, "0.1.0") == 0 || strcmp(def->since, "0.2.0") == 0 ||
+                           strcmp(def->group, "policy") == 0);
+}
+
+/* Returns the first reserved name among a command's name and aliases, or NULL. */
+static const char *reserved_name_of(lua_State *L, const struct command_def *def)
+{
+    if (is_reserved_command(L, def->name)) {
+        return def->name;
+    }
+    for (char **alias = def->aliases; alias != NULL && *alias != NULL; alias++) {
+        if (is_reserved_command(L, *alias)) {
+            return *alias;
+        }
+    }
+    return NULL;
 }
 
 /* check_command(definition, kind[, installing]) raises an error if a plugin's command definition is
@@ -194,10 +224,11 @@ static int native_check_command(lua_State *L)
     struct error e;
     error_clear(&e);
     if (command_def_from_lua(L, 1, kind, &def, &e) == 0 && lua_toboolean(L, 3)) {
-        if (is_reserved_command(engine_of(vm_of(L))->registry, def->name)) {
+        const char *reserved = reserved_name_of(L, def);
+        if (reserved != NULL) {
             (void)error_set(&e, ERR_BADARG,
                             "command '%s': a built-in command has this name; choose another",
-                            def->name);
+                            reserved);
         } else if (strcmp(def->group, "policy") == 0) {
             (void)error_set(&e, ERR_BADARG,
                             "command '%s': the group `policy` is reserved for built-in commands",
@@ -223,6 +254,7 @@ void plugins_open(lua_State *L)
         { "method", native_method },
         { "new_require", native_new_require },
         { "check_command", native_check_command },
+        { "is_builtin", native_is_builtin },
         { "describe", native_describe },
         { "where", builtins_where },
         { NULL, NULL },

@@ -1,0 +1,26 @@
+--- The check of `doctor` for shipped plugins whose installed copies are outdated.
+-- luacheck: read globals usher
+local M = {}
+
+--- Appends a warning for each outdated plugin. During an upgrade it appends nothing, because a copy that differs from
+--- this node's may be the newer one.
+---@param rows table[] The rows of `doctor`.
+---@param view DoctorView
+function M.add(rows, view)
+    for _, member in ipairs(view.fresh) do
+        if member.vitals.build_hash ~= view.fresh[1].vitals.build_hash then return end
+    end
+    local outdated, problem = usher.call("usher:outdated-plugins", {})
+    if not outdated then
+        rows[#rows + 1] = { check = "plugins", status = "warn", text = "cannot check for outdated plugins: " .. problem,
+            advice = "correct the other problems, then run `doctor` again" }
+        return
+    end
+    for _, plugin in ipairs(outdated) do
+        rows[#rows + 1] = { check = "plugins", status = "warn",
+            text = ("%s is outdated: this version of Usher ships a newer one"):format(plugin.name),
+            advice = ("run `usher plugin install usher:%s`, which keeps its settings and data"):format(plugin.name) }
+    end
+end
+
+return M
