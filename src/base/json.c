@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/hash.h"
 #include "base/text.h"
 
 /* Appends the JSON escape sequence for a quote, a backslash or a control character. */
@@ -154,4 +155,15 @@ void json_field_bool(struct buf *b, const char *key, bool v)
 {
     json_put_key(b, key);
     buf_put_str(b, v ? "true" : "false");
+}
+
+void json_field_hex(struct buf *b, const char *key, struct span bytes)
+{
+    json_put_key(b, key);
+    buf_put_u8(b, '"');
+    if (bytes.len > 0 && buf_reserve(b, 2 * bytes.len)) {
+        hash_put_hex(bytes.data, bytes.len, (char *)b->data + b->len);
+        b->len += 2 * bytes.len;
+    }
+    buf_put_u8(b, '"');
 }

@@ -20,5 +20,7 @@ void json_put_int(struct buf *b, int64_t v);
 void json_field_string(struct buf *b, const char *key, struct span s);
 void json_field_int(struct buf *b, const char *key, int64_t v);
 void json_field_bool(struct buf *b, const char *key, bool v);
+/* The value is a string with two hexadecimal digits for each byte. */
+void json_field_hex(struct buf *b, const char *key, struct span bytes);
 
 #endif

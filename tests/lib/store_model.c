@@ -414,6 +414,7 @@ uint64_t model_do(struct model *m, const struct m_op *op)
     case EFFECT_ORDER_FIELDS:
     case EFFECT_ORDER_MIGRATE: return model_order_fields(m, op);
     case EFFECT_REINSTATE: return model_reinstate(m, op);
+    case EFFECT_ORDER_PUT: return model_order_put(m, op);
     case EFFECT_GIVE: return model_give(m, op);
     case EFFECT_FORGET: return model_forget(m, op);
     case EFFECT_FORGET_ORDER: return model_forget_order(m, op);

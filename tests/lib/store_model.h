@@ -169,6 +169,7 @@ struct area_use model_area_without(const struct model *m, const struct m_event *
 void model_touch(struct model *m, const struct m_place *places, uint32_t count, bool sold);
 void model_set_places(struct m_order *o, const struct m_place *places, uint32_t count);
 
+uint64_t model_order_put(struct model *m, const struct m_op *op);
 uint64_t model_take(struct model *m, const struct m_op *op);
 uint64_t model_confirm_or_extend(struct model *m, const struct m_op *op);
 uint64_t model_finish(struct model *m, const struct m_op *op);

@@ -98,6 +98,48 @@ uint64_t model_order_fields(struct model *m, const struct m_op *op)
     return 0;
 }
 
+uint64_t model_order_put(struct model *m, const struct m_op *op)
+{
+    struct m_order *o = &m->orders[op->order];
+    const struct m_order before = *o;
+    bool live = op->code <= ORDER_BOOKED;
+    uint64_t errors = o->used && !o->typed ? ERROR_BIT(ERR_CONFLICT) : 0;
+    errors |= (op->code == ORDER_HELD) != (op->until != 0) ? ERROR_BIT(ERR_BADARG) : 0;
+    errors |= event_errors(m, op->places, op->places_count, false);
+    /* The places of an ended order must exist, but need not be available or distinct. */
+    for (uint32_t i = 0; !live && i < op->places_count; i++) {
+        errors |= place_errors(m, -1, &op->places[i], 1, true) & ~ERROR_BIT(ERR_TAKEN);
+    }
+    if (live || op->places_count == 0) {
+        errors |= place_errors(m, op->order, op->places, op->places_count, op->overbook);
+    }
+    if (errors != 0) {
+        return errors;
+    }
+    memset(o, 0, sizeof *o);
+    o->used = o->typed = true;
+    o->serial = before.used ? before.serial : m->next_serial++;
+    o->status = (uint8_t)op->code;
+    o->customer = op->customer;
+    o->metadata = op->text;
+    o->booked = o->first_held = op->time;
+    o->expires = op->until;
+    o->price = op->price;
+    o->policy = op->version;
+    o->unjudged = op->unjudged;
+    o->overbook = op->overbook;
+    patch_fields(o, op);
+    stamp(m, o);
+    model_set_places(o, op->places, op->places_count);
+    bool same_seats = before.status == o->status && before.places_count == o->places_count &&
+                      memcmp(before.places, o->places, sizeof o->places) == 0;
+    if (before.used ? !same_seats : live) {
+        model_touch(m, before.places, before.used ? before.places_count : 0, true);
+        model_touch(m, o->places, o->places_count, true);
+    }
+    return 0;
+}
+
 uint64_t model_take(struct model *m, const struct m_op *op)
 {
     struct m_order *o = &m->orders[op->order];

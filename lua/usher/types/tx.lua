@@ -474,6 +474,23 @@ function Tx:event_remove(event) end
 ---@param kept integer The non-refundable fees that the cancellation kept.
 function Tx:reinstate(order, event, kept) end
 
+--- Returns an order in a form that another cluster can store. This method is intended for `carry-over`.
+---@param id string The order's ID.
+---@return table|nil copy The copy, or nil if the order does not exist.
+function Tx:order_copy(id) end
+
+--- Creates or replaces an order, without rules, hooks or ledger entries. This method is intended for `carry-over`, and
+--- needs feature level 4.
+---@param id string The order's ID.
+---@param copy table The order, in the form that `tx:order_copy` returns.
+function Tx:order_put(id, copy) end
+
+--- Appends an entry to an order's ledger without running a hook. This method is intended for `carry-over`.
+---@param id string The order's ID.
+---@param entry table The members of a `LedgerEntry` that describe money. The tickets are taken from the order.
+---@return integer entry The entry's number.
+function Tx:ledger_put(id, entry) end
+
 --- Deletes an order that has ended.
 ---@param order Order The order.
 function Tx:order_drop(order) end

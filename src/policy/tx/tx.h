@@ -47,7 +47,7 @@ void take_new_order(lua_State *L, const struct new_order *order, char id[ORDER_I
 extern const luaL_Reg tx_read_methods[], tx_write_methods[], tx_order_methods[], tx_admin_methods[],
     tx_attempt_methods[], tx_codes_methods[], tx_field_methods[];
 extern const luaL_Reg tx_job_methods[];
-extern const luaL_Reg tx_ledger_methods[];
+extern const luaL_Reg tx_ledger_methods[], tx_copy_methods[];
 int tx_chart_put(lua_State *L);
 int tx_event_rechart(lua_State *L);
 int tx_chart_remove(lua_State *L);

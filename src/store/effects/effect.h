@@ -43,7 +43,8 @@
     X(EFFECT_LEDGER, 28)        /* adds an entry to the ledger (feature level 3) */                \
     X(EFFECT_REINSTATE, 29)     /* rebooks an order of a restored event (feature level 3) */       \
     X(EFFECT_JOB, 32)           /* adds or changes jobs; see store/jobs.h (feature level 3) */     \
-    X(EFFECT_FORGET_ORDER, 33)  /* like EFFECT_FORGET, for one order (feature level 3) */
+    X(EFFECT_FORGET_ORDER, 33)  /* like EFFECT_FORGET, for one order (feature level 3) */          \
+    X(EFFECT_ORDER_PUT, 34)     /* stores a whole order under a given ID (feature level 4) */
 
 enum effect_kind {
 #define X(name, tag) name = tag,
@@ -112,6 +113,9 @@ struct effect {
      * EFFECT_ORDER_FIELDS and EFFECT_ORDER_MIGRATE: the order's new booking time, or 0 to keep
      * it. */
     uint64_t time_ms;
+    /* For EFFECT_ORDER_PUT. That effect otherwise has the members of EFFECT_TAKE, with the order's
+     * status in `code` and its booking time in `time_ms`. */
+    uint64_t first_held_ms;
     /* The order's total price, for EFFECT_TAKE, EFFECT_RESEAT and EFFECT_AMEND. For EFFECT_SPLIT,
      * it is the price of the new order. */
     int64_t price;
@@ -123,7 +127,8 @@ struct effect {
     bool unjudged;
     /* For EFFECT_TAKE and EFFECT_RESEAT: a standing area's capacity may be exceeded. */
     bool overbook;
-    /* For EFFECT_TAKE: `id` is an expired order, whose seats are held or booked again. */
+    /* For EFFECT_TAKE: `id` is an expired order, whose seats are held or booked again. For
+     * EFFECT_ORDER_PUT: webhooks report the order like a new one. */
     bool late;
     /* If true, orders use the storage format of feature level 3:
      * - EFFECT_TAKE stores an order's optional fields in binary form (ORDER_TYPED), not as JSON.

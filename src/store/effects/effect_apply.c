@@ -45,6 +45,7 @@ static const do_function functions[] = {
     [EFFECT_ORDER_FIELDS] = do_order_fields,
     [EFFECT_ORDER_MIGRATE] = do_order_fields,
     [EFFECT_LEDGER] = do_ledger,
+    [EFFECT_ORDER_PUT] = do_order_put,
 };
 
 /* Applies an effect from a committed log entry, without encoding it again. After an error, the

@@ -54,6 +54,7 @@ enum member_type { T_SPAN, T_FLAG, T_U16, T_U32, T_U64, T_FIXED_U64, T_I64, T_PL
     X(M_VERSION, T_U32, version)                                                                   \
     X(M_UNTIL, T_U64, until_ms)                                                                    \
     X(M_TIME, T_U64, time_ms)                                                                      \
+    X(M_FIRST_HELD, T_U64, first_held_ms)                                                          \
     X(M_ARGS, T_FIXED_U64, args_digest)                                                            \
     X(M_PRICE, T_I64, price)                                                                       \
     X(M_KEPT, T_I64, kept)                                                                         \
@@ -118,6 +119,8 @@ static const uint8_t members_by_kind[][MEMBERS_MAX + 1] = {
                         M_ID2, M_KEPT, M_TIME },
     [EFFECT_REINSTATE] = { M_ID, M_ID2 },
     [EFFECT_JOB] = { M_ID, M_ID2, M_ID3, M_TEXT, M_CODE, M_UNTIL, M_REQUEST, M_NUMBER, M_SET },
+    [EFFECT_ORDER_PUT] = { M_ID, M_CUSTOMER, M_PLACES, M_CODE, M_PRICE, M_TIME, M_FIRST_HELD,
+                           M_FIELDS, M_TEXT, M_VERSION, M_UNTIL, M_UNJUDGED, M_OVERBOOK, M_LATE },
 };
 #define KINDS_END (sizeof members_by_kind / sizeof members_by_kind[0])
 

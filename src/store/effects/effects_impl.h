@@ -19,6 +19,7 @@ int do_order_drop(struct store *s, const struct effect *f, struct error *e);
 int do_give(struct store *s, const struct effect *f, struct error *e);
 int do_ledger(struct store *s, const struct effect *f, struct error *e);
 int do_reinstate(struct store *s, const struct effect *f, struct error *e);
+int do_order_put(struct store *s, const struct effect *f, struct error *e);
 int do_forget(struct store *s, const struct effect *f, struct error *e);
 int do_forget_order(struct store *s, const struct effect *f, struct error *e);
 int do_order_fields(struct store *s, const struct effect *f, struct error *e);

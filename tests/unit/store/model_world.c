@@ -146,7 +146,7 @@ static const struct {
     { EFFECT_POLICY_PUT, 4 },     { EFFECT_RECORD_SET, 10 },    { EFFECT_EMIT, 5 },
     { EFFECT_CHART_REMOVE, 4 },   { EFFECT_EVENT_RECHART, 20 }, { EFFECT_GIVE, 30 },
     { EFFECT_FORGET_ORDER, 10 },  { EFFECT_LEDGER, 40 },        { EFFECT_ORDER_FIELDS, 50 },
-    { EFFECT_ORDER_MIGRATE, 25 }, { EFFECT_REINSTATE, 15 },
+    { EFFECT_ORDER_MIGRATE, 25 }, { EFFECT_REINSTATE, 15 },     { EFFECT_ORDER_PUT, 25 },
 };
 #define KINDS (sizeof weights / sizeof weights[0])
 
@@ -266,6 +266,12 @@ static void random_order_op(struct world *w, struct m_op *op)
         op->order2 = random_order(w, one_in(w, 20) ? USED : UNUSED);
         random_parts(w, op);
         break;
+    case EFFECT_ORDER_PUT:
+        op->order = random_order(w, one_in(w, 2) ? USED : UNUSED);
+        op->code = (int)below(w, ORDER_EXPIRED + 1);
+        op->until = (op->code == ORDER_HELD) != one_in(w, 30) ? op->time + below(w, 20000) : 0;
+        random_places(w, op);
+        break;
     case EFFECT_GIVE: op->order = one_in(w, 8) ? op->order : random_order(w, USABLE); break;
     case EFFECT_ORDER_DROP: op->order = one_in(w, 5) ? op->order : random_order(w, ENDED); break;
     default:
@@ -356,13 +362,15 @@ static void random_op(struct world *w, struct m_op *op)
     } else if (op->kind == EFFECT_BLOCK || op->kind == EFFECT_UNBLOCK) {
         random_places(w, op);
     } else if ((op->kind >= EFFECT_TAKE && op->kind <= EFFECT_SPLIT) ||
-               op->kind == EFFECT_ORDER_DROP || op->kind == EFFECT_GIVE) {
+               op->kind == EFFECT_ORDER_DROP || op->kind == EFFECT_GIVE ||
+               op->kind == EFFECT_ORDER_PUT) {
         random_order_op(w, op);
     }
     op->typed = one_in(w, 2);
     op->patched = one_in(w, 2) ? 0 : below(w, 1 << M_FIELDS);
     /* A new order has no fields to delete. */
-    op->field = (uint8_t)(op->kind == EFFECT_TAKE ? 1 + below(w, M_TEXTS - 1) : below(w, M_TEXTS));
+    bool is_whole = op->kind == EFFECT_TAKE || op->kind == EFFECT_ORDER_PUT;
+    op->field = (uint8_t)(is_whole ? 1 + below(w, M_TEXTS - 1) : below(w, M_TEXTS));
 }
 
 static void effect_places(struct world *w, const struct m_op *op, struct effect *f)
@@ -420,6 +428,7 @@ static void to_effect(struct world *w, const struct m_op *op, struct effect *f)
                           .until_ms = op->until,
                           .args_digest = op->args,
                           .time_ms = op->time,
+                          .first_held_ms = op->time,
                           .price = op->price,
                           .code = op->code,
                           .open = op->open,

@@ -98,6 +98,7 @@ static void random_effect(struct rng *r, enum effect_kind kind, struct effect_st
     f->late = rng_one_in(r, 2);
     f->typed = rng_one_in(r, 2);
     f->elsewhere = rng_one_in(r, 2);
+    f->first_held_ms = random_number(r);
     f->kept = (int64_t)random_number(r);
     random_places(r, m);
 }
@@ -154,6 +155,20 @@ static void same_effect(const struct effect *a, const struct effect *b)
     case EFFECT_CHART_REMOVE:
     case EFFECT_CONFIRM:
     case EFFECT_ORDER_DROP: CHECK_SPAN(id); break;
+    case EFFECT_ORDER_PUT:
+        CHECK_SPAN(id);
+        CHECK_SPAN(customer);
+        CHECK_SPAN(text);
+        CHECK_SPAN(fields);
+        same_places(a, b);
+        assert_int_equal(a->code, b->code);
+        assert_int_equal(a->price, b->price);
+        assert_int_equal(a->version, b->version);
+        assert_int_equal(a->until_ms, b->until_ms);
+        assert_int_equal(a->time_ms, b->time_ms);
+        assert_int_equal(a->first_held_ms, b->first_held_ms);
+        assert_true(a->unjudged == b->unjudged && a->overbook == b->overbook && a->late == b->late);
+        break;
     case EFFECT_TAKE:
         CHECK_SPAN(customer);
         CHECK_SPAN(text);

@@ -1,0 +1,221 @@
+/* Implements the `tx` methods with which lua/engine/carry_over/ copies orders and ledger entries
+ * from another cluster. They apply no rule and run no hook, because that cluster already has. */
+#include <lauxlib.h>
+
+#include "base/text.h"
+#include "policy/objects/object.h"
+#include "policy/rules/rules.h"
+#include "policy/tx/tx.h"
+#include "policy/vm/vm_values.h"
+#include "sandbox/lua_json.h"
+#include "store/order_copy.h"
+
+/* These read a member of the table at `table`. A text stays valid while the table has it. */
+
+static struct span text_member(lua_State *L, int table, const char *name)
+{
+    int type = lua_getfield(L, table, name);
+    if (type != LUA_TNIL) {
+        vm_check_type(L, -1, LUA_TSTRING, name);
+    }
+    struct span text = type != LUA_TNIL ? vm_to_span(L, -1) : SPAN_EMPTY;
+    lua_pop(L, 1);
+    return text;
+}
+
+static int64_t integer_member(lua_State *L, int table, const char *name)
+{
+    int64_t value = lua_getfield(L, table, name) != LUA_TNIL ? vm_check_integer(L, -1, name) : 0;
+    lua_pop(L, 1);
+    return value;
+}
+
+static uint64_t unsigned_member(lua_State *L, int table, const char *name, int64_t max)
+{
+    int64_t value = integer_member(L, table, name);
+    if (value < 0 || value > max) {
+        vm_rejectf(L, ERR_BADARG, "%s is out of range", name);
+    }
+    return (uint64_t)value;
+}
+
+static uint64_t time_member(lua_State *L, int table, const char *name)
+{
+    return unsigned_member(L, table, name, INT64_C(1) << 48);
+}
+
+static bool flag_member(lua_State *L, int table, const char *name)
+{
+    lua_getfield(L, table, name);
+    bool value = lua_toboolean(L, -1) != 0;
+    lua_pop(L, 1);
+    return value;
+}
+
+/* tx:order_copy(id) returns the copy of an order (store/order_copy.h), or nothing. */
+static int tx_order_copy(lua_State *L)
+{
+    object_check_tx(L);
+    struct buf *text = &vm_of(L)->scratch;
+    const struct order *o = store_order(vm_store(L), vm_check_span(L, 2, "the order's ID"));
+    if (o == NULL) {
+        return 0;
+    }
+    buf_clear(text);
+    order_copy_put_json(text, vm_store(L), o);
+    if (text->failed) {
+        return vm_rejectf(L, ERR_NOMEM, "out of memory for the copy of an order");
+    }
+    lua_json_decode(L, buf_span(text));
+    return 1;
+}
+
+static struct place read_place(lua_State *L, int table)
+{
+    vm_check_type(L, table, LUA_TTABLE, "a place");
+    struct span id = text_member(L, table, "event"), label = text_member(L, table, "label");
+    const struct event *ev = store_event(vm_store(L), id);
+    bool is_area = flag_member(L, table, "area");
+    int64_t number = -1;
+    if (ev != NULL) {
+        number = is_area ? chart_find_area(ev->chart, label) : chart_find(ev->chart, label);
+    }
+    if (number < 0) {
+        vm_rejectf(L, ERR_NOTFOUND, "%.*s does not exist at event %.*s", SPAN_ARG(label),
+                   SPAN_ARG(id));
+        return (struct place){ 0 };
+    }
+    return (struct place){ .event = ev->number,
+                           .number = (uint32_t)number | (is_area ? PLACE_AREA : 0),
+                           .count = (uint32_t)unsigned_member(L, table, "count", ORDER_SEATS_MAX),
+                           .price = integer_member(L, table, "price") };
+}
+
+/* Sets the places of `f` from the copy at `copy`. [-0, +3] */
+static void read_places(lua_State *L, int copy, struct effect *f)
+{
+    lua_getfield(L, copy, "places");
+    int list = lua_gettop(L);
+    vm_check_type(L, list, LUA_TTABLE, "places");
+    size_t count = lua_rawlen(L, list);
+    luaL_argcheck(L, count <= ORDER_SEATS_MAX, copy, "too many places");
+    struct place *places = lua_newuserdatauv(L, count * sizeof *places, 0);
+    struct span *types = lua_newuserdatauv(L, count * sizeof *types, 0);
+    for (size_t i = 0; i < count; i++, lua_pop(L, 1)) {
+        lua_rawgeti(L, list, (lua_Integer)i + 1);
+        places[i] = read_place(L, lua_gettop(L));
+        types[i] = text_member(L, lua_gettop(L), "type");
+    }
+    f->places = places;
+    f->types = types;
+    f->places_count = (uint32_t)count;
+}
+
+/* Decodes hexadecimal digits into memory that Lua owns. [-0, +1] */
+static struct span push_bytes(lua_State *L, struct span hex)
+{
+    char *bytes = lua_newuserdatauv(L, hex.len / 2, 0);
+    for (size_t i = 0; i < hex.len; i += 2) {
+        int high = text_hex_digit(hex.data[i]);
+        int low = i + 1 < hex.len ? text_hex_digit(hex.data[i + 1]) : -1;
+        if (high < 0 || low < 0) {
+            vm_rejectf(L, ERR_BADARG, "a field of the order is not hexadecimal");
+        }
+        bytes[i / 2] = (char)(high * 16 + low);
+    }
+    return span_make(bytes, hex.len / 2);
+}
+
+/* Sets the fields of `f`, which already has its places, from the copy at `copy`. [-0, +1] */
+static void read_fields(lua_State *L, int copy, struct effect *f)
+{
+    struct buf *fields = &vm_of(L)->scratch;
+    buf_clear(fields);
+    for (enum order_field tag = ORDER_CHARGES; tag < ORDER_FIELDS_END; tag++) {
+        const struct order_field_def *def = order_field_def(tag);
+        if (def == NULL) {
+            continue;
+        }
+        const char *group = def->flags & ERASED_BY_FORGET ? "personal" : "fields";
+        lua_getfield(L, copy, group);
+        vm_check_type(L, -1, LUA_TTABLE, group);
+        struct span value = push_bytes(L, text_member(L, lua_gettop(L), def->name));
+        if (value.len > 0) {
+            order_copy_put_field(fields, tag, value, f->places, f->places_count);
+        }
+        lua_pop(L, 2);
+    }
+    if (fields->failed) {
+        vm_rejectf(L, ERR_NOMEM, "out of memory for the order's fields");
+    }
+    vm_push_span(L, buf_span(fields));
+    f->fields = vm_to_span(L, -1);
+}
+
+/* tx:order_put(id, copy) creates or replaces an order. */
+static int tx_order_put(lua_State *L)
+{
+    enum { COPY = 3 };
+    object_check_tx(L);
+    if (store_feature_level(vm_store(L)) < LEVEL_ORDER_PUT) {
+        vm_rejectf(L, ERR_CONFLICT, "this is not possible while a node runs an older version");
+    }
+    vm_check_type(L, COPY, LUA_TTABLE, "the copy");
+    struct effect f = { .kind = EFFECT_ORDER_PUT,
+                        .id = vm_check_span(L, 2, "the order's ID"),
+                        .code = order_status_parse(text_member(L, COPY, "status")),
+                        .customer = text_member(L, COPY, "customer"),
+                        .price = integer_member(L, COPY, "price"),
+                        .version = (uint32_t)unsigned_member(L, COPY, "policy", UINT32_MAX),
+                        .until_ms = time_member(L, COPY, "expires_at"),
+                        .first_held_ms = time_member(L, COPY, "first_held_at"),
+                        .time_ms = time_member(L, COPY, "booked_at"),
+                        .unjudged = flag_member(L, COPY, "unjudged"),
+                        .overbook = flag_member(L, COPY, "overbook") };
+    luaL_argcheck(L, f.code >= 0, COPY, "unknown status");
+    lua_getfield(L, COPY, "metadata");
+    f.text = vm_check_json(L, -1, "metadata");
+    read_places(L, COPY, &f);
+    read_fields(L, COPY, &f);
+    do_effect(L, &f);
+    return 0;
+}
+
+/* tx:ledger_put(id, entry) appends an entry to an order's ledger, and returns the number of the
+ * first entry that it wrote. As always, the store derives the sale from the order. */
+static int tx_ledger_put(lua_State *L)
+{
+    enum { ENTRY = 3 };
+    object_check_tx(L);
+    money_need_ledger(L);
+    vm_check_type(L, ENTRY, LUA_TTABLE, "the entry");
+    struct effect f = { .kind = EFFECT_LEDGER,
+                        .id = vm_check_span(L, 2, "the order's ID"),
+                        .id2 = text_member(L, ENTRY, "other_order"),
+                        .price = integer_member(L, ENTRY, "amount"),
+                        .kept = integer_member(L, ENTRY, "kept"),
+                        .method = text_member(L, ENTRY, "method"),
+                        .text = text_member(L, ENTRY, "reference"),
+                        .user = text_member(L, ENTRY, "user"),
+                        .number = (uint32_t)unsigned_member(L, ENTRY, "payment", UINT32_MAX),
+                        .time_ms = time_member(L, ENTRY, "at"),
+                        .elsewhere = flag_member(L, ENTRY, "elsewhere") };
+    const struct order *o = store_order(vm_store(L), f.id);
+    if (lua_getfield(L, ENTRY, "elsewhere") == LUA_TNIL && o != NULL) {
+        f.elsewhere = order_account(vm_store(L), o).elsewhere;
+    }
+    struct span kind = text_member(L, ENTRY, "kind");
+    while (f.code < LEDGER_KINDS && !span_is(kind, ledger_kind_name((enum ledger_kind)f.code))) {
+        f.code++;
+    }
+    lua_pushinteger(L, (lua_Integer)ledger_count(vm_store(L)) + 1);
+    do_effect(L, &f);
+    return 1;
+}
+
+const luaL_Reg tx_copy_methods[] = {
+    { "order_copy", tx_order_copy },
+    { "order_put", tx_order_put },
+    { "ledger_put", tx_ledger_put },
+    { NULL, NULL },
+};
