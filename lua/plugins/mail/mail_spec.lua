@@ -5,8 +5,8 @@ local ANN, BOB = "guest-" .. ("a"):rep(32), "guest-" .. ("b"):rep(32)
 local PLAY = { title = "Hamlet", start = "2026-01-10 19:30", zone = "Europe/Berlin", place = "Main hall" }
 
 local function new_house(settings)
-    local house = test.house { policy = "return policy { price = function() return 2500 end }", rows = { "A: ...." },
-        events = { ["1"] = { currency = "EUR", attributes = PLAY } } }
+    local house = test.house { policy = "return policy { wait_ttl = '15m', price = function() return 2500 end }",
+        rows = { "A: ...." }, events = { ["1"] = { currency = "EUR", attributes = PLAY } } }
     house:install(".", settings)
     return house
 end
