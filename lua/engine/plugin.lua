@@ -106,9 +106,9 @@ local function read_needs(needs)
 end
 
 --- Checks that a plugin's `hooks` maps known hook names to functions, and returns a copy. A plugin can have the hooks
---- of a policy, `reschedule` and `notice`.
+--- of a policy, `reschedule`, `notice` and `unwait`.
 local function read_hooks(hooks)
-    local known, out = { reschedule = true, notice = true }, {}
+    local known, out = { reschedule = true, notice = true, unwait = true }, {}
     for name in pairs(policy.HOOKS) do known[name] = true end
     for name, hook in pairs(hooks) do
         if not known[name] then

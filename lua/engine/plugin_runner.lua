@@ -88,7 +88,7 @@ local function add_data_methods(own, name, tx)
     end
 end
 
-local notice_hooks = {}
+local notice_hooks, unwait_hooks = {}, {}
 
 --- Runs the plugins' `notice` hooks, which report a change of an order that has no hook of its own.
 ---@param tx Tx
@@ -256,7 +256,7 @@ local records, prepared, reschedule_hooks = {}, {}, {}
 ---@param installed table[] The records of all installed plugins, from the C function plugins_push().
 ---@return integer
 function M.begin(installed)
-    records, prepared, reschedule_hooks, notice_hooks = {}, {}, {}, {}
+    records, prepared, reschedule_hooks, notice_hooks, unwait_hooks = {}, {}, {}, {}, {}
     M.rules, M.seat_rules = nil, false
     M.questions, M.shop, M.completed_manifests = {}, {}, {}
     for _, record in ipairs(installed) do
@@ -323,7 +323,7 @@ function M.finish()
     end
     records, prepared = {}, {} -- Free the data that was needed only while the plugins were loading.
     M.rules = #rules > 0 and by_verb or nil
-    reschedule_hooks, notice_hooks = hooks.reschedule or {}, hooks.notice or {}
+    reschedule_hooks, notice_hooks, unwait_hooks = hooks.reschedule or {}, hooks.notice or {}, hooks.unwait or {}
     return hooks, rules, commands, chain_prices(prices)
 end
 
@@ -333,6 +333,14 @@ end
 ---@param previous? integer The start time before the change, if the event had one.
 function M.run_reschedule_hooks(tx, event, previous)
     for _, hook in ipairs(reschedule_hooks) do hook(tx, event, previous) end
+end
+
+--- Runs the plugins' `unwait` hooks for a customer who has left an event's waiting list.
+---@param tx Tx
+---@param event Event
+---@param customer string
+function M.run_unwait_hooks(tx, event, customer)
+    for _, hook in ipairs(unwait_hooks) do hook(tx, event, customer) end
 end
 
 --- Returns a list of `ruleset_rules` followed by the plugins' rules for this kind of request (`verb`). Call it only if

@@ -1,12 +1,14 @@
 --- The settings of plugins. A plugin's schema validates the values of `--set`, and describes a form for them.
+local bank_codes = require "engine.bank_codes"
 local did_you_mean = require "engine.did_you_mean"
 local policy = require "engine.policy"
 
 local M = {}
 
 --- One entry of a plugin's `settings`, such as `{ "int", default = 3, min = 1, help = "how often to try" }`. Its first
---- element is the type: `"string"`, `"int"`, `"number"`, `"bool"`, `"duration"`, `"url"`, `"json"`, or a list of the
---- allowed strings. A duration is given as text such as `"15m"`, and the plugin reads it in milliseconds.
+--- element is the type: `"string"`, `"int"`, `"number"`, `"bool"`, `"duration"`, `"url"`, `"json"`, `"iban"`,
+--- `"bic"`, or a list of the allowed strings. A duration is given as text such as `"15m"`, and the plugin reads it in
+--- milliseconds.
 ---@class PluginSetting
 ---@field help? string What the setting means. `plugin show` prints it.
 ---@field default? any The value that applies until an operator sets one.
@@ -35,6 +37,10 @@ local TYPES = {
     duration = { "a duration such as 15m", unchanged, function(value) return policy.duration(value) ~= nil end },
     url = { "an http:// or https:// address", unchanged,
         function(value) return is_text(value) and value:find "^https?://[^/%s%c][^%s%c]*$" ~= nil end },
+    iban = { "a valid IBAN; look for a typing error", unchanged,
+        function(value) return is_text(value) and bank_codes.is_iban(value) end },
+    bic = { "a BIC of 8 or 11 characters", unchanged,
+        function(value) return is_text(value) and bank_codes.is_bic(value) end },
     json = { "JSON", function(text) return (json.decode(text)) end, function(value) return value ~= nil end },
 }
 

@@ -8,8 +8,8 @@
 ---@field name? string The policy's name.
 ---@field hold_ttl? string|integer How long a new hold lasts, as a duration or in seconds. The default is `"10m"`.
 ---@field hold_max? string|integer How long a hold may last with extensions. The default is `"30m"`.
----@field wait_ttl? string|integer How long a hold offered by the waiting list lasts. The default is `"15m"`. A value
---- above `hold_max` is reduced to `hold_max`.
+---@field wait_ttl? string|integer How long a hold offered by the waiting list lasts. A value above `hold_max` is
+--- reduced to `hold_max`. By default, an offer lasts from 15 minutes to about a day, depending on the event's start.
 ---@field late_confirm? boolean Whether an expired hold can still be confirmed while its seats are free. If an order has
 --- several events, this setting must be on for each of them.
 ---@field rules? (Rule|function)[] The rules, in the order in which they run. A plain function is a rule's `check`.
@@ -87,6 +87,8 @@
 --- own data, and returns true if the policy had data about that customer.
 ---@field reschedule? fun(tx: Tx, event: Event, previous: integer|nil) Only in a plugin. Runs when `set-event` changes
 --- an event's start. `previous` is the former `event.starts_at`.
+---@field unwait? fun(tx: Tx, event: Event, customer: string) Only in a plugin. Runs when `unwait` takes a customer off
+--- a waiting list.
 ---@field notice? fun(tx: Tx, order: Order, notice: Notice) Only in a plugin. Runs when a command or a plugin announces
 --- a change of an order that has no hook of its own.
 
