@@ -33,7 +33,8 @@ end
 ---@field minutes? integer
 ---@field title string
 ---@field place? string The event's location.
----@field description string
+---@field description? string
+---@field cancelled? boolean Whether a calendar should drop the entry.
 
 --- Returns the text of an iCalendar file with these entries.
 ---@param entries CalendarEntry[]
@@ -49,11 +50,12 @@ return function(entries, now_ms)
         add("UID", escape(entry.uid))
         add("DTSTAMP", utc(now_ms))
         add("SEQUENCE", math.min(entry.revision, 0x7fffffff))
+        add("STATUS", entry.cancelled and "CANCELLED" or "CONFIRMED")
         add("DTSTART", utc(entry.starts_at))
         add("DURATION", entry.minutes and ("PT%dM"):format(entry.minutes))
         add("SUMMARY", escape(entry.title))
         add("LOCATION", entry.place and escape(entry.place))
-        add("DESCRIPTION", escape(entry.description))
+        add("DESCRIPTION", entry.description and escape(entry.description))
         add("END", "VEVENT")
     end
     add("END", "VCALENDAR")

@@ -115,28 +115,49 @@ local function amount_lines(translate, facts)
     local function add(key, amount, currency)
         lines[#lines + 1] = translate(key, { amount = format_amount(translate, amount, currency) })
     end
-    -- `job.gone` lists the cancelled seats. It is set only in a mail about a cancellation.
-    if job.gone and job.amount then add("refund_due", job.amount, job.currency) end
-    if #facts.events > 0 and facts.price > 0 then add("total", facts.price, facts.currency) end
-    if #facts.events > 0 and facts.balance > 0 and job.kind ~= "offer" then
+    if job.refunded then add("refund_made", job.refunded, job.currency) end
+    if job.amount and job.kind ~= "refund" then add("refund_due", job.amount, job.currency) end
+    if facts.price > 0 then add("total", facts.price, facts.currency) end
+    if facts.balance > 0 and job.kind ~= "offer" and not facts.bank
+        and not (facts.held and facts.balance == facts.price) then
         add("balance", facts.balance, facts.currency)
     end
     return lines
 end
 
---- Returns the calendar file for the events that have tickets and a start time, or nil if there are none.
+--- Returns the rows { label, value } of the bank details.
+---@param bank BankDetails
+local function bank_rows(translate, bank)
+    local rows, values = {}, { holder = bank.holder, bic = bank.bic, reference = bank.reference,
+        iban = bank.iban:gsub(" ", ""):gsub("%w%w%w%w", "%0 "):gsub(" $", ""),
+        amount = bank.amount and format_amount(translate, bank.amount, bank.currency) }
+    for _, name in ipairs { "holder", "iban", "bic", "amount", "reference" } do
+        rows[#rows + 1] = values[name] and { label = translate("bank_" .. name), value = values[name] }
+    end
+    return rows
+end
+
+--- Returns the calendar file, or nil if it would be empty. It has the events that have tickets and a start time, and
+--- cancels those that the order has left.
 ---@param facts MailFacts
 local function calendar_file(translate, facts, now_ms)
     local entries = {}
+    local function add(event, title)
+        entries[#entries + 1] = { uid = ("usher-%s-%s"):format(facts.job.order, event.id), title = title,
+            revision = facts.revision, starts_at = event.starts_at, minutes = event.minutes, place = event.place }
+        return entries[#entries]
+    end
     for _, event in ipairs(facts.events) do
         if event.tickets and event.starts_at then
             local seats = {}
             for i, ticket in ipairs(event.tickets) do seats[i] = ticket.seat end
-            entries[#entries + 1] = { uid = ("usher-%s-%s"):format(facts.job.order, event.id),
-                revision = facts.revision, starts_at = event.starts_at, minutes = event.minutes, place = event.place,
-                title = title_of(translate, event),
-                description = seats_line(translate, seats) }
+            add(event, title_of(translate, event)).description = seats_line(translate, seats)
         end
+    end
+    for _, event in ipairs(facts.left) do
+        -- Some calendars ignore an entry's status, so the title has it too.
+        local title = translate("calendar_cancelled", { title = title_of(translate, event) })
+        if event.starts_at then add(event, title).cancelled = true end
     end
     return entries[1] and { name = "event.ics", type = "text/calendar; charset=UTF-8",
         body = calendar(entries, now_ms) }
@@ -153,15 +174,22 @@ local function build_view(facts, ctx)
     -- remaining tickets (`facts.events`).
     local first_event = (job.gone and job.gone[1]) or facts.events[1]
     local name = (facts.contact.name or ""):gsub("%c+", " ")
+    local deadline = job.ends_at or facts.bank and facts.bank["until"] or facts.expires_at
     -- The values for the placeholders in the texts.
     local values = { name = name, order = job.order, venue = ctx.settings.venue or "",
         title = first_event and title_of(translate, first_event) or job.order,
         amount = job.amount and format_amount(translate, job.amount, job.currency),
-        deadline = facts.expires_at and first_event and format_time(translate, facts.expires_at, first_event) }
-    local view = { language = language, subject = translate(job.kind .. "_subject", values), sections = {},
+        deadline = deadline and format_time(translate, deadline, first_event or {}) }
+    -- A mail about a reservation has its own texts wherever those of its kind would speak of tickets.
+    local function text_of(key)
+        return facts.held and translate((key:gsub("_%a+$", "_held%0")), values) or translate(key, values)
+    end
+    local view = { language = language, subject = text_of(job.kind .. "_subject"), sections = {},
         opening = { translate(name ~= "" and "greeting" or "greeting_without_name", values),
-            translate(job.kind .. "_text", values) },
-        amounts = amount_lines(translate, facts), closing = { (translate("order", values)) } }
+            text_of(job.kind .. "_text") },
+        amounts = amount_lines(translate, facts), closing = { (translate("order", values)) },
+        bank = facts.bank and { text = translate(deadline and "bank_text" or "bank_text_without_deadline", values),
+            rows = bank_rows(translate, facts.bank) } }
     local attachments = {}
     for _, events in ipairs { job.gone or {}, facts.events } do
         for _, event in ipairs(events) do
@@ -169,7 +197,9 @@ local function build_view(facts, ctx)
         end
     end
     -- After the cancelled seats, a heading introduces the tickets that are still valid.
-    if job.gone and facts.events[1] then view.sections[#job.gone + 1].heading = translate "still_valid" end
+    if job.gone and facts.events[1] then
+        view.sections[#job.gone + 1].heading = translate(facts.held and "still_reserved" or "still_valid", values)
+    end
     -- Add a link to the order. `facts.key` is the secret that gives access to the order. A link normally needs the
     -- shop's public URL (`site`). In the demo, the shop itself displays the mails, so a relative link works.
     if (site or mailbox.is_enabled(ctx)) and facts.key and facts.events[1] then
@@ -197,6 +227,12 @@ local function render_text(view)
         add(tickets)
     end
     add(view.amounts)
+    if view.bank then
+        local rows = {}
+        for i, row in ipairs(view.bank.rows) do rows[i] = row.label .. ": " .. row.value end
+        add { view.bank.text }
+        add(rows)
+    end
     add { view.link and view.link_text, view.link }
     add(view.closing)
     return table.concat(paragraphs, "\n\n") .. "\n"

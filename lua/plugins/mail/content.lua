@@ -1,34 +1,20 @@
 --- Collects the data that a mail shows. The data is read in a single transaction, just before the mail is sent.
-local crypto = require "usher.crypto"
+local changes = require "changes"
+local describe = require "describe"
 local email = require "usher.email"
-local tickets = require "usher.tickets"
+local holds = require "holds"
+local queue = require "queue"
 
 local M = {}
-
--- The job that sends a cancellation mail stores the cancelled seats in its data, which has a maximum size. These
--- constants therefore limit the number of listed seats, the number of their events, and the length of event attributes.
-local GONE_SEATS_MAX, GONE_EVENTS_MAX, TEXT_CHARACTERS_MAX = 40, 10, 150
-
---- A seat as a mail shows it. A numbered seat is a table with its section, row and number. A standing area or an
---- unknown seat is a string.
----@alias MailSeat string|{ section?: string, row: string, number: string, table?: string }
-
----@class MailEvent
----@field id string
----@field title? string
----@field place? string The event's location.
----@field starts_at? integer
----@field utc_offset_ms? integer
----@field zone? string
----@field minutes? integer The event's length.
----@field seats? MailSeat[] The cancelled or offered seats.
----@field tickets? { code: string, seat: MailSeat, type?: string }[]
 
 ---@class MailFacts
 ---@field later_ms? integer The mail is not due yet.
 ---@field contact? Contact Absent if no mail should be sent.
 ---@field job MailJob
 ---@field events MailEvent[] The events for which the order has seats.
+---@field held? boolean Whether the mail is about a reservation instead of tickets.
+---@field bank? BankDetails Where to send a transfer that is awaited.
+---@field left MailEvent[] The events to remove from the buyer's calendar.
 ---@field key? string The guest key for the link to the order.
 ---@field price integer
 ---@field balance integer
@@ -36,131 +22,84 @@ local GONE_SEATS_MAX, GONE_EVENTS_MAX, TEXT_CHARACTERS_MAX = 40, 10, 150
 ---@field expires_at? integer
 ---@field revision integer Grows with each change to the order or to the start of one of its events.
 
---- Returns the order's e-mail address, or nil.
----@param order Order
----@return string?
-function M.address(order)
-    local contact = order.contact
-    return contact and contact.email ~= "" and contact.email or nil
-end
-
---- Returns a hash of the order's ID and customer. A mail job stores the hash, to detect later that the order was
---- transferred or its customer was erased.
----@param order Order
----@return string
-function M.owner(order) return crypto.hex(crypto.sha256(order.id .. " " .. order.customer):sub(1, 10)) end
-
---- Returns the key under which the StartChange of an event is stored.
----@param event_id string
----@return string
-function M.start_change_key(event_id) return "start/" .. event_id end
-
---- Returns the log index at which an event's start was last changed, or 0 if it has not been changed.
----@param tx Tx
----@param event_id string
----@return integer
-function M.start_index(tx, event_id) return (tx:get(M.start_change_key(event_id)) or {}).index or 0 end
-
---- Returns an event attribute as text of at most TEXT_CHARACTERS_MAX characters, or nil if it is not a string or
---- number.
-local function attribute_text(value)
-    if type(value) ~= "string" and type(value) ~= "number" then return nil end
-    value = tostring(value)
-    -- `cut` is the byte position after the last allowed character, or nil if the text ends before that character.
-    local cut = utf8.offset(value, TEXT_CHARACTERS_MAX + 1)
-    return cut and value:sub(1, cut - 1) or value
-end
-
---- Returns the details of an event that a mail shows: its title, location, start time, time zone and duration.
----@param event Event
----@return MailEvent
-local function describe_event(event)
-    local attributes = event.attributes
-    -- The attribute `duration` is in minutes. It is ignored unless it is a positive whole number.
-    local minutes = math.tointeger(tonumber(attributes.duration) or 0)
-    return { id = event.id, title = attribute_text(attributes.title), place = attribute_text(attributes.place),
-        starts_at = event.starts_at, utc_offset_ms = event.utc_offset_ms, zone = event.time_zone,
-        minutes = minutes and minutes > 0 and minutes or nil }
-end
-
---- Returns a table with a seat's section, row and number, or a text such as "2 × FLOOR" for standing tickets.
----@param place Place
-local function describe_place(place)
-    if place.seat then return tickets.describe(place.seat) end
-    if place.area then return ("%d × %s"):format(place.count, place.label) end
-    return place.label -- The seat no longer exists, so only its label is known.
-end
-
---- Groups seats and standing areas by event, and lists their names for each event. Only the first GONE_EVENTS_MAX
---- events and GONE_SEATS_MAX names are listed. An event's list ends in "…" if some of its names are left out.
----@param places Place[]
----@return MailEvent[]
-function M.describe_places(places)
-    local events, by_id = json.list {}, {}
-    for i, place in ipairs(places) do
-        local id = place.event and place.event.id
-        if id and not by_id[id] and #events < GONE_EVENTS_MAX then
-            by_id[id] = describe_event(place.event)
-            by_id[id].seats = {}
-            events[#events + 1] = by_id[id]
-        end
-        local seats = by_id[id] and by_id[id].seats
-        if seats and seats[#seats] ~= "…" then
-            seats[#seats + 1] = i > GONE_SEATS_MAX and "…" or describe_place(place)
-        end
-    end
-    return events
-end
-
---- Returns a list of the order's events, each with its `tickets`. Events that have been removed are left out. If
---- `only_event_id` is given, all other events are left out too.
-local function describe_tickets(tx, order, only_event_id)
-    local events, by_id = json.list {}, {}
-    for _, ticket in ipairs(order.tickets) do
-        local id = ticket.event
-        local is_wanted = not only_event_id or id == only_event_id
-        if is_wanted and not by_id[id] and tx:event(id) then
-            by_id[id] = describe_event(tx:event(id))
-            by_id[id].tickets = {}
-            events[#events + 1] = by_id[id]
-        end
-        if by_id[id] then
-            local seat = not ticket.standing and tx:event(id):seat(ticket.seat)
-            table.insert(by_id[id].tickets, { code = ticket.code, type = ticket.type,
-                seat = seat and tickets.describe(seat) or ticket.seat })
-        end
-    end
-    return events
-end
-
 --- Returns the secret key for a mail's link to the order, or nil if the customer is not a shop visitor (a guest). The
 --- key gives access to all of that guest's orders. The result is therefore also nil if one of the guest's orders has a
 --- different e-mail address.
 local function link_key(tx, order)
-    local address = M.address(order)
+    local address = describe.address(order)
     local key = tx:guest_key(order.customer)
     local guest_orders = key and tx:orders { customer = order.customer } or {}
     for _, other in ipairs(guest_orders) do
-        local other_address = M.address(other)
+        local other_address = describe.address(other)
         if other_address and not email.same(other_address, address) then return nil end
     end
     return key
 end
 
---- Returns whether the job's mail should be sent now, given the order's current state. If the mail is a reminder that
---- is not due yet, it returns two values: false, and the milliseconds to wait.
+-- These kinds of mail show no seats of the order.
+local WITHOUT_SEATS = { refund = true, resale_sold = true, resale_ended = true }
+
+--- Returns whether the job's mail should be sent now, given the order's current state. If the mail is not due yet, it
+--- returns two values: false, and the milliseconds to wait.
 local function applies(tx, job, order)
-    if not order or M.owner(order) ~= job.owner or not M.address(order) then return false end
-    if job.kind == "refund" or job.gone then return true end -- `job.gone` is set for a mail about a cancellation.
-    if job.kind == "offer" then return order.status == "held" and order.expires_at > tx.now end
+    if (job.due_at or 0) > tx.now then return false, job.due_at - tx.now end
+    if job.ended and describe.is_live(order) then return false end -- The order was restored, or paid late.
+    if WITHOUT_SEATS[job.kind] or job.gone then return true end -- `job.gone` is set for a mail about a cancellation.
+    local is_held = order.status == "held" and order.expires_at > tx.now
+    if job.kind == "offer" or job.kind == "reserved" then return is_held end
+    if job.kind == "transfer" then return describe.is_live(order) and holds.is_paying(tx, order) end
+    if is_held then return job.kind == "changed" or job.kind == "rescheduled" end
     if order.status ~= "booked" then return false end
     if job.kind ~= "reminder" then return true end
     -- Drop the reminder if the event's start time has changed since the reminder was queued.
-    if job.start_index ~= M.start_index(tx, job.event) then return false end
+    if job.start_index ~= queue.start_index(tx, job.event) then return false end
     local event, settings = tx:event(job.event), tx.plugin.settings
     if not (settings.remind and event and event.starts_at and event.starts_at > tx.now) then return false end
     local wait_ms = event.starts_at - settings.remind_before - tx.now
     return wait_ms <= 0, wait_ms > 0 and wait_ms or nil
+end
+
+--- Adds the order's seats or tickets to `facts`, with its amounts. The bank details come with all orders that the
+--- transfer is for.
+---@param facts MailFacts
+local function add_seats(tx, facts, order)
+    local job, promise = facts.job, holds.promise(tx, order)
+    if job.kind == "transfer" or order.status == "held" and holds.awaits_transfer(tx, order) then
+        facts.bank = promise and promise.bank
+    end
+    facts.price, facts.balance = order.price, order.balance
+    if order.status == "booked" and job.kind ~= "transfer" then
+        facts.events = describe.tickets(tx, order, job.event)
+        return
+    end
+    local places = {}
+    for _, place in ipairs(order.seats) do
+        if not job.event or place.event.id == job.event then places[#places + 1] = place end
+    end
+    facts.events = describe.places(places)
+    for _, id in ipairs(job.kind == "transfer" and promise and promise.orders or {}) do
+        local other = id ~= order.id and tx:order(id)
+        if other and other.customer == order.customer and describe.is_live(other) then
+            describe.places(other.seats, facts.events)
+            facts.price = facts.price + other.price
+        end
+    end
+end
+
+--- Returns the events that the change took seats from, and for which the mail shows no tickets any more.
+---@param facts MailFacts
+local function left_events(tx, facts)
+    local left, known, is_kept = json.list {}, {}, {}
+    for _, event in ipairs(facts.job.gone or {}) do known[event.id] = event end
+    for _, event in ipairs(facts.events) do is_kept[event.id] = true end
+    for _, date in ipairs(facts.job.left or facts.job.gone or {}) do
+        if not is_kept[date.id] then
+            local event = tx:event(date.id)
+            left[#left + 1] = known[date.id] or event and describe.event(event) or date
+            left[#left].starts_at = date.starts_at
+        end
+    end
+    return left
 end
 
 --- Implements the command `mail-content`, which returns the data for one mail. If the mail should not be sent now, the
@@ -172,26 +111,30 @@ function M.read(tx, req)
     if tx.user.name ~= "plugin:" .. tx.plugin.name then
         deny { code = "NOPERM", message = "only the mail plugin can run this command" }
     end
-    local job = json.decode(req.job)
-    local order = tx:order(job.order)
+    local job = changes.complete(tx, json.decode(req.job))
+    local order = job.kind and tx:order(job.order)
+    local is_owner = order and not job.giver and describe.owner(order) == job.owner and describe.address(order)
+    local contact = job.giver and (tx:get(job.giver) or {}).contact or is_owner and order and order.contact
+    if not (order and contact) then return { job = job } end
     local is_due, later_ms = applies(tx, job, order)
-    if not (is_due and order) then return { job = job, later_ms = later_ms } end
-    local events
-    if job.kind == "offer" then
-        events = M.describe_places(order.seats)
-    elseif job.kind == "refund" then
-        events = json.list {}
-    else
-        events = describe_tickets(tx, order, job.event)
+    if not is_due then return { job = job, later_ms = later_ms } end
+    local facts = { job = job, contact = contact, events = json.list {}, price = 0, balance = 0,
+        currency = order.currency, held = job.held or order.status == "held" }
+    -- Someone who has passed the order on must get neither its new codes nor its link.
+    if is_owner and describe.is_live(order) and not WITHOUT_SEATS[job.kind] then
+        add_seats(tx, facts, order)
+        facts.key, facts.expires_at = link_key(tx, order), order.expires_at
     end
     -- Send no mail about a particular event if the order no longer has tickets for that event.
-    if job.event and #events == 0 then return { job = job } end
+    if job.event and #facts.events == 0 then return { job = job } end
+    facts.left = job.held and json.list {} or left_events(tx, facts)
     -- `revision` is the version number of the mail's calendar entries. It increases when the order changes or an event
     -- is rescheduled.
-    local revision = order.index
-    for _, event in ipairs(events) do revision = math.max(revision, M.start_index(tx, event.id)) end
-    return { job = job, contact = order.contact, events = events, key = link_key(tx, order), price = order.price,
-        balance = order.balance, currency = order.currency, expires_at = order.expires_at, revision = revision }
+    facts.revision = order.index
+    for _, event in ipairs(facts.events) do
+        facts.revision = math.max(facts.revision, queue.start_index(tx, event.id))
+    end
+    return facts
 end
 
 return M

@@ -37,6 +37,11 @@ local function only_mail(house, duration)
     return sent[1]
 end
 
+local function leave_address(house)
+    return house:request("POST /x/mail/wait",
+        { user = { guest = ANN }, body = { event = "1", email = "w@example.org" } })
+end
+
 local function assert_has(text, part) assert(text:find(part, 1, true), part .. " is not in\n" .. text) end
 
 describe("the mail plugin", function()
@@ -118,8 +123,9 @@ describe("the mail plugin", function()
         local house = new_house()
         house:grants "book 1 carl A1"
         house:grants(("book 1 %s A2 --booked-at '2025-11-03 18:20' --metadata '%s'"):format(BOB, contact()))
-        local hold = house:grants("reserve 1 dora A3 --until 2026-01-05 --email dora@example.org").order
-        house:grants("cancel " .. hold)
+        local hold = house:grants("hold 1 dora A3").order
+        house:grants(("set-contact %s --email dora@example.org"):format(hold))
+        house:grants("release " .. hold)
         assert.same({}, house:jobs())
         book(house, ANN, "A4")
         for _, job in ipairs(house:jobs()) do
@@ -142,6 +148,19 @@ describe("the mail plugin", function()
         house:refuses("mail-content {}", { code = "NOPERM" })
     end)
 
+    it("sends the tickets of a restored booking only if its cancellation was mailed", function()
+        local house = new_house { remind = false }
+        book(house, ANN, "A1")
+        only_mail(house)
+        house:grants "remove-event 1 --cancel-orders"
+        house:grants "restore-event 1"
+        assert.same({}, new_mail(house, "11m"))
+        house:grants "remove-event 1 --cancel-orders"
+        assert.equal("Tickets cancelled: Hamlet", only_mail(house, "11m").subject)
+        house:grants "restore-event 1"
+        assert.equal("Your tickets are valid again: Hamlet", only_mail(house).subject)
+    end)
+
     it("mails an offer from the waiting list, and keeps no address that it does not need", function()
         local house = new_house()
         local order = house:grants("book 1 carl A1..A4").order
@@ -159,9 +178,13 @@ describe("the mail plugin", function()
         assert.is_nil(house:plugin_data("mail", "wait/" .. BOB .. "/1"))
     end)
 
-    it("deletes a waiting address when the event has started", function()
+    it("stores an address only for a guest who waits, until the event has started", function()
         local house, key = new_house(), "wait/" .. ANN .. "/1"
-        house:request("POST /x/mail/wait", { user = { guest = ANN }, body = { event = "1", email = "w@example.org" } })
+        assert.equal(200, leave_address(house).status)
+        assert.is_nil(house:plugin_data("mail", key))
+        house:grants "book 1 carl A1..A4"
+        house:grants(("wait 1 %s 2"):format(ANN))
+        leave_address(house)
         house:advance "8d"
         assert.truthy(house:plugin_data("mail", key))
         house:advance "2d"
@@ -203,7 +226,6 @@ describe("a rescheduled event", function()
         local order = book(house, ANN, "A1")
         local sequence = only_mail(house).attachments[2].body:match "SEQUENCE:(%d+)"
         house:grants "book 1 carl A2"
-        house:grants "reserve 1 dora A3 --until 2026-01-04 --email dora@example.org"
         move(house, "2026-01-05 15:00")
         house:advance "1s"
         book(house, BOB, "A4", contact "bob@example.org")
@@ -254,7 +276,8 @@ describe("the demo's mailbox", function()
         local house, key = new_house(), "wait/" .. ANN .. "/1"
         house:install(".", nil, { mailbox = "yes" })
         book(house, ANN, "A1")
-        house:request("POST /x/mail/wait", { user = { guest = ANN }, body = { event = "1", email = "w@example.org" } })
+        house:grants(("wait 1 %s 4"):format(ANN))
+        assert.equal(204, leave_address(house).status)
         house:advance "10d"
         assert.is_nil(house:plugin_data("mail", key))
         assert_has(house:request("GET /x/mail/box", { user = { access = "admin" } }).body, "Your tickets: Hamlet")

@@ -13,18 +13,30 @@ local triggers = require "triggers"
 
 local PERMANENT_ERRORS = { DENIED = true, BADARG = true, TOOBIG = true }
 
+--- Submits a mail, and returns true. After a failure, it returns nil, a message and an error code.
+---@param facts MailFacts
+---@param ctx PluginContext
+---@param job RunningJob
+local function deliver(facts, ctx, job)
+    local message = compose(facts, ctx)
+    message.id = job.id
+    if not mailbox.is_enabled(ctx) then return mail(message) end
+    mailbox.keep(ctx, message)
+    return true
+end
+
 --- Sends the mail that a job describes, unless the order has changed and the mail no longer applies.
 ---@param ctx PluginContext
 ---@param job RunningJob
 local function send(ctx, job)
     local facts = assert(usher.mail_content { json.encode(job.data) })
     if facts.later_ms then return job:repeat_after(facts.later_ms) end -- The mail is not due yet.
-    if not facts.contact then return end -- The mail no longer applies.
-    local message = compose(facts, ctx)
-    message.id = job.id
-    if mailbox.is_enabled(ctx) then return mailbox.keep(ctx, message) end
-    local sent, problem, code = mail(message)
-    if sent then return end
+    local done, problem, code = true, nil, nil
+    if facts.contact then done, problem, code = deliver(facts, ctx, job) end -- Otherwise the mail no longer applies.
+    if done then
+        if job.data.change and facts.job.kind then ctx:set(job.data.change, nil) end
+        return
+    end
     -- The relay's reply may contain the buyer's address. Remove it, because `forget CUSTOMER` does not erase the error
     -- messages of jobs.
     problem = ("order %s: %s"):format(job.data.order, (tostring(problem):gsub("%S+@%S+", "[address]")))
@@ -33,7 +45,7 @@ local function send(ctx, job)
 end
 
 return plugin {
-    name = "mail", version = "1.0", summary = "Sends tickets and notices to buyers by e-mail",
+    name = "mail", version = "1.1", summary = "Sends tickets and notices to buyers by e-mail",
     settings = {
         venue = { "string", optional = true, help = "the venue's name, which signs each mail" },
         reply_to = { "string", optional = true, help = "the address for replies" },
@@ -46,12 +58,14 @@ return plugin {
     },
     secrets = { "mailbox?" },
     -- `lookup-orders` is needed because the command `search` calls it.
-    needs = { mail = true, tx = { "guest_key", "set_contact" }, commands = { "usher:search", "usher:lookup-orders" } },
+    needs = { mail = true, tx = { "guest_key", "set_contact" },
+        commands = { "usher:search", "usher:lookup-orders", "usher:waits" } },
     shop = { sends_mail = true, resend_route = "/resend", waiting_route = "/wait" },
     hooks = {
         take = requests.mail_offer, forget = requests.forget, tick = requests.delete_outdated,
         booked = triggers.booked, reseat = triggers.reseat, give = triggers.give, split = triggers.split,
-        cancel = triggers.cancel, refund = triggers.refund, reschedule = reschedule.record,
+        cancel = triggers.cancel, release = triggers.cancel, expire = triggers.expire, refund = triggers.refund,
+        notice = triggers.notice, reschedule = reschedule.record,
     },
     jobs = {
         send = send, remind = send, find = requests.find_orders, rescheduled = reschedule.run_job,

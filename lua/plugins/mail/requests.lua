@@ -5,7 +5,8 @@
 ---   cursor                the last key that delete_outdated has examined
 local addresses = require "usher.email"
 local crypto = require "usher.crypto"
-local triggers = require "triggers"
+local payers = require "payers"
+local queue = require "queue"
 
 local M = {}
 
@@ -74,6 +75,10 @@ function M.wait_route(ctx, req)
     if type(body.event) ~= "string" or #body.event > EVENT_ID_BYTES_MAX or not body.event:find "^[^%s%c]+$" then
         return bad_request "the ID of an event is required"
     end
+    local places, problem, code = usher.waits { body.event, customer = req.guest }
+    if not places and code ~= "NOTFOUND" and code ~= "BADARG" then error(problem, 0) end
+    -- This is no error, because some front ends send the address before they join the list, and must get to join.
+    if not (places and places[1]) then return { body = { stored = false } } end
     -- Keep the language only if it looks like a tag such as "de" or "en-GB".
     local language = type(body.language) == "string" and #body.language <= LANGUAGE_TAG_BYTES_MAX
         and body.language:match "^%a%a[%w-]*$"
@@ -92,7 +97,7 @@ function M.mail_offer(tx, order)
     local request = tx:get(key)
     if not request then return end
     tx:set(key, nil)
-    triggers.enqueue(tx, tx:set_contact(order, { email = request.email, language = request.language }), "offer")
+    queue.enqueue(tx, tx:set_contact(order, { email = request.email, language = request.language }), "offer")
 end
 
 -- ---- Deleting addresses ----
@@ -104,7 +109,7 @@ end
 function M.forget(tx, customer)
     local keys = tx:keys(wait_key(customer, ""))
     for _, key in ipairs(keys) do tx:set(key, nil) end
-    return #keys > 0
+    return payers.forget(tx, customer) or #keys > 0
 end
 
 --- Returns true if a stored record has expired, or if its event has started, was cancelled or was removed. A record

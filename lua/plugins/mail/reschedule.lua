@@ -1,8 +1,8 @@
---- Notifies ticket holders when an event's start time has changed. A job visits the event's orders in short
---- transactions. Each transaction both stores the job's progress and queues the mails, so a retry never sends a mail
---- twice.
-local content = require "content"
-local triggers = require "triggers"
+--- Notifies people with tickets or a reservation when an event's start time has changed. A job visits the event's
+--- orders in short transactions. Each transaction both stores the job's progress and queues the mails, so a retry never
+--- sends a mail twice.
+local describe = require "describe"
+local queue = require "queue"
 
 local M = {}
 
@@ -28,7 +28,7 @@ local STEP_PERCENT = 30
 ---@param event Event
 ---@param previous? integer
 function M.record(tx, event, previous)
-    local key = content.start_change_key(event.id)
+    local key = queue.start_change_key(event.id)
     local earlier = tx:get(key)
     local change = { event = event.id, index = tx.index, changed_at = tx.now, known_before = tx.index }
     -- Set `known_start` to the start time that buyers were last told. It applies to orders from before the log index
@@ -43,10 +43,10 @@ function M.record(tx, event, previous)
 end
 
 --- Returns whether an order's buyer must be told about a change of the event's start time. No mail is needed if the
---- order was booked after the change, or if the start was changed back to the time that the buyer already knows.
+--- order was placed after the change, or if the start was changed back to the time that the buyer already knows.
 ---@param change StartChange
 local function needs_mail(order, event, change)
-    if order.booked_at > change.changed_at then return false end
+    if math.min(order.booked_at or math.huge, order.first_held_at) > change.changed_at then return false end
     -- `known_start` is the original start time, and `known_before` is the log index at which it was first changed.
     -- The buyer of an order that was created or modified since then might have seen a different start time.
     return event.starts_at ~= change.known_start or order.index >= change.known_before
@@ -57,24 +57,24 @@ end
 ---@param tx Tx
 ---@return { done: boolean }
 function M.step(tx, req)
-    local key, event = content.start_change_key(req.event), tx:event(req.event)
+    local key, event = queue.start_change_key(req.event), tx:event(req.event)
     local change = tx:get(key)
     -- Do nothing if the start time changed less than DELAY_MS ago. That change has its own job, which runs later.
     if not change or change.done or change.changed_at + DELAY_MS > tx.now then return { done = true } end
     local orders, more = {}, nil
     if event and (event.starts_at or 0) > tx.now and event.attributes.cancelled ~= true then
-        orders, more = tx:orders { event = event, status = "booked", after = change.after, limit = STEP_ORDERS }
+        orders, more = tx:orders { event = event, status = "live", after = change.after, limit = STEP_ORDERS }
     end
     for i, order in ipairs(orders) do
         -- Stop if the transaction has run for too long, but always process one order so that the job makes progress.
         if i > 1 and tx:used() >= STEP_PERCENT then
             more = true
             break
-        elseif content.address(order) then
+        elseif describe.address(order) then
             if needs_mail(order, event, change) then
-                triggers.enqueue(tx, order, "rescheduled", { event = req.event })
+                queue.enqueue(tx, order, "rescheduled", { event = req.event })
             end
-            triggers.schedule_reminders(tx, order)
+            if order.status == "booked" then queue.schedule_reminders(tx, order) end
         end
         change.after = order.id -- The next batch starts after this order.
     end

@@ -29,6 +29,11 @@ return {
 {{/sections}}
 {{#amounts}}<p>{{.}}</p>
 {{/amounts}}
+{{#bank}}<p>{{text}}</p>
+<div style="padding:8px 16px;border:1px solid #c9c4ba;border-radius:8px">
+{{#rows}}<div style="margin:8px 0"><div style="color:#5c574e;font-size:14px">{{label}}</div>
+<div style="font-weight:bold">{{value}}</div></div>
+{{/rows}}</div>{{/bank}}
 {{#link}}<p style="margin:24px 0"><a href="{{link}}" style="display:inline-block;padding:12px 20px;background:#1d1b18;
 color:#ffffff;border-radius:6px;text-decoration:none">{{link_text}}</a></p>{{/link}}
 {{#closing}}<p style="margin:4px 0;color:#5c574e;font-size:14px">{{.}}</p>

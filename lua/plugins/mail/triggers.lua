@@ -1,102 +1,154 @@
---- The hooks that decide when a mail is due. Each hook adds a job that sends the mail. The job's data contains the
---- order's ID, but not the buyer's name or address.
-local content = require "content"
+--- The hooks that decide when a mail is due, and to whom.
+local changes = require "changes"
+local describe = require "describe"
+local holds = require "holds"
+local payers = require "payers"
+local queue = require "queue"
 
 local M = {}
 
-local ATTEMPTS = 1000 -- With this many attempts, a failing mail is retried for about a week.
-
----@class MailJob
----@field kind string Selects the texts, such as "booked".
----@field order string
----@field owner string The result of content.owner when the job was added.
----@field event? string For a reminder or a changed start, the event's ID.
----@field start_index? integer For a reminder, the result of content.start_index when the job was added.
----@field gone? MailEvent[] For a cancellation, the cancelled seats. Their event may be removed before the job runs.
----@field amount? integer The amount of a refund.
----@field currency? string
-
---- Adds a job that sends a mail of this `kind` to the order's buyer. `details` has extra data for the mail, such as an
---- amount. If `details` is nil, repeated calls in one transaction for the same order and kind add only one job.
----@param tx Tx
----@param order Order
----@param kind string
----@param details? table Further fields of the MailJob.
-function M.enqueue(tx, order, kind, details)
-    local data = details or {}
-    data.kind, data.order, data.owner = kind, order.id, content.owner(order)
-    -- Only a mail without `details` gets a `key`, which prevents duplicate jobs. The key includes the log index, so a
-    -- later log entry can send the same mail again.
-    tx:enqueue("send", data,
-        { attempts = ATTEMPTS, key = not details and ("%s/%s/%d"):format(kind, order.id, tx.index) or nil })
-end
-
---- Schedules a reminder for each of the order's events whose reminder time is still in the future. It does nothing if
---- the setting `remind` is off.
----@param tx Tx
----@param order Order
-function M.schedule_reminders(tx, order)
-    local settings, owner, previous_event = tx.plugin.settings, content.owner(order), nil
-    for _, place in ipairs(settings.remind and order.seats or {}) do
-        local event = place.event
-        if event ~= previous_event and event.starts_at and event.starts_at - settings.remind_before > tx.now then
-            local index = content.start_index(tx, event.id)
-            -- A job is not added if another job has the same `key`, which prevents duplicate reminders. `index` changes
-            -- whenever the event's start time changes, so a rescheduled event gets a new reminder.
-            tx:enqueue("remind",
-                { kind = "reminder", order = order.id, owner = owner, event = event.id, start_index = index },
-                { at = event.starts_at - settings.remind_before, key = ("%s/%s/%d"):format(owner, event.id, index) })
-        end
-        previous_event = event
-    end
-end
-
 --- Queues a mail of this kind with the order's tickets, and schedules its reminders.
 local function send_tickets(tx, order, kind)
-    M.enqueue(tx, order, kind)
-    M.schedule_reminders(tx, order)
+    queue.enqueue(tx, order, kind)
+    queue.schedule_reminders(tx, order)
 end
 
-local function is_booked_with_address(order) return order.status == "booked" and content.address(order) ~= nil end
+local function is_booked_with_address(order) return order.status == "booked" and describe.address(order) ~= nil end
 
---- The hook that mails the tickets of a new booking. It skips imported orders, because their buyers already have
---- tickets. An imported order is recognized by a booking time in the past.
+local function was_cancelled(tx, order)
+    for _, entry in ipairs(tx:ledger(order)) do
+        for _, line in ipairs(entry.lines or {}) do
+            if line.count < 0 then return true end
+        end
+    end
+    return false
+end
+
+--- The hook that mails the tickets of a new booking. A booking time in the past marks an imported order, whose buyer
+--- already has tickets, or a restored one, whose buyer is told only if the mail about the cancellation has left.
 function M.booked(tx, order)
-    if is_booked_with_address(order) and order.booked_at >= tx.now then send_tickets(tx, order, "booked") end
+    if not is_booked_with_address(order) then return end
+    if order.booked_at >= tx.now then return send_tickets(tx, order, "booked") end
+    if was_cancelled(tx, order) and not changes.withdraw_ending(tx, order) then send_tickets(tx, order, "restored") end
 end
 
---- The hook that mails the new tickets when a booked order's seats have changed.
-function M.reseat(tx, order)
-    if is_booked_with_address(order) then send_tickets(tx, order, "changed") end
+--- The hook that mails the new seats of a booking or a reservation.
+function M.reseat(tx, order, gone)
+    if is_booked_with_address(order) then
+        changes.report(tx, order, "changed", { left = gone })
+        queue.schedule_reminders(tx, order)
+    elseif describe.address(order) and holds.promise(tx, order) then
+        changes.report(tx, order, "changed")
+    end
 end
 
 --- The hook that queues a mail with the tickets when an order is given to another customer. The hook does not check
 --- for an e-mail address, because the transfer has just erased the old one. The mail job looks for a new address later.
-function M.give(tx, order)
+function M.give(tx, order, _, giver)
+    payers.mark_payments(tx, order, giver)
+    holds.drop(tx, order)
     if order.status == "booked" then send_tickets(tx, order, "received") end
 end
 
---- The hook that schedules reminders for the new order, `part`, after a split.
-function M.split(tx, _, _, part)
-    if is_booked_with_address(part) then M.schedule_reminders(tx, part) end
+--- The hook that lets the new order, `part`, get the same later mails as the order that it was split from.
+function M.split(tx, order, _, part)
+    if is_booked_with_address(part) then queue.schedule_reminders(tx, part) end
+    if part.status == "held" and holds.promise(tx, order) then holds.keep(tx, part) end
 end
 
---- The hook that queues a mail about a cancellation, with the amount to be refunded. `gone` lists the cancelled seats
---- and standing tickets. If the event itself was cancelled, the mail has the kind "called_off".
-function M.cancel(tx, order, gone)
-    if not (order.booked_at and content.address(order)) then return end
-    local called_off = gone[1] and gone[1].event and gone[1].event.attributes.cancelled == true
-    M.enqueue(tx, order, called_off and "called_off" or "cancelled", { gone = content.describe_places(gone),
-        amount = order.balance < 0 and -order.balance or nil, currency = order.currency })
-end
-
---- The hook that mails the buyer once a refund has been made. It skips complimentary tickets, for which no money is
---- returned.
-function M.refund(tx, order, entry)
-    if entry.kind == "refund" and entry.method ~= "comp" and content.address(order) then
-        M.enqueue(tx, order, "refund", { amount = entry.amount, currency = entry.currency })
+--- Returns a hook that reports the loss of the seats in `gone`. If their event was cancelled, the mail has the kind
+--- "called_off". Otherwise a hold gets a mail only if it was confirmed by one, so an abandoned basket gets none.
+local function reports_loss(kind)
+    return function(tx, order, gone, remaining)
+        order = remaining or order
+        if not describe.address(order) then return end
+        local event = gone[1] and gone[1].event
+        local called_off = kind == "cancelled" and event and event.attributes.cancelled == true
+        local is_too_late = kind == "expired" and event and (event.starts_at or math.huge) <= tx.now
+        if order.booked_at or called_off or holds.promise(tx, order) and not is_too_late then
+            changes.report(tx, order, called_off and "called_off" or kind, { gone = gone, left = gone })
+        end
     end
 end
+
+M.cancel, M.expire = reports_loss "cancelled", reports_loss "expired"
+
+--- The hook that tells the payer about a refund. No money is returned for complimentary tickets, and a chargeback is
+--- the buyer's own doing.
+---@param entry LedgerEntry
+function M.refund(tx, order, entry)
+    if entry.method == "comp" or entry.chargeback then return end
+    -- The holder of passed-on tickets hears that a refund is due, but only the payer hears that it was made.
+    local giver = entry.kind == "refund" and payers.giver_of(tx, order, entry.payment) or nil
+    if giver or describe.address(order) then changes.add_refund(tx, order, entry, giver) end
+end
+
+-- ---- Notices ----
+
+--- The handlers of the built-in commands' notices, for an order that has an address.
+---@type table<string, fun(tx: Tx, order: Order, data: table)>
+local BUILT_IN = {}
+
+function BUILT_IN.reserved(tx, order)
+    holds.keep(tx, order)
+    queue.enqueue(tx, order, "reserved")
+end
+
+function BUILT_IN.extended(tx, order)
+    if not holds.promise(tx, order) then return BUILT_IN.reserved(tx, order, {}) end
+    holds.keep(tx, order)
+    changes.report(tx, order, "changed")
+end
+
+function BUILT_IN.instructions(tx, order, data)
+    if type(data.instructions) ~= "table" or type(data.instructions.iban) ~= "string" then return end
+    for _, id in ipairs(data.orders) do
+        local part = tx:order(id)
+        if part and describe.is_live(part) then holds.keep(tx, part, data.instructions, data.orders) end
+    end
+    queue.enqueue(tx, order, "transfer")
+end
+
+function BUILT_IN.readdressed(tx, order)
+    if order.status == "booked" then
+        send_tickets(tx, order, "readdressed")
+    elseif holds.promise(tx, order) then
+        queue.enqueue(tx, order, holds.awaits_transfer(tx, order) and "transfer" or "reserved")
+    end
+end
+
+function BUILT_IN.reissued(tx, order) queue.enqueue(tx, order, "reissued") end
+
+--- Any command can announce this, just before it gives `order` away. `data.from` is the order that it was split from.
+local function passing(tx, order, data)
+    local giver = payers.keep_giver(tx, order)
+    if order.status ~= "booked" then return end
+    local source = type(data.from) == "string" and data.from ~= order.id and tx:order(data.from)
+    changes.report(tx, source or order, "passed",
+        { gone = order.seats, left = order.seats, giver = not source and giver or nil })
+end
+
+local RESALE = { resale_offered = true, resale_sold = true, resale_ended = true }
+
+--- The hook `notice`.
+---@param tx Tx
+---@param order Order
+---@param notice Notice
+function M.notice(tx, order, notice)
+    local name, data = notice.name, notice.data
+    if not describe.address(order) then return end
+    if name == "passing" then
+        passing(tx, order, data)
+    elseif name == "resale_returned" then
+        changes.mark_returned(tx, order)
+    elseif RESALE[name] then
+        changes.report(tx, order, name, { ends_at = math.type(data.ends_at) == "integer" and data.ends_at or nil })
+    elseif BUILT_IN[name] and not notice.source then -- A plugin must not be able to put an account into a mail.
+        BUILT_IN[name](tx, order, data)
+    end
+end
+
+-- ---- Sending tickets again ----
 
 -- Visitors can have their tickets resent until this long after the event's start, in case they arrive late.
 local PAST_AFTER_MS = 6 * 3600 * 1000
@@ -125,7 +177,7 @@ function M.resend(tx, req)
         local _, is_first = tx:enqueue("cooldown", nil, { key = order.id, delay = tx.plugin.settings.resend_every })
         if not is_first then return { queued = false } end
     end
-    M.enqueue(tx, order, "again")
+    queue.enqueue(tx, order, "again")
     return { queued = true }
 end
 

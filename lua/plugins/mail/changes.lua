@@ -1,0 +1,161 @@
+--- Collects what one transaction does to an order, so that a single mail reports it. A cancellation, for example, can
+--- run the hook `cancel` for each ticket and the hook `refund` for each payment. This module uses these keys:
+---   news/OWNER/INDEX   the Change at that log index, until its mail is sent; for a giver, OWNER is GIVER_KEY/ORDER
+---   returned/ORDER     exists if the order brings back a ticket that was not resold
+local describe = require "describe"
+local queue = require "queue"
+
+local M = {}
+
+local KEEP_MS = 366 * 24 * 3600 * 1000 -- How long a Change waits for a job that is dead or was dropped.
+local LEFT_EVENTS_MAX = 200
+-- A provider returns each payment separately. The mail about a refund waits this long for the rest.
+local REFUND_WAIT_MS = 2 * 60 * 1000
+
+-- If several things happen, the one with the highest rank names the mail.
+local RANKS = { refund = 1, changed = 2, resale_ended = 3, resale_sold = 4, passed = 5, cancelled = 6, expired = 6,
+    resale_offered = 7, called_off = 8 }
+
+---@class Change
+---@field kind? string Selects the texts, such as "booked". A Change has none while it only has refunds that are due.
+---@field owner string The result of describe.owner when the job was added.
+---@field giver? string The key of the person to write to, if that person has passed the order on.
+---@field gone? MailEvent[] The seats that the order has lost. Their event may be removed before the job runs.
+---@field left? { id: string, starts_at: integer }[] The events from which the order has lost seats.
+---@field held? boolean Whether the order was never booked.
+---@field ended? boolean Whether the order has ended.
+---@field owed? table<string, integer> The refunds that became due, by the number of their payment.
+---@field refunded? integer The refunds that were made.
+---@field elsewhere? integer The refunds of payments that were made outside Usher, which it cannot follow.
+---@field currency? string
+---@field ends_at? integer When a resale offer ends.
+---@field due_at? integer The mail is not sent before this time.
+---@field expires_at? integer
+
+local function prefix_of(order, giver)
+    return giver and ("news/%s/%s/"):format(giver, order.id) or ("news/%s/"):format(describe.owner(order))
+end
+
+--- Returns the key and the Change of this transaction.
+---@return string key, Change change
+local function current(tx, order, giver)
+    local key = ("%s%012d"):format(prefix_of(order, giver), tx.index)
+    return key, tx:get(key) or { owner = describe.owner(order), giver = giver, currency = order.currency }
+end
+
+--- Calls `visit(key, change)` for each of the order's Changes from earlier transactions whose mail has not been sent.
+local function each_unsent(tx, order, giver, current_key, visit)
+    for _, key in ipairs(tx:keys(prefix_of(order, giver), nil, 20)) do
+        if key ~= current_key then visit(key, tx:get(key)) end
+    end
+end
+
+local function save(tx, order, key, change, kind)
+    if kind and not change.kind then queue.enqueue_change(tx, order, key) end
+    if kind and RANKS[kind] >= (RANKS[change.kind] or 0) then change.kind = kind end
+    if change.kind ~= "refund" then change.due_at = nil end
+    change.expires_at = tx.now + (change.kind and KEEP_MS or 0)
+    tx:set(key, change)
+end
+
+--- Adds events to `change.left`. Only an event with a start is in a calendar.
+local function add_left(change, events)
+    local left, seen = change.left or json.list {}, {}
+    for _, event in ipairs(left) do seen[event.id] = true end
+    for _, event in ipairs(events) do
+        if event.starts_at and not seen[event.id] and #left < LEFT_EVENTS_MAX then
+            seen[event.id], left[#left + 1] = true, { id = event.id, starts_at = event.starts_at }
+        end
+    end
+    change.left = left
+end
+
+--- Adds to the mail about this transaction's change of `order`.
+---@param tx Tx
+---@param order Order
+---@param kind string A key of RANKS.
+---@param details? { gone?: Place[], left?: Place[], giver?: string, ends_at?: integer } The mail lists `gone`, and
+--- removes the events of `left` from the calendar unless the order still has tickets for them.
+function M.report(tx, order, kind, details)
+    details = details or {}
+    local key, change = current(tx, order, details.giver)
+    change.ends_at = details.ends_at or change.ends_at
+    if details.gone then
+        change.gone = describe.places(details.gone, change.gone)
+        change.held, change.ended = not order.booked_at or nil, not describe.is_live(order) or nil
+        -- An unsent mail about an exchange is dropped once the order has ended, so this one cancels its dates.
+        each_unsent(tx, order, details.giver, key, function(_, earlier) add_left(change, earlier.left or {}) end)
+    end
+    local events = {}
+    for _, place in ipairs(details.left or {}) do events[#events + 1] = place.event end
+    add_left(change, events)
+    save(tx, order, key, change, kind)
+end
+
+--- Adds a refund that is due or has been made. One that is only due causes no mail by itself.
+---@param tx Tx
+---@param order Order
+---@param entry LedgerEntry
+---@param giver? string The key of the payer, if the payer has passed the order on.
+function M.add_refund(tx, order, entry, giver)
+    if entry.kind ~= "refund" and entry.kind ~= "refund_owed" then return end
+    local key, change = current(tx, order, giver)
+    local owed, payment = change.owed or {}, "entry " .. (entry.payment or 0)
+    change.owed, change.currency = owed, entry.currency
+    if entry.kind == "refund_owed" then
+        owed[payment] = (owed[payment] or 0) + entry.amount
+        return save(tx, order, key, change)
+    end
+    owed[payment] = math.max((owed[payment] or 0) - entry.amount, 0)
+    local field = entry.method == "elsewhere" and "elsewhere" or "refunded"
+    change[field] = (change[field] or 0) + entry.amount
+    each_unsent(tx, order, giver, key, function(earlier_key, earlier)
+        if (earlier.due_at or 0) > tx.now then
+            change.refunded = (change.refunded or 0) + (earlier.refunded or 0) + (earlier.elsewhere or 0)
+            tx:set(earlier_key, nil)
+        end
+    end)
+    change.due_at = order.refund_owed > 0 and tx.user.name:find "^plugin:" and tx.now + REFUND_WAIT_MS or nil
+    save(tx, order, key, change, "refund")
+end
+
+--- Withdraws the unsent mails which say that the order has ended, and returns whether there were any.
+---@param tx Tx
+---@param order Order
+---@return boolean
+function M.withdraw_ending(tx, order)
+    local found = false
+    each_unsent(tx, order, nil, nil, function(key, change)
+        if change.ended then
+            tx:set(key, nil)
+            found = true
+        end
+    end)
+    return found
+end
+
+--- Makes the mail about a new booking say that its ticket has come back from resale.
+---@param tx Tx
+---@param order Order
+function M.mark_returned(tx, order) tx:set("returned/" .. order.id, { expires_at = tx.now + KEEP_MS }) end
+
+--- Returns a job's data together with its Change. The result has no `kind` if that Change was sent or withdrawn.
+---@param tx Tx
+---@param job MailJob
+---@return MailJob
+function M.complete(tx, job)
+    if job.kind == "booked" and tx:get("returned/" .. job.order) then job.kind = "resale_returned" end
+    local change = job.change and tx:get(job.change)
+    if not change then return job end
+    for name, value in pairs(change) do job[name] = value end
+    local amount = job.elsewhere or 0
+    if job.kind == "refund" then
+        amount, job.refunded = amount + (job.refunded or 0), nil
+    else
+        for _, owed in pairs(job.owed or {}) do amount = amount + owed end
+    end
+    job.amount = amount > 0 and amount or nil
+    return job
+end
+
+return M

@@ -1,0 +1,124 @@
+--- Describes an order's buyer, events, seats and tickets as plain data for a mail.
+local crypto = require "usher.crypto"
+local tickets = require "usher.tickets"
+
+local M = {}
+
+-- The cancelled seats are stored until their mail is sent, and a stored value has a maximum size. These constants
+-- therefore limit the number of listed seats, the number of their events, and the length of event attributes.
+local GONE_SEATS_MAX, GONE_EVENTS_MAX, TEXT_CHARACTERS_MAX = 40, 10, 150
+
+--- A seat as a mail shows it. A numbered seat is a table with its section, row and number. A standing area or an
+--- unknown seat is a string.
+---@alias MailSeat string|{ section?: string, row: string, number: string, table?: string }
+
+---@class MailEvent
+---@field id string
+---@field title? string
+---@field place? string The event's location.
+---@field starts_at? integer
+---@field utc_offset_ms? integer
+---@field zone? string
+---@field minutes? integer The event's length.
+---@field seats? MailSeat[] The cancelled or offered seats.
+---@field tickets? { code: string, seat: MailSeat, type?: string }[]
+
+--- Returns the order's e-mail address, or nil.
+---@param order Order
+---@return string?
+function M.address(order)
+    local contact = order.contact
+    return contact and contact.email ~= "" and contact.email or nil
+end
+
+--- Returns whether an order is held or booked.
+---@param order Order
+---@return boolean
+function M.is_live(order) return order.status == "held" or order.status == "booked" end
+
+--- Returns a hash of the order's ID and customer. A mail job stores the hash, to detect later that the order was
+--- transferred or its customer was erased.
+---@param order Order
+---@return string
+function M.owner(order) return crypto.hex(crypto.sha256(order.id .. " " .. order.customer):sub(1, 10)) end
+
+--- Returns an event attribute as text of at most TEXT_CHARACTERS_MAX characters, or nil if it is not a string or
+--- number.
+local function attribute_text(value)
+    if type(value) ~= "string" and type(value) ~= "number" then return nil end
+    value = tostring(value)
+    -- `cut` is the byte position after the last allowed character, or nil if the text ends before that character.
+    local cut = utf8.offset(value, TEXT_CHARACTERS_MAX + 1)
+    return cut and value:sub(1, cut - 1) or value
+end
+
+--- Returns the details of an event that a mail shows: its title, location, start time, time zone and duration.
+---@param event Event
+---@return MailEvent
+function M.event(event)
+    local attributes = event.attributes
+    -- The attribute `duration` is in minutes. It is ignored unless it is a positive whole number.
+    local minutes = math.tointeger(tonumber(attributes.duration) or 0)
+    return { id = event.id, title = attribute_text(attributes.title), place = attribute_text(attributes.place),
+        starts_at = event.starts_at, utc_offset_ms = event.utc_offset_ms, zone = event.time_zone,
+        minutes = minutes and minutes > 0 and minutes or nil }
+end
+
+--- Returns a table with a seat's section, row and number, or a text such as "2 × FLOOR" for standing tickets.
+---@param place Place
+local function describe_place(place)
+    if place.seat then return tickets.describe(place.seat) end
+    if place.area then return ("%d × %s"):format(place.count, place.label) end
+    return place.label -- The seat no longer exists, so only its label is known.
+end
+
+--- Groups seats and standing areas by event, and lists their names for each event. Only the first GONE_EVENTS_MAX
+--- events and GONE_SEATS_MAX names are listed. An event's list ends in "…" if some of its names are left out.
+---@param places Place[]
+---@param events? MailEvent[] An earlier result, which is extended.
+---@return MailEvent[]
+function M.places(places, events)
+    events = events or json.list {}
+    local by_id, count = {}, 0
+    for _, event in ipairs(events) do by_id[event.id], count = event, count + #event.seats end
+    for i, place in ipairs(places) do
+        local id = place.event and place.event.id
+        if id and not by_id[id] and #events < GONE_EVENTS_MAX then
+            by_id[id] = M.event(place.event)
+            by_id[id].seats = {}
+            events[#events + 1] = by_id[id]
+        end
+        local seats = by_id[id] and by_id[id].seats
+        if seats and seats[#seats] ~= "…" then
+            seats[#seats + 1] = count + i > GONE_SEATS_MAX and "…" or describe_place(place)
+        end
+    end
+    return events
+end
+
+--- Returns a list of the order's events, each with its `tickets`. Events that have been removed are left out. If
+--- `only_event_id` is given, all other events are left out too.
+---@param tx Tx
+---@param order Order
+---@param only_event_id? string
+---@return MailEvent[]
+function M.tickets(tx, order, only_event_id)
+    local events, by_id = json.list {}, {}
+    for _, ticket in ipairs(order.tickets) do
+        local id = ticket.event
+        local is_wanted = not only_event_id or id == only_event_id
+        if is_wanted and not by_id[id] and tx:event(id) then
+            by_id[id] = M.event(tx:event(id))
+            by_id[id].tickets = {}
+            events[#events + 1] = by_id[id]
+        end
+        if by_id[id] then
+            local seat = not ticket.standing and tx:event(id):seat(ticket.seat)
+            table.insert(by_id[id].tickets, { code = ticket.code, type = ticket.type,
+                seat = seat and tickets.describe(seat) or ticket.seat })
+        end
+    end
+    return events
+end
+
+return M

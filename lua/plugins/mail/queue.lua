@@ -1,0 +1,71 @@
+--- Adds the jobs that send mails. A job's data contains the order's ID, but not the buyer's name or address.
+local describe = require "describe"
+
+local M = {}
+
+local ATTEMPTS = 1000 -- With this many attempts, a failing mail is retried for about a week.
+
+--- A job's data. A job for a Change has only `order` and `change`, and changes.complete adds the other fields.
+---@class MailJob: Change
+---@field order string
+---@field change? string The key of the Change that the mail reports.
+---@field event? string For a reminder or a changed start, the event's ID.
+---@field start_index? integer For a reminder, the result of M.start_index when the job was added.
+---@field amount? integer The refund that is due, or for the kind "refund", the refund that was made.
+
+--- Returns the key under which the StartChange of an event is stored.
+---@param event_id string
+---@return string
+function M.start_change_key(event_id) return "start/" .. event_id end
+
+--- Returns the log index at which an event's start was last changed, or 0 if it has not been changed.
+---@param tx Tx
+---@param event_id string
+---@return integer
+function M.start_index(tx, event_id) return (tx:get(M.start_change_key(event_id)) or {}).index or 0 end
+
+--- Adds a job that sends a mail of this `kind` to the order's buyer. `details` has extra data for the mail, such as an
+--- event. If `details` is nil, repeated calls in one transaction for the same order and kind add only one job.
+---@param tx Tx
+---@param order Order
+---@param kind string
+---@param details? table Further fields of the MailJob.
+function M.enqueue(tx, order, kind, details)
+    local data = details or {}
+    data.kind, data.order, data.owner = kind, order.id, describe.owner(order)
+    -- Only a mail without `details` gets a `key`, which prevents duplicate jobs. The key includes the log index, so a
+    -- later log entry can send the same mail again.
+    tx:enqueue("send", data,
+        { attempts = ATTEMPTS, key = not details and ("%s/%s/%d"):format(kind, order.id, tx.index) or nil })
+end
+
+--- Adds the job that reports the Change which is stored under `key`.
+---@param tx Tx
+---@param order Order
+---@param key string
+function M.enqueue_change(tx, order, key)
+    tx:enqueue("send", { order = order.id, change = key }, { attempts = ATTEMPTS, key = key })
+end
+
+--- Schedules a reminder for each of the order's events whose reminder time is still in the future. It does nothing if
+--- the setting `remind` is off.
+---@param tx Tx
+---@param order Order
+function M.schedule_reminders(tx, order)
+    local settings, owner, previous_event = tx.plugin.settings, describe.owner(order), nil
+    for _, place in ipairs(settings.remind and order.seats or {}) do
+        local event = place.event
+        if event ~= previous_event and event.starts_at and event.starts_at - settings.remind_before > tx.now then
+            local index = M.start_index(tx, event.id)
+            -- A job is not added if another job has the same `key`, which prevents duplicate reminders. `index` changes
+            -- whenever the event's start time changes, so a rescheduled event gets a new reminder.
+            tx:enqueue("remind",
+                { kind = "reminder", order = order.id, owner = owner, event = event.id, start_index = index },
+                { at = event.starts_at - settings.remind_before, attempts = ATTEMPTS,
+                    key = ("%s/%s/%d"):format(owner, event.id, index) })
+        end
+        previous_event = event
+    end
+end
+
+return M
