@@ -62,7 +62,7 @@ return plugin {
         commands = { "usher:search", "usher:lookup-orders", "usher:waits" } },
     shop = { sends_mail = true, resend_route = "/resend", waiting_route = "/wait" },
     hooks = {
-        take = requests.mail_offer, forget = requests.forget, tick = requests.delete_outdated,
+        take = requests.mail_offer, unwait = requests.unwait, forget = requests.forget, tick = requests.delete_outdated,
         booked = triggers.booked, reseat = triggers.reseat, give = triggers.give, split = triggers.split,
         cancel = triggers.cancel, release = triggers.cancel, expire = triggers.expire, refund = triggers.refund,
         notice = triggers.notice, reschedule = reschedule.record,

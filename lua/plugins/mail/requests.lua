@@ -102,6 +102,12 @@ end
 
 -- ---- Deleting addresses ----
 
+--- The hook `unwait`. It deletes the address of a customer who has left a waiting list.
+---@param tx Tx
+---@param event Event
+---@param customer string
+function M.unwait(tx, event, customer) tx:set(wait_key(customer, event.id), nil) end
+
 --- The hook `forget`. It deletes the customer's stored e-mail addresses, and returns whether there were any.
 ---@param tx Tx
 ---@param customer string
