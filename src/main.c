@@ -217,19 +217,17 @@ static int recover_program(struct program_options *o)
  * "restore" or "recover". */
 static int offline_program(struct program_options *o, const char *word, int argc, char **argv)
 {
-    const struct option_def defs[] = { { "--until", &o->until, NULL },
-                                       { "--archive", &o->archive, NULL },
-                                       { "--dry-run", NULL, &o->dry_run },
-                                       { "--id", &o->id, NULL },
-                                       { "--config", &o->profile, NULL },
-                                       { "--file", &o->file, NULL },
-                                       { "--data", &o->data, NULL },
-                                       { "--user", &o->user, NULL },
-                                       { "-w", &o->format, NULL },
-                                       { "--yes", NULL, &o->yes },
-                                       { NULL, NULL, NULL } };
-    /* `recover` skips the first options in `defs`: --until, --archive and --dry-run. */
-    const size_t restore_only_count = 3;
+    const struct option_def defs[] = {
+        { "--until", &o->until, NULL },     { "--archive", &o->archive, NULL },
+        { "--cluster", &o->cluster, NULL }, { "--find", &o->find, NULL },
+        { "--closed", NULL, &o->closed },   { "--dry-run", NULL, &o->dry_run },
+        { "--id", &o->id, NULL },           { "--config", &o->profile, NULL },
+        { "--file", &o->file, NULL },       { "--data", &o->data, NULL },
+        { "--user", &o->user, NULL },       { "-w", &o->format, NULL },
+        { "--yes", NULL, &o->yes },         { NULL, NULL, NULL }
+    };
+    /* `recover` skips the first options in `defs`, up to --dry-run. */
+    const size_t restore_only_count = 6;
     bool restore = strcmp(word, "restore") == 0;
     if (options_parse(o, argc, argv, restore ? defs : defs + restore_only_count) != 0) {
         return EXIT_USAGE;

@@ -11,10 +11,12 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "base/mem.h"
 #include "cluster/core/feature.h"
 #include "cluster/recovery/archive_files.h"
+#include "cluster/recovery/first_snapshot.h"
 
 struct archive {
     struct env *env;
@@ -84,6 +86,65 @@ void archive_free(struct archive *a)
         mem_free(a->list.files);
         mem_free(a);
     }
+}
+
+bool archive_next_cluster(const struct archive *a, struct archived_cluster *cluster)
+{
+    const struct archive_file *first = NULL;
+    for (size_t i = 0; i < a->list.count; i++) {
+        const struct archive_file *f = &a->list.files[i];
+        if (f->cluster_id > cluster->id &&
+            (first == NULL || f->cluster_id < first->cluster_id ||
+             (f->cluster_id == first->cluster_id && f->index < first->index))) {
+            first = f;
+        }
+    }
+    if (first != NULL) {
+        *cluster = (struct archived_cluster){ first->cluster_id, first->index, first->time_ms };
+    }
+    return first != NULL;
+}
+
+struct entry_walk {
+    archive_entry_cb cb;
+    void *arg;
+    uint64_t last; /* The newest entry that `cb` has seen. */
+};
+
+static int walk_entry(void *arg, const struct archive_entry *entry, struct error *e)
+{
+    struct entry_walk *walk = arg;
+    if (entry->index <= walk->last) {
+        return 0;
+    }
+    walk->last = entry->index;
+    return walk->cb(walk->arg, entry, e);
+}
+
+static int compare_first_indices(const void *a, const void *b)
+{
+    const struct archive_file *one = a, *other = b;
+    return (one->index > other->index) - (one->index < other->index);
+}
+
+int archive_each_entry(const struct archive *a, uint64_t cluster_id, archive_entry_cb cb, void *arg,
+                       struct error *e)
+{
+    struct entry_walk walk = { cb, arg, 0 };
+    size_t bytes = a->list.count * sizeof *a->list.files;
+    struct archive_file *files = memcpy(mem_must_alloc(bytes), a->list.files, bytes);
+    qsort(files, a->list.count, sizeof *files, compare_first_indices);
+    error_clear(e);
+    for (size_t i = 0; i < a->list.count; i++) {
+        struct error problem = { 0 };
+        if (!files[i].base && files[i].cluster_id == cluster_id &&
+            archive_read_log(a->env, &files[i], a->keys, walk_entry, &walk, &problem) != 0 &&
+            e->code == 0) {
+            *e = problem;
+        }
+    }
+    mem_free(files);
+    return e->code;
 }
 
 /* ---- Applying the log ---- */
@@ -254,7 +315,8 @@ static int roll_forward(const struct archive *a, struct restore_point until,
 /* ---- Choosing a base ---- */
 
 /* Returns the archive's newest full backup (base) that is neither later than `until` nor marked in
- * `tried`, or NULL if there is none. A `cluster_id` of 0 accepts any cluster. */
+ * `tried`, which may be NULL. Returns NULL if there is none. A `cluster_id` of 0 accepts any
+ * cluster. */
 static const struct archive_file *newest_base(const struct archive *a, uint64_t cluster_id,
                                               struct restore_point until, const bool *tried)
 {
@@ -263,7 +325,7 @@ static const struct archive_file *newest_base(const struct archive *a, uint64_t 
         const struct archive_file *f = &a->list.files[i];
         bool other_cluster = cluster_id != 0 && f->cluster_id != cluster_id;
         bool too_new = f->index > until.index || f->time_ms > until.time_ms;
-        if (!f->base || tried[i] || other_cluster || too_new) {
+        if (!f->base || (tried != NULL && tried[i]) || other_cluster || too_new) {
             continue;
         }
         /* Backups of one cluster are compared by log index, and those of different clusters by
@@ -274,6 +336,20 @@ static const struct archive_file *newest_base(const struct archive *a, uint64_t 
         }
     }
     return best;
+}
+
+bool archive_is_ambiguous(const struct archive *a, struct restore_point until)
+{
+    const struct archive_file *chosen = newest_base(a, until.cluster_id, until, NULL);
+    for (struct archived_cluster c = { 0 };
+         chosen != NULL && until.cluster_id == 0 && archive_next_cluster(a, &c);) {
+        const struct archive_file *other = newest_base(a, c.id, until, NULL);
+        if (other != NULL && c.id != chosen->cluster_id &&
+            (chosen->index < RESTORED_INDEX_MIN || chosen->index < other->index)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Returns true if the backup with the header `head` is newer than the restore point `until`. */
@@ -324,9 +400,13 @@ int archive_load(struct archive *a, const char *file, struct restore_point until
                  struct restore_result *result, struct store **store, struct error *e)
 {
     int rc = file != NULL ? restore_load(a->env, file, a->keys, result, store, e)
-                          : load_base(a, /*cluster_id=*/0, until, result, store, e);
+                          : load_base(a, until.cluster_id, until, result, store, e);
     if (rc != 0) {
         return rc;
+    }
+    if (until.cluster_id != 0 && result->head.cluster_id != until.cluster_id) {
+        return error_set(e, ERR_BADARG, "%s is not a backup of cluster %016" PRIx64, file,
+                         until.cluster_id);
     }
     if (is_after(&result->head, until)) {
         error_set(e, ERR_BADARG, "%s was made after that point, at entry %" PRIu64, file,

@@ -4,12 +4,14 @@
 #ifndef USHER_CLUSTER_ARCHIVE_RESTORE_H
 #define USHER_CLUSTER_ARCHIVE_RESTORE_H
 
+#include "cluster/recovery/archive_files.h"
 #include "cluster/recovery/restore.h"
 
 /* The point to restore to. A log entry is restored if its index is at most `index` and its time is
  * at most `time_ms`. An unused limit is UINT64_MAX. */
 struct restore_point {
     uint64_t index, time_ms;
+    uint64_t cluster_id; /* 0 for the cluster with the newest backup before the point. */
 };
 
 struct archive;
@@ -19,6 +21,21 @@ struct archive;
 int archive_open(struct env *env, const char *dir, const char *const *keys, struct archive **out,
                  struct error *e);
 void archive_free(struct archive *a); /* `a` may be NULL. */
+
+struct archived_cluster {
+    uint64_t id;
+    uint64_t first_index, first_ms; /* Of the cluster's oldest file. */
+};
+/* Advances *cluster to the archive's next cluster in the order of IDs, or returns false at the end.
+ * Zero it to get the first. */
+bool archive_next_cluster(const struct archive *a, struct archived_cluster *cluster);
+/* Calls `cb` once for each archived entry of a cluster, oldest first, and skips gaps. Continues
+ * after an unreadable file, and returns the first such error. */
+int archive_each_entry(const struct archive *a, uint64_t cluster_id, archive_entry_cb cb, void *arg,
+                       struct error *e);
+/* Returns true if more than one cluster has the point `until`, and the one that archive_load()
+ * would choose was not restored or recovered after the others. */
+bool archive_is_ambiguous(const struct archive *a, struct restore_point until);
 
 /* Loads a backup into *store, and applies the archived log entries up to the restore point `until`.
  * The backup is `file`, or one from the archive if `file` is NULL. result->head describes the

@@ -26,4 +26,7 @@ struct first_snapshot {
 int first_snapshot_write(struct env *env, struct journal *j, const struct first_snapshot *o,
                          uint64_t *index, struct error *e);
 
+/* A restored or recovered cluster starts above this log index, and a founded one at 1. */
+#define RESTORED_INDEX_MIN (UINT64_C(1) << 32)
+
 #endif

@@ -17,7 +17,6 @@
 #include "cluster/core/core.h"
 #include "cluster/recovery/first_snapshot.h"
 #include "cluster/recovery/frame_file.h"
-#include "store/jobs.h"
 
 struct restore {
     struct env *env;
@@ -167,28 +166,6 @@ static int check_empty(struct env *env, const char *dir, struct error *e)
     return ERR_CONFLICT;
 }
 
-/* Pauses all job queues, because the old cluster may already have run the restored jobs. */
-static int pause_jobs(struct store *store, struct restore_result *result, struct error *e)
-{
-    /* This state change pauses job queues. Its empty IDs select all queues. */
-    const struct effect pause = { .kind = EFFECT_JOB,
-                                  .code = JOB_PAUSE,
-                                  .id = SPAN_EMPTY,
-                                  .id2 = SPAN_EMPTY,
-                                  .id3 = SPAN_EMPTY };
-    if (store_feature_level(store) < LEVEL_ORDERS_AND_PLUGINS) {
-        return 0; /* Job queues do not exist below this feature level. */
-    }
-    store_group_begin(store, store_time_ms(store), result->head.index + 1);
-    store_tx_begin(store);
-    int rc = store_do(store, &pause, e);
-    store_tx_end(store);
-    store_group_seal(store);
-    store_group_commit(store);
-    result->jobs_paused = rc == 0;
-    return rc;
-}
-
 /* Writes the snapshot, the Raft term and the node's identity (node ID, cluster ID and address) into
  * the new directory. The identity is written last, because a directory with a cluster ID counts as
  * belonging to a cluster member. After an error, the remaining writes are skipped. */
@@ -198,17 +175,14 @@ static int fill_directory(struct restore *restore, struct store *store, const ch
 {
     const struct backup_head *head = &result->head;
     uint64_t old_last_index = result->last_index > head->index ? result->last_index : head->index;
-    /* Add 1 to the old cluster's last log index, because pause_jobs() changes the store as if it
-     * applied one more log entry. */
+    /* Add 1 to the old cluster's last log index, because restore_marks_put() changes the store as
+     * if it applied one more log entry. */
     const struct first_snapshot first = { .store = store,
                                           .last_index = old_last_index + 1,
                                           .term = head->term,
                                           .node_id = id->node_id,
                                           .address = address };
-    int rc = pause_jobs(store, result, e);
-    rc = rc != 0 ? rc
-                 : first_snapshot_write(restore->env, restore->journal, &first,
-                                        &result->first_index, e);
+    int rc = first_snapshot_write(restore->env, restore->journal, &first, &result->first_index, e);
     rc = rc != 0 ? rc : journal_set_vote_now(restore->journal, head->term, id->node_id, e);
     /* Choose a random cluster ID that differs from the old cluster's. */
     while (id->cluster_id == 0 || id->cluster_id == head->cluster_id) {

@@ -17,7 +17,8 @@ struct restore_result {
     /* The highest log index of the original cluster that was found in the log archive, or 0. The
      * restored cluster uses only higher indices. */
     uint64_t last_index;
-    bool encrypted, jobs_paused;
+    bool encrypted, jobs_paused, can_carry_over;
+    uint64_t events_closed;
     /* The log index of the new cluster's first snapshot, which holds the restored state. */
     uint64_t first_index;
 };
@@ -32,9 +33,9 @@ int restore_load(struct env *env, const char *file, const char *const *keys,
                  struct restore_result *result, struct store **store, struct error *e);
 /* Returns ERR_CONFLICT unless both `dir` and DIR.restoring are empty or absent. */
 int restore_check_directory(struct env *env, const char *dir, struct error *e);
-/* Pauses the job queues in `store`, and writes the new data directory under the temporary name
- * DIR.restoring. restore_finish() later renames it to `dir`. `result` must have been filled in
- * when `store` was loaded, as restore_load() does. The call blocks.
+/* Writes `store` to the new data directory, under the temporary name DIR.restoring.
+ * restore_finish() later renames it to `dir`. `result` must have been filled in when `store` was
+ * loaded, as restore_load() does. The call blocks.
  *
  * If this function sets *out, the caller must run the event loop until `closed` is called. The
  * caller must then call restore_finish() if this function returned 0, or restore_abandon()

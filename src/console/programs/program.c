@@ -157,11 +157,14 @@ static const struct usage {
               "[--columns ROLES]   read a seating plan\n" },
     { "verify-draw", "usher verify-draw EVENT|FILE.json [--token TOKEN] [--commitment HASH] "
                      "[--position N]   check a waiting room's draw\n" },
-    { "restore",
-      "usher restore FILE [--data DIR] [--id N] [--config PROFILE] [--dry-run]   create a new "
-      "cluster from a backup\n"
-      "usher restore [FILE] --until INDEX|TIME|end [--archive DIR] ...   restore to a point in "
-      "time\n" },
+    { "restore", "usher restore FILE [--data DIR] [--id N] [--config PROFILE] [--closed] "
+                 "[--dry-run]   create a new "
+                 "cluster from a backup\n"
+                 "usher restore [FILE] --until INDEX|TIME|end [--archive DIR] [--cluster ID] ...   "
+                 "restore to a point in "
+                 "time\n"
+                 "usher restore --find WORDS [--until INDEX|TIME] [--archive DIR]   list the "
+                 "archived commands that match\n" },
     { "recover", "usher recover DATADIR [OTHER-DATADIR...] [--yes]   recover after losing a "
                  "majority of nodes\n" },
     { "check",

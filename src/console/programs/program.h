@@ -19,8 +19,8 @@ struct program_options {
     const char *authority; /* The CA certificate file from --ca. */
     const char **commands; /* NULL-terminated values of -c. The caller frees the array. */
     size_t commands_count;
-    const char *until, *archive;
-    bool no_console, found, rebuild, yes, dry_run;
+    const char *until, *archive, *cluster, *find;
+    bool no_console, found, rebuild, yes, dry_run, closed;
     int argc;
     char **argv; /* NULL-terminated remaining arguments. The caller frees the array. */
 };

@@ -32,7 +32,9 @@ struct restore_options {
     const char *until;       /* The value of --until, or NULL to restore only `file`. */
     const char *archive;     /* The archive's directory. It is required if `until` is set. */
     const char *const *keys; /* NULL-terminated decryption keys, from the setting `backup_key`. */
-    bool dry_run;
+    const char *cluster;     /* The value of --cluster, or NULL. */
+    const char *find;        /* The words of --find, or NULL to restore. `until` is then set. */
+    bool closed, dry_run;
 };
 /* Runs `usher restore`, which creates a data directory at options->dir from a backup. A node that
  * starts with that directory is the first member of a new cluster. Returns the exit status. */

@@ -24,6 +24,7 @@
 #include "console/client/client.h"
 #include "console/console.h"
 #include "console/programs/data/data_programs.h"
+#include "console/programs/data/file_owner.h"
 #include "console/programs/offline.h"
 #include "console/terminal/render.h"
 
@@ -358,7 +359,8 @@ int recover_main(const struct recover_options *options)
                               "usher recover DATADIR [OTHER-DATADIR...] [--yes]\n");
         return EXIT_USAGE;
     }
-    int rc = offline_open(&o, &e);
+    int rc = file_owner_adopt(options->dirs[0], &e);
+    rc = rc != 0 ? rc : offline_open(&o, &e);
     if (rc == 0) {
         r.facts = mem_must_alloc(r.count * sizeof *r.facts);
         rc = run_recovery(&r, &e);

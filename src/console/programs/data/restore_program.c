@@ -4,14 +4,20 @@
  * It prints what the backup contained, the new cluster's ID and the next steps. The exit status is
  * 0 on success, 1 if it failed without changing anything, and 2 for a usage error. */
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "base/json.h"
 #include "base/text.h"
 #include "base/text_time.h"
 #include "cluster/recovery/archive_restore.h"
+#include "cluster/recovery/restore_marks.h"
 #include "console/console.h"
 #include "console/programs/data/data_programs.h"
+#include "console/programs/data/file_owner.h"
+#include "console/programs/data/other_clusters.h"
+#include "console/programs/data/restore_find.h"
 #include "console/programs/data/restore_later.h"
 #include "console/programs/offline.h"
 #include "console/programs/program.h"
@@ -38,6 +44,7 @@ static void put_result(struct buf *b, const struct restore_options *o,
         put_hex(b, "node", r->node_id);
         json_field_int(b, "first_index", (int64_t)r->first_index);
         json_field_bool(b, "jobs_paused", r->jobs_paused);
+        json_field_int(b, "events_closed", (int64_t)r->events_closed);
     }
     put_hex(b, "from_cluster", r->head.cluster_id);
     json_field_string(b, "from_node", span_of(r->head.address));
@@ -59,7 +66,7 @@ static bool parse_point(struct span text, struct restore_point *out)
 {
     struct written_date date;
     int64_t n;
-    *out = (struct restore_point){ UINT64_MAX, UINT64_MAX }; /* No limit on the index or time. */
+    *out = (struct restore_point){ .index = UINT64_MAX, .time_ms = UINT64_MAX };
     if (text_int64(text, &n)) {
         out->index = (uint64_t)n;
         return n > 0;
@@ -71,16 +78,25 @@ static bool parse_point(struct span text, struct restore_point *out)
     return span_is(text, "end");
 }
 
+static bool parse_cluster(const char *text, uint64_t *id)
+{
+    *id = strtoull(text, NULL, 16);
+    return strlen(text) == 16 && strspn(text, "0123456789abcdefABCDEF") == 16 && *id != 0;
+}
+
 /* Appends to `json` the archived changes that happened after the restore point. Also raises
  * result->last_index to the archive's last index. If reading the archive fails, the restore
- * continues, and the JSON field `incomplete` holds the error message. */
-static void put_later(struct buf *json, struct archive *archive, const char *file,
+ * continues, and the JSON field `incomplete` holds the error message. Returns false if it is
+ * certain that nothing happened later. */
+static bool put_later(struct buf *json, struct archive *archive, const char *file,
                       struct restore_result *result, const struct store *restored)
 {
     struct restore_result archive_end;
     struct store *newest = NULL;
     struct error e = { 0 };
-    if (archive_load_newest(archive, file, &result->head, &archive_end, &newest, &e) != 0) {
+    bool complete =
+        archive_load_newest(archive, file, &result->head, &archive_end, &newest, &e) == 0;
+    if (!complete) {
         json_field_string(json, "incomplete", span_of(e.message));
     }
     /* Compare the restored state with the archive's newest state. Skip this if the archive could
@@ -93,25 +109,66 @@ static void put_later(struct buf *json, struct archive *archive, const char *fil
                                                                          : result->last_index;
     }
     store_free(newest);
+    return !complete || archive_end.head.index > result->head.index;
 }
 
-/* Loads the state to restore. With --until, it also appends to `json` what changed after the
- * restore point and is therefore left out. */
+static bool has_cluster(const struct archive *archive, uint64_t id)
+{
+    struct archived_cluster c = { .id = id - 1 };
+    return archive_next_cluster(archive, &c) && c.id == id;
+}
+
+/* Fails, and lists the archive's clusters, unless it is clear which of them to restore. */
+static int check_cluster(struct archive *archive, const struct restore_options *o,
+                         struct restore_point until, struct error *e)
+{
+    if (until.cluster_id != 0 && !has_cluster(archive, until.cluster_id)) {
+        error_set(e, ERR_NOTFOUND, "the archive has no cluster %s", o->cluster);
+    } else if (o->file == NULL && archive_is_ambiguous(archive, until)) {
+        error_set(e, ERR_CONFLICT, "the archive holds unrelated clusters");
+    } else {
+        return 0;
+    }
+    other_clusters_print(archive);
+    error_hint(e, "choose one of those above with --cluster ID");
+    return e->code;
+}
+
+/* Loads the state to restore, and sets *has_later if the archive may have later changes. With
+ * --until, it also appends those changes to `json`. */
 static int load_state(struct env *env, const struct restore_options *o, struct restore_point until,
-                      struct restore_result *result, struct store **store, struct buf *json,
-                      struct error *e)
+                      struct restore_result *result, struct store **store, bool *has_later,
+                      struct buf *json, struct error *e)
 {
     struct archive *archive = NULL;
+    int rc = o->archive != NULL ? archive_open(env, o->archive, o->keys, &archive, e) : 0;
     if (o->until == NULL) {
-        return restore_load(env, o->file, o->keys, result, store, e);
-    }
-    int rc = archive_open(env, o->archive, o->keys, &archive, e);
-    rc = rc != 0 ? rc : archive_load(archive, o->file, until, result, store, e);
-    if (rc == 0) {
-        put_later(json, archive, o->file, result, *store);
+        error_clear(e); /* A backup alone can be restored without the archive. */
+        rc = restore_load(env, o->file, o->keys, result, store, e);
+        *has_later = rc == 0 && archive != NULL && has_cluster(archive, result->head.cluster_id);
+    } else {
+        rc = rc != 0 ? rc : check_cluster(archive, o, until, e);
+        rc = rc != 0 ? rc : archive_load(archive, o->file, until, result, store, e);
+        if (rc == 0) {
+            other_clusters_put_json(json, archive);
+            *has_later = put_later(json, archive, o->file, result, *store);
+        }
     }
     archive_free(archive);
     return rc;
+}
+
+/* The paths are made absolute because the node has another working directory. */
+static int mark_state(struct env *env, const struct restore_options *o, bool has_later,
+                      struct store *store, struct restore_result *result, struct error *e)
+{
+    char archive[PATH_MAX], file[PATH_MAX];
+    const struct restore_marks marks = { .close_sales = o->closed,
+                                         .archive =
+                                             has_later ? realpath(o->archive, archive) : NULL,
+                                         .file = o->file != NULL ? realpath(o->file, file) : NULL,
+                                         .now_ms = env->ops->wall_ms(env) };
+    return restore_marks_put(store, &marks, result, e);
 }
 
 /* Creates the data directory from `store`, and waits until that has finished. */
@@ -141,7 +198,9 @@ static int run_restore(const struct restore_options *o, struct restore_point unt
 {
     struct offline loop;
     struct store *store = NULL;
-    int rc = offline_open(&loop, e);
+    bool has_later = false;
+    int rc = o->dry_run ? 0 : file_owner_adopt(o->dir, e);
+    rc = rc != 0 ? rc : offline_open(&loop, e);
     if (rc != 0) {
         return rc;
     }
@@ -149,10 +208,11 @@ static int run_restore(const struct restore_options *o, struct restore_point unt
     /* A dry run only loads the state. It neither checks nor writes the data directory. */
     rc = o->dry_run ? 0 : restore_check_directory(loop.env, o->dir, e);
     if (rc == 0) {
-        rc = load_state(loop.env, o, until, result, &store, json, e);
+        rc = load_state(loop.env, o, until, result, &store, &has_later, json, e);
     }
     if (rc == 0 && !o->dry_run) {
-        rc = write_directory(&loop, o, store, result, e);
+        rc = mark_state(loop.env, o, has_later, store, result, e);
+        rc = rc != 0 ? rc : write_directory(&loop, o, store, result, e);
     }
     if (rc == 0) {
         put_result(json, o, result);
@@ -163,9 +223,31 @@ static int run_restore(const struct restore_options *o, struct restore_point unt
     return rc;
 }
 
+static int run_find(const struct restore_options *o, struct restore_point until, struct buf *json,
+                    struct error *e)
+{
+    struct offline loop;
+    struct archive *archive = NULL;
+    int rc = offline_open(&loop, e);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = archive_open(loop.env, o->archive, o->keys, &archive, e);
+    if (rc == 0) {
+        restore_find(archive, o->find, until, json);
+    }
+    archive_free(archive);
+    offline_close(&loop);
+    return rc;
+}
+
 /* Tells the operator on stderr what to do after a successful restore or dry run. */
 static void print_next_steps(const struct restore_options *o, const struct restore_result *result)
 {
+    if (o->find != NULL) {
+        (void)fputs("To undo a command, restore with --until and the index before it.\n", stderr);
+        return;
+    }
     if (o->dry_run) {
         (void)fputs("This state can be restored. Nothing was written.\n", stderr);
         return;
@@ -174,6 +256,19 @@ static void print_next_steps(const struct restore_options *o, const struct resto
                   "This is a new cluster of one node. Start %s, then add the others with "
                   "`usher add-node ADDR --at %s`, each with an empty data directory.\n",
                   o->address, o->address);
+    if (result->can_carry_over) {
+        (void)fputs(
+            "The archive may have later sales, refunds and erasures. Run `usher carry-over` "
+            "before `usher jobs resume`.\n",
+            stderr);
+    }
+    if (o->closed) {
+        (void)fputs("Sales are closed until you run `usher reopen-sales`.\n", stderr);
+    } else if (result->can_carry_over) {
+        (void)fputs("Until then, the seats of later sales are on sale again. To prevent that, "
+                    "restore with --closed instead.\n",
+                    stderr);
+    }
     if (result->jobs_paused) {
         (void)fputs("Jobs are paused, so no mail or refund is sent. Review them with `usher jobs`, "
                     "then run `usher jobs resume`.\n"
@@ -187,7 +282,7 @@ static void print_next_steps(const struct restore_options *o, const struct resto
 int restore_main(const struct restore_options *o)
 {
     struct restore_point until = { 0 };
-    struct restore_result result;
+    struct restore_result result = { 0 };
     struct render *render;
     struct buf json = BUF_INIT;
     struct error e = { 0 };
@@ -197,11 +292,16 @@ int restore_main(const struct restore_options *o)
                            "2026-05-04T14:30+02:00, not ",
                            o->until);
     }
+    if (o->cluster != NULL && !parse_cluster(o->cluster, &until.cluster_id)) {
+        return usage_error("restore", "--cluster takes an ID of 16 hexadecimal digits, not ",
+                           o->cluster);
+    }
     if (render_new(o->format, stdout, &render, &e) != 0) {
         render_error(&e, SPAN_EMPTY);
         return EXIT_USAGE;
     }
-    int rc = run_restore(o, until, &result, &json, &e);
+    int rc =
+        o->find != NULL ? run_find(o, until, &json, &e) : run_restore(o, until, &result, &json, &e);
     if (rc != 0) {
         render_error(&e, SPAN_EMPTY);
     } else {

@@ -1,5 +1,6 @@
 /* Implements the subcommands that act as node N of a profile. `usher node` runs the node, and
  * `usher restore` creates its data directory from a backup. */
+#include <libgen.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -10,6 +11,8 @@
 #include "base/text.h"
 #include "console/client/client_tls.h"
 #include "console/programs/data/data_programs.h"
+#include "console/programs/data/file_owner.h"
+#include "console/programs/data/other_clusters.h"
 #include "console/programs/node/node_programs.h"
 #include "console/programs/program.h"
 #include "console/terminal/render.h"
@@ -82,6 +85,21 @@ static int format_data_dir(const struct program_options *o, const struct config 
     return snprintf(out, cap, "%s/%s/%s", root, config->profile, address);
 }
 
+/* The node of a profile with one address would found a cluster at once if it has no data, where the
+ * nodes of a longer list would hear from the others. */
+static int check_single_node(const struct program_options *o, const struct config *config,
+                             const char *dir, struct error *e)
+{
+    char folder[4096];
+    if (config->nodes_count > 1 || o->found) {
+        return 0;
+    }
+    /* With --data, the neighboring directories need not have anything to do with this profile. */
+    (void)snprintf(folder, sizeof folder, "%s", dir);
+    return other_clusters_check(dir, o->data == NULL ? dirname(folder) : NULL, config->archive.dir,
+                                e);
+}
+
 /* Runs node number `id` of the profile until it stops, and returns the exit status. */
 static int run_node(const struct program_options *o, const struct config *config, size_t id)
 {
@@ -106,6 +124,9 @@ static int run_node(const struct program_options *o, const struct config *config
                                              .program = "usher" };
     struct node *node;
     error_clear(&e);
+    if (file_owner_adopt(dir, &e) != 0) {
+        return program_fail(&e);
+    }
     heap_pad_start();
     notify_mark_log();
     /* Static because the detached thread outlives this function. */
@@ -113,6 +134,7 @@ static int run_node(const struct program_options *o, const struct config *config
     bool with_console;
     /* Run the startup steps in order, and stop at the first one that fails. */
     if ((o->rebuild && rebuild_prepare(&rebuild, &e) != 0) ||
+        check_single_node(o, config, dir, &e) != 0 ||
         choose_console(o, config, &console, &with_console, &e) != 0 ||
         (with_console && client_tls_profile(config, /*always=*/true, &e) != 0) ||
         node_start(&options, &node, &e) != 0) {
@@ -204,13 +226,19 @@ int restore_program(const struct program_options *o)
     struct config config;
     size_t id;
     char dir[4096];
+    const char *until = o->until == NULL && o->find != NULL ? "end" : o->until;
     bool unknown_option = o->argc == 1 && o->argv[0][0] == '-';
-    bool nothing_to_restore = o->argc == 0 && o->until == NULL;
+    bool nothing_to_restore = o->argc == 0 && until == NULL;
     if (o->argc > 1 || unknown_option || nothing_to_restore) {
         return usage_error("restore", "restore takes one FILE, --until, or both", "");
     }
-    if (o->archive != NULL && o->until == NULL) {
-        return usage_error("restore", "--archive needs --until", "");
+    if ((o->archive != NULL || o->cluster != NULL) && until == NULL) {
+        return usage_error("restore", o->archive != NULL ? "--archive" : "--cluster",
+                           " needs --until");
+    }
+    if (o->find != NULL && o->argc > 0) {
+        return usage_error("restore", "put the words of --find in quotes; it takes no ",
+                           o->argv[0]);
     }
     int status;
     if (!find_node(o, /*fallback=*/0, &config, &id, &status)) {
@@ -223,16 +251,19 @@ int restore_program(const struct program_options *o)
         .dir = dir,
         .address = address,
         .file = o->argc == 1 ? o->argv[0] : NULL,
-        .until = o->until,
+        .until = until,
         .archive = o->archive != NULL ? o->archive : config.archive.dir,
         .keys = (const char *const *)config.backup_keys,
+        .cluster = o->cluster,
+        .find = o->find,
+        .closed = o->closed,
         .dry_run = o->dry_run,
     };
     if (dir_len < 0 || (size_t)dir_len >= sizeof dir) {
         status = usage_error("restore", "the data directory's path is too long", "");
-    } else if (o->until != NULL && options.archive == NULL) {
-        status =
-            usage_error("restore", "--until needs --archive DIR, or `archive` in the profile", "");
+    } else if (until != NULL && options.archive == NULL) {
+        status = usage_error("restore", o->find != NULL ? "--find" : "--until",
+                             " needs --archive DIR, or `archive` in the profile");
     } else {
         status = restore_main(&options);
     }

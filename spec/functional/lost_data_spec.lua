@@ -1,0 +1,99 @@
+--- Tests what keeps an empty cluster from taking the place of the real one, and root from locking the service out.
+local cluster = require "spec.support.cluster"
+local files = require "spec.support.files"
+local process = require "spec.support.process"
+local restored = require "spec.support.restored"
+local json = require "cjson"
+local uv = require "luv"
+
+describe("a single node", function()
+    local c
+
+    local function refused_start()
+        local node = c:start(1).process
+        assert.equal(1, node:wait(30), c:logs())
+        return node:output()
+    end
+
+    local function preview(...)
+        local status, out, err = c:run("restore", "--file", c.config, "-w", "json", "--dry-run", "--until", "end", ...)
+        return status == 0 and json.decode(out) or nil, err
+    end
+
+    before_each(function()
+        c = restored.start()
+        c:must(1, "add-event", "1", '[{"row":"A","seats":9}]')
+        c:must(1, "book", "1", "ann", "A1")
+        c:stop(1)
+    end)
+    after_each(function() c:close() end)
+
+    it("does not found a cluster while its disk is missing, and `restore` does not choose an empty one", function()
+        local real = preview().from_cluster
+        assert(os.rename(c.dir .. "/default", c.dir .. "/unmounted"))
+        assert.truthy(refused_start():find("CONFLICT.*" .. real .. ".*%-%-found"))
+        assert.is_nil(uv.fs_stat(c.dir .. "/default"))
+
+        c:start(1, "--found")
+        restored.wait_ready(c)
+        process.wait_for("the archive starts", 30, function() return c:must(1, "status").archive.index >= 1 end)
+        c:stop(1)
+        local report, message = preview()
+        assert.is_nil(report)
+        assert.truthy(message:find(real .. "[^\n]* 1 +1\n") and message:find " 0 +0\n", message)
+        assert.is_nil(preview("--cluster", ("1"):rep(16)))
+        report = assert(preview("--cluster", real))
+        assert.same({ 1, 2 }, { report.orders_live, #report.clusters })
+
+        -- A restored node has data, and its cluster continues the others.
+        report = restored.restore(c, "end", "--cluster", real)
+        process.wait_for("the new cluster is the newest", 30,
+            function() return (preview() or {}).from_cluster == report.cluster end)
+        assert.same({}, restored.warnings(c))
+    end)
+
+    it("does not found a cluster after its address was edited", function()
+        local profile, old = files.read(c.config):gsub('archive = %b"",', ""), c.nodes[1].address
+        files.write(c.config, (profile:gsub(old, "localhost:" .. cluster.free_port())))
+        assert.truthy(refused_start():find("CONFLICT.*" .. old))
+        files.write(c.config, profile)
+        c:start(1)
+        c:ready()
+        assert.equal(1, c:must(1, "event", "1").counts.booked)
+    end)
+end)
+
+describe("a command that root runs", function()
+    local function give_away(dir) assert.equal(0, (process.run { "chown", "-R", "4321:4322", dir })) end
+
+    local function files_of_others(dir)
+        return select(2, process.run { "find", dir, "-mindepth", "1", "!", "-uid", "4321", "-o", "!", "-gid", "4322" })
+    end
+
+    it("restores and runs a node with the files of the directory's owner", function()
+        if uv.getuid() ~= 0 then return pending "needs root" end
+        local c = restored.start()
+        finally(function() c:close() end)
+        c:stop(1)
+        give_away(c.dir .. "/default")
+        give_away(c.archive)
+        assert(uv.fs_chmod(c.config, tonumber("600", 8))) -- Only root can read the profile.
+        restored.restore(c, "end")
+        c:must(1, "backup", "night.usher")
+        c:stop(1)
+        assert.equal("", files_of_others(c.dir .. "/default") .. files_of_others(c.archive))
+    end)
+
+    it("recovers with the files of the directory's owner", function()
+        if uv.getuid() ~= 0 then return pending "needs root" end
+        local c = cluster.new { n = 2 }
+        finally(function() c:close() end)
+        c:stop(1)
+        c:stop(2)
+        local dir = ("%s/default/%s"):format(c.dir, c.nodes[1].address)
+        give_away(dir)
+        local status, _, err = c:run("recover", dir, "--yes")
+        assert.equal(0, status, err)
+        assert.equal("", files_of_others(dir))
+    end)
+end)

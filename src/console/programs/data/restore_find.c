@@ -1,0 +1,117 @@
+#include "console/programs/data/restore_find.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/json.h"
+#include "base/text.h"
+
+#define ROWS_MAX           200
+#define ARGUMENT_BYTES_MAX 40
+
+struct transaction_search {
+    const char *words;
+    struct restore_point until;
+    uint64_t cluster_id, found;
+    struct buf rows[ROWS_MAX]; /* A ring of the newest rows. */
+};
+
+static bool has_word(const struct entry_tx *tx, struct span word)
+{
+    struct reader args;
+    bool found = span_eq(tx->user, word) ||
+                 memmem(tx->command.data, tx->command.len, word.data, word.len) != NULL;
+    reader_init(&args, tx->args.data, tx->args.len);
+    for (uint64_t left = reader_varint(&args); !found && left > 0 && !args.failed; left--) {
+        found = span_eq(reader_bytes(&args), word);
+    }
+    return found;
+}
+
+static bool has_all_words(const struct entry_tx *tx, const char *words)
+{
+    for (const char *at = words; *(at += strspn(at, " ")) != '\0'; at += strcspn(at, " ")) {
+        if (!has_word(tx, span_make(at, strcspn(at, " ")))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Shows only the first argument, which names what was changed. Later ones may be personal. */
+static void put_row(struct transaction_search *s, uint64_t index, uint64_t time_ms,
+                    const struct entry_tx *tx)
+{
+    struct buf *row = &s->rows[s->found++ % ROWS_MAX];
+    struct reader args;
+    reader_init(&args, tx->args.data, tx->args.len);
+    struct span first = reader_varint(&args) > 0 ? reader_bytes(&args) : span_of("");
+    buf_clear(row);
+    buf_printf(row, "{\"index\":%" PRIu64, index);
+    json_field_int(row, "time", (int64_t)time_ms);
+    json_field_string(row, "user", tx->user);
+    json_field_string(row, "command", tx->command);
+    json_field_string(row, "argument", text_beginning(first, ARGUMENT_BYTES_MAX));
+    buf_printf(row, ",\"cluster\":\"%016" PRIx64 "\"}", s->cluster_id);
+}
+
+static int search_entry(void *arg, const struct archive_entry *entry, struct error *e)
+{
+    struct transaction_search *s = arg;
+    struct entry_head head = { 0 };
+    struct reader r;
+    int rc = entry->data.len > 0 ? entry_open(&r, entry->data.data, entry->data.len, &head, e) : 0;
+    if (entry->index > s->until.index || head.time_ms > s->until.time_ms) {
+        return rc;
+    }
+    for (uint32_t i = 0; rc == 0 && i < head.transactions; i++) {
+        struct entry_tx tx;
+        rc = entry_next(&r, &tx, e);
+        if (rc == 0 && tx.code == 0 && tx.command.len > 0 && has_all_words(&tx, s->words)) {
+            put_row(s, entry->index, head.time_ms, &tx);
+        }
+    }
+    return rc;
+}
+
+/* Advances *cluster to the one that began next. */
+static bool next_by_age(const struct archive *archive, struct archived_cluster *cluster)
+{
+    const struct archived_cluster last = *cluster;
+    bool found = false;
+    for (struct archived_cluster c = { 0 }; archive_next_cluster(archive, &c);) {
+        bool is_later = c.first_ms != last.first_ms ? c.first_ms > last.first_ms : c.id > last.id;
+        if (is_later && (!found || c.first_ms < cluster->first_ms)) {
+            *cluster = c;
+            found = true;
+        }
+    }
+    return found;
+}
+
+void restore_find(struct archive *archive, const char *words, struct restore_point until,
+                  struct buf *json)
+{
+    struct transaction_search s = { .words = words, .until = until };
+    for (struct archived_cluster c = { 0 }; next_by_age(archive, &c);) {
+        struct error e = { 0 };
+        s.cluster_id = c.id;
+        if ((until.cluster_id == 0 || until.cluster_id == c.id) &&
+            archive_each_entry(archive, c.id, search_entry, &s, &e) != 0) {
+            (void)fprintf(stderr, "Some entries were not searched: %s\n", e.message);
+        }
+    }
+    buf_put_u8(json, '[');
+    for (uint64_t i = s.found > ROWS_MAX ? s.found - ROWS_MAX : 0; i < s.found; i++) {
+        struct buf *row = &s.rows[i % ROWS_MAX];
+        json_put_comma(json);
+        buf_put(json, row->data, row->len);
+        buf_free(row);
+    }
+    buf_put_u8(json, ']');
+    if (s.found > ROWS_MAX) {
+        (void)fprintf(stderr,
+                      "These are the newest %d of %" PRIu64 ". Add more words, or --until.\n",
+                      ROWS_MAX, s.found);
+    }
+}
