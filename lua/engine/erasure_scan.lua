@@ -21,6 +21,7 @@ local API_KEYS = "\1key:"
 ---@class ErasureScan
 ---@field tx Tx
 ---@field wanted table<string, table<string, number>> For each kind, the time of the erasure by hash.
+---@field recorded_after? integer If set, the scan applies the stored erasures after this time instead of `wanted`.
 ---@field is_erased AddressTest
 ---@field seen table<string, true> The customers that were found in keys during this step.
 ---@field counts table
@@ -30,6 +31,10 @@ local function count(scan, name, number) scan.counts[name] = scan.counts[name] +
 --- Returns whether `text`, such as a customer ID or an email address, is on the scan's list of things to erase.
 --- `since` is the optional creation time of the data. An erasure that was requested before that time does not apply.
 local function is_wanted(scan, kind, text, since)
+    if scan.recorded_after then
+        local time = math.max(scan.recorded_after + 1, since or 0)
+        return erasures.is_applied(scan.tx, { kind = kind, hash = erasures.hash(text), time = time })
+    end
     -- `next` avoids computing the hash when there is nothing of this kind to erase.
     local time = next(scan.wanted[kind]) and scan.wanted[kind][erasures.hash(text)]
     if time ~= nil and time >= (since or 0) then return true end
@@ -301,6 +306,29 @@ end
 local PHASES = { scan_orders, key_scanner("\1plugin-data/", visit_key), key_scanner("", visit_key), scan_jobs,
     key_scanner(API_KEYS, visit_api_key) }
 
+---@return ErasureScan
+local function new_scan(tx)
+    local scan = { tx = tx, wanted = { customer = {}, email = {}, order = {}, key = {} }, seen = {},
+        counts = { orders = 0, waiting = 0, values = 0, jobs = 0, keys = 0 } }
+    function scan.is_erased(address) return is_wanted(scan, "email", address:lower()) end
+    return scan
+end
+
+--- Applies the erasures that were made after the time `since` to data that has just come from another cluster.
+---@param tx Tx
+---@param since integer
+---@param written { orders: string[], keys: string[], jobs: table[] } The jobs include their data.
+function M.revisit(tx, since, written)
+    local scan = new_scan(tx)
+    scan.recorded_after = since
+    for _, id in ipairs(written.orders) do
+        local order = tx:order(id)
+        if order then visit_order(scan, order) end
+    end
+    for _, key in ipairs(written.keys) do visit_key(scan, key) end
+    for _, job in ipairs(written.jobs) do visit_job(scan, job) end
+end
+
 --- Runs one step of a scan that removes the people and API keys in `list`, and returns the numbers of removed items.
 --- Unless the scan is complete, the result also has `after`, the cursor for the next step. The last step saves a record
 --- of the completed erasures. If a restored backup brings the data back, that record is used to erase it again.
@@ -309,10 +337,7 @@ local PHASES = { scan_orders, key_scanner("\1plugin-data/", visit_key), key_scan
 ---@param cursor? string
 ---@return table result
 function M.step(tx, list, cursor)
-    local scan = { tx = tx, wanted = { customer = {}, email = {}, order = {}, key = {} }, seen = {},
-        counts = { orders = 0, waiting = 0, values = 0, jobs = 0, keys = 0 } }
-    function scan.is_erased(address) return is_wanted(scan, "email", address:lower()) end
-    local pending = {}
+    local scan, pending = new_scan(tx), {}
     for _, erasure in ipairs(list) do
         if not erasures.is_applied(tx, erasure) then
             pending[#pending + 1] = erasure

@@ -27,6 +27,7 @@ int node_backup(lua_State *L);
 int node_snapshot(lua_State *L);
 int node_snapshot_bytes(lua_State *L);
 int node_archive(lua_State *L);
+int node_later_changes(lua_State *L);
 int node_rehearse(lua_State *L);
 void node_push_replay(lua_State *L); /* Pushes the table node.replay. [-0, +1] */
 int node_sign_webhook(lua_State *L);

@@ -338,6 +338,7 @@ int script_push_node(lua_State *L)
         { "snapshot", node_snapshot },
         { "snapshot_bytes", node_snapshot_bytes },
         { "archive", node_archive },
+        { "later_changes", node_later_changes },
         { "backup", node_backup },
         { "transfer", node_transfer },
         { "read", node_read },

@@ -1,0 +1,52 @@
+--- What a restored cluster still has to do. `usher restore` writes the first two keys
+--- (src/cluster/recovery/restore_marks.c).
+---
+---   \1restore                the RestoreSource, if the archive may have later changes
+---   \1restore-closed:EVENT   exists for each event that `restore --closed` has closed
+---   \1restore-done:SUBJECT   what `carry-over` has done with an order or other subject
+local M = {}
+
+local SOURCE, DONE = "\1restore", "\1restore-done:"
+M.CLOSED = "\1restore-closed:"
+
+---@class RestoreSource
+---@field cluster string The old cluster's ID, in hexadecimal.
+---@field restored_index integer The last entry that was restored.
+---@field restored_at integer
+---@field archive string
+---@field backup? string
+---@field conflicts? integer How many the last complete run of `carry-over` has left.
+
+---@alias CarryOutcome "carried"|"left"|"kept"
+
+---@param tx Tx
+---@return RestoreSource|nil
+function M.source(tx) return tx:get(SOURCE) end
+
+---@param tx Tx
+---@param conflicts? integer Nil while a run is in progress.
+function M.set_conflicts(tx, conflicts)
+    local source = assert(M.source(tx))
+    source.conflicts = conflicts
+    tx:set(SOURCE, source)
+end
+
+--- `version` identifies the archive's version of the subject, so that a longer archive or another restore starts anew.
+---@param tx Tx
+---@param subject string
+---@param version string
+---@return CarryOutcome|nil
+function M.outcome(tx, subject, version)
+    local done = tx:get(DONE .. subject)
+    return done and done.version == version and done.outcome or nil
+end
+
+---@param tx Tx
+---@param subject string
+---@param version string
+---@param outcome CarryOutcome
+function M.set_outcome(tx, subject, version, outcome)
+    tx:set(DONE .. subject, { version = version, outcome = outcome })
+end
+
+return M

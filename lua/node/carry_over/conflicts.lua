@@ -1,0 +1,63 @@
+--- Describes each kind of conflict that `carry-over` can leave, and what the operator can do about it. `#` stands for
+--- the conflict's subject. The texts name no buyer.
+local M = {}
+
+local REFUND = "`carry-over --refund #` cancels it and pays its buyer back"
+local AGAIN = ", and run `carry-over` again"
+
+---@type table<string, fun(found: table): string, string>
+local KINDS = {
+    ["seat-taken"] = function(found)
+        local seat = ("seat %s of event %s"):format(found.seat, found.event)
+        if not found.holder then
+            return seat .. " is blocked here",
+                ("`unblock %s %s`%s; or %s"):format(found.event, found.seat, AGAIN, REFUND)
+        end
+        return ("%s is also in order %s"):format(seat, found.holder),
+            ("move or cancel %s%s; or %s"):format(found.holder, AGAIN, REFUND)
+    end,
+    ["event-missing"] = function(found)
+        local lost = "; `carry-over --keep #` leaves the order and its money out"
+        if found.seat then
+            return ("event %s has no %s here"):format(found.event, found.seat),
+                "give the event a chart that has it" .. AGAIN .. lost
+        end
+        return ("event %s does not exist here"):format(found.event), "add the event with that ID" .. AGAIN .. lost
+    end,
+    ["event-cancelled"] = function(found) return ("event %s is cancelled here"):format(found.event), REFUND end,
+    ["changed-here"] = function()
+        return "the order or its payments have changed both here and in the old cluster",
+            "`carry-over --take #` uses the old cluster's version, and `--keep #` this one; then see `ledger #`"
+    end,
+    ["refund-unknown"] = function(found)
+        return "the mistake cancelled this order, and its refund may have been made: " .. found.message,
+            "run `carry-over` again; or ask the provider, and add `--take #` if it was refunded and `--keep #` if not"
+    end,
+    rejected = function(found)
+        return found.message, "remove the cause" .. AGAIN .. "; or " .. REFUND .. "; or `--keep #` leaves it out"
+    end,
+    ["code-overused"] = function(found)
+        return ("the code was used in both clusters, and is %d over its limit or amount"):format(found.excess),
+            "all orders keep it; `carry-over --keep #` accepts that"
+    end,
+    data = function(found)
+        return ("%d values and %d jobs that belong to no order have changed"):format(found.keys, found.jobs),
+            "`carry-over --take #` overwrites those here; `--keep #` does not, which is right if they are the mistake"
+    end,
+    archive = function(found)
+        return ("the archive cannot be read after entry %d: %s"):format(found.index, found.message),
+            "add another node's folder to it" .. AGAIN .. "; `carry-over --keep #` gives the rest up"
+    end,
+}
+
+--- Returns a row of the response type CarryConflict.
+---@param subject string An order's ID, or what else the options of `carry-over` call the conflict.
+---@param found table The conflict's `kind`, and the details of that kind.
+---@return { subject: string, kind: string, text: string, advice: string }
+function M.row(subject, found)
+    local text, advice = KINDS[found.kind](found)
+    return { subject = subject, kind = found.kind, text = text,
+        advice = (advice:gsub("#", function() return subject end)) }
+end
+
+return M

@@ -1,0 +1,24 @@
+--- The checks of `doctor` for a restore that is not finished.
+-- luacheck: read globals usher
+local M = {}
+
+---@param rows table[] The rows of `doctor`.
+function M.add(rows)
+    local function warn(text, advice)
+        rows[#rows + 1] = { check = "restore", status = "warn", text = text, advice = advice }
+    end
+    local status = usher.call("usher:restore-status", { ["local"] = true })
+    if not status then return end -- Other checks say why this node cannot read.
+    if status.cluster and not status.conflicts then
+        warn(("the sales and refunds after entry %d of the old cluster have not been carried over")
+            :format(status.restored_index), "run `carry-over` before `jobs resume`")
+    elseif status.cluster and status.conflicts > 0 then
+        warn(("conflicts with the old cluster's later changes: %d"):format(status.conflicts),
+            "`carry-over` lists them, each with what to do")
+    end
+    if status.events_closed > 0 then
+        warn(("events that are closed since the restore: %d"):format(status.events_closed), "run `reopen-sales`")
+    end
+end
+
+return M

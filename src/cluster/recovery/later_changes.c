@@ -1,0 +1,276 @@
+/* Compares two states by their contents, because some changes, such as a check-in, leave an order's
+ * log index as it was. */
+#include "cluster/recovery/later_changes.h"
+
+#include <stdio.h>
+
+#include "base/json.h"
+#include "store/jobs.h"
+#include "store/ledger/ledger.h"
+#include "store/order_copy.h"
+
+/* The keys of jobs start with these texts. Their values are binary, and jobs are listed instead. */
+static const char *const job_prefixes[] = { "\1job/", "\1jobs/", "\1job-pause/" };
+
+struct two_states {
+    struct buf *out;
+    const struct store *before, *after;
+    const char *order_prefix;
+    struct buf old_copy, new_copy;
+};
+
+static void begin_line(struct buf *out, const char *item)
+{
+    buf_put_u8(out, '{');
+    json_field_string(out, "item", span_of(item));
+}
+
+static void end_line(struct buf *out) { buf_put_str(out, "}\n"); }
+
+static void put_unless_empty(struct buf *out, const char *key, struct span text)
+{
+    if (text.len > 0) {
+        json_field_string(out, key, text);
+    }
+}
+
+static void put_copy(struct buf *out, const char *key, const struct buf *copy)
+{
+    out->failed |= copy->failed;
+    if (copy->len > 0) {
+        json_put_key(out, key);
+        buf_put(out, copy->data, copy->len);
+    }
+}
+
+/* ---- Orders and the ledger ---- */
+
+static void put_order_value(const struct two_states *t, const char *member, const struct store *s,
+                            struct span id)
+{
+    char key[KV_KEY_BYTES_MAX];
+    struct span value;
+    (void)snprintf(key, sizeof key, "%s%.*s", t->order_prefix, SPAN_ARG(id));
+    if (store_kv(s, span_of(key), &value)) {
+        json_field_string(t->out, member, value);
+    }
+}
+
+/* Lists the order `id` if its two versions differ or it has later ledger entries. */
+static void compare_order(struct two_states *t, struct span id)
+{
+    const struct order *from = store_order(t->before, id), *to = store_order(t->after, id);
+    buf_clear(&t->old_copy);
+    buf_clear(&t->new_copy);
+    if (from != NULL) {
+        order_copy_put_json(&t->old_copy, t->before, from);
+    }
+    if (to != NULL) {
+        order_copy_put_json(&t->new_copy, t->after, to);
+    }
+    if (span_eq(buf_span(&t->old_copy), buf_span(&t->new_copy)) &&
+        ledger_newest(t->after, id) <= ledger_count(t->before)) {
+        return;
+    }
+    begin_line(t->out, "order");
+    json_field_string(t->out, "order", id);
+    put_copy(t->out, "before", &t->old_copy);
+    put_copy(t->out, "after", &t->new_copy);
+    put_order_value(t, "value_before", t->before, id);
+    put_order_value(t, "value_after", t->after, id);
+    if (to != NULL) {
+        const struct ledger_account account = order_account(t->after, to);
+        json_field_int(t->out, "index", (int64_t)to->index);
+        json_field_int(t->out, "changed_at", (int64_t)to->changed_ms);
+        json_field_int(t->out, "balance", order_balance(to, &account));
+    }
+    end_line(t->out);
+}
+
+static bool visit_new_order(void *arg, const struct order *o)
+{
+    compare_order(arg, order_id(o));
+    return true;
+}
+
+static bool visit_old_order(void *arg, const struct order *o)
+{
+    struct two_states *t = arg;
+    if (order_live(o) && store_order(t->after, order_id(o)) == NULL) {
+        compare_order(t, order_id(o));
+    }
+    return true;
+}
+
+static void put_entry(const struct two_states *t, uint32_t serial)
+{
+    struct ledger_entry entry;
+    ledger_read(t->after, serial, &entry);
+    begin_line(t->out, "entry");
+    json_field_int(t->out, "entry", serial);
+    json_field_string(t->out, "order", entry.order);
+    json_field_string(t->out, "kind", span_of(ledger_kind_name(entry.kind)));
+    json_field_int(t->out, "at", (int64_t)entry.time_ms);
+    json_field_int(t->out, "recorded_at", (int64_t)entry.recorded_ms);
+    json_field_int(t->out, "amount", entry.amount);
+    json_field_int(t->out, "payment", entry.payment);
+    json_field_int(t->out, "kept", entry.account.kept);
+    json_field_bool(t->out, "elsewhere", entry.account.elsewhere);
+    put_unless_empty(t->out, "method", entry.method);
+    put_unless_empty(t->out, "reference", entry.reference);
+    put_unless_empty(t->out, "user", entry.user);
+    put_unless_empty(t->out, "other_order", entry.other_order);
+    end_line(t->out);
+}
+
+/* ---- Events, keys and jobs ---- */
+
+static void compare_event(const struct two_states *t, const struct event *from)
+{
+    const struct event *to = store_event(t->after, from->id);
+    if (to == NULL || !span_eq(from->attributes, to->attributes)) {
+        begin_line(t->out, "event");
+        json_field_string(t->out, "event", from->id);
+        json_field_bool(t->out, "removed", to == NULL);
+        put_unless_empty(t->out, "before", from->attributes);
+        put_unless_empty(t->out, "after", to != NULL ? to->attributes : SPAN_EMPTY);
+        end_line(t->out);
+    }
+}
+
+static void put_key(struct buf *out, struct span key, struct span before, struct span after)
+{
+    for (size_t i = 0; i < sizeof job_prefixes / sizeof job_prefixes[0]; i++) {
+        size_t len = strlen(job_prefixes[i]);
+        if (key.len >= len && memcmp(key.data, job_prefixes[i], len) == 0) {
+            return;
+        }
+    }
+    begin_line(out, "key");
+    json_field_hex(out, "key", key);
+    put_unless_empty(out, "before", before);
+    put_unless_empty(out, "after", after);
+    end_line(out);
+}
+
+static bool visit_new_key(void *arg, const struct kv *kv)
+{
+    const struct two_states *t = arg;
+    struct span before;
+    bool existed = store_kv(t->before, kv->key, &before);
+    if (!existed || !span_eq(before, kv->value)) {
+        put_key(t->out, kv->key, existed ? before : SPAN_EMPTY, kv->value);
+    }
+    return true;
+}
+
+static bool visit_old_key(void *arg, const struct kv *kv)
+{
+    const struct two_states *t = arg;
+    struct span after;
+    if (!store_kv(t->after, kv->key, &after)) {
+        put_key(t->out, kv->key, kv->value, SPAN_EMPTY);
+    }
+    return true;
+}
+
+/* Lists the jobs of `q` that `has` has and `lacks` lacks, each as the member `side`. */
+static void put_jobs(struct buf *out, const struct job_queue *q, const struct store *has,
+                     const struct store *lacks, const char *side)
+{
+    struct job job, other;
+    for (enum job_state state = JOB_WAITING; state < JOB_STATES; state++) {
+        for (job.id = SPAN_EMPTY; jobs_next(has, q, state, job.id, &job);) {
+            if (!jobs_find(lacks, q, job.id, &other)) {
+                begin_line(out, "job");
+                json_field_int(out, "index", (int64_t)job_id_index(job.id));
+                json_put_key(out, side);
+                job_put_json(&job, /* with_data= */ true, out);
+                end_line(out);
+            }
+        }
+    }
+}
+
+static bool visit_new_queue(void *arg, const struct job_queue *q)
+{
+    const struct two_states *t = arg;
+    put_jobs(t->out, q, t->after, t->before, "after");
+    return true;
+}
+
+static bool visit_old_queue(void *arg, const struct job_queue *q)
+{
+    const struct two_states *t = arg;
+    put_jobs(t->out, q, t->before, t->after, "before");
+    return true;
+}
+
+static void compare_states(struct two_states *t)
+{
+    const struct order_filter all = { .customer = SPAN_EMPTY, .status = -1, .after = SPAN_EMPTY };
+    for (const struct event *ev = NULL; (ev = store_event_next(t->before, ev)) != NULL;) {
+        compare_event(t, ev);
+    }
+    store_orders(t->after, &all, visit_new_order, t);
+    store_orders(t->before, &all, visit_old_order, t);
+    for (uint32_t n = ledger_count(t->before); n < ledger_count(t->after); n++) {
+        put_entry(t, n + 1);
+    }
+    store_keys(t->after, SPAN_EMPTY, SPAN_EMPTY, visit_new_key, t);
+    store_keys(t->before, SPAN_EMPTY, SPAN_EMPTY, visit_old_key, t);
+    jobs_each_queue(t->after, SPAN_EMPTY, visit_new_queue, t);
+    jobs_each_queue(t->before, SPAN_EMPTY, visit_old_queue, t);
+    buf_free(&t->old_copy);
+    buf_free(&t->new_copy);
+}
+
+/* ---- Loading ---- */
+
+/* Loads the state at the restore point, and sets *file to from->file if it needed that backup. */
+static int load_point(struct archive *a, const struct later_source *from, const char **file,
+                      struct restore_result *result, struct store **store, struct error *e)
+{
+    const struct restore_point point = { from->index, UINT64_MAX, from->cluster_id };
+    int rc = archive_load(a, NULL, point, result, store, e);
+    if (rc != 0 && from->file != NULL) {
+        store_free(*store);
+        *store = NULL;
+        *file = from->file;
+        error_clear(e);
+        rc = archive_load(a, from->file, point, result, store, e);
+    }
+    return rc;
+}
+
+int later_changes_read(struct env *env, const struct later_source *from, struct buf *out,
+                       struct error *e)
+{
+    struct archive *a = NULL;
+    struct store *before = NULL, *after = NULL;
+    struct restore_result point, end;
+    struct error problem = { 0 };
+    const char *file = NULL;
+    int rc = archive_open(env, from->archive, from->keys, &a, e);
+    rc = rc != 0 ? rc : load_point(a, from, &file, &point, &before, e);
+    if (rc == 0 && archive_load_newest(a, file, &point.head, &end, &after, &problem) != 0 &&
+        (after == NULL || end.head.index < point.head.index)) {
+        *e = problem;
+        rc = e->code;
+    }
+    if (rc == 0) {
+        begin_line(out, "archive");
+        json_field_int(out, "index", (int64_t)end.head.index);
+        json_field_int(out, "time", (int64_t)end.head.time_ms);
+        json_field_int(out, "entries_before", ledger_count(before));
+        put_unless_empty(out, "incomplete", span_of(problem.code != 0 ? problem.message : ""));
+        end_line(out);
+        compare_states(
+            &(struct two_states){ out, before, after, from->order_prefix, BUF_INIT, BUF_INIT });
+        rc = out->failed ? error_set(e, ERR_NOMEM, "out of memory for the later changes") : 0;
+    }
+    store_free(before);
+    store_free(after);
+    archive_free(a);
+    return rc;
+}

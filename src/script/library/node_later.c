@@ -1,0 +1,142 @@
+/* Implements node.later_changes(), with which `carry-over` reads the archive on a worker thread. */
+#include "cluster/recovery/later_changes.h"
+#include "sandbox/lua_json.h"
+#include "script/config.h"
+#include "script/library/library.h"
+#include "script/tasks/task.h"
+
+#define LINES_TYPE "usher.script.later_changes"
+
+/* Owns copies of all its texts, because the node may stop or reload while the worker runs. */
+struct later_job {
+    struct env_job job;
+    struct env *env;
+    struct await *await;
+    char *archive, *file, *order_prefix, **keys;
+    uint64_t cluster_id, index;
+    struct buf lines;
+    struct error error;
+};
+
+static char *copy_text(const char *text)
+{
+    return text != NULL ? mem_must_strndup(text, strlen(text)) : NULL;
+}
+
+static char **copy_keys(char *const *keys)
+{
+    size_t count = 0;
+    while (keys != NULL && keys[count] != NULL) {
+        count++;
+    }
+    char **copy = mem_must_alloc((count + 1) * sizeof *copy);
+    for (size_t i = 0; i <= count; i++) {
+        copy[i] = i < count ? copy_text(keys[i]) : NULL;
+    }
+    return copy;
+}
+
+static void read_archive(struct env_job *job)
+{
+    struct later_job *j = job->arg;
+    const struct later_source from = { .archive = j->archive,
+                                       .file = j->file,
+                                       .keys = (const char *const *)j->keys,
+                                       .order_prefix = j->order_prefix,
+                                       .cluster_id = j->cluster_id,
+                                       .index = j->index };
+    j->error.code = later_changes_read(j->env, &from, &j->lines, &j->error);
+}
+
+static void on_read(struct env_job *job)
+{
+    struct later_job *j = job->arg;
+    struct await *a = j->await;
+    a->code = j->error.code;
+    a->error = j->error;
+    buf_free(&a->json);
+    a->json = j->lines;
+    for (char **key = j->keys; *key != NULL; key++) {
+        mem_free(*key);
+    }
+    mem_free(j->keys);
+    mem_free(j->archive);
+    mem_free(j->file);
+    mem_free(j->order_prefix);
+    mem_free(j);
+    await_ready(a);
+}
+
+/* lines(offset) returns the item that starts at that byte and the offset of the next one, or
+ * nothing at the end. The lines stay outside the script's memory. */
+static int read_line(lua_State *L)
+{
+    const struct buf *lines = luaL_checkudata(L, 1, LINES_TYPE);
+    size_t at = (size_t)luaL_checkinteger(L, 2);
+    if (at >= lines->len) {
+        return 0;
+    }
+    const char *start = (const char *)lines->data + at;
+    const char *end = memchr(start, '\n', lines->len - at);
+    lua_json_decode(L, span_make(start, (size_t)(end - start)));
+    lua_pushinteger(L, (lua_Integer)at + (end - start) + 1);
+    return 2;
+}
+
+static int free_lines(lua_State *L)
+{
+    buf_free(lua_touserdata(L, 1));
+    return 0;
+}
+
+static int return_lines(lua_State *L, int status, lua_KContext context)
+{
+    static const luaL_Reg methods[] = {
+        { "__call", read_line }, { "__close", free_lines }, { "__gc", free_lines }, { NULL, NULL }
+    };
+    struct task *t = task_current(L);
+    struct await *a = t->await;
+    (void)status, (void)context;
+    if (a->code != 0) {
+        return await_error(L, await_end(L));
+    }
+    /* The task owns `a` until nothing can raise any more. */
+    struct buf *lines = lua_newuserdatauv(L, sizeof *lines, 0);
+    buf_init(lines);
+    luaL_newmetatable(L, LINES_TYPE);
+    luaL_setfuncs(L, methods, 0);
+    lua_setmetatable(L, -2);
+    *lines = a->json;
+    buf_init(&a->json);
+    t->await = NULL;
+    await_free(a);
+    return 1;
+}
+
+/* node.later_changes(archive, backup, cluster, index, order_prefix) returns the lines of
+ * later_changes_read() as a callable object, or nil, message, code, hint. `backup` may be nil. */
+int node_later_changes(lua_State *L)
+{
+    const struct scripts *s = script_vm(L)->scripts;
+    const char *archive = luaL_checkstring(L, 1), *file = luaL_optstring(L, 2, NULL);
+    uint64_t cluster_id = (uint64_t)luaL_checkinteger(L, 3);
+    uint64_t index = (uint64_t)luaL_checkinteger(L, 4);
+    const char *order_prefix = luaL_checkstring(L, 5);
+    struct await *a = await_new(task_current(L));
+    if (a == NULL) {
+        return luaL_error(L, "out of memory");
+    }
+    struct later_job *j = mem_must_alloc(sizeof *j);
+    *j = (struct later_job){ .job = { .run = read_archive, .done = on_read, .arg = j },
+                             .env = s->env,
+                             .await = a,
+                             .archive = copy_text(archive),
+                             .file = copy_text(file),
+                             .order_prefix = copy_text(order_prefix),
+                             .keys = copy_keys(s->config != NULL ? s->config->backup_keys : NULL),
+                             .cluster_id = cluster_id,
+                             .index = index };
+    a->pending = true;
+    s->env->ops->job(s->env, &j->job);
+    return await_yield(L, a, return_lines);
+}
