@@ -33,7 +33,8 @@ return {
             CONFIG, FILE, DATA,
             { "--no-console", "Do not open a console." },
             { "--user NAME", "The user for the console and for `--rebuild`, if the profile has users." },
-            { "--found", "Bootstrap a new cluster with only a majority of the profile's nodes. Add the others later." },
+            { "--found", "Bootstrap a new cluster with only a majority of the profile's nodes. Add the others later. "
+                .. "A single node needs it if its data folder or archive holds another cluster." },
             { "--rebuild", "Move a damaged data directory aside, and get the data from the other nodes." },
             { "--shift-ports N", "Add N to every port in the profile." },
         },
@@ -208,7 +209,8 @@ return {
     },
     {
         name = "restore", since = "0.1.0",
-        usage = "restore [FILE] [--until POINT] [--archive DIR] [--dry-run] [--id N] [--config PROFILE] [--data DIR]",
+        usage = "restore [FILE] [--until POINT] [--archive DIR] [--cluster ID] [--find WORDS] [--closed] [--dry-run] "
+            .. "[--id N] [--config PROFILE] [--data DIR]",
         description = "Creates the data directory of a new one-node cluster from a [backup](../guides/backup.md). "
             .. "The directory must be empty. Start the node afterwards, and add the others with `add-node`. "
             .. "The new cluster's jobs are paused until `jobs resume`.",
@@ -217,6 +219,9 @@ return {
             { "--until POINT", "Continues with the [archived log](../guides/archive.md) up to a log index, a time with "
                 .. "an offset, or `end`, and lists the orders and payments after that point." },
             { "--archive DIR", "The archive to read. It defaults to the profile's `archive`." },
+            { "--cluster ID", "The cluster to restore, if the archive holds unrelated ones." },
+            { "--find WORDS", "Restores nothing, and lists the newest 200 archived commands that match all words." },
+            { "--closed", "Closes all events until `reopen-sales`." },
             { "--dry-run", "Verifies the state and prints the result, but writes nothing." },
             { "--id N", "The position of the node's address in the profile's `nodes`." },
             CONFIG, DATA,

@@ -15,6 +15,7 @@ local CHECK_MODULES = {
     node.require "node.profile_checks",
     node.require "node.delivery_checks",
     node.require "node.payment_checks",
+    node.require "node.restore_checks",
     node.require "node.plugin_checks",
 }
 
