@@ -10,21 +10,7 @@ local beside_orders, columns_of = answer_rows.beside_orders, answer_rows.columns
 
 local M = {}
 
---- Returns a true value if a cell's text is harmless although it starts like a spreadsheet formula. That applies to a
---- number, a phone number, or one word such as "@ann". Such text cannot call a function, and programs that use it as an
---- ID need it unchanged.
-local function is_plain(text)
-    local phone_number, one_word = "^%+%d[%d ()./-]*$", "^[+@-][%w_.@\128-\255-]*$"
-    return tonumber(text) ~= nil or text:find(phone_number) or text:find(one_word)
-end
-
---- Formats a cell. Text that a spreadsheet would run as a formula gets a leading apostrophe.
----@param text string
----@return string
-local function csv_cell(text)
-    if text:find "^%s*[=+@-]" and not is_plain(text) then text = "'" .. text end
-    return text:find '[",\n\r]' and syntax.quote(text) or text
-end
+local csv_cell = syntax.cell
 
 local ESCAPES = { ['"'] = '\\"', ["\\"] = "\\\\", ["\n"] = "\\n", ["\r"] = "\\r", ["\t"] = "\\t" }
 
@@ -126,6 +112,16 @@ local function price_rows(value)
             "price_decimal" }
 end
 
+--- Returns the columns, followed by `price_decimal` if they have a price and its currency but not that column.
+local function with_decimal_price(columns)
+    local has = {}
+    for _, name in ipairs(columns) do has[name] = true end
+    if not (has.price and has.currency) or has.price_decimal then return columns end
+    local extended = table.move(columns, 1, #columns, 1, {})
+    extended[#extended + 1] = "price_decimal"
+    return extended
+end
+
 --- Formats a response as CSV. If `header` is false, the header is omitted. For a truncated list, the second result is a
 --- note with the command that continues it.
 ---@return string text, string? note
@@ -153,6 +149,7 @@ local function as_csv(context, value, columns, header)
     local uses_fixed_columns = fixed_columns ~= nil and #(columns or {}) == 0
     -- Choose the final columns, and replace the column `counts` with one column for each seat status.
     rows, columns = answer_rows.expand_counts(rows, columns_of(rows, columns, fixed_columns), uses_fixed_columns)
+    columns = with_decimal_price(columns)
     local function format_line(text_of_column)
         local parts = {}
         for j, name in ipairs(columns) do parts[j] = csv_cell(text_of_column(name)) end

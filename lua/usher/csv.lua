@@ -16,12 +16,7 @@ local BYTE_ORDER_MARK = "\u{FEFF}"
 ---@return string cell The cell, in quotes if it needs them.
 function M.cell(value)
     if type(value) == "table" then error("csv: a cell cannot hold a table", 2) end
-    local text = value == nil and "" or tostring(value)
-    -- A negative number starts with "-", but is not a formula.
-    local is_number = type(value) == "number" or text:find "^%-%d+$" or text:find "^%-%d+[.,]%d+$"
-    -- A formula starts with =, +, @ or -. Spaces and apostrophes before that character are ignored.
-    if not is_number and text:find "^['%s]*[=+@-]" then text = "'" .. text end
-    return text:find '[",;\t\r\n]' and syntax.quote(text) or text
+    return type(value) == "number" and tostring(value) or syntax.cell(value == nil and "" or tostring(value))
 end
 
 --- The options of `csv.encode`.

@@ -1,4 +1,6 @@
 --- Exports a seating chart as CSV, as seat ranges or as JSON, all of which engine.seating_plan can read back.
+local syntax = require "engine.csv_syntax"
+
 local M = {}
 
 local COLUMNS = { "section", "row", "seat", "label", "alias", "category", "x", "y", "table", "accessible", "companion",
@@ -8,11 +10,8 @@ local COLUMNS = { "section", "row", "seat", "label", "alias", "category", "x", "
 local function cell(value)
     if value == nil then return "" end
     if value == true then return "yes" end
-    local text = math.type(value) == "float" and ("%.9g"):format(value) or tostring(value)
-    -- Spreadsheets treat text that starts with =, +, - or @ as a formula. Prepend an apostrophe to prevent that. An
-    -- import removes this apostrophe again, so text such as "'=1" also needs an extra apostrophe.
-    if type(value) == "string" and text:find "^'*[=+%-@]" then text = "'" .. text end
-    return text:find '[",;\n\r]' and '"' .. text:gsub('"', '""') .. '"' or text
+    if type(value) == "string" then return syntax.cell(value) end
+    return math.type(value) == "float" and ("%.9g"):format(value) or tostring(value)
 end
 
 --- Returns a seating chart as CSV text: a header, one line per seat, and one line per standing area. Columns without

@@ -83,13 +83,13 @@ exports.till = async (tools) => {
     assert.deepEqual((await rowsOf(page)).slice(-4), ["Ann|Card|1|€21.25|€0.00|€21.25", "Ann|Cash|1|€42.50|€0.00|€42.50",
         "Ann|All methods|2|€63.75|€0.00|€63.75", "Total||3|€85.00|€0.00|€85.00"]);
     await inspect(page, "till");
-    assert.match(await exported(page), /^\ufeff"Day","Clerk",.*\r\n"[\d-]+","'@Bob","Cash","EUR",1,21\.25,0,21\.25\r\n/);
+    assert.match(await exported(page), /^\ufeffDay,Clerk,.*\r\n[\d-]+,'@Bob,Cash,EUR,1,21\.25,0,21\.25\r\n/);
     await page.getByLabel("Day").fill("2020-02-03");
     await page.getByText("No money was received or refunded on 3 February 2020.").waitFor();
 
     const german = await visit(tools, ann, "/staff/reports", { locale: "de-DE" });
     assert.equal((await rowsOf(german)).at(-1), "Summe||3|85,00 €|0,00 €|85,00 €");
-    assert.match(await exported(german), /^\ufeff"Tag";.*\r\n"[\d-]+";"'@Bob";"Bar";"EUR";1;21,25;0;21,25\r\n/);
+    assert.match(await exported(german), /^\ufeffTag;.*\r\n[\d-]+;'@Bob;Bar;EUR;1;21,25;0;21,25\r\n/);
     await german.getByLabel("Sprache").selectOption("es");
     await german.getByRole("heading", { name: "Informe de caja" }).waitFor();
 };
@@ -114,7 +114,7 @@ exports.sales = async (tools) => {
     assert.deepEqual([heights.length, Math.round(heights[27] / heights[6])], [28, 4]);
     await page.getByText("The total includes tickets worth €30.00 that were given away").waitFor();
     await inspect(page, "sales");
-    assert.ok((await exported(page)).endsWith(`"'=1+1 <b>Cats</b>","EUR",7,1120,0,1120\r\n`));
+    assert.ok((await exported(page)).endsWith(`'=1+1 <b>Cats</b>,EUR,7,1120,0,1120\r\n`));
     await page.getByRole("link", { name: "King Lear" }).press("Enter");
     await page.getByRole("row", { name: /King Lear.*2 Jan 2090, 19:30 21 / }).waitFor();
     await page.getByLabel("To", { exact: true }).fill("2025-12-31");

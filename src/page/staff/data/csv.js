@@ -2,7 +2,9 @@
  * name such as "=HYPERLINK(...)" therefore stays plain text. */
 import { EXPONENTS } from "../../shared/currencies.js";
 
-const FORMULA = /^[\s\u200e\u200f\u202a-\u202e\u2066-\u2069\ufeff]*[=+\-@\uff1d\uff0b\uff0d\uff20]|^[\t\r\n]/;
+// The rule of lua/engine/csv_syntax.lua.
+const FORMULA = /^[' \t-\r\u00a0\u2000-\u200f\u202a-\u202f\u2066-\u2069\ufeff]*[=+\-@\uff0b\uff0d\uff1d\uff20]/;
+const NEGATIVE_NUMBER = /^-\d+([.,]?\d*|\.?\d*e[+-]\d+)$/;
 
 /** Converts an amount from a currency's minor unit to its major unit, for example from 1250 cents to 12.5 euros.
  * @param {number} minor @param {string|null|undefined} currency */
@@ -12,14 +14,13 @@ export const decimal = (minor, currency) => minor / 10 ** (currency ? EXPONENTS[
  * browser's locale, even if the page is in another language. */
 const decimalMark = () => (1.5).toLocaleString(navigator.language).includes(",") ? "," : ".";
 
-/** Formats one CSV cell. Text is always quoted. Text that starts like a formula gets a leading apostrophe, so that
- * spreadsheets do not run it.
+/** Formats one CSV cell.
  * @param {string|number|null|undefined} value @param {string} mark The decimal mark. */
-function cell(value, mark) {
+export function cell(value, mark) {
     if (typeof value === "number") return String(value).replace(".", mark);
     const text = (value ?? "").toString();
-    const safeText = FORMULA.test(text) ? `'${text}` : text;
-    return `"${safeText.replaceAll('"', '""')}"`;
+    const safeText = FORMULA.test(text) && !NEGATIVE_NUMBER.test(text) ? `'${text}` : text;
+    return /[",;\t\r\n]/.test(safeText) ? `"${safeText.replaceAll('"', '""')}"` : safeText;
 }
 
 /** Formats rows as CSV, with a byte order mark so that spreadsheets detect UTF-8. In regions that use a decimal comma,
