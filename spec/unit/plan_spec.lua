@@ -529,11 +529,30 @@ describe("seats.io reports", function()
         end
     end)
 
+    it("warn about the aisles, the order and the section that were assumed", function()
+        local notes = table.concat(plan.read { seat("A-1", "A", "1", { rightNeighbour = "A-2" }),
+            seat("A-2", "A", "2", { leftNeighbour = "A-1" }), seat("A-3", "A", "3"),
+            seat("B-1", "B", "1"), seat("B-2", "B", "2") }.notes, "\n")
+        assert.matches("'A%-2'.*an aisle was assumed", notes)
+        assert.matches("1 of 2 rows name no neighbours", notes)
+        assert.matches("2 of 2 rows have no section", notes)
+    end)
+
     it("do not add a table as an area if its seats are listed", function()
         local one = seat("T1-1", "T1", "1")
         one.labels.parent.type = "table"
         local p = plan.read { one, { label = "T1", objectType = "table", capacity = 1, labels = { own = "T1" } } }
         assert.equal("T1", p.rows[1].seats[1].table)
         assert.same({}, p.areas)
+    end)
+end)
+
+describe("a list of seats without a header", function()
+    it("is rejected with a hint to --columns, which reads it", function()
+        for _, text in ipairs { '"North Row 1 Seat 1","Full"\n"North Row 1 Seat 2","Full"',
+            "North Row 1 Seat 1;Full\nNorth Row 1 Seat 2;Full" } do
+            assert.matches("%-%-columns", select(2, pcall(plan.read, text)).hint)
+            assert.equal(2, #plan.read(text, { columns = "seat=1,category=2" }).rows[1].seats)
+        end
     end)
 end)

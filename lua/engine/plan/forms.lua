@@ -62,6 +62,19 @@ local function read_lines(lines, layout, rows, options, section)
     sheet.read(lines, layout, rows, { hall = options.hall, section = section })
 end
 
+--- Reads lines that are neither a table nor a grid as seat ranges. If that fails and the same lines have columns in
+--- `cell_lines`, they may be a table without a header, and the error says so.
+local function read_ranges(lines, cell_lines, rows, options, section)
+    local ok, problem = pcall(read_lines, lines, nil, rows, options, section)
+    if ok then return end
+    local width = cell_lines[2] and #cell_lines[1] == #cell_lines[2] and #cell_lines[1] or 0
+    if width > 1 and type(problem) == "table" and problem.hint ~= FORMS_HINT and not options.hall then
+        problem.hint = (problem.hint and problem.hint .. "; " or "")
+            .. "if this is a table without a header, name its columns, as in --columns seat=1,category=2"
+    end
+    error(problem, 0)
+end
+
 --- Guesses the separator of CSV text. It picks the separator that yields the most known column names. If no separator
 --- yields a header, it picks the one that yields the most cells.
 local function choose_separator(text, mapping)
@@ -121,8 +134,11 @@ function M.read_text(text, options, notes)
     local lines = csv.read(text, choose_separator(text, mapping), notes)
     if #lines == 0 then report.reject(nil, nil, "check that the file was saved", "the plan is empty") end
     local layout = find_layout(lines, mapping)
-    -- If no table or grid was recognized, read the text again without splitting its lines into cells.
-    read_lines(layout and lines or whole_lines(text), layout, rows, options)
+    if layout then
+        read_lines(lines, layout, rows, options)
+    else
+        read_ranges(whole_lines(text), lines, rows, options)
+    end
     rows:finish()
     return rows
 end
@@ -210,7 +226,12 @@ function M.read_workbook(url, options, notes)
         if chosen.hidden_line then notes:note(chosen.hidden_line, nil, "hidden lines were read like the others") end
         -- If several sheets are combined, each sheet becomes a section with the sheet's name.
         local section = #sheets > 1 and words.clean(chosen.name) or nil
-        read_lines(chosen.lines, find_layout(chosen.lines, mapping), rows, options, section)
+        local layout = find_layout(chosen.lines, mapping)
+        if layout then
+            read_lines(chosen.lines, layout, rows, options, section)
+        else
+            read_ranges(chosen.lines, chosen.lines, rows, options, section)
+        end
     end
     rows:finish()
     return rows

@@ -123,7 +123,7 @@ function M.read(source, notes)
             local key = section .. "\0" .. parent
             local row = row_by_key[key]
             if not row then
-                row = { name = clean(parent), section = section ~= "" and section or "main", seats = {},
+                row = { name = clean(parent), section = section, seats = {},
                     where = "object " .. report.quote(object.label) }
                 row_by_key[key] = row
                 rows[#rows + 1] = row
@@ -149,13 +149,30 @@ function M.read(source, notes)
                 category = text_of(object.categoryLabel) ~= "" and text_of(object.categoryLabel) or "default" }
         end
     end
+    local unlinked, unsectioned = 0, 0
     for _, row in ipairs(rows) do
         local linked = false -- Whether any seat names its left or right neighbour.
         for _, seat in ipairs(row.seats) do linked = linked or seat.left ~= nil or seat.right ~= nil end
         if linked then row.seats = arrange(row.seats) end
+        for _, seat in ipairs(row.seats) do
+            if seat.aisle_after then
+                notes:note("object " .. report.quote(seat.id), nil,
+                    "the next seat of the row is not its neighbour, so an aisle was assumed")
+            end
+        end
+        if row.name == "" then notes:note(row.where, nil, "the seat has no row, so it was put in row 1") end
+        unlinked = unlinked + (not linked and row.seats[2] and 1 or 0)
+        unsectioned = unsectioned + (row.section == "" and 1 or 0)
         -- Remove the fields that are no longer needed.
         for _, seat in ipairs(row.seats) do seat.id, seat.left, seat.right, seat.number = nil, nil, nil, nil end
-        if row.name == "" then row.name = "1" end
+        row.name, row.section = row.name ~= "" and row.name or "1", row.section ~= "" and row.section or "main"
+    end
+    if unlinked > 0 then
+        notes:note(nil, nil, "%d of %d rows name no neighbours, so their seats were ordered by label, without aisles",
+            unlinked, #rows)
+    end
+    if unsectioned > 0 then
+        notes:note(nil, nil, "%d of %d rows have no section, so they were put in the section main", unsectioned, #rows)
     end
     return rows, areas
 end
