@@ -15,10 +15,12 @@ local function is_other_date(event, other)
 end
 
 --- Returns whether an event passes the request's filters. --like selects the other performances of a given event.
---- --title must be the event's ID, or occur in the event's title in any letter case.
+--- --title must be the event's ID, or occur in the event's title whatever the case and accents.
 local function matches(req, event)
     if req.like and not is_other_date(event, req.like) then return false end
-    return not req.title or event.id == req.title or title_of(event):lower():find(req.title:lower(), 1, true) ~= nil
+    if not req.title or event.id == req.title then return true end
+    local fold = require("engine.codecs").fold
+    return fold(title_of(event)):find(fold(req.title), 1, true) ~= nil
 end
 
 --- Implements `agenda`, which returns the events with the given IDs, or else one page of those that match.

@@ -377,7 +377,9 @@ local function remove_event(tx, req)
                 hint = "use --cancel-orders to cancel them, or close-event to only stop the sale" }
         end
     end
-    if not (waiting_list.clear(tx, req.event) and queue.clear(tx, req.event)) then
+    local has_imports = helpers.productions and tx.feature_level >= 4
+        and not require("engine.imports").clear(tx, req.event)
+    if has_imports or not (waiting_list.clear(tx, req.event) and queue.clear(tx, req.event)) then
         if req.event.status == "open" then tx:event_set(req.event, { open = false }) end
         return { event = id, removed = false, cancelled = cancelled, next = "remove-event " .. id }
     end

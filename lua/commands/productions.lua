@@ -405,7 +405,8 @@ return {
         description = [[Creates an event for each date. If any date is invalid, no events are created. Times are local
             times in the production's time zone, so 19:30 stays 19:30 when the clocks change. A time that is skipped by
             a daylight saving change is rejected, and a time that occurs twice means its first occurrence. `--dry-run`
-            shows the dates. `add-dates ID @FILE` reads a list with one date and time on each line.
+            shows the dates. `add-dates ID @FILE` reads a text file or a workbook with one date and time on each line,
+            below an optional header.
 
             The events get the IDs `ID-1`, `ID-2` and so on. Reschedule an event with `set-event --merge`, and cancel it
             with `cancel-event`.]],
@@ -417,6 +418,7 @@ return {
             { "days", "string", many = true, help = "the weekdays, such as tue,thu-sat; defaults to every day" },
             { "times", "string", many = true, help = "the times of day, such as 14:30,19:30" },
             { "except", "string", many = true, meta = "DAY", help = "days to leave out" },
+            { "date-order", "string", meta = "dmy|mdy|ymd", help = "how to read a listed date such as 01/05/2027" },
         },
         errors = {
             BADARG = "A date is invalid, does not exist or is in the past, or the pattern has no dates.",

@@ -69,6 +69,7 @@ local LAYOUTS = {
     forget = { layout("customer forgotten index", "forgotten"),
         layout("orders waiting values jobs keys message", "orders") },
     purge = { layout "complete nodes kept message" },
+    ["import-booking"] = { layout("order status already index", "already") },
     agenda = { layout "events after index" },
     ["guest-list"] = { layout("order status customer name email phone seats places admitted admitted_at price balance"
         .. " currency") },

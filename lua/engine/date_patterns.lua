@@ -1,13 +1,18 @@
 --- Converts the arguments of `add-dates` to start times. The arguments give either a list of local times or a weekly
 --- pattern.
 local calendar = require "engine.calendar"
+local cell_dates = require "engine.cells.dates"
 local policy = require "engine.policy"
+local rows = require "engine.cells.rows"
 local time_zone = require "engine.time_zone"
 
 local M = {}
 
 local WEEKDAYS = { "monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday" }
 local SPAN_DAYS_MAX, TIMES_MAX = 731, 48
+local HEADER_LINES_MAX = 20
+local HEADER_WORDS = { date = true, dates = true, day = true, start = true, time = true, datum = true, termin = true,
+    beginn = true, jour = true, fecha = true }
 
 --- Rejects the request with BADARG. `message` is a format string for the remaining arguments. `hint` may be nil.
 local function reject(hint, message, ...)
@@ -108,36 +113,64 @@ local function expand_pattern(req, texts)
     end
 end
 
---- Returns the dates that a request lists. An argument may have one date on each line, as when it is read from a file.
---- Each date is normalized, so that "2027-03-05, 9:30" becomes "2027-03-05 09:30".
-local function listed_dates(arguments)
+--- Returns the lines of an argument, which may be the text of a file or a workbook, with spaces between their cells.
+local function lines_of(argument)
+    local lines = {}
+    if rows.is_workbook(argument) then
+        local sheets = rows.sheets(argument)
+        if sheets[2] then reject("save the dates in a workbook of their own", "dates: there are several sheets") end
+        for i, cells in ipairs(sheets[1].lines) do lines[i] = table.concat(cells, " ") end
+        argument, lines = table.concat(lines, "\n"), {}
+    end
+    for line in argument:gsub("\u{a0}", " "):gsub("^sep=.", ""):gsub('[";|\t\0\26]', " "):gmatch "[^%s,][^\r\n]*" do
+        lines[#lines + 1] = line:match "^.*[^%s,]"
+    end
+    return lines
+end
+
+--- Returns the number of a list's header line, or 0. A header names its columns, and no date precedes it.
+local function header_number(lines)
+    for number = 1, math.min(#lines - 1, HEADER_LINES_MAX) do
+        local line = lines[number]:lower()
+        if line:find "%d[./-]%d" or cell_dates.read(lines[number]) then break end
+        for word in line:gmatch "%a+" do
+            if HEADER_WORDS[word] and lines[number + 1]:find "%d" and not line:find "%d" then return number end
+        end
+    end
+    return 0
+end
+
+--- Returns the dates that a request lists, each in the form "2027-03-05 09:30".
+local function listed_dates(req)
     local texts = {}
-    local all_lines = table.concat(arguments, "\n"):gsub("\u{a0}", " ") -- Replace no-break spaces.
-    for line in all_lines:gmatch "%S[^\r\n]*" do
-        local trimmed = line:match "^.*%S"
-        -- Put one space between the date and the time, and pad the hour to two digits.
-        texts[#texts + 1] = trimmed:gsub("^([%d-]+)[%s,;]+(%d%d?):", function(day, hour)
-            return ("%s %02d:"):format(day, tonumber(hour))
-        end)
+    cell_dates.check_order(req.date_order)
+    for _, argument in ipairs(req.dates) do
+        local lines = lines_of(argument)
+        table.move(lines, header_number(lines) + 1, #lines, #texts + 1, texts)
     end
     return texts
 end
 
 --- Returns the start times for `add-dates`, in ascending order. They are the dates in `req.dates`, plus those of the
 --- weekly pattern (--from, --to, --days, --times and --except) if the request has one.
----@param req { dates: string[], from?: string, to?: string, days?: string[], times?: string[], except?: string[] }
+---@param req Request
 ---@param zone string
 ---@param limit integer More dates than this are rejected with LIMIT.
 ---@return integer[] starts
 function M.starts(req, zone, limit)
-    local texts, starts = listed_dates(req.dates), {}
+    local texts, starts = listed_dates(req), {}
     if req.from or req.to or req.days or req.times or req.except then expand_pattern(req, texts) end
     if #texts == 0 then reject("list dates, or give --from, --to, --days and --times", "there are no dates to add") end
     if #texts > limit then
         policy.deny { code = "LIMIT",
             message = ("these are %d dates, but the production can have only %d more"):format(#texts, limit) }
     end
-    for i, text in ipairs(texts) do starts[i] = M.time("dates", text, zone) end
+    local order = req.date_order or cell_dates.order_of(texts)
+    for i, text in ipairs(texts) do
+        local date, problem = cell_dates.read(text, order)
+        if not date then reject(nil, "dates: %s", problem) end
+        starts[i] = M.time("dates", date or text, zone)
+    end
     table.sort(starts)
     return starts
 end

@@ -1,9 +1,12 @@
 --- Implements the module `usher.script` for client scripts. script_types.lua documents it for users.
+local amounts = require "engine.cells.amounts"
+local dates = require "engine.cells.dates"
+local rows = require "engine.cells.rows"
+local status = require "engine.cells.status"
+
 local BATCH_COMMANDS = 500 -- The maximum number of commands that are sent at once.
 local RETRY_MS = 30000
 local RETRY_PAUSE_MS = 50
-local HEADER_SEARCH_ROWS = 20 -- The header must be among this many rows at the start of a CSV file.
-local SPACE = (" "):byte()
 local BAR_WIDTH = 30
 local TEMPORARY = { UNKNOWN = true, NOQUORUM = true, NOTREADY = true, BUSY = true }
 
@@ -14,7 +17,7 @@ local function reject(hint, message, ...) error({ code = "BADARG", message = mes
 local TYPES = {
     string = tostring,
     int = function(text) return math.tointeger(tonumber(text:match "^%-?%d+$" or "")) end,
-    file = function(text) return (text == "" or text:find "[\r\n]") and text or nil end,
+    file = function(text) return (text == "" or text:find "[\r\n]" or rows.is_workbook(text)) and text or nil end,
     bool = function() return true end,
 }
 local EXPECTED = { int = "a whole number", file = "the text of a file; write @FILE" }
@@ -86,123 +89,6 @@ local function parse_arguments(words, declaration, usage)
         end
     end
     return values
-end
-
--- ---- Tables ----
-
---- Returns the text without the white space and NUL bytes that pad it, or nil if nothing is left.
-local function trim(text)
-    local first_byte = text:byte(1)
-    -- Fast path: a byte greater than the space character is neither white space nor NUL.
-    if first_byte and first_byte > SPACE and text:byte(-1) > SPACE then return text end
-    local first = text:find "[^%s\0]"
-    return first and text:match("^.*[^%s\0]", first)
-end
-
---- Treats a CSV row as the header, and returns the position of each column by its normalized name. Returns nil if the
---- row lacks one of the `required` names. Raises an error if the header has all of them but repeats a name.
-local function header_of(cells, required)
-    local positions, repeated = {}, nil
-    for i, cell in ipairs(cells) do
-        local name = (trim(cell) or ""):lower():gsub("[ -]", "_")
-        if name ~= "" and positions[name] then repeated = name end
-        positions[name] = i
-    end
-    positions[""] = nil
-    for _, name in ipairs(required) do
-        if not positions[name] then return nil end
-    end
-    if repeated then reject("rename one of them", "two columns are named `%s`", repeated) end
-    return positions
-end
-
---- Parses CSV text and finds its header row, which may follow some title lines. Returns all rows, the header row's
---- number, and the position of each column by name.
----@return any[] rows
----@return integer header
----@return table<string, integer> columns
-local function find_header(text, required)
-    local decode_error
-    for _, separator in ipairs { false, ",", ";", "\t" } do -- False lets the decoder detect the separator.
-        local rows, message = require("usher.csv").decode(text, { separator = separator or nil })
-        -- Keep only the error message of the first attempt, in which `separator` is false.
-        decode_error = decode_error or not separator and message
-        rows = rows or {}
-        for i = 1, math.min(#rows, HEADER_SEARCH_ROWS) do
-            local columns = header_of(rows[i], required)
-            if columns then return rows, i, columns end
-        end
-    end
-    reject(nil, "%s",
-        decode_error or ("the file needs a header row with the columns " .. table.concat(required, ", ")))
-end
-
---- Implements script.rows: parses CSV text into one table per row, keyed by column name. It raises BADARG if a cell in
---- one of the `required` columns is empty, or if a row has text beyond the header's last column.
-local function read_rows(text, required)
-    local rows, header, columns = find_header(text, required)
-    local records, width = {}, #rows[header]
-    for i = header + 1, #rows do
-        local cells, record = rows[i], {}
-        -- trim() returns nil for a blank cell, so `record` gets only the cells that have text.
-        for name, position in pairs(columns) do record[name] = trim(cells[position] or "") end
-        if #cells > width and table.concat(cells, "", width + 1):find "%S" then
-            reject("put quotes around text that contains the separator", "data row %d has too many cells", #records + 1)
-        end
-        local is_empty = next(record) == nil -- Empty rows are skipped.
-        local columns_to_check = not is_empty and required or {}
-        for _, name in ipairs(columns_to_check) do
-            if not record[name] then reject(nil, "data row %d: the cell `%s` is empty", #records + 1, name) end
-        end
-        if not is_empty then records[#records + 1] = record end
-        rows[i] = false -- Free the row's memory.
-    end
-    return records
-end
-
--- ---- Dates ----
-
---- Converts a time of day such as "7:30 PM" to the form "19:30". Returns any other text unchanged.
-local function iso_clock(text)
-    local hour, rest, am_or_pm = text:match "^(%d%d?)(:[%d:]+) ?([AaPp]?)[Mm]?$"
-    hour = tonumber(hour)
-    if not hour then return text end
-    if am_or_pm ~= "" then -- The time uses the 12-hour clock.
-        if hour < 1 or hour > 12 then return text end
-        hour = hour % 12
-        if am_or_pm:lower() == "p" then hour = hour + 12 end
-    end
-    return ("%02d%s"):format(hour, rest)
-end
-
---- Implements script.iso_date, which converts a date as spreadsheets write it to the form "2027-05-01 19:30". `order`
---- says whether the day ("dmy") or the month ("mdy") comes first. Returns nil and a message on failure.
-local function iso_date(text, order)
-    if order ~= nil and order ~= "dmy" and order ~= "mdy" then
-        reject(nil, "the order of dates must be dmy or mdy, not `%s`", order)
-    end
-    -- An ISO 8601 date and time, such as "2027-05-01T19:30Z", needs no conversion.
-    if text:find "^%d%d%d%d%-%d%d%-%d%d[ T]%d%d:[%d:.Z+-]*$" then return text end
-    -- Match three numbers with the same separator between them, followed by an optional time of day. The first or the
-    -- third number must be a four-digit year.
-    local first, separator, second, third, clock = text:match "^(%d+)([./-])(%d%d?)%2(%d+)[ ,Tt]*(.*)$"
-    local year, month, day = first, second, third
-    if not first or #first ~= 4 and #third ~= 4 then
-        return nil, ("`%s` is not a date; write it like 2027-05-01 19:30"):format(text:sub(1, 64))
-    elseif #first ~= 4 then
-        if not order and separator == "." then order = "dmy" end -- By default, "1.5.2027" starts with the day.
-        if not order then
-            return nil, ("`%s` may start with the day or the month; use --date-order dmy or mdy")
-                :format(text:sub(1, 64))
-        end
-        if order == "dmy" then
-            day, month, year = first, second, third
-        else
-            month, day, year = first, second, third
-        end
-    end
-    local function padded(digits) return #digits == 1 and "0" .. digits or digits end
-    return ("%s-%s-%s%s"):format(year, padded(month), padded(day), clock ~= "" and " " .. iso_clock(clock) or "")
 end
 
 -- ---- Batches ----
@@ -308,7 +194,19 @@ end
 ---@return ScriptModule
 return function(context)
     local host, words, shown = context.host, context.globals.arg, nil
-    local M = { dry_run = context.dry_run, rows = read_rows, iso_date = iso_date }
+    local M = { dry_run = context.dry_run, rows = rows.read, clock = dates.clock, amount = amounts.read,
+        status = status.read }
+
+    function M.iso_date(text, order)
+        dates.check_order(order)
+        return dates.read(text, order)
+    end
+
+    function M.date_order(list, column)
+        local texts = {}
+        for _, row in ipairs(list) do texts[#texts + 1] = row[column] end
+        return dates.order_of(texts)
+    end
 
     function M.arguments(declaration)
         for _, group in ipairs { "args", "options" } do

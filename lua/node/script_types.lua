@@ -386,19 +386,46 @@ function script.batch(commands, on_result) end
 ---@param text? string The text after the numbers.
 function script.progress(done, total, text) end
 
---- Parses a CSV file, skipping any title lines above the header row. The function ends the script with `BADARG` if the
---- file is malformed, or if a required cell is missing.
+--- Parses a CSV file or a workbook (.xlsx or .ods), skipping any title lines above the header row. The function ends
+--- the script with `BADARG` if the file is malformed, or if a required cell is missing.
 ---@param text string The contents of the file.
 ---@param required string[] The columns that every row must fill in.
+---@param options? table Any of `columns` (a user's own names, such as `"start=When,event=2"`), `synonyms` (for a
+--- name, a list of other names to try), `optional` (a list of further columns that the script uses) and `sheet`.
 ---@return table<string, string>[] rows One table per row, which maps column names to cells. The column names are in
 --- lower case, with `_` in place of spaces and hyphens. Empty cells and empty rows are left out.
-function script.rows(text, required) end
+---@return string[] others The columns that are neither required nor optional.
+function script.rows(text, required, options) end
 
---- Converts a date as spreadsheets write it, such as `1.5.2027 19:30` or `5/1/2027 7:30 PM`, to the form that `time`
---- and commands accept. It does not check that the date exists.
----@param text string A numeric date with a four-digit year, and optionally a time of day.
----@param order? "dmy"|"mdy" Whether the day or the month comes first. It is required if the year comes last. The
---- exception is a date with dots as separators, such as `1.5.2027`, for which the default is `"dmy"`.
----@return string|nil date Text such as `"2027-05-01 19:30"`, or nil if the form is unknown or ambiguous.
+--- Converts a date as people write it, such as `1.5.2027 19:30`, `11/29/24 7:30 PM` or `Sat 1 May 2027`, to the form
+--- that `time` and commands accept. A year of two digits is in this century.
+---@param text string A date, and optionally a time of day.
+---@param order? "dmy"|"mdy"|"ymd" The order of day, month and year. Without it, a date with dots starts with the day,
+--- and another date must have only one reading.
+---@return string|nil date Text such as `"2027-05-01 19:30"`, or nil if the date is unknown, impossible or ambiguous.
 ---@return string? message The error message.
 function script.iso_date(text, order) end
+
+--- Finds the order of the dates in a column, for `iso_date`. For example, `13/05/2027` settles how to read the others.
+---@param rows table<string, string>[] The result of `rows`.
+---@param column string The column's name.
+---@return "dmy"|"mdy"|"ymd"|nil order The only order that fits all dates, or nil.
+function script.date_order(rows, column) end
+
+--- Converts a time of day, such as `7:30 PM` or `19.30`, to the form `19:30`.
+---@param text string The time.
+---@return string|nil time Nil if the text is not a time of day.
+function script.clock(text) end
+
+--- Converts an amount as spreadsheets show it, such as `$1,235.50` or `1.235,50 €`, to minor units. `1,235` is
+--- ambiguous, and is rejected unless the currency has no decimal places.
+---@param text string The amount.
+---@param currency? string The ISO 4217 code, which any sign in the text must match.
+---@return integer|nil amount The amount, or nil.
+---@return string? message The error message.
+function script.amount(text, currency) end
+
+--- Classifies the status of a booking in another system's export, in English, German, French or Spanish.
+---@param text string A status such as `Paid` or `Refunded`.
+---@return "valid"|"ended"|nil status Nil if the word is unknown.
+function script.status(text) end

@@ -60,7 +60,7 @@ describe("add-dates", function()
             "2026-05-13 19:30\r\n\r\n  2026-05-14\t9:05 \r2026-05-15\u{a0}19:30\n2026-05-16,  19:30\n" }.dates
         assert.same({ berlin "2026-05-13 19:30", berlin "2026-05-14 09:05", berlin "2026-05-15 19:30",
             berlin "2026-05-16 19:30" }, column(dates, "starts_at"))
-        assert.matches("'06/05/2026 19:30' is not a date",
+        assert.matches("'06/05/2026 19:30' can be read in several ways",
             select(2, h:run { "add-dates", "hamlet", "2026-06-04 19:30\n06/05/2026 19:30" }).message)
     end)
 
@@ -480,5 +480,41 @@ describe("the programme", function()
         assert.same({ "hamlet-1", "hamlet-2" }, column(h:grants "programme".dates, "event"))
         assert.is_nil(h:grants "programme".after)
         assert.same({ "old5000", "old4999" }, h:grants "newest")
+    end)
+end)
+
+describe("a list of dates", function()
+    local function starts(...)
+        local list = {}
+        for i, date in ipairs(house():grants { "add-dates", "hamlet", ... }.dates) do list[i] = date.starts_at end
+        return list
+    end
+    local MARCH = { berlin "2026-03-05 19:30", berlin "2026-03-27 14:00" }
+
+    it("may have a title, a header, and the forms of a spreadsheet", function()
+        assert.same(MARCH, starts "Spring 2026\nDate,Time\n2026-03-05,7:30 PM\n27.03.2026,14:00\n,\n")
+        assert.same(MARCH, starts '"Datum";"Beginn"\r\n"Do, 5. März 2026";"19.30 Uhr"\r\n"27.3.26";"14:00"')
+        assert.same(MARCH, starts "3/5/2026 19:30\n3/27/2026 14:00")
+        local workbook = require "spec.support.workbook"
+        assert.same(MARCH, starts(workbook.url(workbook.ods {
+            { "Date", "Time" }, { "2026-03-05", "19:30" }, { "2026-03-27", "14:00" } })))
+    end)
+
+    it("is rejected if a line is ambiguous, has no time or is not a date", function()
+        for _, text in ipairs { "3/5/2026 19:30", "2026-03-05", "soon\n2026-03-05 19:30", "2026-03-05 10:00-12:00",
+            "Fri 5 March 2026 19:30", "Date\n2026-03-05 19:30\nDate\n2026-03-06 19:30" } do
+            house():refuses({ "add-dates", "hamlet", text }, { code = "BADARG" })
+        end
+        assert.same({ MARCH[1] }, starts("5/3/2026 19:30", "--date-order", "dmy"))
+    end)
+end)
+
+describe("agenda --title", function()
+    it("ignores case and accents", function()
+        local h = published()
+        h:grants { "set-production", "hamlet", "--title", "Die Zauberflöte" }
+        for _, text in ipairs { "zauberflote", "FLÖTE" } do
+            assert.equal(2, #h:grants { "agenda", "--title", text }.events)
+        end
     end)
 end)

@@ -83,6 +83,14 @@ function M.too_big(hint, format, ...)
     error({ code = "TOOBIG", message = "chart: " .. format:format(...), hint = hint }, 0)
 end
 
+--- Returns an error of this module without the word "chart", for a file that is not a plan.
+---@param problem any
+---@return any
+function M.unprefixed(problem)
+    if type(problem) == "table" and problem.message then problem.message = problem.message:gsub("^chart: ", "") end
+    return problem
+end
+
 --- Collects the notes about one plan and counts its seats.
 ---@class PlanReport
 ---@field private notes string[]

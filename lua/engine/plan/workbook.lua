@@ -2,6 +2,7 @@
 ---
 --- Every cell becomes text. A formula gives its stored result, a date becomes "2026-01-12", and a merged cell is
 --- repeated in the lines that it covers. Comments and drawings are not cells and are skipped.
+local calendar = require "engine.calendar"
 local codecs = require "engine.codecs"
 local report = require "engine.plan.report"
 local words = require "engine.plan.words"
@@ -224,21 +225,15 @@ local function read_formats(unpack, path)
 end
 
 --- Converts a spreadsheet's date, which is a count of days, to YYYY-MM-DD. `from_1904` is true if the workbook counts
---- from 1904 instead of 1900.
-local function date_text(serial, from_1904)
-    local days = math.tointeger(math.max(0, math.min(serial, 2958465)) // 1) or 0 -- 2958465 is 9999-12-31.
-    -- Day 0 is normally 1899-12-30, which is 693899 days after 0000-03-01. If the workbook counts from 1904, day 0 is
-    -- 1462 days later.
-    local since_year_0 = days + (from_1904 and 1462 or 0) + 693899
-    -- The rest is Howard Hinnant's algorithm "civil_from_days". Its years start on 1 March, so that a leap day comes
-    -- last. An era is 400 years (146097 days). 1460 days are 4 years without the leap day, and 36524 are a century.
-    local era, day_of_era = since_year_0 // 146097, since_year_0 % 146097
-    local year = (day_of_era - day_of_era // 1460 + day_of_era // 36524 - day_of_era // 146096) // 365
-    local day_of_year = day_of_era - (365 * year + year // 4 - year // 100)
-    -- From March on, the month lengths repeat every 5 months, which have 153 days.
-    local month = (5 * day_of_year + 2) // 153 -- 0 is March, so 10 and 11 belong to the next calendar year.
-    local day = day_of_year - (153 * month + 2) // 5 + 1
-    return ("%04d-%02d-%02d"):format(era * 400 + year + (month >= 10 and 1 or 0), (month + 2) % 12 + 1, day)
+--- from 1904 instead of 1900. With `with_times`, a time of day follows, or stands alone if the cell has no day.
+local function date_text(serial, from_1904, with_times)
+    serial = math.max(0, math.min(serial, 2958465)) -- 2958465 is 9999-12-31.
+    local seconds = math.tointeger((serial * 86400 + (with_times and 0.5 or 0)) // 1) or 0
+    local first_day = from_1904 and calendar.days(1904, 1, 1) or calendar.days(1899, 12, 30)
+    local date = ("%04d-%02d-%02d"):format(calendar.date(first_day + seconds // 86400))
+    if not with_times or seconds > 0 and seconds % 86400 == 0 then return date end
+    local clock = ("%02d:%02d:%02d"):format(seconds // 3600 % 24, seconds // 60 % 60, seconds % 60):gsub(":00$", "")
+    return seconds < 86400 and clock or date .. " " .. clock
 end
 
 --- Converts a reference such as "B3" to its column and line.
@@ -283,7 +278,7 @@ local function read_xlsx_cell(next_event, attributes, context)
     end
     -- `format` is "date", the width of a zero-padded number, or nil for any other cell style.
     local format, number = context.formats[attributes.s or "0"], tonumber(text)
-    if format == "date" and number then return date_text(number, context.from_1904) end
+    if format == "date" and number then return date_text(number, context.from_1904, context.with_times) end
     text = words.trim(number_text(text))
     if not format or format == "date" or not text:find "^%d+$" then return text end
     -- Here `format` is a number of digits. Pad the text with leading zeros to that length.
@@ -317,7 +312,8 @@ local function read_xlsx(book, unpack, is_wanted)
     local main = path_of_type(relationships(unpack, ""), "officeDocument")
     if not main or not main:find "%.xml$" then zip.damaged("it is not an .xlsx or .ods file") end
     local links, path_by_sheet = relationships(unpack, main), {}
-    local context = { strings = read_shared_strings(book, unpack, path_of_type(links, "sharedStrings")),
+    local context = { with_times = book.with_times,
+        strings = read_shared_strings(book, unpack, path_of_type(links, "sharedStrings")),
         formats = read_formats(unpack, path_of_type(links, "styles")) }
     for kind, element, attributes in events(unpack(main), main) do
         if kind == "open" and element == "workbookPr" then
@@ -341,7 +337,7 @@ end
 local INLINE = words.set "p h span a s tab line-break"
 
 --- Reads the value of an .ods cell (a <table:table-cell> element) as text, from the XML iterator `next_event`.
-local function read_ods_cell(next_event, attributes)
+local function read_ods_cell(next_event, attributes, with_times)
     -- While the parser is inside an element that is being skipped, `skipped_depth` is that element's depth.
     local parts, depth, skipped_depth = {}, 0, nil
     for kind, value in next_event do
@@ -361,6 +357,10 @@ local function read_ods_cell(next_event, attributes)
         end
     end
     local text, value_type = #parts > 0 and words.trim(table.concat(parts)) or "", attributes["value-type"]
+    if with_times and value_type == "date" then return attributes["date-value"] or text end
+    if with_times and value_type == "time" then
+        return ((attributes["time-value"] or text):gsub("^PT(%d+)H(%d%d)M([%d.]+)S$", "%1:%2:%3"))
+    end
     if value_type == "date" or value_type == "time" then
         -- A cell with only a time of day gets the date 1899-12-30, from which spreadsheets count days.
         return (attributes["date-value"] or "1899-12-30"):sub(1, 10)
@@ -386,7 +386,7 @@ local function read_ods_row(book, sheet, next_event, first_line, repeats, hidden
     for kind, element, attributes in next_event do
         if kind == "open" then -- A cell starts. One cell element can stand for several identical cells.
             local copies = positive(attributes["number-columns-repeated"], 1, LINES_MAX)
-            local text = read_ods_cell(next_event, attributes)
+            local text = read_ods_cell(next_event, attributes, book.with_times)
             if text ~= "" and element == "table-cell" and sheet then
                 if column + copies - 1 > COLUMNS_MAX then
                     zip.damaged("a line has more than %d cells", COLUMNS_MAX)
@@ -440,14 +440,15 @@ end
 --- Reads a workbook. A sheet that the function `is_wanted` does not accept is listed, but has no lines.
 ---@param url string the file as a base64 `data:` URL
 ---@param is_wanted fun(sheet: WorkbookSheet, index: integer): boolean
+---@param with_times? boolean whether a date keeps its time of day
 ---@return WorkbookSheet[]
-function M.read(url, is_wanted)
+function M.read(url, is_wanted, with_times)
     local bytes = codecs.crypto.unbase64(url:match "^data:[^,]*;base64,(%S*)%s*$" or "?") -- "?" is invalid base64.
     if not bytes then zip.damaged("the data: URL is not in base64") end
     if bytes:sub(1, 4) == "\xd0\xcf\x11\xe0" then -- The signature of Microsoft's older container format (OLE).
         zip.damaged("it is in the old .xls format or is protected by a password")
     end
-    local book, unpack = setmetatable({ sheets = {}, cells = 0 }, Book), zip.open(bytes)
+    local book, unpack = setmetatable({ sheets = {}, cells = 0, with_times = with_times }, Book), zip.open(bytes)
     local content = unpack "content.xml" -- Only an .ods file has this member.
     if content then read_ods(book, content, is_wanted) else read_xlsx(book, unpack, is_wanted) end
     if #book.sheets == 0 then zip.damaged("it has no sheets") end

@@ -104,15 +104,15 @@ static bool is_picture(struct span bytes)
             (memcmp(bytes.data, "RIFF", 4) == 0 && memcmp(bytes.data + 8, "WEBP", 4) == 0));
 }
 
-/* Reads a file into `out`, for use as a command's argument. If `legacy` is TEXT_REFUSE_LEGACY, the
- * result must be UTF-8 text, so the function encodes a binary spreadsheet or picture as a base64
- * `data:` URL. */
+/* Reads a file into `out`, for use as a command's argument. A workbook becomes a base64 `data:`
+ * URL. So does a picture if `legacy` is TEXT_REFUSE_LEGACY, because the result must then be UTF-8.
+ */
 int client_read_file(FILE *in, const char *name, enum text_legacy legacy, struct buf *out,
                      struct error *e)
 {
     int code = text_read(in, name, legacy, out, e);
-    if (code != 0 || legacy != TEXT_REFUSE_LEGACY ||
-        !(is_workbook(buf_span(out)) || is_picture(buf_span(out)))) {
+    if (code != 0 || !(is_workbook(buf_span(out)) ||
+                       (legacy == TEXT_REFUSE_LEGACY && is_picture(buf_span(out))))) {
         return code;
     }
     struct buf url = BUF_INIT;

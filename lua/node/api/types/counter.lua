@@ -75,4 +75,11 @@ object("SkippedSeats", "The seats of one event that `keep-house-seats` skipped b
     { "seats", "string[]", "Their labels." },
 })
 
+object("ImportedBooking", "The outcome of `import-booking`.", {
+    { "order?", "string", "The order's ID. It is missing if there is no such order, or no longer." },
+    { "status?", "string", "The order's present status." },
+    { "already", "boolean", "Whether the booking was imported before." },
+    INDEX,
+})
+
 return true
