@@ -27,7 +27,7 @@ describe("a request without a login", function()
         c = plugin_cluster.new { n = 1, web = 'proxies = { "127.0.0.1", "::1" }' }
         c:must(1, "add-event", "1", '[{"row":"A","seats":20}]')
         plugin_cluster.install(c, "echo", [[return plugin { name = "echo", version = "1", summary = "Echoes",
-            routes = { { "POST", "/size", access = "guest", run = function(_, req) return { body = { #req.body } } end },
+            routes = { { "POST", "/size", access = "guest", run = function(_, req) return { body = req.body } end },
         } }]])
         c:must(1, "deploy-policy", POLICY)
     end)

@@ -12,7 +12,8 @@ return policy {
     price = function() return 1000 end,
     commands = {
         command { name = "remark", args = { { "text", "string", many = true } }, options = { { "answers", "json" } },
-            guest = { args = { "text", "answers" } }, run = function(tx, req) tx:set("remark", req.text) return true end },
+            guest = { args = { "text", "answers" } },
+            run = function(tx, req) tx:set("remark", req.text) return true end },
         on_order("remind", mail),
         on_order("look", function(tx) tx:set("seen", tx.index) end),
         on_order("drop-one", function(tx, order)
