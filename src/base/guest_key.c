@@ -1,10 +1,10 @@
-/* Signs and verifies guest keys. A guest's customer ID is "guest-" followed by 32 hexadecimal
+/* Signs and decodes guest keys. A guest's customer ID is "guest-" followed by 32 hexadecimal
  * digits. A key encodes 30 bytes: those digits as 16 binary bytes, and the first 14 bytes of the
- * HMAC-SHA256 of the customer ID. */
+ * HMAC-SHA256 of the customer ID. A generation above 0 is signed too, but is not in the key. */
 #include "base/guest_key.h"
 
-#include <openssl/crypto.h>
 #include <openssl/evp.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/hash.h"
@@ -27,11 +27,8 @@ static void translate(char *key, const char *from, const char *to)
     }
 }
 
-/* Creates a guest key. A link that contains this key lets a browser act as the guest `customer`.
- * The key encodes two parts in base64url: the binary customer ID, and a truncated HMAC of the
- * customer ID. `secret` is the HMAC's key. Returns false if `secret` is empty or the customer is
- * not a guest. */
-bool guest_key_sign(struct span secret, struct span customer, char key[GUEST_KEY_BYTES + 1])
+bool guest_key_sign(struct span secret, struct span customer, uint64_t generation,
+                    char key[GUEST_KEY_BYTES + 1])
 {
     unsigned char raw[ID_BYTES + SHA256_BYTES] = { 0 };
     if (secret.len == 0 || customer.len != GUEST_CUSTOMER_BYTES ||
@@ -48,7 +45,11 @@ bool guest_key_sign(struct span secret, struct span customer, char key[GUEST_KEY
         }
         raw[i / 2] = (unsigned char)(raw[i / 2] * 16 + (digit - hex_digits));
     }
-    if (!hash_hmac_sha256(secret.data, secret.len, customer.data, customer.len, raw + ID_BYTES)) {
+    char text[GUEST_CUSTOMER_BYTES + sizeof " 18446744073709551615"];
+    int len = snprintf(text, sizeof text, "%.*s %llu", SPAN_ARG(customer),
+                       (unsigned long long)generation);
+    if (!hash_hmac_sha256(secret.data, secret.len, text,
+                          generation > 0 ? (size_t)len : customer.len, raw + ID_BYTES)) {
         return false;
     }
     /* Encoding only the first RAW_BYTES of `raw` truncates the HMAC. */
@@ -57,9 +58,7 @@ bool guest_key_sign(struct span secret, struct span customer, char key[GUEST_KEY
     return true;
 }
 
-/* Extracts the customer ID from a guest key, and verifies the key by signing that ID again. Returns
- * false unless the key was signed with `secret`. */
-bool guest_key_verify(struct span secret, struct span key, char customer[GUEST_CUSTOMER_BYTES + 1])
+bool guest_key_customer(struct span key, char customer[GUEST_CUSTOMER_BYTES + 1])
 {
     char text[GUEST_KEY_BYTES + 1];
     unsigned char raw[RAW_BYTES];
@@ -78,7 +77,5 @@ bool guest_key_verify(struct span secret, struct span key, char customer[GUEST_C
         customer[PREFIX_BYTES + 2 * i + 1] = hex_digits[raw[i] & 15];
     }
     customer[GUEST_CUSTOMER_BYTES] = 0;
-    /* Overwrite `text` with the correct key for this customer, and compare in constant time. */
-    return guest_key_sign(secret, span_of(customer), text) &&
-           CRYPTO_memcmp(text, key.data, GUEST_KEY_BYTES) == 0;
+    return true;
 }

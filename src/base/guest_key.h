@@ -1,4 +1,4 @@
-/* Signs and verifies guest keys. A link that contains such a key lets a browser act as a particular
+/* Signs and decodes guest keys. A link that contains such a key lets a browser act as a particular
  * guest of the shop.
  *
  * A guest is normally identified by a secret token in a cookie, and the guest's customer ID is
@@ -13,11 +13,13 @@
 #define GUEST_KEY_BYTES      40       /* The length of a key, which is in base64url. */
 #define GUEST_CUSTOMER_BYTES (6 + 32) /* "guest-" followed by 32 hexadecimal digits. */
 
-/* Creates the guest key for a customer ID, and writes it to `key` as a NUL-terminated string.
- * Returns false if `secret` is empty or the customer is not a guest. */
-bool guest_key_sign(struct span secret, struct span customer, char key[GUEST_KEY_BYTES + 1]);
-/* Verifies a guest key, and writes the customer ID that it contains to `customer` as a
- * NUL-terminated string. Returns false unless the key was signed with `secret`. */
-bool guest_key_verify(struct span secret, struct span key, char customer[GUEST_CUSTOMER_BYTES + 1]);
+/* Writes the key of a customer ID to `key` as a NUL-terminated string. `generation` is 0 until the
+ * guest's keys are first revoked. Returns false if `secret` is empty or the customer is not a
+ * guest. */
+bool guest_key_sign(struct span secret, struct span customer, uint64_t generation,
+                    char key[GUEST_KEY_BYTES + 1]);
+/* Writes the customer ID that a key contains to `customer` as a NUL-terminated string, without
+ * verifying the key. Returns false if the key is malformed. */
+bool guest_key_customer(struct span key, char customer[GUEST_CUSTOMER_BYTES + 1]);
 
 #endif

@@ -35,6 +35,8 @@ struct route_request {
     struct span site;               /* The node's public URL, without a trailing slash. */
     const struct policy_user *user; /* NULL unless the route needs a login. */
     const char *guest;              /* The guest's customer ID, or NULL. */
+    /* If `guest` is set, the customers whose orders the browser may use, followed by NULL. */
+    const char *const *guests;
     /* Raises the plugin's concurrency limit for this request. The request is accepted if the plugin
      * is serving fewer than PLUGIN_REQUESTS_MAX + `reserve` requests. */
     unsigned reserve;

@@ -196,8 +196,8 @@ local function route_parameters(route, command, arguments)
         add(ref("parameters", "After"))
         add(ref("parameters", "LastEventId"))
     end
-    -- "Key" is the Idempotency-Key header. POST /shop/key does not need that header, because it only sets a cookie.
-    if method == "POST" and path ~= "/shop/key" then add(ref("parameters", "Key")) end
+    -- "Key" is the Idempotency-Key header. A route that takes a guest's key only sets a cookie, and does not need it.
+    if method == "POST" and route.body ~= "GuestKey" then add(ref("parameters", "Key")) end
     return parameters
 end
 

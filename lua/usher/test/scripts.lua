@@ -112,7 +112,10 @@ function House:request(line, options)
     if status then return { status = status, headers = {}, body = "" } end
     local request = { method = method, path = path, body = body, raw_query = query, raw_headers = headers,
         address = "192.0.2.1", site = script_side.SITE }
-    if route.access == "guest" then request.guest = user and user.guest or "guest" end
+    if route.access == "guest" then
+        request.guest = user and user.guest or "guest"
+        request.guests = { [request.guest] = true }
+    end
     local needs_login = LEVELS[route.access] > 0
     if needs_login and user then
         request.user = { name = user.name, access = user.access, staff_role = user.staff_role,

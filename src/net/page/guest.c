@@ -1,6 +1,7 @@
 /* Creates guest tokens, reads them from cookies and derives customer IDs from them. */
 #include "net/page/guest.h"
 
+#include <openssl/crypto.h>
 #include <string.h>
 
 #include "base/hash.h"
@@ -32,8 +33,8 @@ void guest_new(struct env *env, struct guest *out)
 
 /* Fills `out` from the value of a guest cookie. The value has one of two forms. It may be a random
  * hexadecimal token, whose hash gives the customer ID. Or it may be a key that contains the
- * customer ID and is signed with `secret`. Returns false for any other value. */
-bool guest_read(struct span secret, struct span token, struct guest *out)
+ * customer ID and is signed by the cluster. Returns false for any other value. */
+static bool guest_read(const struct store *store, struct span token, struct guest *out)
 {
     if (token.len != GUEST_TOKEN_DIGITS) {
         return false;
@@ -43,14 +44,38 @@ bool guest_read(struct span secret, struct span token, struct guest *out)
     /* A hexadecimal value is a random token. Any other value must be a signed key. */
     bool is_hex = strspn(out->token, "0123456789abcdef") >= GUEST_TOKEN_DIGITS;
     if (!is_hex) {
-        return guest_key_verify(secret, token, out->customer);
+        char valid[GUEST_KEY_BYTES + 1];
+        return store != NULL && guest_key_customer(token, out->customer) &&
+               store_guest_key(store, span_of(out->customer), valid) &&
+               CRYPTO_memcmp(valid, token.data, GUEST_KEY_BYTES) == 0;
     }
     derive_customer_id(out);
     return true;
 }
 
-/* Finds the next cookie that starts with `name`, stores its value in *value and advances *cookies
- * past it. `name` includes the equals sign. Cookies with an empty value are skipped. Returns false
+void guest_link_key(const struct store *store, const struct guest *g, char key[GUEST_KEY_BYTES + 1])
+{
+    if (store == NULL || !store_guest_key(store, span_of(g->customer), key)) {
+        memcpy(key, g->token, sizeof g->token); /* The cluster cannot sign keys yet. */
+    }
+}
+
+bool guest_of_link(const struct store *store, struct span key, struct guest *out)
+{
+    char valid[GUEST_KEY_BYTES + 1];
+    if (!guest_read(store, key, out)) {
+        return false;
+    }
+    /* Before version 0.4.0, the page put the token itself into links. Such a link counts as the
+     * guest's first key, and the browser receives that key in place of the token. */
+    guest_link_key(store, out, valid);
+    bool is_token = store != NULL && CRYPTO_memcmp(valid, out->token, GUEST_KEY_BYTES) != 0;
+    memcpy(out->token, valid, sizeof valid);
+    return !is_token || store_guest_generation(store, span_of(out->customer)) == 0;
+}
+
+/* Finds the next cookie called `name`, stores its value in *value and advances *cookies
+ * past it. Cookies with an empty value are skipped. Returns false
  * if there is no such cookie. */
 static bool next_cookie(struct span *cookies, const char *name, struct span *value)
 {
@@ -64,42 +89,66 @@ static bool next_cookie(struct span *cookies, const char *name, struct span *val
         while (p < cookie_end && *p == ' ') {
             p++;
         }
-        if ((size_t)(cookie_end - p) > name_len && memcmp(p, name, name_len) == 0) {
-            *value = span_make(p + name_len, (size_t)(cookie_end - p) - name_len);
+        if ((size_t)(cookie_end - p) > name_len + 1 && memcmp(p, name, name_len) == 0 &&
+            p[name_len] == '=') {
+            *value = span_make(p + name_len + 1, (size_t)(cookie_end - p) - name_len - 1);
             return true;
         }
     }
     return false;
 }
 
-/* Reads the shop guest from the value of a Cookie header. Returns false if the header contains no
- * valid guest cookie. */
-bool guest_of_cookies(struct span secret, struct span cookies, struct guest *out)
+bool guest_of_cookies(const struct store *store, struct span cookies, struct guest *out)
 {
     struct span token;
-    while (next_cookie(&cookies, GUEST_COOKIE "=", &token)) {
-        if (guest_read(secret, token, out)) {
+    while (next_cookie(&cookies, GUEST_COOKIE, &token)) {
+        if (guest_read(store, token, out)) {
             return true;
         }
     }
     return false;
 }
 
-/* Reads the cookie that lists the guest tokens which this browser had before its current one.
- * Stores one guest for each token in `out`, and returns their number. */
-size_t guest_earlier_of_cookies(struct span secret, struct span cookies,
-                                struct guest out[EARLIER_GUESTS_MAX])
+void guest_list_of_cookies(const struct store *store, struct span cookies, const char *name,
+                           struct guest_list *out)
 {
     struct span tokens = SPAN_EMPTY;
-    size_t count = 0;
-    (void)next_cookie(&cookies, EARLIER_GUESTS_COOKIE "=", &tokens);
-    /* The tokens have a fixed length, and one separator character follows each. Stop when `out` is
-     * full, at the end of the cookie, or at the first invalid token. */
-    for (size_t at = 0;
-         count < EARLIER_GUESTS_MAX && at + GUEST_TOKEN_DIGITS <= tokens.len &&
-         guest_read(secret, span_make(tokens.data + at, GUEST_TOKEN_DIGITS), &out[count]);
-         at += GUEST_TOKEN_DIGITS + 1) {
-        count++;
+    (void)next_cookie(&cookies, name, &tokens);
+    out->count = 0;
+    for (size_t i = 0; i < GUEST_LIST_MAX; i++) {
+        size_t at = i * (GUEST_TOKEN_DIGITS + 1); /* One separator follows each token. */
+        if (at + GUEST_TOKEN_DIGITS <= tokens.len &&
+            guest_read(store, span_make(tokens.data + at, GUEST_TOKEN_DIGITS),
+                       &out->guest[out->count])) {
+            out->count++;
+        }
     }
-    return count;
+}
+
+const struct guest *guest_list_find(const struct guest_list *list, const char *customer)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        if (strcmp(list->guest[i].customer, customer) == 0) {
+            return &list->guest[i];
+        }
+    }
+    return NULL;
+}
+
+void guest_list_remove(struct guest_list *list, const char *customer)
+{
+    const struct guest *found = guest_list_find(list, customer);
+    if (found != NULL) {
+        size_t i = (size_t)(found - list->guest);
+        list->count--;
+        memmove(&list->guest[i], &list->guest[i + 1], (list->count - i) * sizeof *found);
+    }
+}
+
+void guest_list_add(struct guest_list *list, struct guest g)
+{
+    guest_list_remove(list, g.customer);
+    list->count += list->count < GUEST_LIST_MAX ? 1 : 0;
+    memmove(&list->guest[1], &list->guest[0], (list->count - 1) * sizeof g);
+    list->guest[0] = g;
 }

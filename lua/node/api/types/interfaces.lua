@@ -160,6 +160,12 @@ object("GuestOrder", "An order of the guest who sent the request.", {
     extends = "Order", { "mine", "true", "The order belongs to this guest." },
 })
 
+object("ListedOrder", "An order that the browser may use.", {
+    extends = "Order", { "linked?", "true", "The browser has this order through its buyer's personal link." },
+})
+
+alias("GuestOrders", "(ListedOrder|More)[]", "A list of the orders that the browser may use.")
+
 object("Contact", "A guest's contact details, as sent in a request. They become the order's metadata.", {
     { "name", "string", "The buyer's name." },
     { "email", "string", "The buyer's email address." },

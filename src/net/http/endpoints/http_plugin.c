@@ -260,7 +260,8 @@ static bool is_guest_cookie(struct span cookie)
 {
     const char *equals = memchr(cookie.data, '=', cookie.len);
     struct span name = span_make(cookie.data, equals != NULL ? (size_t)(equals - cookie.data) : 0);
-    return span_is(name, GUEST_COOKIE) || span_is(name, EARLIER_GUESTS_COOKIE);
+    return span_is(name, GUEST_COOKIE) || span_is(name, EARLIER_GUESTS_COOKIE) ||
+           span_is(name, LINKED_GUESTS_COOKIE);
 }
 
 /* Appends a "cookie:NAME=VALUE" line for each cookie in `list`. The shop's guest cookies are left
@@ -389,6 +390,11 @@ void plugin_serve(struct http_exchange *x)
         reject(x, 503, ERR_NOMEM, "out of memory");
         return;
     }
+    const char *guests[2 * GUEST_LIST_MAX + 2] = { NULL };
+    const struct guest *g;
+    for (size_t i = 0; terms->guest && (g = shop_guest_at(x->shop, i)) != NULL; i++) {
+        guests[i] = g->customer;
+    }
     const struct route_request request = {
         .method = x->in.method,
         .path = split_path(x, &unused_name),
@@ -398,7 +404,8 @@ void plugin_serve(struct http_exchange *x)
         .site = span_make((const char *)text->data + headers_len, text->len - headers_len),
         .address = span_of(address_text),
         .user = needs_login ? &x->user : NULL,
-        .guest = terms->guest ? x->shop->guest.customer : NULL,
+        .guest = guests[0],
+        .guests = guests,
         /* `reserve` is how far this request may exceed the plugin's limit on concurrent
          * requests. */
         .reserve = route_call_needs_reserve(x->route) ? admission_plugin_reserve(x) : 0,

@@ -153,13 +153,11 @@ static bool is_from_buyer(const struct http_exchange *x)
 {
     const struct store *store = store_of(x);
     struct env *env = x->conn->server->o.env;
-    struct guest guests[1 + EARLIER_GUESTS_MAX];
-    size_t count = 0;
-    if (store != NULL && shop_read_guest(x, &guests[0])) {
-        count = 1 + shop_read_earlier_guests(x, guests + 1);
-    }
-    for (size_t i = 0; i < count; i++) {
-        if (is_buying(store, &guests[i], env->ops->wall_ms(env))) {
+    struct shop_request visit;
+    const struct guest *g;
+    shop_read_cookies(x, &visit);
+    for (size_t i = 0; store != NULL && (g = shop_guest_at(&visit, i)) != NULL; i++) {
+        if (is_buying(store, g, env->ops->wall_ms(env))) {
             return true;
         }
     }

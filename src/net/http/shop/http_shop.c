@@ -36,6 +36,7 @@ static const struct shop_route {
     { "GET", "/shop/orders/*/ticket.svg", shop_ticket, "order" },
     { "GET", "/shop/key", shop_get_key, NULL },
     { "POST", "/shop/key", shop_set_key, NULL },
+    { "POST", "/shop/link", shop_open_link, NULL },
 };
 #define ROUTES_COUNT (sizeof routes / sizeof routes[0])
 

@@ -14,12 +14,8 @@ struct shop_request {
     struct command_def *command;
     char command_name[NAME_BYTES_MAX]; /* The name under which `command` is submitted. */
     struct guest guest;
-    /* The guest identities (tokens) that this browser had before its guest cookie was replaced,
-     * most recent first. */
-    struct guest earlier[EARLIER_GUESTS_MAX];
-    size_t earlier_count;
-    /* shop_orders() lists the orders of each guest in `earlier`. This many guests are left. */
-    size_t unlisted;
+    struct guest_list earlier, linked; /* The contents of the two other cookies. */
+    size_t unlisted; /* shop_orders() has yet to list the orders of this many other guests. */
 
     bool had_cookie;     /* True if the request had a valid guest cookie. */
     uint8_t address[16]; /* The guest's own IP address, not that of a proxy. */
@@ -55,21 +51,23 @@ bool shop_args_from_query(struct http_exchange *x);
 /* Returns true if `allowed` lists every parameter of the URL's query. Otherwise responds with an
  * error and returns false. */
 bool shop_check_query(struct http_exchange *x, const struct guest_def *allowed);
-/* Returns the secret that signs guest keys. A guest key is a credential in a link that lets a buyer
- * open their orders in any browser. The secret is empty until the cluster has been upgraded to
- * feature level 3, the first level that has such a secret. */
+/* Returns the node's state, or NULL if it has none yet. */
+const struct store *shop_store(const struct http_exchange *x);
+/* Returns the cluster's secret, which is empty below feature level 3. */
 struct span shop_key_secret(const struct http_exchange *x);
-/* Reads the guest from the request's cookies into `out`. Returns false if there is no valid guest
- * cookie. */
-bool shop_read_guest(const struct http_exchange *x, struct guest *out);
-/* Reads the cookie that lists this browser's earlier guest tokens. Stores those guests in `out`,
- * and returns how many there are. */
-size_t shop_read_earlier_guests(const struct http_exchange *x,
-                                struct guest out[EARLIER_GUESTS_MAX]);
+/* Fills `guest`, `had_cookie`, `earlier` and `linked` from the request's cookies. Without a valid
+ * guest cookie, `guest` is a new guest. */
+void shop_read_cookies(const struct http_exchange *x, struct shop_request *visit);
+/* Tells the browser not to send this response's URL in a Referer header. */
+void shop_add_no_referrer(struct http_exchange *x);
+/* Responds that the browser may not use an order. */
+void shop_reject_stranger(struct http_exchange *x);
 /* Sets or renews the guest cookies. */
 void shop_put_cookies(struct http_exchange *x);
-/* Returns the guest with this customer ID if the browser has that guest's token, either as its
- * current token or as an earlier one. Returns NULL otherwise. */
+/* Returns the guests whose orders the browser may use: its own guest for `i` = 0, then the linked
+ * and the earlier guests, and then NULL. A customer can occur more than once. */
+const struct guest *shop_guest_at(const struct shop_request *visit, size_t i);
+/* Returns the first of those guests that has this customer ID, or NULL. */
 const struct guest *shop_find_guest(const struct shop_request *visit, const char *customer);
 /* Sets the browser's cookies so that it acts as the guest `g` from now on. The browser's previous
  * guest token moves to a second cookie, which lists the earlier tokens. */
@@ -143,7 +141,10 @@ void shop_map_stream(struct http_exchange *x);
 void shop_orders(struct http_exchange *x);
 void shop_order(struct http_exchange *x);
 void shop_ticket(struct http_exchange *x);
+
+/* http_shop_key.c */
 void shop_get_key(struct http_exchange *x);
 void shop_set_key(struct http_exchange *x);
+void shop_open_link(struct http_exchange *x);
 
 #endif

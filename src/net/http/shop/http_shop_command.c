@@ -186,6 +186,14 @@ static void on_command_result(struct http_exchange *x, const struct answer *a)
 {
     struct shop_request *visit = x->shop;
     struct shown_order order;
+    /* A link may have been revoked while the read waited. It must not show the new tickets. */
+    if (visit->command->read != READ_NONE && visit->current_order.order[0] != 0) {
+        shop_read_cookies(x, visit);
+        if (shop_find_guest(visit, visit->current_order.customer) == NULL) {
+            shop_reject_stranger(x);
+            return;
+        }
+    }
     bool is_order = a->code == 0 && shown_order_read(a, &order);
     shop_settle_quota(x, is_order ? &order : NULL, a->code == 0);
     /* The arguments are the first and the last quota to report. Quotas are ordered: writes, holds,
@@ -242,8 +250,7 @@ static void on_order_read(struct http_exchange *x, const struct answer *a)
                                     ? shop_find_guest(visit, visit->current_order.customer)
                                     : NULL;
     if (owner == NULL) {
-        respond_error(x, 403, ERR_NOPERM, "open the buyer's own link, which ends with # and a key",
-                      "this order belongs to another guest");
+        shop_reject_stranger(x);
     } else if (visit->command->guest->held && !visit->current_order.held) {
         respond_error(x, 0, ERR_CONFLICT, "", "this is possible only while the order is held");
     } else {

@@ -160,8 +160,10 @@ static bool is_visible(struct span element, char *const *states, bool paged)
 }
 
 /* Appends elements of the JSON array `list` to the unfinished JSON array in `out`. Skips the
- * elements that are hidden from guests. is_visible() explains `states` and `paged`. */
-static void put_visible(struct buf *out, struct span list, char *const *states, bool paged)
+ * elements that are hidden from guests. is_visible() explains `states` and `paged`. If `linked`
+ * is true, each element gets the member "linked":true. */
+static void put_visible(struct buf *out, struct span list, char *const *states, bool paged,
+                        bool linked)
 {
     struct json_scan s;
     json_scan_init(&s, list);
@@ -175,7 +177,8 @@ static void put_visible(struct buf *out, struct span list, char *const *states, 
             }
             if (is_visible(element, states, paged)) {
                 json_put_comma(out);
-                buf_put(out, element.data, element.len);
+                buf_put(out, element.data, element.len - 1); /* Without the closing brace. */
+                buf_put_str(out, linked ? ",\"linked\":true}" : "}");
             }
             element_start = s.p;
         }
@@ -195,7 +198,7 @@ static void on_list_result(struct http_exchange *x, const struct answer *a)
         respond_problem(x, 0, a->error, a->fields);
         return;
     }
-    put_visible(list, a->json, x->shop->command->guest->statuses, true);
+    put_visible(list, a->json, x->shop->command->guest->statuses, true, false);
     buf_put_u8(list, ']');
     respond_read(x, buf_span(list), list->len, a);
 }
@@ -295,28 +298,22 @@ void shop_map_stream(struct http_exchange *x)
 
 /* ---- Orders --------------------------------------------------------------------------------- */
 
-/* Tells the browser not to send this response's URL in a Referer header. */
-static void add_no_referrer(struct http_exchange *x)
-{
-    response_add_header(x, "Referrer-Policy", "no-referrer");
-}
-
 /* Sends an order to a guest. If the browser has the guest token of the order's owner, all fields
  * are sent. Otherwise only the public fields are sent. */
 static void on_order_result(struct http_exchange *x, const struct answer *a)
 {
     struct shown_order order;
     struct buf json = BUF_INIT;
-    add_no_referrer(x);
+    shop_add_no_referrer(x);
     if (a->code != 0) {
         respond_problem(x, 0, a->error, a->fields);
         return;
     }
     const struct guest *owner =
         shown_order_read(a, &order) ? shop_find_guest(x->shop, order.customer) : NULL;
-    if (owner != NULL && owner != &x->shop->guest) {
-        /* Switch the browser to the guest who owns the order, so that /shop/key returns the right
-         * key for a link to this order. */
+    if (owner != NULL && owner == guest_list_find(&x->shop->earlier, order.customer)) {
+        /* Switch the browser back to the guest who owns the order, so that /shop/key without a
+         * query returns the right key for a link to this order. */
         shop_switch_guest(x, *owner);
     }
     if (owner != NULL) {
@@ -330,44 +327,47 @@ static void on_order_result(struct http_exchange *x, const struct answer *a)
 
 static void list_next_guest(struct http_exchange *x);
 
-/* Appends the orders in `a` to the response. These orders belong to one of the browser's earlier
- * guest tokens. The function then requests the orders of the next token. */
-static void on_earlier_orders_result(struct http_exchange *x, const struct answer *a)
+/* Appends the orders in `a`, which belong to a linked or an earlier guest, to the response. The
+ * function then requests the orders of the next guest. */
+static void on_other_orders_result(struct http_exchange *x, const struct answer *a)
 {
+    struct shop_request *visit = x->shop;
     if (a->code != 0) {
         respond_problem(x, 0, a->error, a->fields);
         return;
     }
-    put_visible(&x->shop->body, a->json, x->shop->command->guest->statuses, /* paged= */ false);
+    bool linked = visit->unlisted <= visit->linked.count;
+    put_visible(&visit->body, a->json, visit->command->guest->statuses, /* paged= */ false, linked);
+    visit->unlisted--;
     list_next_guest(x);
 }
 
-/* Requests the next part of a browser's list of orders. A browser may have had several guest
- * tokens, each with its own orders. The orders of earlier tokens are listed first, and those of the
- * current token last. */
+/* Requests the next part of a browser's list of orders. The orders of earlier and linked guests are
+ * listed first, and those of the browser's own guest last. */
 static void list_next_guest(struct http_exchange *x)
 {
     struct shop_request *visit = x->shop;
     arg_list_clear(&x->args);
-    /* A browser can have orders under guest tokens that it used earlier. `unlisted` is the number
-     * of such tokens left to process. When none is left, list the current token's orders. */
-    if (visit->unlisted == 0) {
-        submit_route_command(x, on_list_result);
-        return;
+    for (; visit->unlisted > 0; visit->unlisted--) {
+        const struct guest *g = shop_guest_at(visit, visit->unlisted);
+        if (shop_find_guest(visit, g->customer) == g) { /* List each customer once. */
+            arg_list_add(&x->args, span_of("orders"));
+            arg_list_add(&x->args, span_of("--customer"));
+            arg_list_add(&x->args, span_of(g->customer));
+            shop_submit(x, on_other_orders_result);
+            return;
+        }
     }
-    arg_list_add(&x->args, span_of("orders"));
-    arg_list_add(&x->args, span_of("--customer"));
-    arg_list_add(&x->args, span_of(visit->earlier[--visit->unlisted].customer));
-    shop_submit(x, on_earlier_orders_result);
+    submit_route_command(x, on_list_result);
 }
 
 /* Lists the guest's orders. A request without a query gets the first page, which also contains the
- * orders placed under the browser's earlier guest tokens. */
+ * orders of the browser's earlier and linked guests. */
 void shop_orders(struct http_exchange *x)
 {
-    /* `unlisted` counts the earlier guest tokens that list_next_guest() must still look up. */
-    x->shop->unlisted = x->in.query.len == 0 ? x->shop->earlier_count : 0;
-    buf_put_u8(&x->shop->body, '[');
+    struct shop_request *visit = x->shop;
+    visit->unlisted = x->in.query.len == 0 ? visit->linked.count + visit->earlier.count : 0;
+    buf_put_u8(&visit->body, '[');
     list_next_guest(x);
 }
 
@@ -380,7 +380,7 @@ void on_ticket_result(struct http_exchange *x, const struct answer *a)
 {
     struct shown_order order;
     struct buf address = BUF_INIT, svg = BUF_INIT;
-    add_no_referrer(x);
+    shop_add_no_referrer(x);
     if (a->code != 0) {
         respond_problem(x, 0, a->error, a->fields);
         return;
@@ -400,50 +400,3 @@ void on_ticket_result(struct http_exchange *x, const struct answer *a)
 
 /* Serves the QR code of an order's ticket to a guest of the shop. */
 void shop_ticket(struct http_exchange *x) { submit_route_command(x, on_ticket_result); }
-
-/* ---- The guest's key ------------------------------------------------------------------------ */
-
-/* Responds with the guest's secret token as {"key": ...}. The shop puts the token into a link that
- * opens an order on another device. Sets the guest cookie if the request had none. */
-void shop_get_key(struct http_exchange *x)
-{
-    struct buf json = BUF_INIT;
-    add_no_referrer(x);
-    if (!x->shop->had_cookie) {
-        shop_put_cookies(x);
-    }
-    buf_printf(&json, "{\"key\":\"%s\"}", x->shop->guest.token);
-    respond_json(x, buf_span(&json));
-    buf_free(&json);
-}
-
-/* Consumes the next JSON token, and returns true if it is of the kind `token`. */
-static bool next_token_is(struct json_scan *s, enum json_token token)
-{
-    return json_next(s) == token;
-}
-
-/* Sets this browser's guest cookie from the secret key in the request body, so that a buyer can
- * reach their orders on a second device. */
-void shop_set_key(struct http_exchange *x)
-{
-    struct span body;
-    struct json_scan s;
-    struct guest g;
-    if (!read_json_body(x, &body)) {
-        return;
-    }
-    json_scan_init(&s, body);
-    bool ok = next_token_is(&s, JSON_OBJECT) && next_token_is(&s, JSON_KEY) &&
-              span_is(s.text, "key") && next_token_is(&s, JSON_STRING) &&
-              guest_read(shop_key_secret(x), s.text, &g);
-    json_scan_free(&s);
-    add_no_referrer(x);
-    if (ok) {
-        shop_switch_guest(x, g);
-        respond_json(x, span_of("{\"key\":true}"));
-    } else {
-        respond_error(x, 400, ERR_BADARG, "the key follows the # in the buyer's link",
-                      "expected {\"key\": string} with a valid key");
-    }
-}

@@ -25,14 +25,28 @@ bool shop_is_open(const struct http *h)
     return state == SHOP_OPEN || (state == SHOP_UNSAID && access_count(h->o.access) == 0);
 }
 
-/* Returns the cluster's secret for signing guest keys, or an empty span if there is no secret yet.
- * A guest key identifies a buyer who has no account. A link that contains the key lets that buyer
- * open their orders in any browser. */
-struct span shop_key_secret(const struct http_exchange *x)
+const struct store *shop_store(const struct http_exchange *x)
 {
     struct cluster *c = service_cluster(x->conn->server->o.service);
+    return c != NULL ? cluster_store(c) : NULL;
+}
+
+struct span shop_key_secret(const struct http_exchange *x)
+{
+    const struct store *store = shop_store(x);
     /* The encryption key for ticket codes also serves as this secret. */
-    return c != NULL ? store_record(cluster_store(c), span_of(TICKET_KEY_RECORD)) : SPAN_EMPTY;
+    return store != NULL ? store_record(store, span_of(TICKET_KEY_RECORD)) : SPAN_EMPTY;
+}
+
+void shop_add_no_referrer(struct http_exchange *x)
+{
+    response_add_header(x, "Referrer-Policy", "no-referrer");
+}
+
+void shop_reject_stranger(struct http_exchange *x)
+{
+    respond_error(x, 403, ERR_NOPERM, "open the buyer's own link, which ends with # and a key",
+                  "this order belongs to another guest");
 }
 
 /* Adds a Set-Cookie header. `framed` is true if the page is in another site's frame. Browsers keep
@@ -59,86 +73,100 @@ static void put_cookie(struct http_exchange *x, const char *name, const char *va
     }
 }
 
-/* Sets the cookie with the guest's token. If the browser has used other guest tokens before, also
- * sets a second cookie that holds those earlier tokens, separated by dots. */
+static void put_list_cookie(struct http_exchange *x, const char *name,
+                            const struct guest_list *list, bool framed)
+{
+    char tokens[GUEST_LIST_MAX * (GUEST_TOKEN_DIGITS + 1)];
+    for (size_t i = 0; i < list->count; i++) {
+        char *token = tokens + i * (GUEST_TOKEN_DIGITS + 1);
+        memcpy(token, list->guest[i].token, GUEST_TOKEN_DIGITS);
+        token[GUEST_TOKEN_DIGITS] = i + 1 < list->count ? '.' : 0;
+    }
+    if (list->count > 0) {
+        put_cookie(x, name, tokens, framed);
+    }
+}
+
 void shop_put_cookies(struct http_exchange *x)
 {
     const struct shop_request *visit = x->shop;
-    char tokens[EARLIER_GUESTS_MAX * (GUEST_TOKEN_DIGITS + 1)];
-    for (size_t i = 0; i < visit->earlier_count; i++) {
-        char *token = tokens + i * (GUEST_TOKEN_DIGITS + 1);
-        memcpy(token, visit->earlier[i].token, GUEST_TOKEN_DIGITS);
-        token[GUEST_TOKEN_DIGITS] = i + 1 < visit->earlier_count ? '.' : 0;
-    }
     /* This request does not show whether the shop is in another site's iframe, so assume not. */
     const bool framed = false;
-    if (visit->earlier_count > 0) {
-        put_cookie(x, EARLIER_GUESTS_COOKIE, tokens, framed);
-    }
+    put_list_cookie(x, EARLIER_GUESTS_COOKIE, &visit->earlier, framed);
+    put_list_cookie(x, LINKED_GUESTS_COOKIE, &visit->linked, framed);
     put_cookie(x, GUEST_COOKIE, visit->guest.token, framed);
 }
 
-/* Finds the guest with this customer ID among the identities in the browser's cookies. Checks the
- * current guest first, and then the guests that the browser has used before. Returns NULL if none
- * matches. */
+const struct guest *shop_guest_at(const struct shop_request *visit, size_t i)
+{
+    if (i == 0) {
+        return &visit->guest;
+    }
+    if (i <= visit->linked.count) {
+        return &visit->linked.guest[i - 1];
+    }
+    i -= 1 + visit->linked.count;
+    return i < visit->earlier.count ? &visit->earlier.guest[i] : NULL;
+}
+
 const struct guest *shop_find_guest(const struct shop_request *visit, const char *customer)
 {
-    const struct guest *g = &visit->guest;
-    for (size_t i = 0; strcmp(g->customer, customer) != 0; i++) {
-        /* `g` does not match. Try the next of the earlier guests, if one is left. */
-        if (i == visit->earlier_count) {
-            return NULL;
-        }
-        g = &visit->earlier[i];
-    }
+    const struct guest *g;
+    size_t i = 0;
+    do {
+        g = shop_guest_at(visit, i++);
+    } while (g != NULL && strcmp(g->customer, customer) != 0);
     return g;
 }
 
-/* Makes the browser act as the guest `g` from now on, by setting its cookies. One cookie lists the
- * browser's earlier guests. The guest that `g` replaces is added to that list, so that the browser
- * can still access the replaced guest's orders. */
 void shop_switch_guest(struct http_exchange *x, struct guest g)
 {
     struct shop_request *visit = x->shop;
-    const struct guest *found = shop_find_guest(visit, g.customer);
-    if (visit->had_cookie && found != &visit->guest) {
-        /* Insert the current guest at the front of the list of earlier guests. If the new guest `g`
-         * is in that list, remove `g`. Otherwise, if the list is full, drop the last entry. */
-        bool list_grows = found == NULL && visit->earlier_count < EARLIER_GUESTS_MAX;
-        visit->earlier_count += list_grows ? 1 : 0;
-        size_t replaced =
-            found != NULL ? (size_t)(found - visit->earlier) : visit->earlier_count - 1;
-        memmove(visit->earlier + 1, visit->earlier, replaced * sizeof g);
-        visit->earlier[0] = visit->guest;
+    /* Prefer a token that the browser already has, because a key can be revoked. */
+    const struct guest *earlier = guest_list_find(&visit->earlier, g.customer);
+    if (strcmp(g.customer, visit->guest.customer) != 0) {
+        g = earlier != NULL ? *earlier : g;
+        guest_list_remove(&visit->earlier, g.customer);
+        if (visit->had_cookie) {
+            guest_list_add(&visit->earlier, visit->guest);
+        }
+        visit->guest = g;
     }
-    visit->guest = g;
     shop_put_cookies(x);
 }
 
 /* Reads the guest from the request's Cookie headers into `out`. Returns false if there is no valid
  * guest cookie. */
-bool shop_read_guest(const struct http_exchange *x, struct guest *out)
+static bool read_guest(const struct http_exchange *x, struct guest *out)
 {
     struct span cookies;
     for (size_t i = 0; (cookies = http_request_field(&x->in, "cookie", i)).data != NULL; i++) {
-        if (guest_of_cookies(shop_key_secret(x), cookies, out)) {
+        if (guest_of_cookies(shop_store(x), cookies, out)) {
             return true;
         }
     }
     return false;
 }
 
-/* Reads the browser's previous guest identities from its cookies into `out`, and returns their
- * number. Uses only the first Cookie header that contains such an identity. */
-size_t shop_read_earlier_guests(const struct http_exchange *x, struct guest out[EARLIER_GUESTS_MAX])
+/* Reads the cookie `name` from the first Cookie header in which it has a valid token. */
+static void read_list(const struct http_exchange *x, const char *name, struct guest_list *out)
 {
     struct span cookies;
-    size_t count = 0;
+    out->count = 0;
     for (size_t i = 0;
-         count == 0 && (cookies = http_request_field(&x->in, "cookie", i)).data != NULL; i++) {
-        count = guest_earlier_of_cookies(shop_key_secret(x), cookies, out);
+         out->count == 0 && (cookies = http_request_field(&x->in, "cookie", i)).data != NULL; i++) {
+        guest_list_of_cookies(shop_store(x), cookies, name, out);
     }
-    return count;
+}
+
+void shop_read_cookies(const struct http_exchange *x, struct shop_request *visit)
+{
+    visit->had_cookie = read_guest(x, &visit->guest);
+    if (!visit->had_cookie) {
+        guest_new(x->conn->server->o.env, &visit->guest);
+    }
+    read_list(x, EARLIER_GUESTS_COOKIE, &visit->earlier);
+    read_list(x, LINKED_GUESTS_COOKIE, &visit->linked);
 }
 
 /* Sets the guest cookie when the shop page itself is served. If that were left to the API, the
@@ -154,7 +182,7 @@ void shop_set_page_cookie(struct http_exchange *x)
     if (!shop_is_open(x->conn->server)) {
         return;
     }
-    bool had_cookie = shop_read_guest(x, &g);
+    bool had_cookie = read_guest(x, &g);
     if (!had_cookie) {
         guest_new(x->conn->server->o.env, &g);
     }
@@ -197,12 +225,7 @@ bool shop_begin(struct http_exchange *x)
         respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");
         return false;
     }
-    x->shop->had_cookie = shop_read_guest(x, &x->shop->guest);
-    if (!x->shop->had_cookie) {
-        guest_new(h->o.env, &x->shop->guest);
-    } else {
-        x->shop->earlier_count = shop_read_earlier_guests(x, x->shop->earlier);
-    }
+    shop_read_cookies(x, x->shop);
     proxy_client(x, x->shop->address);
     return true;
 }

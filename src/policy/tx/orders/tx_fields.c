@@ -2,16 +2,18 @@
  * the fields look in Lua. */
 #include <lauxlib.h>
 
-#include "base/guest_key.h"
 #include "base/hash.h"
 #include "base/text.h"
 #include "policy/objects/orders/field_values.h"
 #include "policy/objects/orders/order_tickets.h"
+#include "policy/rules/rules.h"
 #include "policy/rules/ticket_changes.h"
 #include "policy/tx/orders/field_changes.h"
+#include "policy/tx/orders/guest_links.h"
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
+#include "store/guest_keys.h"
 
 /* The size limit, in bytes, of a field that a script writes. */
 #define FIELD_BYTES_MAX (64 * 1024)
@@ -217,7 +219,7 @@ static int tx_set_order_field(lua_State *L)
 
 /* tx:set_contact(order, {name=, email=, phone=, language=}|nil) replaces the contact details and
  * returns the order. */
-static int tx_set_contact(lua_State *L)
+static int do_set_contact(lua_State *L)
 {
     object_check_tx(L);
     lua_settop(L, 3);
@@ -234,9 +236,25 @@ static int tx_set_contact(lua_State *L)
         }
         has_details = has_details || row.text[i].len > 0;
     }
+    struct span address = links_push_address(L, object_order(L, 2));
     save_and_push_order(L, ORDER_CONTACT, has_details ? value : SPAN_EMPTY);
+    const struct object *order = object_check(L, -1, OBJECT_ORDER);
+    links_check_address(L, span_make(order->id, order->id_len), address);
     return 1;
 }
+
+static int tx_set_contact(lua_State *L) { return hooks_atomic(L, do_set_contact); }
+
+/* Whoever has the old tickets may also have the link that would fetch the new ones. */
+static int do_reissue(lua_State *L)
+{
+    (void)tx_reissue(L);
+    const struct object *order = object_check(L, -1, OBJECT_ORDER);
+    links_revoke(L, span_make(order->id, order->id_len), "reissued");
+    return 1;
+}
+
+static int tx_reissue_and_revoke(lua_State *L) { return hooks_atomic(L, do_reissue); }
 
 /* tx:set_answers(order, order_answers, ticket_answers) replaces the buyer's answers to the checkout
  * questions, and returns the order. If an argument is nil, the corresponding answers stay
@@ -270,8 +288,7 @@ static int tx_guest_key(lua_State *L)
 {
     char key[GUEST_KEY_BYTES + 1];
     object_check_tx(L);
-    struct span secret = store_record(vm_store(L), span_of(TICKET_KEY_RECORD));
-    bool is_guest = guest_key_sign(secret, vm_check_span(L, 2, "the customer"), key);
+    bool is_guest = store_guest_key(vm_store(L), vm_check_span(L, 2, "the customer"), key);
     lua_pushstring(L, is_guest ? key : NULL);
     return 1;
 }
@@ -301,7 +318,7 @@ const luaL_Reg tx_field_methods[] = {
     { "set_contact", tx_set_contact },
     { "set_answers", tx_set_answers },
     { "ticket", tx_ticket },
-    { "reissue", tx_reissue },
+    { "reissue", tx_reissue_and_revoke },
     { "guest_key", tx_guest_key },
     { "derive", tx_derive },
     { NULL, NULL },

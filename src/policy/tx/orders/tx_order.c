@@ -5,6 +5,7 @@
 
 #include "policy/rules/rules.h"
 #include "policy/tx/orders/field_changes.h"
+#include "policy/tx/orders/guest_links.h"
 #include "policy/tx/orders/order_changes.h"
 #include "policy/tx/orders/order_money.h"
 #include "policy/tx/tx.h"
@@ -390,9 +391,11 @@ static int do_amend(lua_State *L)
     }
     int64_t price_before = o->price;
     if (f.set != 0) {
+        struct span address = links_push_address(L, o); /* A guest's follows the metadata. */
         /* Save the order's booking time first, because the change could overwrite it. */
         purchase_save_booking_time(L, f.id);
         do_effect(L, &f);
+        links_check_address(L, f.id, address);
     }
     if (f.set & SET_PRICE) {
         /* Bring the recorded payments and refunds in line with the new price. */

@@ -1,0 +1,105 @@
+/* Hands out and accepts the keys in buyers' personal links. */
+#include <string.h>
+
+#include "base/json_read.h"
+#include "net/http/shop/http_shop.h"
+
+#define ORDER_QUERY "order="
+
+static void respond_key(struct http_exchange *x, const struct guest *g)
+{
+    char key[GUEST_KEY_BYTES + 1];
+    struct buf json = BUF_INIT;
+    guest_link_key(shop_store(x), g, key);
+    buf_printf(&json, "{\"key\":\"%s\"}", key);
+    respond_json(x, buf_span(&json));
+    buf_free(&json);
+}
+
+static void on_order_read(struct http_exchange *x, const struct answer *a)
+{
+    struct shown_order order;
+    if (a->code != 0) {
+        respond_problem(x, 0, a->error, a->fields);
+        return;
+    }
+    /* Check the cookies again. If a key has been revoked during the read, its holder must not
+     * receive the new one. */
+    shop_read_cookies(x, x->shop);
+    const struct guest *owner =
+        shown_order_read(a, &order) ? shop_find_guest(x->shop, order.customer) : NULL;
+    if (owner == NULL) {
+        shop_reject_stranger(x);
+    } else {
+        respond_key(x, owner);
+    }
+}
+
+/* Responds with the key of the browser's guest, or with `?order=ID` with the key of that order's
+ * buyer. Sets the guest cookie if the request had none. */
+void shop_get_key(struct http_exchange *x)
+{
+    struct span query = x->in.query;
+    size_t skip = strlen(ORDER_QUERY);
+    shop_add_no_referrer(x);
+    if (!x->shop->had_cookie) {
+        shop_put_cookies(x);
+    }
+    if (query.len >= skip && memcmp(query.data, ORDER_QUERY, skip) == 0) {
+        /* An order's ID has no characters that need percent-encoding. */
+        shop_read_order(x, span_make(query.data + skip, query.len - skip), on_order_read);
+    } else {
+        respond_key(x, &x->shop->guest);
+    }
+}
+
+/* Consumes the next JSON token, and returns true if it is of the kind `token`. */
+static bool next_token_is(struct json_scan *s, enum json_token token)
+{
+    return json_next(s) == token;
+}
+
+/* Reads the guest from the body {"key": ...}. Returns false after responding with an error. */
+static bool read_key(struct http_exchange *x, struct guest *out)
+{
+    struct span body;
+    struct json_scan s;
+    if (!read_json_body(x, &body)) {
+        return false;
+    }
+    json_scan_init(&s, body);
+    bool ok = next_token_is(&s, JSON_OBJECT) && next_token_is(&s, JSON_KEY) &&
+              span_is(s.text, "key") && next_token_is(&s, JSON_STRING) &&
+              guest_of_link(shop_store(x), s.text, out);
+    json_scan_free(&s);
+    shop_add_no_referrer(x);
+    if (!ok) {
+        respond_error(x, 400, ERR_BADARG, "the key follows the # in the buyer's newest link",
+                      "expected {\"key\": string} with a valid key");
+    }
+    return ok;
+}
+
+/* Makes the browser the guest who has the key in the request's body. */
+void shop_set_key(struct http_exchange *x)
+{
+    struct guest g;
+    if (read_key(x, &g)) {
+        shop_switch_guest(x, g);
+        respond_json(x, span_of("{\"key\":true}"));
+    }
+}
+
+/* Lets the browser use the orders of the guest who has the key in the request's body. The browser's
+ * own guest stays the same, so its new orders are not that guest's. */
+void shop_open_link(struct http_exchange *x)
+{
+    struct guest g;
+    if (read_key(x, &g)) {
+        if (strcmp(g.customer, x->shop->guest.customer) != 0) {
+            guest_list_add(&x->shop->linked, g);
+        }
+        shop_put_cookies(x);
+        respond_json(x, span_of("{\"key\":true}"));
+    }
+}
