@@ -108,6 +108,19 @@ describe("staff roles", function()
         assert.equal("NOPERM", outcome("door", "cancel", order))
     end)
 
+    it("let door staff find a buyer by name or by a whole address, but not by part of one", function()
+        local order = clients.cashier:json("book", "1", "kim@club.example", "A12",
+            "--metadata", '{"name":"Kim Door","email":"kd@mail.example","phone":"020 7946 0000"}').order
+        local function search(role, text) return clients[role]:json("search", text, "--event", "1") end
+        for _, text in ipairs { "mail.example", "kd@mail", "club", "7946 0000" } do
+            assert.same({ 1, 0 }, { #search("cashier", text), #search("door", text) }, text)
+        end
+        for _, text in ipairs { "door", "KD@mail.example", "kim@club.example", "A12" } do
+            local row = search("door", text)[1]
+            assert.same({ order, "Kim Door", "k***" }, { row.order, row.name, row.customer, row.email, row.phone })
+        end
+    end)
+
     it("apply to MULTI, and give no console, scripts, backup, cluster details or metrics", function()
         assert.equal("OK", outcome("door", "MULTI"))
         assert.equal("NOPERM", outcome("door", "book", "1", "eve", "A3"))

@@ -46,7 +46,8 @@ end
 
 --- Implements `search`, which returns the order with this ticket code, or else one page of orders that match the text.
 local function search(ctx, req)
-    if ctx.user.staff_role == "door" and not req.event then
+    local is_door = ctx.user.staff_role == "door"
+    if is_door and not req.event then
         return nil, "door staff can only search the orders of one event", "NOPERM", "add --event"
     end
     local text, limit = table.concat(req.text, " "), req.limit or LIMIT_DEFAULT
@@ -61,7 +62,7 @@ local function search(ctx, req)
     local ids, more = { order_of_ticket(text) }, false
     if #ids == 0 then
         local more_or_message
-        ids, more_or_message, code = node.search(text, limit, req.event, req.after)
+        ids, more_or_message, code = node.search(text, limit, req.event, req.after, is_door)
         if not ids then return nil, more_or_message, code end
         more = more_or_message
     end
@@ -82,6 +83,9 @@ return command {
         Every word must match the order's name, email address, phone number, customer ID, a seat, a promotion code or
         the order's ID. Case, accents, apostrophes and the order of the words do not matter. A search for a valid ticket
         code finds the ticket's order, even if `--event` names another event.
+
+        Door staff see only names. For them, an email address must match as a whole, and phone numbers and promotion
+        codes do not match.
 
         The search text is never logged, and `monitor` does not show it.]],
     args = { { "text", "string", many = true, meta = "WORD", help = "the words to search for" } },

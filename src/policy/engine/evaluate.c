@@ -39,6 +39,25 @@ static int raise_returned_rejection(lua_State *L)
     return lua_error(L);
 }
 
+static int is_order(lua_State *L)
+{
+    lua_pushboolean(L, object_test(L, 1, OBJECT_ORDER) != NULL);
+    return 1;
+}
+
+/* Replaces the response on top of the stack with what the user may see of it. [-1, +1] */
+static void restrict_response(lua_State *L)
+{
+    const struct policy *p = vm_of(L);
+    if (p->user != NULL && (p->user->guest != NULL || p->user->staff_role == STAFF_DOOR)) {
+        vm_push_builtin_function(L, "engine.order_views", "shown");
+        lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
+        lua_rotate(L, -3, -1);
+        lua_pushcfunction(L, is_order);
+        lua_call(L, 3, 1);
+    }
+}
+
 /* Handles the three results of the command's `run`, which are on top of the stack. run_command()
  * normally calls this function directly. It is also the continuation for lua_callk(), so Lua calls
  * it if a caught error has unwound the C stack. */
@@ -64,6 +83,7 @@ static int handle_results(lua_State *L, int status, lua_KContext k)
             vm_of(L)->call->def->name, luaL_typename(L, SECOND_RESULT));
     }
     lua_pop(L, 2);
+    restrict_response(L);
     response_put(L, -1);
     return 0;
 }

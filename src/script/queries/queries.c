@@ -208,7 +208,8 @@ static int free_search(lua_State *L)
     return 0;
 }
 
-/* Implements node.search(text, limit, event, after), which finds the newest matching orders. */
+/* Implements node.search(text, limit, event, after, discreet), which finds the newest matching
+ * orders. */
 int node_search(lua_State *L)
 {
     struct span text, event_id, after;
@@ -219,6 +220,7 @@ int node_search(lua_State *L)
     luaL_argcheck(L, limit >= 1 && limit <= SEARCH_RESULTS_MAX, 2, "out of range");
     const struct store *store = cluster_store(script_cluster(L));
     const struct event *ev = event_id.data != NULL ? store_event(store, event_id) : NULL;
+    bool discreet = lua_toboolean(L, 5);
     struct search_run *run = push_owned(L, sizeof *run, free_search);
     struct error e;
     run->limit = (uint32_t)limit + 1; /* One extra result shows whether there are more. */
@@ -237,6 +239,7 @@ int node_search(lua_State *L)
     if (search_query_parse(&run->query, text, ev != NULL ? ev->number : 0, &e) != 0) {
         return push_failure(L, &e);
     }
+    run->query.discreet = discreet;
     lua_replace(L, 1); /* search_one_slice() expects `run` at stack index 1. */
     return search_one_slice(L, LUA_OK, 0);
 }

@@ -89,6 +89,7 @@ static bool index_slot(struct search_index *index, const struct store *s, uint32
     uint32_t word = slot % PAGE_SLOTS / 64;
     const struct order *o = store_slot_order(s, slot, &serial);
     struct signature_page *page = page_for(index, slot);
+    index->document.discreet = false;
     if (page == NULL || (o != NULL && !search_document_read(&index->document, s, o))) {
         return false;
     }
@@ -229,6 +230,7 @@ static bool check_candidate(struct search_index *index, const struct store *s,
     if (serial <= serial_to_beat(run) || serial >= run->before) {
         return true;
     }
+    index->document.discreet = run->query.discreet;
     if (!search_document_read(&index->document, s, o)) {
         return false;
     }

@@ -140,10 +140,17 @@ static void add_line(struct buf *lines, struct span text)
     }
 }
 
+/* Adds a name, an e-mail address or a customer ID. Any of them may be an address. */
+static void add_words(struct search_document *d, struct span text)
+{
+    bool whole_only = d->discreet && text.len > 0 && memchr(text.data, '@', text.len) != NULL;
+    add_line(whole_only ? &d->labels : &d->words, text);
+}
+
 /* Adds the digits of a phone number to an order's searchable text. */
 static void add_phone(struct search_document *d, struct span phone)
 {
-    if (phone.len > 0) {
+    if (phone.len > 0 && !d->discreet) {
         search_digits(text_beginning(phone, FIELD_BYTES_MAX), &d->phones);
         buf_put_u8(&d->phones, '\n');
     }
@@ -207,12 +214,12 @@ static void add_fields(struct search_document *d, const struct store *s, const s
 {
     struct order_row row;
     if (store_order_row(s, o, ORDER_CONTACT, &row)) {
-        add_line(&d->words, row.text[CONTACT_NAME]);
-        add_line(&d->words, row.text[CONTACT_EMAIL]);
+        add_words(d, row.text[CONTACT_NAME]);
+        add_words(d, row.text[CONTACT_EMAIL]);
         add_phone(d, row.text[CONTACT_PHONE]);
     }
     struct span codes = store_order_field(s, o, ORDER_CODES);
-    while (codes.len > 0 && order_row_next(ORDER_CODES, &codes, &row)) {
+    while (!d->discreet && codes.len > 0 && order_row_next(ORDER_CODES, &codes, &row)) {
         add_line(&d->labels, row.text[0]); /* The row's only column is the code. */
     }
 }
@@ -232,7 +239,7 @@ static bool add_metadata(struct search_document *d, struct span metadata)
         const char *value_start = scan.p;
         enum json_token token = json_next(&scan);
         if (is_name_or_email && token == JSON_STRING) {
-            add_line(&d->words, scan.text);
+            add_words(d, scan.text);
         } else if (is_phone && token == JSON_STRING) {
             add_phone(d, scan.text);
         } else if (is_phone && token == JSON_INT) {
@@ -255,7 +262,7 @@ bool search_document_read(struct search_document *d, const struct store *s, cons
     buf_clear(&d->id);
     buf_put_u8(&d->labels, '\n');
     search_fold(order_id(o), &d->id);
-    add_line(&d->words, order_customer(o));
+    add_words(d, order_customer(o));
     for (uint32_t i = 0; i < o->places_count; i++) {
         add_place(d, s, &o->places[i]);
     }

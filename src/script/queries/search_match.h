@@ -37,6 +37,9 @@ struct search_document {
     struct buf labels;
     struct buf phones; /* The digits of each phone number, followed by a newline. */
     struct buf id;     /* The order ID, normalized by search_fold(). */
+    /* Set by the caller. E-mail addresses then match only as a whole, and phone numbers and codes
+     * do not match, so that searches cannot reveal them piece by piece. */
+    bool discreet;
 };
 
 enum search_way { MATCH_WORDS, MATCH_LABEL, MATCH_ID, MATCH_PHONE, MATCH_WAYS };
@@ -53,6 +56,7 @@ struct search_term {
 struct search_query {
     struct search_term terms[SEARCH_TERMS_MAX];
     size_t terms_count;
+    bool discreet;  /* See struct search_document. */
     uint32_t event; /* If not 0, only orders for the event with this number match. */
     struct search_signature required; /* The Bloom filter bits that every order for `event` has. */
 };
