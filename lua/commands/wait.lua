@@ -2,6 +2,8 @@
 local helpers = require "engine.order_helpers"
 local waiting_list = require "engine.waiting_list"
 
+local STORED_BYTES_MAX = 4096 -- The limit for an entry's codes, and the limit for its ticket types.
+
 -- Counts the tickets of each type, as in { child = 1 }. Returns nil if no ticket has a type.
 local function tickets_of(types)
     local out
@@ -22,6 +24,17 @@ end
 
 local function same_types(a, b) return table.concat(a or {}, "\n") == table.concat(b or {}, "\n") end
 
+--- Rejects the request if `texts` is too large to be stored in a waiting list entry.
+local function check_size(texts, what)
+    local bytes = 0
+    for _, text in ipairs(texts or {}) do
+        bytes = bytes + #text + 1
+        if bytes > STORED_BYTES_MAX then
+            deny { code = "TOOBIG", message = ("the %s can have at most %d bytes"):format(what, STORED_BYTES_MAX) }
+        end
+    end
+end
+
 --- Validates the party size and seat category of a `wait` request. First it merges req.tickets, which has arguments
 --- such as "2=child", into the request: req.count becomes the total number of tickets, and req.types lists their types.
 local function prepare_request(req)
@@ -30,6 +43,8 @@ local function prepare_request(req)
     if req.count < 1 or count_without_type < 0 then
         deny { code = "BADARG", message = "the count must be at least 1" }
     end
+    check_size(req.code, "codes")
+    check_size(req.types, "ticket types of the whole party")
     local places = req.event.seats_total
     for _, area in ipairs(req.event:areas()) do places = places + area.capacity end
     if req.count > places then -- Such a party could never be seated.
@@ -103,7 +118,7 @@ local function wait(tx, req)
     local joined = waiting_list.join(tx, req.event, req.customer, req.count, req.category, req.code, req.types,
         contact_of(tx, req))
     -- Offer any free seats to the waiting customers, who now include this one.
-    local offers = waiting_list.serve(tx, req.event)
+    local offers = waiting_list.serve(tx, req.event, false, joined.key)
     if offers[joined.key] then return offers[joined.key] end
     return wait_status(req.event, joined, waiting_list.place(tx, req.event, joined))
 end
@@ -142,8 +157,9 @@ return {
         summary = "Join the waiting list of an event",
         example = "wait 1 ann 2 --category stalls",
         description = [[Puts a customer on the waiting list. When seats become free, the first customer in line for whom
-            there are enough seats gets a hold. That hold lasts for the policy's `wait_ttl`. If seats are available
-            immediately, the response is that hold instead of a position in line.
+            there are enough seats gets a hold. That hold lasts for the policy's `wait_ttl`. Without that setting, it
+            lasts longer the further away the event is. If seats are available immediately, the response is a hold
+            instead of a position in line.
 
             To poll, repeat the request with the same `--request` ID. While the customer waits, the response has the
             position in line. Once the customer has been offered seats, the response is the held order with
@@ -167,6 +183,7 @@ return {
         errors = {
             BADARG = "The count is less than 1 or more than the event's capacity, or a contact detail is invalid.",
             NOTFOUND = "The event or the category does not exist.",
+            TOOBIG = "The codes, or the ticket types of the whole party, have more than 4,096 bytes.",
             DENIED = "A rule does not let the customer join.",
             CONFLICT = "The event is closed, or the customer is already waiting for different seats.",
         },

@@ -231,6 +231,22 @@ local function check_uses(tx, request, uses, new)
     end
 end
 
+--- Returns the codes in `typed` without those that a new order for `count` tickets would be rejected for.
+---@param typed string[] Codes as the customer typed them.
+---@param customer string
+---@param event Event
+---@param count integer
+---@return string[]
+function M.usable(tx, typed, customer, event, count)
+    local usable, request = {}, { customer = customer, places = { { event = event, count = count } } }
+    for _, text in ipairs(typed) do
+        local name = code_data.normalize(text)
+        local code = code_data.find(tx, name)
+        if not (code and check_use(tx, request, M.new_use({}, name, code), true)) then usable[#usable + 1] = text end
+    end
+    return usable
+end
+
 --- The rule that checks the limits of vouchers and other codes early, so that dry runs and `tx:judge` show a rejection.
 --- The hooks enforce the limits again, because a command can skip the rules.
 local RULE = policy.rule {

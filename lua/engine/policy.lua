@@ -380,6 +380,7 @@ local function settings(spec, base, what, level)
     -- Limit wait_ttl to hold_max. A larger value is not an error, because a deployed policy may have such a value and
     -- must still load.
     out.wait_ttl = math.min(duration_of(spec, "wait_ttl", base.wait_ttl, what, level + 1), out.hold_max)
+    out.wait_ttl_is_set = spec.wait_ttl ~= nil or base.wait_ttl_is_set == true
     check_type(what .. ": price", spec.price, "function", level + 1)
     check_called(what .. ": price", spec.price, level + 1)
     out.charges = spec.charges ~= nil and charge_list(spec.charges, what, level + 1) or base.charges
@@ -471,6 +472,7 @@ function M.policy(spec)
     -- out.wait_ttl is capped at the policy's hold_max. Rulesets inherit the uncapped value, because they can set a
     -- longer hold_max.
     base.wait_ttl = duration_of(spec, "wait_ttl", DEFAULTS.wait_ttl, "policy", 2)
+    base.wait_ttl_is_set = out.wait_ttl_is_set
     for name, set in pairs(spec.rulesets or {}) do
         if type(name) ~= "string" or type(set) ~= "table" then
             error("policy: rulesets must map names to tables", 2)

@@ -2,7 +2,7 @@
 ---
 --- M.serve makes the offers. It runs in the same transaction that frees seats or adds a customer. It also runs once a
 --- minute, because a time-based rule may have made more seats available. The first customer whose party fits gets a
---- hold on the best seats and leaves the list. The hold lasts for `wait_ttl`, but no longer than `hold_max`. If the
+--- hold on the best seats and leaves the list. The hold lasts as long as engine/offer_time.lua says. If the
 --- hold expires, the seats go to the next customer, and the first customer has to join again.
 ---
 --- Customers are served in order of arrival, but those who cannot be served are skipped. A small party may therefore
@@ -23,8 +23,11 @@
 ---   wait                   a copy of the next entry number, for cluster members that run an older version
 --- The next entry number itself is stored under a key that commands cannot access. If a policy stores its own data
 --- under `wait` or `waitc`, that data is left unchanged, and the waiting list works without those keys.
+local code_uses = require "engine.code_uses"
 local guest_records = require "engine.guest_records"
 local helpers = require "engine.order_helpers"
+local offer_time = require "engine.offer_time"
+local plugins = require "engine.plugin_runner"
 
 local M = {}
 
@@ -184,11 +187,17 @@ function M.set_network(tx, wait, network)
 end
 
 --- Removes the entry `wait` from its waiting list and from the index by customer.
-function M.leave(tx, wait)
-    local event_id = wait.key:match "^wait:(.*):"
-    local customer_key = index_key(event_id, wait.customer)
+local function remove(tx, event, wait)
+    local customer_key = index_key(event.id, wait.customer)
     if tx:get(customer_key) == wait.key then tx:set(customer_key, nil) end
     tx:set(wait.key, nil)
+end
+
+--- Removes the entry of a customer who no longer wants to wait, and tells the plugins.
+function M.leave(tx, wait)
+    local event = tx:event(wait.key:match "^wait:(.*):")
+    remove(tx, event, wait)
+    plugins.run_unwait_hooks(tx, event, wait.customer)
 end
 
 --- Deletes an event's waiting list. Returns false if entries remain, because a long list needs several transactions.
@@ -204,7 +213,7 @@ function M.forget(tx, customer)
     local found = false
     helpers.each_event(tx, function(event)
         local wait, customer_key = find_entry(tx, event, customer), index_key(event.id, customer)
-        if wait then M.leave(tx, wait) end
+        if wait then remove(tx, event, wait) end
         local stale = tx:get(customer_key) -- An older version may have left a stale index key.
         if stale then tx:set(customer_key, nil) end
         found = found or wait ~= nil or stale ~= nil
@@ -229,16 +238,19 @@ local function choices_for(tx, event, wait)
 end
 
 -- Holds seats for the waiting-list entry `wait`, removes the entry, and returns the order. If no hold can be created,
--- returns nil and a flag. The flag is true if too few seats and standing tickets are free.
-local function offer(tx, event, wait)
+-- returns nil and a flag. The flag is true if too few seats and standing tickets are free. A customer who
+-- `is_present` sees the offer at once, and so needs no extra time.
+local function offer(tx, event, wait, is_present)
     local choices, no_room = choices_for(tx, event, wait)
     local order = helpers.take_first(tx, choices, { customer = wait.customer, hold = tx:settings(event).wait_ttl,
         metadata = json.encode { waited_since = wait.at } })
     if not order then return nil, no_room end
+    local deadline = not is_present and offer_time.deadline(tx, event)
+    if deadline and deadline > order.expires_at then tx:extend(order, deadline, { rules = false }) end
     if wait.contact then tx:set_contact(order, wait.contact) end
     -- Count the order toward the seat limit of the guest's IP address (`wait.network`).
     if wait.network then guest_records.add_order(tx, wait.network, event, order) end
-    M.leave(tx, wait)
+    remove(tx, event, wait)
     tx:emit("wait", { event = event.id, order = order.id, customer = wait.customer })
     return order
 end
@@ -261,9 +273,22 @@ end
 
 -- Returns a table that tracks this transaction's work on one event's waiting list. `made` holds the new orders by entry
 -- key. `tries` counts the entries that were tried, and `served` counts the entries that got seats.
-local function new_work()
-    return { made = {}, served = 0, tries = 0,
+local function new_work(joined)
+    return { made = {}, served = 0, tries = 0, joined = joined,
         too_large = {} } -- For each category, the smallest party size that did not fit.
+end
+
+-- Runs `offer` with the customer's codes that are still usable. The policy may have codes of its own, so a rejected
+-- offer is tried once more without any code. Returns the results of tx:attempt, which undoes a failed offer.
+local function attempt_offer(tx, event, work, wait)
+    local function attempt_with(codes)
+        tx:with_codes(codes, math.tointeger(wait.at) or 0)
+        return tx:attempt(offer, tx, event, wait, wait.key == work.joined)
+    end
+    local codes = code_uses.usable(tx, wait.codes or {}, wait.customer, event, wait.count)
+    local ok, order, no_room = attempt_with(codes)
+    if ok and not order and not no_room and #codes > 0 then return attempt_with {} end
+    return ok, order, no_room
 end
 
 -- Tries to offer seats to one waiting-list entry. Returns false if the event is sold out, so that no later entry needs
@@ -272,9 +297,7 @@ local function try_entry(tx, event, round, work, wait)
     local category = wait.category or ""
     -- Skip the entry if a party of the same size or smaller has already failed to fit in this category.
     if wait.count >= (work.too_large[category] or math.huge) then return true end
-    tx:with_codes(wait.codes or {}, math.tointeger(wait.at) or 0) -- Rules see the waiting customer's voucher codes.
-    -- If `offer` is rejected, tx:attempt undoes its changes and `ok` is false.
-    local ok, order, no_room = tx:attempt(offer, tx, event, wait)
+    local ok, order, no_room = attempt_offer(tx, event, work, wait)
     if ok and no_room then
         work.too_large[category] = wait.count
         -- The event is sold out if the entry wanted just one seat and did not specify a category.
@@ -350,10 +373,11 @@ end
 ---@param tx Tx
 ---@param event Event
 ---@param continues? boolean True to continue where the last transaction stopped. Otherwise all entries are tried.
+---@param joined? string The key of the entry that the current request has added.
 ---@return table<string, Order>
-function M.serve(tx, event, continues)
+function M.serve(tx, event, continues, joined)
     if event.attributes.online_sale == "closed" then return {} end -- Offers resume with `open-event`.
-    local round, work = load_round(tx, event, continues), new_work()
+    local round, work = load_round(tx, event, continues), new_work(joined)
     local key = round_key(event)
     local is_finished, progress = run_round(tx, event, round, work)
     if not is_finished then

@@ -535,3 +535,104 @@ describe("a waiting list", function()
         }
     end)
 end)
+
+describe("a waiting customer's codes", function()
+    local function with_codes(more)
+        local h = house { policy = ("return policy { price = function() return 2000 end, codes = {}, %s }")
+            :format(more or "") }
+        h:play(("set-code OLD voucher --percent 25 --to %d\nset-code GOOD voucher --amount 100"):format(h.now + 1000))
+        return h
+    end
+
+    local SPOILED = {
+        ["has expired"] = function(h) h:pass "1m" end,
+        ["is used up"] = function(h) h:play "add-event 2 'A 1-2'\nbook 2 cy A1 --code OLD" end,
+        ["is for another event"] = function(h) h:play "add-event 2 'A 1-2'\nset-code OLD pass --event 2" end,
+    }
+    for name, spoil in pairs(SPOILED) do
+        it("do not cost the offer if one " .. name, function()
+            local h = with_codes()
+            h:play "wait 1 ann 1 --code old --code good\nwait 1 bob 1"
+            spoil(h)
+            h:grants "cancel-seat 1 A1"
+            assert.equal("bob1", waiting(h))
+            assert.equal(1900, order_of(h, "ann").price)
+        end)
+    end
+
+    it("do not cost the offer if a rule of the policy rejects one", function()
+        local h = with_codes 'rules = { function(_, ask) return not ask.codes.OWN, "this code has expired" end }'
+        h:play "wait 1 ann 1 --code OWN\nwait 1 bob 1\ncancel-seat 1 A1"
+        assert.equal("bob1", waiting(h))
+    end)
+
+    it("do not open a presale once they have expired", function()
+        local h = with_codes 'rules = { function(_, ask) return ask.codes.OLD or ask.customer ~= "ann" end }'
+        h:play "wait 1 ann 1 --code OLD\nwait 1 bob 1"
+        h:pass "1m"
+        h:grants "cancel-seat 1 A1"
+        assert.equal("ann1", waiting(h))
+    end)
+end)
+
+describe("the time of an offer", function()
+    local function ms(text) return require("usher.time").ms("2026-" .. text .. " Europe/Berlin") end
+
+    --- Returns when an offer ends that is made at `now` for an event at `start`.
+    local function deadline(now, start, policy)
+        local h = test.house { rows = { "A: x" }, policy = policy, now = ms(now),
+            events = { ["1"] = { attributes = { start = ("2026-%s Europe/Berlin"):format(start) } } } }
+        h:play "wait 1 ann 1\ncancel-seat 1 A1"
+        return order_of(h, "ann").expires_at
+    end
+
+    it("is a tenth of the time until the event, from 15 minutes to a day", function()
+        assert.equal(ms "05-02 12:00", deadline("05-01 12:00", "07-01 20:00"))
+        assert.equal(ms "05-01 17:00", deadline("05-01 12:00", "05-03 14:00"))
+        assert.equal(ms "05-01 19:15", deadline("05-01 19:00", "05-01 20:00"))
+        assert.equal(ms "05-01 20:45", deadline("05-01 20:30", "05-01 20:00"))
+    end)
+
+    it("lasts until the morning instead of ending at night, if the event leaves time for that", function()
+        assert.equal(ms "05-02 10:00", deadline("05-01 21:00", "05-02 20:00"))
+        assert.equal(ms "05-02 10:00", deadline("05-02 03:00", "05-02 20:00"))
+        assert.equal(ms "03-29 10:00", deadline("03-27 23:30", "07-01 20:00")) -- The clocks change in that night.
+        assert.equal(ms "05-02 09:00", deadline("05-01 23:00", "05-02 11:00"))
+        assert.equal(ms "05-01 22:15", deadline("05-01 22:00", "05-01 23:00"))
+    end)
+
+    it("is the policy's wait_ttl if that is set, also for productions", function()
+        assert.equal(ms "05-01 23:15", deadline("05-01 23:00", "07-01 20:00", "return policy { wait_ttl = '15m' }"))
+        local policy = require("engine.policy").policy
+        assert.is_true(policy({ wait_ttl = "5m" }).rulesets["usher.productions"].wait_ttl_is_set)
+        assert.is_false(policy({ productions = { wait_ttl = "5m" } }).wait_ttl_is_set)
+    end)
+
+    it("is short if the seats are free at once, so that `wait` is no way to a long hold", function()
+        local h = test.house { rows = { "A: ." }, events = { ["1"] = { attributes = { start = "2026-07-01 20:00" } } } }
+        h:grants("wait 1 ann 1", { expires_at = h.now + 15 * 60000 })
+    end)
+end)
+
+describe("a waiting list entry", function()
+    it("is reported to plugins when its customer leaves", function()
+        local h = house()
+        h:install [[return plugin { name = "p",
+            hooks = { unwait = function(tx, event, customer) tx:set(customer, event.id) end } }]]
+        h:play "wait 1 ann 1\nunwait 1 ann"
+        assert.equal("1", h:plugin_data("p", "ann"))
+    end)
+
+    it("is rejected if its codes or ticket types are large", function()
+        local h = house { rows = { "A: x" }, areas = { FLOOR = 1000 } }
+        h:grants "book 1 cy FLOOR*1000"
+        local many = { "wait", "1", "ann", "1" }
+        for i = 1, 200 do table.move({ "--code", ("x"):rep(30) .. i }, 1, 2, #many + 1, many) end
+        for _, line in ipairs { many, "wait 1 ann 1 --code " .. ("x"):rep(5000), "wait 1 ann 0 1=" .. ("x"):rep(5000),
+            "wait 1 ann 0 1000=concession" } do
+            h:refuses(line, { code = "TOOBIG" })
+        end
+        assert.equal("", waiting(h))
+        h:grants("wait 1 ann 10 90=child --code " .. ("x"):rep(1000), { place = 1 })
+    end)
+end)

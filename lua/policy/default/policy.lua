@@ -13,6 +13,5 @@ return policy {
     name = "default",
     hold_ttl = "10m",
     hold_max = "30m",
-    wait_ttl = "15m",
     rules = {},
 }

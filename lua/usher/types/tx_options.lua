@@ -126,6 +126,7 @@
 ---@field hold_ttl integer How long a new hold lasts.
 ---@field hold_max integer How long a hold may last with extensions, counted from when the seats were first held.
 ---@field wait_ttl integer How long a hold offered by the waiting list lasts. It never exceeds `hold_max`.
+---@field wait_ttl_is_set boolean Whether the policy sets `wait_ttl`. If not, `wait_ttl` is only the shortest time.
 ---@field late_confirm boolean|nil Whether an expired hold can still be confirmed.
 ---@field rules Rule[] The rules, in the order in which they run.
 ---@field price nil|fun(tx: Tx, ask: Ask, seat: Place): integer The price function.

@@ -9,10 +9,12 @@ import { translate } from "../shared/text.js";
 const OFFER_EXTENSION_MS = 120000;
 const ANNOUNCE_AT_S = [300, 60]; // Screen readers announce the countdown when this many seconds remain.
 
-/** Formats a duration as minutes and seconds, such as "9:05". @param {number} ms */
+/** Formats a duration such as "9:05" or "23:09:05". @param {number} ms */
 function formatDuration(ms) {
     const seconds = Math.max(0, Math.ceil(ms / 1000));
-    return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
+    const hours = Math.floor(seconds / 3600), minutes = Math.floor(seconds / 60) % 60;
+    const parts = hours > 0 ? [hours, minutes, seconds % 60] : [minutes, seconds % 60];
+    return parts.map((part, i) => String(part).padStart(i > 0 ? 2 : 1, "0")).join(":");
 }
 
 /** Creates the countdown to a hold's expiry. In the result, `element` shows the remaining time, `question` is the

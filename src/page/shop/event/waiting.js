@@ -44,13 +44,14 @@ export function createWaiting(event, categories, offered) {
      * @param {Criteria} criteria @param {string} [address] The email address to notify when seats are offered. */
     async function join(criteria, address) {
         try {
-            // Register the email address before joining, because seats may be offered immediately.
-            if (address && addressRoute) await request("POST", addressRoute, { event, email: address, language: language() });
             const response = await requestSeats("wait", { event, count: criteria.count, category: criteria.category });
             // `response.place` is the buyer's position on the waiting list. It is absent if they are not on the list.
-            saveRequest(event, response.place ? criteria : null);
+            saveRequest(event, response.place ? { ...criteria, mailed: criteria.mailed && !address } : null);
             if (response.order) return offered(response);
             if (!response.place) return showForm();
+            // The route accepts an address only from a buyer who is on the list.
+            if (address && addressRoute) await request("POST", addressRoute, { event, email: address, language: language() });
+            saveRequest(event, criteria);
             fill(element, h("h2", { id: "waiting" }, translate("in-line", { place: response.place })),
                 h("p", null, translate(criteria.mailed ? "in-line-mail" : "in-line-text", { count: criteria.count })),
                 h("button", { type: "button", onclick: leave }, translate("leave-line")));
