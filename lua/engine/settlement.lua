@@ -104,6 +104,7 @@ local function rejection_of(step, tx, payment_attempt, payment)
     -- A rejection's message has the placeholder SEAT for the seat's label.
     return (tostring(problem.message):gsub("SEAT", function() return problem.seat end))
 end
+M.rejection_of = rejection_of
 
 --- Applies the money `received` to a payment attempt that has no payment yet, and sets the attempt's status. The status
 --- is "paid" if the money pays for the orders, "returned" if the money must be refunded, and "unmatched" if the money

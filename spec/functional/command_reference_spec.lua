@@ -147,6 +147,12 @@ describe("the examples of commands", function()
         PREPARE["start-payment"](words)
         words.P3F9, words.cs_123 = must("start-payment", words["7H2K"], "--provider", "stripe").payment, words["7H2K"]
     end
+    PREPARE["transfer-received"] = function(words)
+        PREPARE["start-payment"](words)
+        words.RF18X7 = "RF18" .. words["7H2K"]
+        must("set-payment", must("start-payment", words["7H2K"], "--provider", "transfer").payment,
+            "--reference", words.RF18X7)
+    end
     for _, name in ipairs { "set-payment", "expire-payment", "payment", "payments" } do
         PREPARE[name] = PREPARE.settle
     end

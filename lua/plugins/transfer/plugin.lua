@@ -1,6 +1,5 @@
 -- Lets buyers pay by bank transfer until a deadline. Staff record the money with `transfer-received` when it arrives.
 -- See docs/guides/online-payments.md.
-local money = require "usher.money"
 
 --- Returns a creditor reference (ISO 11649) for an attempt. Its check digits let banks catch a typing error.
 local function creditor_reference(attempt_id)
@@ -32,37 +31,15 @@ local function fetch(_, attempt)
     return { status = is_open and "open" or "expired" }
 end
 
---- Implements the command `transfer-received`, with which staff record a transfer from a bank statement. It finds the
---- payment attempt by the transfer's reference, ignoring case and spaces, and records the amount as paid. A
---- transfer that arrives after the deadline books the seats only if they are still available.
-local function record_transfer(_, req)
-    local attempt, message, code = usher.payment { (req.reference:upper():gsub("%s", "")), provider = "transfer" }
-    if not attempt then return nil, message, code end
-    local amount, problem = money.parse(req.amount, attempt.currency)
-    if not amount then return nil, problem, "BADARG" end
-    return usher.settle { attempt.payment, amount, attempt.currency }
-end
-
 return plugin(require("usher.payments").definition {
-    name = "transfer", version = "1.0", summary = "Takes payments by bank transfer", label = "Bank transfer",
+    name = "transfer", version = "1.1", summary = "Takes payments by bank transfer", label = "Bank transfer",
     settings = {
         holder = { "string", help = "the name of the account's holder" },
-        iban = { "string", help = "the account's IBAN" },
-        bic = { "string", optional = true, help = "the bank's BIC" },
+        iban = { "iban", help = "the account's IBAN" },
+        bic = { "bic", optional = true, help = "the bank's BIC" },
         deadline = { "duration", default = "7d", help = "how long the seats are held, at most 30 days" },
         poll = { "duration", default = "1h", help = "how often to check whether the deadline has passed" },
     },
-    ttl = function(ctx) return ctx.settings.deadline end,
+    slow = true, ttl = function(ctx) return ctx.settings.deadline end,
     start = start, fetch = fetch,
-    commands = {
-        command {
-            name = "transfer-received", kind = "node", group = "orders", access = "operator",
-            summary = "Record a bank transfer from the account's statement", example = "transfer-received RF18X7 35.00",
-            args = {
-                { "reference", "string", help = "the reference on the statement" },
-                { "amount", "string", help = "the amount as on the statement, such as 35.00" },
-            },
-            run = record_transfer,
-        },
-    },
 })
