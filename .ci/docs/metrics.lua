@@ -4,8 +4,10 @@ local markdown = require "lib.markdown"
 
 local LABELS = {
     rule = "The name of a rule. A plugin's rule has the form `PLUGIN/NAME`.",
+    cause = "What [prevents sales](../guides/monitor.md#when-nothing-can-be-sold): `leader`, `disk`, `policy`, `jobs` "
+        .. "or `payment`.",
     command = "The command's name. Unknown commands, and any beyond the first 127, are counted as `other`.",
-    event = "The event's ID. Only the first 500 open events are exported.",
+    event = "The event's ID. Only the next 500 events by start time are exported.",
     limit = "A key of [`web.capacity`](configuration.md#webcapacity): `connections`, `requests` or `lag_ms`.",
     member = "The member's address.",
     outcome = "For requests, `OK` or the [error code](errors.md). For webhooks, `taken` if the receiver accepted the "
