@@ -88,6 +88,8 @@ function PluginContext:keys(prefix, after) end
 ---@field form_all table<string, any[]> All values of each field.
 ---@field user? User The caller of a route that needs a login.
 ---@field guest? string The customer ID of the caller of a `guest` route.
+---@field guests? table<string, true> The customers whose orders that caller may use: `guest`, and those whose personal
+--- links the browser has opened.
 ---@field address string The client's IP address.
 ---@field site string The node's public URL, without a trailing slash.
 

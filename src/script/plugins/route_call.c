@@ -312,6 +312,12 @@ static void push_route_request(lua_State *L, const struct route_request *r)
     set_span(L, "site", r->site);
     if (r->guest != NULL) {
         script_set_string(L, "guest", r->guest);
+        lua_newtable(L);
+        for (const char *const *customer = r->guests; *customer != NULL; customer++) {
+            lua_pushboolean(L, 1);
+            lua_setfield(L, -2, *customer);
+        }
+        lua_setfield(L, -2, "guests");
     } else if (r->user != NULL) {
         /* Set req.user. push_context() pushes a temporary table whose field `user` already has the
          * required form. */
