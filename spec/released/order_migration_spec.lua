@@ -1,4 +1,4 @@
---- Orders that a release stored are migrated to typed fields, and look the same afterward.
+--- Orders that 0.1.0 or 0.2.0 stored are migrated to typed fields, and look the same afterward.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local releases = require "spec.support.released"
@@ -45,7 +45,7 @@ local function upgrade(c, i)
     c:start(i)
 end
 
-for _, release in ipairs(releases) do
+for _, release in ipairs { releases[1], releases[2] } do
     it("the orders of version " .. release.version .. " open whole and are migrated without a trace", function()
         local modern, shop = release.feature_level > 1, shop_support.start()
         local c = cluster.new { n = 1, program = release.program,

@@ -12,7 +12,7 @@ for _, release in ipairs(releases) do
             local current = cluster.new { n = 1 }
             current_level = process.wait_for("a new cluster raises its feature level", 20, function()
                 local level = current:must(1, "status").feature_level
-                return level >= releases[#releases].feature_level and level
+                return level > releases[#releases].feature_level and level
             end)
             current:close()
             seat, booked = 0, {}
@@ -20,6 +20,11 @@ for _, release in ipairs(releases) do
             local profile = release.feature_level > 1 and PROFILE or PROFILE:gsub(", outgoing.*", "")
             c = cluster.new { program = release.program, profile = profile }
             c:must(1, "add-event", "1", '[{"row":"A","seats":99}]')
+            for i = 1, 3 do
+                process.wait_for("the release's feature level is active", 20, function()
+                    return c:must(i, "status").feature_level == release.feature_level
+                end)
+            end
         end)
         teardown(function() c:close() end)
 

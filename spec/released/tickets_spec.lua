@@ -1,8 +1,8 @@
---- Tickets that a released version has sold show only their order's ID, and must still admit after an upgrade.
+--- Tickets that 0.1.0 or 0.2.0 has sold show only their order's ID, and must still admit after an upgrade.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 
-for _, release in ipairs(require "spec.support.released") do
+for _, release in ipairs { table.unpack(require "spec.support.released", 1, 2) } do
     describe("tickets sold by version " .. release.version, function()
         it("admit by their order's ID until the order is given away or reissued", function()
             local c = cluster.new { n = 1, program = release.program }

@@ -3,6 +3,7 @@
 local releases = {
     { version = "0.1.0", commit = "bb491b8", feature_level = 1 },
     { version = "0.2.0", commit = "b86cdf2", feature_level = 2 },
+    { version = "0.3.0", commit = "4cc4038a", feature_level = 3 },
 }
 
 for _, release in ipairs(releases) do

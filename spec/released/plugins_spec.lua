@@ -1,0 +1,124 @@
+--- A cluster keeps the copies of the shipped plugins that it has installed, so a release's plugins must keep working.
+local cluster = require "spec.support.cluster"
+local json = require "cjson"
+local plugin_cluster = require "spec.support.plugin_cluster"
+local process = require "spec.support.process"
+local uv = require "luv"
+
+local SELLING = { "test-pay", "mail", "self-service", "sales-report", "blocklist" }
+local PROFILE = [[plugins = { ["test-pay"] = { secrets = { allow = "free tickets" } } },
+    mail = { from = "tickets@venue.example", relay = "smtp://127.0.0.1:%d", tls = "none" }]]
+
+local function plugins_with_specs(release)
+    local names, folder = {}, assert(uv.fs_scandir(release.tree .. "/lua/plugins"))
+    for name in function() return uv.fs_scandir_next(folder) end do
+        if os.execute(("ls %s/lua/plugins/%s/*_spec.lua >/dev/null 2>&1"):format(release.tree, name)) then
+            names[#names + 1] = name
+        end
+    end
+    assert(#names >= 6)
+    return names
+end
+
+local function describe_plugins(release)
+    for _, name in ipairs(plugins_with_specs(release)) do
+        it("pass the released specs of " .. name, function()
+            local status, out, err = process.run({ cluster.usher, "plugin", "test",
+                release.tree .. "/lua/plugins/" .. name }, { seconds = 300 })
+            assert.equal(0, status, out .. err)
+            assert.matches("[1-9]%d* successes / 0 failures / 0 errors", out)
+        end)
+    end
+
+    it("keep selling, mailing and refunding after the upgrade, and after their own update", function()
+        local relay_port = cluster.free_port()
+        local c = plugin_cluster.new { n = 1, program = release.program, profile = PROFILE:format(relay_port),
+            web = 'url = "http://localhost"' }
+        local relay = process.start({ "/usr/bin/python3", "spec/support/mail_relay.py", tostring(relay_port) },
+            { out = c.dir .. "/relay.out" })
+        finally(function()
+            relay:kill()
+            c:close()
+        end)
+        process.wait_for("the relay", 30, function() return relay:output():find "ready" end)
+        c:must(1, "deploy-policy", "return policy { price = function() return 2500 end }")
+        c:must(1, "add-event", "1", '[{"row":"A","seats":9}]', "--currency", "EUR")
+
+        local function install(program)
+            for _, name in ipairs(SELLING) do
+                process.wait_for(name .. " is installed", 60, function()
+                    local status, out, err = process.run { program, "--at", c:addresses(), "plugin", "install",
+                        "usher:" .. name, "--yes" }
+                    return status == 0, out .. err
+                end)
+            end
+        end
+
+        local function post(buyer, path, body)
+            return process.wait_for("POST " .. path, 30, function()
+                local jar = c.dir .. "/" .. buyer
+                local status, response = c.web:post(1, path, body, "-b", jar, "-c", jar)
+                return status == 200 and response, json.encode(response)
+            end)
+        end
+
+        --- Returns the buyer's order and the page of the payment provider.
+        local function check_out(buyer, seat)
+            local order = post(buyer, "/shop/hold", { event = "1", seats = { seat } }).order
+            post(buyer, "/shop/contact",
+                { order = order, contact = { name = buyer, email = buyer .. "@example.org", consent = true } })
+            return order, post(buyer, "/x/test-pay/pay", { orders = { order }, amount = 2500 }).url
+        end
+
+        local function wait_for_mail(buyer, subject)
+            process.wait_for(("the mail '%s' to %s"):format(subject, buyer), 60, function()
+                for line in relay:output():gmatch "({[^\n]+)\n" do
+                    local mail = json.decode(line)
+                    if mail.recipients[1] == buyer .. "@example.org" and mail.headers.subject:find(subject) then
+                        return true
+                    end
+                end
+                return nil, relay:output() .. c:logs()
+            end)
+        end
+
+        local function pay(buyer, order, page)
+            process.wait_for("the order is paid", 60, function()
+                process.run { "curl", "-sL", "-d", "outcome=paid", c.web:address(1, page:match "/x/.*"),
+                    "--connect-to", ("localhost:80:localhost:%d"):format(c.port) }
+                return c:must(1, "order", order).paid == 2500, c:logs()
+            end)
+            wait_for_mail(buyer, "tickets")
+        end
+
+        local function cancel(order)
+            c:must(1, "cancel", order)
+            process.wait_for("the refund is made", 60, function()
+                return c:must(1, "ledger", "--owed")[1] == nil and c:must(1, "order", order).paid == 0, c:logs()
+            end)
+        end
+
+        install(release.program)
+        local ann, ann_page = check_out("ann", "A1")
+        pay("ann", ann, ann_page)
+        local bob, bob_page = check_out("bob", "A2")
+        assert.equal(0, c:stop(1))
+        c.nodes[1].program = nil
+        c:start(1)
+        c:ready()
+        pay("bob", bob, bob_page)
+        pay("cid", check_out("cid", "A3"))
+        cancel(ann)
+
+        local dan, dan_page = check_out("dan", "A4")
+        install(cluster.usher)
+        pay("dan", dan, dan_page)
+        cancel(bob)
+    end)
+end
+
+for _, release in ipairs(require "spec.support.released") do
+    if release.feature_level >= 3 then
+        describe("the plugins of version " .. release.version, function() describe_plugins(release) end)
+    end
+end
