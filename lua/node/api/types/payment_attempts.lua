@@ -19,8 +19,11 @@ object("PaymentAttempt", "One attempt to pay for orders at a payment provider.",
     { "closed_at?", "time", "When it was settled, failed or expired." },
     { "reference?", "string", "The provider's ID of the checkout." },
     { "data?", "table<string, any>", "The fields that `set-payment` stored." },
-    { "received?", "ReceivedPayment", "What `settle` reported." },
-    { "reason?", "string", "Why the status is `returned` or `unmatched`, as text for staff." },
+    { "received?", "ReceivedPayment", "What `settle` reported, or the sum of the bank transfers." },
+    { "reason?", "string", "Why money was returned or is unmatched, as text for staff." },
+    { "instalments?", "Instalment[]", "The bank transfers that `transfer-received` has recorded." },
+    { "due?", "money", "For `transfer-received`, what the orders still cost." },
+    { "refund_owed?", "money", "For `transfer-received`, what is owed back for the orders." },
     { "resolved?", "boolean", "True if an `unmatched` payment has been dealt with." },
     { "already?", "boolean", "True if the request changed nothing." },
     declare.INDEX,
@@ -29,6 +32,12 @@ object("PaymentAttempt", "One attempt to pay for orders at a payment provider.",
 object("PaymentPart", "One order of a payment attempt.", {
     { "order", "string", "The order's ID." },
     { "amount", "money", "Its balance when the attempt started." },
+})
+
+object("Instalment", "One bank transfer of a payment attempt.", {
+    { "amount", "money", "The amount." },
+    { "at", "time", "When it was recorded." },
+    { "id?", "string", "The `--id` that it was recorded with." },
 })
 
 object("ReceivedPayment", "The money that a provider received.", {

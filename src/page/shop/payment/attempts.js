@@ -8,7 +8,8 @@ import { embedded } from "../frame.js";
 
 /** @typedef {import("../what.js").Order} Order */
 /** The details for a bank transfer. `until` is the deadline for the payment.
- * @typedef {{ holder: string, iban: string, bic?: string, reference: string, until: number }} Instructions */
+ * @typedef {{ holder: string, iban: string, bic?: string, reference: string, until: number,
+ *   amount?: number }} Instructions */
 /** The fields of a payment attempt that a provider's plugin returns to the buyer.
  * @typedef {{ provider: string, payment: string, status: "open"|"failed"|"expired"|"paid"|"returned"|"unmatched",
  *   orders: string[], amount: number, currency: string, expires_at: number, url?: string,

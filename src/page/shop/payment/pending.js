@@ -17,10 +17,10 @@ const inGroups = (text) => text.replace(/\s/g, "").replace(/.{4}(?!$)/g, "$& ");
 
 /** Returns the details that the buyer needs for a bank transfer.
  * @param {Attempt} attempt @param {import("./attempts.js").Instructions} instructions */
-function transferDetails(attempt, { holder, iban, bic, reference, until }) {
+function transferDetails(attempt, { holder, iban, bic, reference, until, amount }) {
     const date = new Date(until).toLocaleString(locale(), { dateStyle: "long", timeStyle: "short" });
     const rows = [["holder", holder], ["iban", iban && inGroups(iban)], ["bic", bic],
-        ["amount", money(attempt.amount, attempt.currency)], ["reference", reference]];
+        ["amount", money(amount ?? attempt.amount, attempt.currency)], ["reference", reference]];
     return [h("p", null, translate("transfer-text", { date })), h("dl", { class: "transfer" }, rows.map(([name, value]) =>
         value && h("div", null, h("dt", null, translate(`transfer-${name}`)), h("dd", null, value))))];
 }
