@@ -1,6 +1,6 @@
 -- Cluster profiles. `usher@0` runs node 0 of the profile `default`, and `usher@1` runs node 1.
--- A node's address is permanent, so choose it before the first start. Use a host name or IP address
--- that the other machines can reach, and install the same file on every machine.
+-- A node keeps its host name and port for good, although the IP address behind the name may change.
+-- Use names that the other machines can reach, and install the same file on every machine.
 -- /usr/share/doc/usher/reference/configuration.md describes all keys.
 -- After editing, run `usher config check` and then `systemctl enable --now usher@0`.
 return {

@@ -316,7 +316,9 @@ bool proxy_detected(const struct http_exchange *x);
 void proxy_client(const struct http_exchange *x, uint8_t out[16]);
 /* Returns true if the client uses HTTPS. */
 bool proxy_secure(const struct http_exchange *x);
-/* Returns the host name and port that the client used to reach this node or its proxy. */
+/* Returns the host and optional port for links to this site: that of `web.url` if it is set, and
+ * otherwise that of a trusted proxy's headers or of the request itself. Without `web.url`, the
+ * client can choose it, and it is empty for an HTTP/1.0 request that names no host. */
 struct span proxy_host(const struct http_exchange *x);
 /* Returns the path prefix that precedes the node's own paths in links, such as "/tickets". It is
  * empty if the node is at the root or does not know its prefix. */
