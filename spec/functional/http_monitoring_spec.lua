@@ -43,6 +43,26 @@ describe("monitoring", function()
         return found
     end
 
+    it("counts the seats of the next 500 events, and of none that is over", function()
+        local port = cluster.free_port()
+        local single = cluster.new { n = 1, profile = ('web = { listen = "localhost:%d" }'):format(port) }
+        local client = assert(single:connect(1))
+        finally(function()
+            client:close()
+            single:close()
+        end)
+        local function add(id, start)
+            assert(client:call("add-event", id, "A 1-2", "--attributes", json.encode { start = start }))
+        end
+        add("over", "2001-01-01T20:00Z")
+        for i = 1, 500 do add("later" .. i, "2099-01-01T20:00Z") end
+        add("running", os.date("!%Y-%m-%dT%H:%MZ", os.time() - 600))
+        local text = select(2, curl.new(port):get(1, "/metrics"))
+        assert.equal(500, select(2, text:gsub('\nusher_seats{[^}]*"free"', "")))
+        assert.falsy(text:find('event="over"', 1, true))
+        assert.truthy(text:find('event="running"', 1, true))
+    end)
+
     it("follows the Prometheus conventions for names, types and units", function()
         local status, text, headers = web:get(1, "/metrics")
         assert.equal(200, status)

@@ -7,15 +7,18 @@
  * Metric names include their unit, and counters end in _total. Except for the counters in
  * metrics.h, all values are read from the current state on each request. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/json.h"
+#include "base/mem.h"
 #include "cluster/recovery/archiver.h"
 #include "net/http/connection/http_conn.h"
 #include "net/http/endpoints/metrics.h"
 #include "net/http/overload/http_overload.h"
 #include "net/resp/resp.h"
+#include "policy/objects/event_time.h"
 #include "store/ledger/ledger.h"
 
 /* ---- Health ------------------------------------------------------------------------------- */
@@ -101,20 +104,51 @@ static void put_label(struct buf *b, struct span s)
     }
 }
 
-/* Appends the seat counts by status, for at most METRICS_EVENTS_MAX open events. */
-static void put_seats(struct buf *b, const struct store *s)
+struct upcoming_event {
+    int64_t start_ms; /* INT64_MAX if the event has no start time. */
+    const struct event *ev;
+};
+
+/* Sorts by start time, and puts the newest of the events without one first. */
+static int compare_upcoming(const void *a, const void *b)
 {
-    unsigned events_left = METRICS_EVENTS_MAX;
-    put_head(b, "usher_seats", "gauge", "Seats of open events, by status.");
-    for (const struct event *ev = NULL;
-         events_left > 0 && (ev = store_event_next(s, ev)) != NULL;) {
-        for (int status = 0; ev->open && status < SEAT_STATUS_COUNT; status++) {
+    const struct upcoming_event *x = a, *y = b;
+    if (x->start_ms != y->start_ms) {
+        return x->start_ms < y->start_ms ? -1 : 1;
+    }
+    return x->ev->number > y->ev->number ? -1 : x->ev->number < y->ev->number;
+}
+
+/* Appends the seat counts by status, for the next METRICS_EVENTS_MAX events that are open and not
+ * over. */
+static void put_seats(struct buf *b, const struct store *s, uint64_t now_ms)
+{
+    struct upcoming_event *events = mem_alloc((store_event_total(s) + 1) * sizeof *events);
+    size_t count = 0;
+    if (events == NULL) {
+        b->failed = true;
+        return;
+    }
+    for (const struct event *ev = NULL; (ev = store_event_next(s, ev)) != NULL;) {
+        struct event_time time = { 0 };
+        if (ev->open) {
+            event_time_read(ev->attributes, NULL, &time);
+        }
+        if (ev->open && (!time.known || time.end_ms > (int64_t)now_ms)) {
+            events[count++] = (struct upcoming_event){ time.known ? time.start_ms : INT64_MAX, ev };
+        }
+    }
+    qsort(events, count, sizeof *events, compare_upcoming);
+    put_head(b, "usher_seats", "gauge", "Seats of open events that are not over, by status.");
+    for (size_t i = 0; i < count && i < METRICS_EVENTS_MAX; i++) {
+        const struct event *ev = events[i].ev;
+        for (int status = 0; status < SEAT_STATUS_COUNT; status++) {
             buf_put_str(b, "usher_seats{event=\"");
             put_label(b, ev->id);
             buf_printf(b, "\",state=\"%s\"} %u\n", seat_status_name(status), ev->counts[status]);
         }
-        events_left -= ev->open ? 1 : 0;
     }
+    mem_free(events);
 }
 
 /* Appends the metrics for refunds that are owed and have not been made. */
@@ -146,7 +180,7 @@ static void put_store(struct buf *b, const struct store *s, uint64_t now_ms)
     put_one(b, "usher_orders_live", "gauge", "Held and booked orders.", (double)stats.orders_live);
     put_one(b, "usher_state_bytes", "gauge", "Memory used by the replicated state.",
             (double)stats.bytes);
-    put_seats(b, s);
+    put_seats(b, s, now_ms);
     put_refunds(b, s, now_ms);
 }
 
