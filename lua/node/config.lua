@@ -1,6 +1,7 @@
 --- Validates the profiles that a configuration file returns and resolves one of them for the node.
 --- Errors are raised as `{ path = , message = }`, where `path` is the full path of the key.
 local profile_keys = require "node.config_keys"
+local shared_settings = require "node.shared_settings"
 local types = require "node.config_types"
 
 local fail, sorted_keys = types.fail, types.sorted_keys
@@ -273,9 +274,10 @@ function M.resolve(profiles, options)
     -- profile. A manually started node then has the same `shared` value as the demo's nodes, and can join them.
     local shared, source = shared_text(profile, quote), source_of(profile)
     local guests_source = profile.web and profile.web.guests and source_of(profile.web.guests) or ""
+    local settings = shared_settings.list(profile_keys, profile)
     if options.demo then adapt_for_demo(profile) end
     local resolved = with_defaults(types.record(profile_keys), profile)
-    resolved.profile, resolved.file = options.profile, options.file
+    resolved.profile, resolved.file, resolved.settings = options.profile, options.file, settings
     -- `source` is the profile as Lua source text. A later reload passes it back in `options.running`.
     resolved.source, resolved.reloaded, resolved.need_restart = source, differences.reloaded, differences.need_restart
     local json = ('{"profile":%s,"file":%s,%s}'):format(quote(options.profile), quote(options.file),

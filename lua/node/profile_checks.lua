@@ -1,13 +1,17 @@
 --- The checks of `doctor` that compare the members' profiles and secrets.
 local M = {}
 
---- The hashes that `doctor` compares to find cluster members with different profiles. The first difference is reported,
---- so the hashes of single settings come before the general `profile_hash`. Older versions of Usher report only
+local NAMES_MAX = 8 -- How many differing settings a row names.
+local ADVICE = "copy the same files and variables to each node, and run `reload` on it; restart it if a variable has "
+    .. "changed, or if `reload` lists a key in `need_restart`"
+
+--- The hashes that are compared if the fingerprints of two members cannot be. The first difference is reported, so the
+--- hashes of single settings come before the general `profile_hash`. Older versions of Usher report only
 --- `profile_hash`.
 local PARTS = {
-    { key = "users_hash", what = "users or passwords", action = "run `reload` on it" },
-    { key = "limits_hash", what = "limits for guests", action = "run `reload` on it" },
-    { key = "profile_hash", action = "run `reload` on it; restart it if that lists a key in `need_restart`" },
+    { key = "users_hash", what = "users or passwords" },
+    { key = "limits_hash", what = "limits for guests" },
+    { key = "profile_hash" },
 }
 
 --- Builds one row of the `doctor` report.
@@ -29,17 +33,78 @@ local function differing(members, key)
     end
 end
 
---- Returns the row of the `doctor` report that says whether all members run the same configuration profile.
-local function check_profiles(members)
-    for _, part in ipairs(PARTS) do
-        local first, other = differing(members, part.key)
-        if first then
-            return row("profile", "warn", ("%s and %s run different profiles%s"):format(first.address, other.address,
-                part.what and ": their " .. part.what .. " differ" or ""),
-                "copy the same files to each node, and " .. part.action)
+--- Returns whether two lists of secrets at `path` have a secret in common, as they do at each step of a rotation.
+local function share_a_secret(path, ours, theirs)
+    local seen, i = {}, 1
+    while ours[path .. ".#" .. i] do
+        seen[ours[path .. ".#" .. i]], i = true, i + 1
+    end
+    for k = 1, i - 1 do
+        local fingerprint = theirs[path .. ".#" .. k]
+        if fingerprint > 0 and seen[fingerprint] then return true end
+    end
+    return false
+end
+
+--- Compares two members' fingerprints (src/script/fingerprints.h). Returns the sorted paths of the settings that
+--- differ, and of those that are being rotated. A setting is not named if one of its parts is.
+---@param ours table<string, integer>
+---@param theirs table<string, integer>
+---@return string[] different
+---@return string[] rotating
+local function compare_settings(ours, theirs)
+    local paths, has_named_part, different, rotating = {}, {}, {}, {}
+    for path, fingerprint in pairs(ours) do
+        if fingerprint ~= theirs[path] and math.min(fingerprint, theirs[path]) >= 0 and not path:find "%.#%d+$" then
+            paths[#paths + 1] = path
+            for dot in path:gmatch "()%." do has_named_part[path:sub(1, dot - 1)] = true end
         end
     end
-    return row("profile", "ok", "the same profiles everywhere")
+    table.sort(paths)
+    for _, path in ipairs(paths) do
+        if not has_named_part[path] then
+            table.insert(share_a_secret(path, ours, theirs) and rotating or different, path)
+        end
+    end
+    return different, rotating
+end
+
+local function names_of(paths)
+    local more = #paths > NAMES_MAX and (" and %d more"):format(#paths - NAMES_MAX) or ""
+    return table.concat(paths, ", ", 1, math.min(#paths, NAMES_MAX)) .. more
+end
+
+--- Compares the profiles of two members. Returns the end of a sentence about the difference, or nil if there is none,
+--- and the names of the secrets whose rotation has reached only one of them, or nil.
+local function compare_profiles(a, b)
+    if a.vitals.settings and b.vitals.settings and a.vitals.secret_id == b.vitals.secret_id then
+        local different, rotating = compare_settings(a.vitals.settings, b.vitals.settings)
+        return different[1] and ": they differ in " .. names_of(different), rotating[1] and names_of(rotating)
+    end
+    for _, part in ipairs(PARTS) do
+        if differing({ a, b }, part.key) then return part.what and ": their " .. part.what .. " differ" or "" end
+    end
+end
+
+--- Compares each member's profile with this node's, and appends the rows `profile` and `rotation`.
+local function check_profiles(members, rows)
+    local own, rows_before, rotations, in_full = members[1], #rows, {}, 0
+    for _, member in ipairs(members) do
+        if member.self then own = member end
+    end
+    for _, member in ipairs(members) do
+        local difference, rotating = compare_profiles(own, member)
+        local pair = ("%s and %s"):format(own.address, member.address)
+        rows[#rows + 1] = difference and row("profile", "warn", pair .. " run different profiles" .. difference, ADVICE)
+        rotations[#rotations + 1] = rotating and row("rotation", "warn",
+            ("%s are at different steps of rotating %s"):format(pair, rotating), "finish this step on every node")
+        if member.vitals.settings and member.vitals.secret_id == own.vitals.secret_id then in_full = in_full + 1 end
+    end
+    if #rows == rows_before then
+        rows[#rows + 1] = row("profile", "ok", "the same profiles everywhere" .. (in_full == #members and ""
+            or "; some keys are not compared during an upgrade or a rotation of the secret"))
+    end
+    table.move(rotations, 1, #rotations, #rows + 1, rows)
 end
 
 --- Returns the `doctor` row about the progress of replacing the cluster secret. `total` is the number of all members,
@@ -91,13 +156,13 @@ local function check_guests(profile)
         "before the shop is public, set web.guests = { share = 0.25 } (docs/guides/hoarding.md)")
 end
 
---- Appends up to three rows to the `doctor` report. The row `profile` is always added. The row `secret` is added if the
+--- Appends rows to the `doctor` report. The row `profile` is always added. The row `secret` is added if the
 --- profile has a cluster secret, and the row `guests` if the web shop is enabled.
 ---@param rows table[] The rows of `doctor`.
 ---@param view DoctorView
 function M.add(rows, view)
     local node, members, total = view.node, view.fresh, #view.members
-    rows[#rows + 1] = check_profiles(members)
+    check_profiles(members, rows)
     if node.config().secret then rows[#rows + 1] = check_secrets(members, total) end
     rows[#rows + 1] = check_guests(node.config()) -- The result is nil if the web shop is disabled.
 end

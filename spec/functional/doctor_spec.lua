@@ -102,6 +102,94 @@ describe("doctor", function()
     end)
 end)
 
+describe("doctor's comparison of profiles", function()
+    local OLD, NEW = ("a"):rep(32), ("b"):rep(32)
+    local BASE = {
+        secret = '"the first cluster secret"',
+        backup_key = ("%q"):format(OLD),
+        mail = '{ relay = "smtp://localhost:1", from = "a@venue.example", user = "a", password = "hunter2" }',
+        plugins = '{ stripe = { secrets = { key = "sk_live_1" } } }',
+    }
+    local c, plain
+
+    local function write_profile(changes)
+        local keys, lines = {}, {}
+        for _, source in ipairs { BASE, changes } do
+            for key, value in pairs(source) do keys[key] = value end
+        end
+        for key, value in pairs(keys) do lines[#lines + 1] = ("%s = %s"):format(key, value) end
+        cluster.write(c.config, (plain:gsub("KEYS", table.concat(lines, ", "))))
+    end
+
+    --- Restarts node 2 with these changes, and returns the rows `profile` and `rotation` of node i without addresses.
+    local function findings(changes, i)
+        if changes then
+            if c:running(2) then c:kill(2) end
+            write_profile(changes)
+            c:start(2)
+            c:ready()
+            local index = c:must(1, "set", "marker", tostring(process.now())).index
+            process.wait_for("new status reports", 30, function()
+                for _, node in ipairs { 1, 2 } do
+                    for _, member in ipairs(c:must(node, "status", "--cluster")) do
+                        if (tonumber(member.applied) or 0) < index then return false end
+                    end
+                end
+                return true
+            end)
+        end
+        local found = {}
+        for _, row in ipairs(c:must(i or 1, "doctor")) do
+            if row.check == "profile" or row.check == "rotation" then
+                found[#found + 1] = ("%s %s: %s"):format(row.check, row.status, row.text:gsub("^%S+ and %S+ ", ""))
+            end
+        end
+        return found
+    end
+
+    setup(function()
+        c = cluster.new { n = 2, start = false, profile = "KEYS" }
+        plain = files.read(c.config)
+        write_profile {}
+        c:start(1)
+    end)
+    teardown(function() c:close() end)
+
+    it("ignores what may differ, and defaults that are written out", function()
+        assert.same({ "profile ok: the same profiles everywhere" },
+            findings { archive = ("%q"):format(c.dir .. "/archive"), election_timeout_ms = "500", scripts = "{}" })
+    end)
+
+    it("names the secrets and settings that differ, on either node", function()
+        local expected = { "profile warn: run different profiles: they differ in backup_key, keep_ended, "
+            .. "mail.password, plugins.stripe.secrets.key" }
+        assert.same(expected, findings { backup_key = ("%q"):format(NEW), mail = BASE.mail:gsub("hunter2", "hunter3"),
+            plugins = BASE.plugins:gsub("live", "test"), keep_ended = '"90d"' })
+        assert.same(expected, findings(nil, 2))
+    end)
+
+    it("names what only one node has", function()
+        local changes = { backup_key = "nil", plugins = '{ stripe = { secrets = { key = env "USHER_SPEC_UNSET" } } }' }
+        local warning = "profile warn: run different profiles: they differ in backup_key, plugins.stripe.secrets"
+        assert.same({ warning .. ".key" }, findings(changes))
+        assert.same({ warning }, findings(nil, 2))
+    end)
+
+    it("tells a rotation from a difference", function()
+        assert.same({ "profile ok: the same profiles everywhere",
+            "rotation warn: are at different steps of rotating backup_key" },
+            findings { backup_key = ("{ %q, %q }"):format(NEW, OLD) })
+    end)
+
+    it("finds no difference while the nodes use different cluster secrets", function()
+        write_profile { secret = '{ "the first cluster secret", "the second one" }' }
+        c:must(1, "reload")
+        local found = findings { secret = '{ "the second one", "the first cluster secret" }' }
+        assert.equal(1, #found)
+        assert.matches("^profile ok", found[1])
+    end)
+end)
+
 describe("health", function()
     it("reports why the cluster is degraded", function()
         local c = cluster.new()

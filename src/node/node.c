@@ -33,8 +33,10 @@
 #include "node/machine.h"
 #include "node/profile.h"
 #include "node/purge.h"
+#include "node/sales_metric.h"
 #include "policy/engine/bundles/bundle_files.h"
 #include "raftio/env_uv/env_uv.h"
+#include "script/fingerprints.h"
 
 /* STOP_MS limits the whole shutdown. DRAIN_MS limits how long the node waits for outstanding
  * responses to clients after it has transferred leadership. */
@@ -524,6 +526,7 @@ static void fill_vitals(void *arg, struct cluster_vitals *v)
     v->profile_hash = profile->alike_hash;
     v->users_hash = profile->users_hash;
     v->limits_hash = profile->limits_hash;
+    fingerprints_report(profile, v);
 }
 
 /* Tells the followers that this leader is still alive while a slow policy blocks the event loop, so

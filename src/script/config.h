@@ -117,6 +117,11 @@ struct config_plugin {
     char **outgoing; /* The URLs that the plugin may request. */
 };
 
+/* A SharedSetting of lua/node/shared_settings.lua. `text` may be NULL. */
+struct config_setting {
+    char *path, *text;
+};
+
 struct config_archive {
     char *dir; /* NULL if the log is not archived. */
     uint64_t keep_ms;
@@ -164,6 +169,8 @@ struct config {
     /* Hashes of the profile's users and of its limits for shop guests. They are separate from
      * `alike_hash`, which must keep the value that older versions compute for it. */
     uint64_t users_hash, limits_hash;
+    struct config_setting *settings;
+    size_t settings_count;
     struct config_changes changes;
     char *source; /* The validated settings as a Lua expression, for config_reload(). */
     /* Set by config_reload(). `reloaded` lists the keys whose new values were taken from the file.

@@ -88,6 +88,12 @@ static const struct config_field plugin_fields[] = {
     { 0 },
 };
 
+static const struct config_field setting_fields[] = {
+    { FIELD(config_setting, "path", STRING, path) },
+    { FIELD(config_setting, "text", STRING, text) },
+    { 0 },
+};
+
 static const struct config_field profile_fields[] = {
     { FIELD(config, "file", STRING, file) },
     { FIELD(config, "profile", STRING, profile) },
@@ -152,6 +158,7 @@ static const struct config_field profile_fields[] = {
     { RECORDS("users", users, config_user, user_fields) },
     { RECORDS("outgoing", outgoing.addresses, config_address, address_fields) },
     { RECORDS("webhooks", outgoing.webhooks, config_webhook, webhook_fields) },
+    { RECORDS("settings", settings, config_setting, setting_fields) },
     { RECORDS("plugins", plugins, config_plugin, plugin_fields) },
     { 0 },
 };

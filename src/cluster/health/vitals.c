@@ -24,6 +24,7 @@
 #include "cluster/raft/driver.h"
 
 #define WORDS (sizeof(struct cluster_vitals) / sizeof(uint64_t))
+_Static_assert(WORDS <= UINT8_MAX, "the count of words is sent as one byte");
 
 /* A node counts as cut off from the cluster once it has not been up to date with a leader for
  * (CUT_OFF_MS + CUT_OFF_ELECTIONS * election timeout). Three timeouts allow for an election, which
@@ -117,6 +118,10 @@ void vitals_tick(struct cluster *c)
     state->vitals_sent_ms = now_ms(c);
     fill_vitals(c, &state->vitals);
     memcpy(words, &state->vitals, sizeof words); /* The report is sent as 64-bit integers. */
+    size_t count = WORDS;
+    while (count > 0 && words[count - 1] == 0) {
+        count--;
+    }
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         /* Count each ping as missed until the peer responds, which resets the count to 0. The
          * count stops at MISSED_PINGS_MAX, and is always 0 for a peer that is not a member. */
@@ -130,8 +135,8 @@ void vitals_tick(struct cluster *c)
         }
         struct buf b = BUF_INIT;
         buf_put_u8(&b, WIRE_VITALS);
-        buf_put_u8(&b, WORDS);
-        for (size_t i = 0; i < WORDS; i++) {
+        buf_put_u8(&b, (uint8_t)count);
+        for (size_t i = 0; i < count; i++) {
             buf_put_u64(&b, words[i]);
         }
         peer_send(c, p, &b);

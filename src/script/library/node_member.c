@@ -2,7 +2,9 @@
  * health report) that each member has sent. */
 #include <string.h>
 
+#include "policy/policy.h"
 #include "sandbox/lua_json.h"
+#include "script/fingerprints.h"
 #include "script/library/library.h"
 #include "script/tasks/script_vm.h"
 
@@ -73,6 +75,22 @@ static void set_packed_text(lua_State *L, const char *key, const uint64_t *words
     script_set_string(L, key, text);
 }
 
+/* Sets the field `settings` of the table on top of the stack, unless the report has no
+ * fingerprints. It maps the path of each setting that this node knows to fingerprints_find(). */
+static void set_fingerprints(lua_State *L, const struct cluster_vitals *v)
+{
+    const struct config *profile = scripts_profile(script_vm(L)->scripts);
+    if (v->fingerprints_known == 0 || profile == NULL) {
+        return;
+    }
+    lua_newtable(L);
+    for (size_t i = 0; i < profile->settings_count; i++) {
+        lua_pushinteger(L, fingerprints_find(v, profile->settings[i].path));
+        lua_setfield(L, -2, profile->settings[i].path);
+    }
+    lua_setfield(L, -2, "settings");
+}
+
 /* Pushes a table with the last status report that a member has sent. */
 static void push_vitals(lua_State *L, const struct cluster_member *m)
 {
@@ -114,6 +132,7 @@ static void push_vitals(lua_State *L, const struct cluster_member *m)
     script_set_hex(L, "profile_hash", v->profile_hash);
     script_set_hex(L, "users_hash", v->users_hash);
     script_set_hex(L, "limits_hash", v->limits_hash);
+    set_fingerprints(L, v);
     script_set_hex(L, "secret_id", v->secret_id);
     script_set_hex(L, "second_secret_id", v->second_secret_id);
     script_set_hex(L, "scripts_hash", v->scripts_hash);
