@@ -43,6 +43,47 @@ tests:
               summary: "usher has no leader or does not respond, so it may be unable to sell tickets."
               runbook_url: file:///usr/share/doc/usher/troubleshooting.md#there-is-no-leader-or-requests-fail-with-noquorum
 
+  - name: nothing can be sold, with one alert for each cause, and none for a moment's fault
+    interval: 1m
+    input_series:
+      - { series: 'usher_sales_blocked{job="usher", instance="a", cause="policy"}', values: 0 1 0 1x3 0x5 }
+      - { series: 'usher_sales_blocked{job="usher", instance="b", cause="policy"}', values: 0 1 0 1x3 0x5 }
+      - { series: 'usher_sales_blocked{job="usher", instance="a", cause="payment"}', values: 0x7 1x4 }
+      - { series: 'usher_sales_blocked{job="usher", instance="b", cause="payment"}', values: 0x12 }
+    alert_rule_test:
+      - { alertname: UsherNothingCanBeSold, eval_time: 1m }
+      - { alertname: UsherNothingCanBeSold, eval_time: 2m }
+      - alertname: UsherNothingCanBeSold
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: usher, cause: policy }
+            exp_annotations:
+              summary: "usher cannot sell tickets (cause: policy). Run `usher doctor`."
+              runbook_url: file:///usr/share/doc/usher/troubleshooting.md#nothing-can-be-sold
+      - { alertname: UsherNothingCanBeSold, eval_time: 7m }
+      - alertname: UsherNothingCanBeSold
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: usher, cause: payment }
+            exp_annotations:
+              summary: "usher cannot sell tickets (cause: payment). Run `usher doctor`."
+              runbook_url: file:///usr/share/doc/usher/troubleshooting.md#nothing-can-be-sold
+
+  - name: nothing can be sold if no leader accepts writes, but not if only one node is cut off
+    interval: 1m
+    input_series:
+      - { series: 'usher_sales_blocked{job="usher", instance="a", cause="leader"}', values: 1x12 }
+      - { series: 'usher_sales_blocked{job="usher", instance="b", cause="leader"}', values: 0x7 1x4 }
+    alert_rule_test:
+      - { alertname: UsherNothingCanBeSold, eval_time: 7m }
+      - alertname: UsherNothingCanBeSold
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: usher, cause: leader }
+            exp_annotations:
+              summary: "usher cannot sell tickets (cause: leader). Run `usher doctor`."
+              runbook_url: file:///usr/share/doc/usher/troubleshooting.md#nothing-can-be-sold
+
   - name: a member that is down gives one alert, and none for its lag or for a restart
     interval: 1m
     input_series:

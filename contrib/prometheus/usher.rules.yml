@@ -13,6 +13,16 @@ groups:
           summary: "{{ $labels.job }} has no leader or does not respond, so it may be unable to sell tickets."
           runbook_url: file:///usr/share/doc/usher/troubleshooting.md#there-is-no-leader-or-requests-fail-with-noquorum
 
+      # One node without a leader is only cut off from the others, so that cause needs all nodes to agree.
+      - alert: UsherNothingCanBeSold
+        expr: max by (job, cause) (usher_sales_blocked{cause!="leader"}) == 1 or min by (job, cause) (usher_sales_blocked{cause="leader"}) == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.job }} cannot sell tickets (cause: {{ $labels.cause }}). Run `usher doctor`."
+          runbook_url: file:///usr/share/doc/usher/troubleshooting.md#nothing-can-be-sold
+
       - alert: UsherMemberDown
         expr: min by (job, member) (usher_member_up) == 0
         for: 3m

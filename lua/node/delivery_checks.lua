@@ -48,24 +48,32 @@ local function queue_problem(queue)
     end
 end
 
---- Appends a `doctor` row for each job owner (a plugin or the policy) whose jobs are near the limit on their number or
---- their total size. At the limit, transactions that add a job are rejected. The row is an error if more than 99% of a
---- limit is used, and otherwise a warning.
-local function add_full_owners(rows, queues, limits)
-    local owners, usage = {}, {}
+--- Returns each job owner (a plugin or the policy) with the share that it uses of the limit on the number or the total
+--- size of its jobs. At the limit, transactions that add a job are rejected. `is_full` means more than 99%.
+---@param queues table[] The first result of node.jobs().
+---@param limits { jobs: integer, bytes: integer } Its second result.
+---@return { name: string, share: number, is_full: boolean }[]
+function M.usage(queues, limits)
+    local owners, by_name = {}, {}
     for _, queue in ipairs(queues) do
-        local owner = queue.queue:match "^[^/]*" -- A queue's name has the form OWNER/JOB.
-        if not usage[owner] then owners[#owners + 1], usage[owner] = owner, { jobs = 0, bytes = 0 } end
-        usage[owner].jobs = usage[owner].jobs + queue.waiting + queue.failing + queue.dead
-        usage[owner].bytes = usage[owner].bytes + queue.bytes
+        local name = queue.queue:match "^[^/]*" -- A queue's name has the form OWNER/JOB.
+        local owner = by_name[name] or { name = name, jobs = 0, bytes = 0 }
+        if not by_name[name] then owners[#owners + 1], by_name[name] = owner, owner end
+        owner.jobs, owner.bytes = owner.jobs + queue.waiting + queue.failing + queue.dead, owner.bytes + queue.bytes
+        owner.share = math.max(owner.jobs / limits.jobs, owner.bytes / limits.bytes)
+        owner.is_full = owner.share > 0.99
     end
-    for _, owner in ipairs(owners) do
-        local share = math.max(usage[owner].jobs / limits.jobs, usage[owner].bytes / limits.bytes)
-        if share >= NEARLY_FULL then
-            rows[#rows + 1] = { check = "jobs", status = share > 0.99 and "error" or "warn",
+    return owners
+end
+
+--- Appends a `doctor` row for each job owner that is near one of its limits.
+local function add_full_owners(rows, queues, limits)
+    for _, owner in ipairs(M.usage(queues, limits)) do
+        if owner.share >= NEARLY_FULL then
+            rows[#rows + 1] = { check = "jobs", status = owner.is_full and "error" or "warn",
                 text = ("the job queue of %s is %.0f%% full; when it is full, requests that add a job are rejected")
-                    :format(owner, share * 100),
-                advice = ("`jobs list %s` shows its queues, and `jobs drop` deletes jobs"):format(owner) }
+                    :format(owner.name, owner.share * 100),
+                advice = ("`jobs list %s` shows its queues, and `jobs drop` deletes jobs"):format(owner.name) }
         end
     end
 end

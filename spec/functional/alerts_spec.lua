@@ -119,7 +119,8 @@ describe("the metrics for alerts", function()
     it("include every metric and label that a rule uses", function()
         local text = process.wait_for("the leader's metrics", 30, function()
             local body = tostring(scrape(c:leader()))
-            return body:find "\nusher_webhook_stuck" and body:find "\nusher_member_lag" and body
+            return body:find "\nusher_webhook_stuck" and body:find "\nusher_member_lag"
+                and body:find "\nusher_sales_blocked" and body
         end)
         promtool({ "check", "metrics" }, text)
         -- An archive makes backups, so it needs a cluster of its own.

@@ -252,6 +252,9 @@ int cluster_local_ready(const struct cluster *c, struct error *e);
  * cluster_local_ready() fails, if the leader does not respond to this node's pings, or if this node
  * has not been up to date with a leader for longer than an election takes. */
 int cluster_check_current(struct cluster *c, struct error *e);
+/* Returns ERR_NOSPACE if no write can commit, because so many of the reachable voters have a full
+ * or hanging disk that the others are no majority. */
+int cluster_check_disks(struct cluster *c, struct error *e);
 /* Calls `cb` with 0 once entry `index` is applied, or with ERR_UNKNOWN after timeout_ms. This
  * implements --min-index. */
 void cluster_wait_index(struct cluster *c, uint64_t index, uint64_t timeout_ms, cluster_read_cb cb,

@@ -64,6 +64,9 @@ struct request {
     request_cb cb;
     void *arg;
     uint64_t client; /* The ID of the connection or task, for monitoring and cancellation. */
+    /* The request belongs to one of the node's own checks. The metrics and `monitor` leave it out,
+     * so that a trial sale does not look like a sale. */
+    bool unlisted;
     /* Points to the highest log index that this client has seen in any response. The service
      * updates that index, and uses it so that a later local read never returns an older state. The
      * pointer must stay valid until `cb` is called. If it is NULL, a local read may use any

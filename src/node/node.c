@@ -58,6 +58,7 @@ struct node {
     struct listener *listener;
     struct outgoing *outgoing;
     struct purge *purge;
+    struct sales_metric *sales_metric;
     struct cluster *cluster;
     struct machine machine;
     struct buf first_policy;
@@ -182,6 +183,7 @@ static void begin_stop(struct node *n)
     n->stopping = true;
     (void)uv_timer_start(&n->deadline, on_deadline, STOP_MS, 0);
     listener_stop_accepting(n->listener);
+    sales_metric_stop(n->sales_metric);
     n->stop_waits = 2; /* Wait for the leadership transfer and for the scripts' `stop` hooks. */
     if (should_transfer_leadership(n)) {
         /* The empty address selects the most up-to-date voter. */
@@ -466,13 +468,14 @@ static int start_listener(struct node *n, struct error *e)
     return listener_start(&lo, &n->listener, e);
 }
 
-/* Appends the metrics of webhooks, jobs, rules and the certificate. */
+/* Appends the metrics of webhooks, jobs, rules, sales and the certificate. */
 static void write_extra_metrics(void *arg, struct buf *out)
 {
     const struct node *n = arg;
     outgoing_metrics(n->outgoing, out);
     scripts_metrics(n->scripts, out);
     policy_metrics(n->policy, out);
+    sales_metric_write(n->sales_metric, out);
     if (n->tls != NULL) {
         buf_printf(out,
                    "# HELP usher_certificate_expiry_timestamp_seconds Time at which the TLS "
@@ -497,6 +500,7 @@ static int start_outgoing(struct node *n, struct error *e)
     };
     int code = outgoing_new(&oo, &n->outgoing, e);
     if (code == 0 && n->metrics != NULL) {
+        n->sales_metric = sales_metric_new(n->env, n->service);
         metrics_add(n->metrics, write_extra_metrics, n);
     }
     return code;
@@ -643,6 +647,7 @@ static void node_free(struct node *n, bool clean)
         return;
     }
     purge_free(n->purge);
+    sales_metric_free(n->sales_metric);
     outgoing_free(n->outgoing);
     if (n->service != NULL) {
         service_free(n->service);

@@ -226,12 +226,14 @@ static bool create_submodules(struct service *s, const struct service_options *o
     s->windows = read_windows_new();
     s->listeners = listeners_new();
     s->active = active_policy_new(o->first_policy, o->first_policy_path);
+    s->sales = mem_zalloc(sizeof *s->sales);
     s->watching = watching_new();
     s->commands = node_commands_new(o);
     /* s->recorder is not checked here, because the service can run without it. */
     return s->tick != NULL && s->housekeeping != NULL && s->resume != NULL && s->pool != NULL &&
            s->forwarding != NULL && s->batches != NULL && s->windows != NULL &&
-           s->listeners != NULL && s->active != NULL && s->watching != NULL && s->commands != NULL;
+           s->listeners != NULL && s->active != NULL && s->sales != NULL && s->watching != NULL &&
+           s->commands != NULL;
 }
 
 /* Creates the service, and attaches it to o->cluster if that is set. Returns ERR_NOMEM on
@@ -346,6 +348,7 @@ void service_free(struct service *s)
     forwarded_free(s);
     watching_free(s->watching);
     active_policy_free(s->active);
+    mem_free(s->sales);
     recorder_free(s->recorder);
     mem_free(s->listeners);
     mem_free(s->commands);

@@ -65,6 +65,7 @@ struct service {
     struct listeners *listeners;              /* listeners.c */
     struct active_policy *active;             /* upkeep/active_policy.c */
     struct housekeeping *housekeeping;        /* upkeep/housekeeping.c */
+    struct sale_outcomes *sales;              /* upkeep/sale_outcomes.c */
     /* Records rejected requests (upkeep/rejection_recorder.c). NULL if recording is off. */
     struct recorder *recorder;
     struct watching *watching;      /* watching/seat_watch.c */

@@ -1,6 +1,7 @@
 --- The command `doctor`, which checks the whole cluster from this node and gives advice. Scripts can add their own
 --- checks with check(name, fn); see docs/guides/scripts.md.
 local node = ...
+local sales_checks = node.require "node.sales_checks"
 
 ---@class DoctorView What `doctor` knows about the cluster when it runs a module of checks.
 ---@field node table The functions that C provides to built-in commands.
@@ -9,8 +10,9 @@ local node = ...
 ---@field fresh table[] The members that have recently reported their status, which is in the field `vitals`.
 
 --- Further checks, in the order of their rows. Each module exports `add(rows, view)`, which appends rows of the type
---- Check. `view` is a DoctorView. A check reads only this node's state, because `doctor` must work without a leader.
+--- Check. `view` is a DoctorView. A check must also work without a leader.
 local CHECK_MODULES = {
+    sales_checks,
     node.require "node.lua_checks",
     node.require "node.profile_checks",
     node.require "node.delivery_checks",
@@ -470,12 +472,16 @@ return {
         summary = "Check the cluster for problems and suggest fixes",
         example = "doctor",
         description = [[Checks the quorum, the leader, replication lag, disks, clocks, state digests, versions,
-            profiles, tzdata, the policy, scripts, webhooks, jobs, overdue purges and the age of the last backup.
-            Scripts can add their own checks with `check(name, fn)`.
+            profiles, tzdata, the policy, scripts, webhooks, jobs, overdue purges, the age of the last backup, and
+            whether tickets can be sold. Scripts can add their own checks with `check(name, fn)`.
 
             `usher doctor` exits with status 1 if a check reports an error, and with 0 if there are only warnings.]],
-        run = function()
+        options = { { "sales", "bool", help = "check only whether tickets can be sold, with one row for each cause" } },
+        run = function(_, req)
             local status, members, rows = node.status(), node.members(), json.list()
+            local view = { node = node, status = status, members = members, fresh = fresh(members) }
+            local layout = { columns = { "check", "status", "text", "advice" } }
+            if req.sales then return json.list(sales_checks.causes(view)), layout end
             if #members == 0 then
                 return json.list { row("cluster", "error", status.waiting ~= "" and status.waiting or status.role,
                     "the node has not joined a cluster yet") }
@@ -495,7 +501,6 @@ return {
             rows[#rows + 1] = check_files(members)
             rows[#rows + 1] = check_scripts(members)
             check_plugin_hosts(members, rows)
-            local view = { node = node, status = status, members = members, fresh = fresh(members) }
             for _, checks in ipairs(CHECK_MODULES) do checks.add(rows, view) end
             check_migration(rows, status)
             rows[#rows + 1] = check_backup(status)
@@ -506,7 +511,7 @@ return {
                 rows[#rows + 1] = row(check.name, SEVERITIES[check.status] and check.status or "error", check.text,
                     check.advice)
             end
-            return rows, { columns = { "check", "status", "text", "advice" } }
+            return rows, layout
         end,
     },
 }

@@ -34,6 +34,8 @@
 /* A leader with a full disk waits this long before it transfers leadership. That gives the other
  * nodes time to report the state of their own disks, which they do once a second. */
 #define FULL_MS        3000
+/* A stalled write takes the cluster out of service only after this long. */
+#define STUCK_US       10000000
 
 /* Returns true if the oldest pending log write has taken so long that the disk counts as
  * stalled. */
@@ -47,6 +49,29 @@ static bool disk_hangs(const struct cluster *c)
 uint64_t disk_state(const struct cluster *c)
 {
     return (journal_has_space(c->journal) ? 0 : DISK_FULL) | (disk_hangs(c) ? DISK_HANGS : 0);
+}
+
+int cluster_check_disks(struct cluster *c, struct error *e)
+{
+    struct cluster_status st;
+    const struct cluster_member *troubled = NULL;
+    unsigned voters = 0, healthy = 0;
+    cluster_status(c, &st);
+    for (size_t i = 0; i < st.members_count; i++) {
+        const struct cluster_member *m = &st.members[i];
+        bool is_live_voter = m->voter && (m->self || m->reachable);
+        bool is_stuck = (m->vitals.disk & DISK_HANGS) != 0 && m->vitals.write_us > STUCK_US;
+        bool has_trouble = is_stuck || (m->vitals.disk & DISK_FULL) != 0;
+        voters += m->voter;
+        healthy += is_live_voter && !has_trouble;
+        troubled = is_live_voter && has_trouble ? m : troubled;
+    }
+    if (troubled == NULL || healthy > voters / 2) {
+        return 0;
+    }
+    return error_set(e, ERR_NOSPACE, "%s: the disk %s, so the cluster accepts no writes",
+                     troubled->address,
+                     (troubled->vitals.disk & DISK_FULL) != 0 ? "is full" : "does not respond");
 }
 
 /* Returns true if the peer is a connected voter, has a healthy disk, and has stored the log up to

@@ -158,8 +158,9 @@ static uint64_t *session_index_of(struct task *t)
 }
 
 /* Runs the command whose name and arguments are on the stack, and suspends the task until the
- * response arrives. If `raw` is true, Lua gets the JSON text as well as the decoded value. */
-static int call_command(lua_State *L, bool raw)
+ * response arrives. If `raw` is true, Lua gets the JSON text as well as the decoded value.
+ * `check_ms` is the time limit of a request that one of the node's own checks sends, and else 0. */
+static int call_command(lua_State *L, bool raw, uint64_t check_ms)
 {
     struct task *t = task_current(L);
     int n = lua_gettop(L);
@@ -186,10 +187,12 @@ static int call_command(lua_State *L, bool raw)
     a->raw = raw;
     n = add_request_id(t, a, n);
     struct env *env = t->vm->scripts->env;
-    a->deadline_ms = env->ops->mono_ms(env) + REQUEST_DEADLINE_MS;
+    a->deadline_ms = env->ops->mono_ms(env) + (check_ms != 0 ? check_ms : REQUEST_DEADLINE_MS);
     a->request = (struct request){ .argv = a->argv,
                                    .argc = (size_t)n,
                                    .user = t->user,
+                                   .deadline_ms = check_ms != 0 ? a->deadline_ms : 0,
+                                   .unlisted = check_ms != 0,
                                    .cb = on_response,
                                    .arg = a,
                                    .client = t->id,
@@ -205,11 +208,19 @@ static int call_command(lua_State *L, bool raw)
     return await_yield(L, a, call_done);
 }
 
-static int host_call(lua_State *L) { return call_command(L, false); }
+static int host_call(lua_State *L) { return call_command(L, false, 0); }
+
+int node_call_within(lua_State *L)
+{
+    lua_Integer timeout_ms = luaL_checkinteger(L, 1);
+    luaL_argcheck(L, timeout_ms > 0 && timeout_ms < REQUEST_DEADLINE_MS, 1, "out of range");
+    lua_remove(L, 1);
+    return call_command(L, false, (uint64_t)timeout_ms);
+}
 
 /* Implements host.ask(), which is like host.call() but returns both the JSON text and the decoded
  * value. In the decoded value, null becomes nil. */
-static int host_ask(lua_State *L) { return call_command(L, true); }
+static int host_ask(lua_State *L) { return call_command(L, true, 0); }
 
 /* ---- Other host functions -------------------------------------------------------------------- */
 

@@ -126,6 +126,8 @@ static void push_vitals(lua_State *L, const struct cluster_member *m)
     script_set_bool(L, "plugin_not_loaded", (v->policy_state & PLUGIN_NOT_LOADED) != 0);
     script_set_bool(L, "plugin_lacks_secret", (v->policy_state & PLUGIN_LACKS_SECRET) != 0);
     script_set_bool(L, "plugin_failing", (v->policy_state & PLUGIN_FAILING) != 0);
+    script_set_bool(L, "sales_succeed", (v->policy_state & SALES_SUCCEED) != 0);
+    script_set_bool(L, "sales_fail", (v->policy_state & SALES_FAIL) != 0);
     /* `policy_place` is the FILE:LINE of a policy error, or the name of the failing plugin. */
     set_packed_text(L, "policy_place", v->policy_place, POLICY_PLACE_WORDS);
     set_packed_text(L, "tzdata", &v->tzdata, 1);
@@ -201,13 +203,36 @@ static int node_drain(lua_State *L)
     return 1;
 }
 
+/* Implements node.disk_problem(), which returns the message of cluster_check_disks(), or nil. */
+static int node_disk_problem(lua_State *L)
+{
+    struct error e;
+    lua_pushstring(L, cluster_check_disks(script_cluster(L), &e) != 0 ? e.message : NULL);
+    return 1;
+}
+
+/* Implements node.internal_value(name), which returns this node's copy of the value that the engine
+ * has stored under an internal key, or nil. `name` is the key without its prefix. */
+static int node_internal_value(lua_State *L)
+{
+    struct span value;
+    const char *key = lua_pushfstring(L, POLICY_INTERNAL_PREFIX "%s", luaL_checkstring(L, 1));
+    if (store_kv(cluster_store(script_cluster(L)), span_of(key), &value)) {
+        lua_json_decode(L, value);
+    } else {
+        lua_pushnil(L);
+    }
+    return 1;
+}
+
 /* Adds the functions for cluster membership to the `node` table on top of the stack. */
 void script_add_node_member(lua_State *L)
 {
-    static const luaL_Reg functions[] = { { "change_id", node_change_id },
-                                          { "change", node_change },
-                                          { "members", node_members },
-                                          { "drain", node_drain },
-                                          { NULL, NULL } };
+    static const luaL_Reg functions[] = {
+        { "change_id", node_change_id },       { "change", node_change },
+        { "members", node_members },           { "drain", node_drain },
+        { "disk_problem", node_disk_problem }, { "internal_value", node_internal_value },
+        { "call_within", node_call_within },   { NULL, NULL }
+    };
     luaL_setfuncs(L, functions, 0);
 }

@@ -29,6 +29,7 @@ static void on_role(void *arg, int role, const char *leader, uint64_t term)
     if (role_or_leader_changed) {
         forward_requeue_all(s);
         housekeeping_schedule(s);
+        *s->sales = (struct sale_outcomes){ 0 };
     }
     notify_role(s, role, leader, term);
     service_wake(s);

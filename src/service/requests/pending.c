@@ -299,7 +299,7 @@ void pending_respond(struct pending *p, const struct answer *a)
     /* Report the latency if the request came from a local client. While a group of responses is
      * being sent, s->responding_ns holds the current time, which saves reading the clock for each
      * one. */
-    if (p->r != NULL) {
+    if (p->r != NULL && !p->r->unlisted) {
         uint64_t now = s->responding_ns != 0 ? s->responding_ns : s->env->ops->mono_ns(s->env);
         const char *command = p->parsed != 0 ? p->call.def->name : "";
         uint64_t latency_ns = now > p->begun_ns ? now - p->begun_ns : 0;

@@ -88,7 +88,7 @@ void service_vitals(const struct service *s, struct cluster_vitals *v)
      * earlier policy to run. POLICY_FAILED means that the policy recently raised an error. */
     v->policy_state = POLICY_KNOWN | (a->failed_version != 0 ? POLICY_REFUSED : 0) |
                       (active_policy_missing(s) ? POLICY_UNRULED : 0) |
-                      (recent_error ? POLICY_FAILED : 0);
+                      (recent_error ? POLICY_FAILED : 0) | sale_outcomes_flags(s);
     /* The status report has space for only one error location, so a policy error takes priority
      * over a plugin error. troubled_plugin() returns the name of a failing plugin, or NULL, and
      * stores the kind of failure in `plugin_flag`. */

@@ -3,6 +3,7 @@
 #ifndef USHER_SERVICE_UPKEEP_H
 #define USHER_SERVICE_UPKEEP_H
 
+#include "base/failure_streak.h"
 #include "base/hash.h"
 #include "policy/trial/rejection_record.h"
 #include "service/service.h"
@@ -113,5 +114,31 @@ void policy_errors_log(struct policy_errors *all, uint64_t now_ms, uint32_t vers
 void plugin_errors_log(struct policy_errors *all, uint64_t now_ms, const char *plugin,
                        const struct error *e);
 bool policy_errors_are_recent(const struct policy_errors *all, uint64_t now_ms);
+
+/* ---- The outcomes of sales (sale_outcomes.c) ------------------------------------------------- */
+
+/* A success in one step does not make up for failures in another. */
+enum sale_step {
+    SALE_HOLD,
+    SALE_DETAILS,
+    SALE_ANSWERS,
+    SALE_PAY,
+    SALE_SETTLE,
+    SALE_BOOK,
+    SALE_STEPS
+};
+
+/* Zero the struct to forget everything. */
+struct sale_outcomes {
+    uint64_t code_version; /* Identifies the policy and the plugins that the rest describes. */
+    struct failure_streak streaks[SALE_STEPS];
+    bool sold;
+};
+
+/* Records the result `code` of a request that the leader has evaluated. */
+void sale_outcomes_add(struct service *s, const struct call *call, const struct policy_user *user,
+                       int code);
+/* Returns the SALES_* flags for this node's status report. */
+uint64_t sale_outcomes_flags(const struct service *s);
 
 #endif

@@ -60,7 +60,7 @@ static void put_arguments(struct buf *b, const struct registry *registry, const 
 void service_report_request(struct service *s, const struct request *r)
 {
     struct buf b = BUF_INIT;
-    if (!feed_has_requests(s)) {
+    if (r->unlisted || !feed_has_requests(s)) {
         return;
     }
     buf_put_u8(&b, '{');

@@ -1,0 +1,91 @@
+/* Watches, on the leader, whether the policy and the plugins raise errors in the steps of real
+ * sales. lua/node/sales_checks.lua combines the result with its other checks.
+ *
+ * A rejection is neither a failure nor a success. What was seen is forgotten when the policy, a
+ * plugin or the leader changes. */
+#include <string.h>
+
+#include "base/hash.h"
+#include "policy/plugins/plugin_access.h"
+#include "service/upkeep/upkeep.h"
+
+static const struct {
+    const char *command;
+    enum sale_step step;
+} steps[] = {
+    { "book", SALE_BOOK },         { "hold", SALE_HOLD },         { "confirm", SALE_BOOK },
+    { "best", SALE_HOLD },         { "set-order", SALE_DETAILS }, { "set-answers", SALE_ANSWERS },
+    { "start-payment", SALE_PAY }, { "settle", SALE_SETTLE },     { "sell", SALE_BOOK },
+};
+
+/* Returns SALE_STEPS if the command is no step of a sale. */
+static enum sale_step step_of(const struct call *call)
+{
+    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
+        if (strcmp(steps[i].command, call->def->name) == 0) {
+            return steps[i].step;
+        }
+    }
+    return SALE_STEPS;
+}
+
+/* Returns a hash of the request's customer, or of the whole request if it names none. */
+static uint64_t buyer_of(const struct store *store, const struct call *call)
+{
+    for (size_t i = 0; i < call->values_count; i++) {
+        const struct call_value *v = &call->values[i];
+        const struct order *o = v->def->type == ARG_ORDER ? store_order(store, v->text) : NULL;
+        if (o != NULL) {
+            return hash64(o->customer, o->customer_len);
+        }
+        if (v->def->type == ARG_CUSTOMER) {
+            return hash64(v->text.data, v->text.len);
+        }
+    }
+    return call_digest(call);
+}
+
+/* Returns a number that changes whenever the policy or a plugin does. */
+static uint64_t code_version(const struct service *s)
+{
+    return hash_mix(policy_version(s->policy), policy_plugins_generation(s->policy));
+}
+
+void sale_outcomes_add(struct service *s, const struct call *call, const struct policy_user *user,
+                       int code)
+{
+    struct sale_outcomes *o = s->sales;
+    bool is_rejection = code != 0 && code != ERR_INTERNAL && code != ERR_NOMEM;
+    /* A payment plugin tries `confirm` in a dry run for each buyer. Other dry runs have none. */
+    if (is_rejection || (call->dry_run && !user_is_plugin(user))) {
+        return;
+    }
+    enum sale_step step = step_of(call);
+    if (step == SALE_STEPS) {
+        return;
+    }
+    if (o->code_version != code_version(s)) {
+        *o = (struct sale_outcomes){ .code_version = code_version(s) };
+    }
+    if (code == 0) {
+        o->streaks[step] = (struct failure_streak){ 0 };
+        o->sold = o->sold || step == SALE_BOOK || step == SALE_SETTLE;
+    } else {
+        failure_streak_add(&o->streaks[step], buyer_of(cluster_store(s->cluster), call),
+                           service_now(s));
+        o->sold = false;
+    }
+}
+
+uint64_t sale_outcomes_flags(const struct service *s)
+{
+    const struct sale_outcomes *o = s->sales;
+    if (o->code_version != code_version(s)) {
+        return 0;
+    }
+    uint64_t flags = o->sold ? SALES_SUCCEED : 0;
+    for (int step = 0; step < SALE_STEPS; step++) {
+        flags |= failure_streak_counts(&o->streaks[step], service_now(s)) ? SALES_FAIL : 0;
+    }
+    return flags;
+}
