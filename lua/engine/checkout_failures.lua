@@ -2,7 +2,8 @@
 --- src/base/failure_streak.h: two different buyers have failed, with no success in between. A declined card is no
 --- failure, because that buyer had a checkout.
 ---
---- The key \1checkout-failures maps the name of each such provider to a CheckoutFailures.
+--- The key \1checkout-failures maps the name of each such provider to a CheckoutFailures. Use this module only from
+--- feature level 4 on, because an older leader would not record the success that ends the failures.
 local M = {}
 
 ---@class CheckoutFailures
@@ -18,8 +19,6 @@ local START_MS = 120000 -- Creating a checkout takes less than this.
 ---@param attempt Attempt
 function M.add(tx, attempt)
     if attempt.reference or attempt.data or tx.now > attempt.started_at + START_MS then return end
-    -- An older leader would not record the success that ends the failures.
-    if tx.feature_level < 4 then return end
     local providers = {}
     for name, failures in pairs(tx:get(KEY) or {}) do
         if failures.at + GAP_MS > tx.now then providers[name] = failures end
