@@ -422,8 +422,8 @@ static void check_form_texts(lua_State *L, int form, const struct guest_def *gue
  * The form is not copied, because lua/engine/guests.lua reads it from the Lua table. */
 static void check_guest_form(lua_State *L, int guest, const struct command_def *def)
 {
-    static const char *const keys[] = { "title",  "text", "button",  "done",
-                                        "labels", "show", "details", NULL };
+    static const char *const keys[] = { "title", "text",    "button", "done", "labels",
+                                        "show",  "details", "ended",  NULL };
     int type = lua_getfield(L, guest, "form"), form = lua_gettop(L);
     if (type != LUA_TNIL &&
         (type != LUA_TTABLE || def->read != READ_NONE || def->guest->route == NULL)) {
@@ -434,7 +434,7 @@ static void check_guest_form(lua_State *L, int guest, const struct command_def *
         check_keys(L, form, keys, 0, "guest.form: ");
         check_form_texts(L, form, def->guest);
         def->guest->has_form = true;
-        static const char *const functions[] = { "show", "details" };
+        static const char *const functions[] = { "show", "details", "ended" };
         for (size_t i = 0; i < sizeof functions / sizeof functions[0]; i++) {
             int field_type = lua_getfield(L, form, functions[i]);
             if (field_type != LUA_TNIL && field_type != LUA_TFUNCTION) {
