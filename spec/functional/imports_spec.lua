@@ -97,6 +97,14 @@ describe("an import", function()
         assert.matches("keeps its start", season(0, "event,start\nt3,2099-05-09\n"))
     end)
 
+    it("keeps the first row of a file without a header", function()
+        local rows = "n1,2099-05-01 19:30\nn2,2099-05-02 19:30\n"
+        assert.matches("needs a header row.*%-%-columns", season(1, rows))
+        assert.matches("needs a header row", season(1, "Spring\n" .. rows, "--columns=event=1,start=2"))
+        assert.matches("created: 2", season(0, rows, "--columns=event=1,start=2"))
+        assert.matches("already there: 2", season(0, "Nr,Wann\n" .. rows, "--columns=event=1,start=2"))
+    end)
+
     it("reads workbooks, with their cells of dates and times", function()
         local function dated(serial) return ('<c s="1"><v>%s</v></c>'):format(serial) end
         season(0, workbook.zip(workbook.xlsx_files { styles = '<cellXfs><xf/><xf numFmtId="22"/></cellXfs>',

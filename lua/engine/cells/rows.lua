@@ -79,8 +79,28 @@ local function header_of(cells, required, mapping, synonyms)
     for _, name in ipairs(required) do
         if not positions[name] and not mapping[name] then missing[#missing + 1] = name end
     end
+    for _, name in ipairs(required) do -- A row of data could otherwise pass for the header of numbered columns.
+        if positions[name] and not own[mapping[name] or name] and (mapping[name] or ""):find "^%d+$"
+            and cells[positions[name]]:find "^%A*%d%A*$" then
+            missing[#missing + 1] = name
+        end
+    end
     if repeated and not missing[1] then reject("rename one of them", "two columns are named `%s`", repeated) end
     return positions, missing
+end
+
+--- Returns a made-up header for rows that have none, or nil. That is so if the user has numbered all required columns,
+--- and their first cells are not all words.
+local function missing_header(rows, required, mapping)
+    local has_data = false
+    for _, name in ipairs(required) do
+        local number = math.tointeger(tonumber((mapping[name] or ""):match "^%d+$" or ""))
+        if not number or not rows[1] or not rows[1][number] then return nil end
+        has_data = has_data or rows[1][number]:find "%d"
+    end
+    local header = {}
+    for i = 1, #rows[1] do header[i] = "column_" .. i end
+    return has_data and header or nil
 end
 
 --- Iterates over the ways to read a file as rows of cells: by each sheet, or with each separator. A step returns the
@@ -102,7 +122,10 @@ local function find_header(text, required, options)
     local mapping, found, sheets, closest, malformed = parse_mapping(options.columns), nil, {}, nil, nil
     for rows, about in tables_in(text, options.sheet) do
         malformed = malformed or not rows and about
-        for i = 1, math.min(#(rows or {}), HEADER_SEARCH_ROWS) do
+        rows = rows or {}
+        local made_up = required[1] and missing_header(rows, required, mapping)
+        if made_up then table.insert(rows, 1, made_up) end
+        for i = 1, math.min(#rows, HEADER_SEARCH_ROWS) do
             local columns, missing = header_of(rows[i], required, mapping, options.synonyms or {})
             if not missing[1] then
                 found, sheets[#sheets + 1] = { rows, i, columns }, about
