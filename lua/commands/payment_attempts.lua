@@ -122,6 +122,7 @@ local function set_payment(tx, req)
         if attempt.reference then reject("CONFLICT", "start another attempt", "the reference cannot be changed") end
         check_reference(tx, attempt, req.reference)
         attempt.reference = req.reference
+        if tx.feature_level >= 4 then require("engine.checkout_failures").clear(tx, attempt.provider) end
     end
     if req.data then
         if #req.data > DATA_BYTES_MAX then reject("BADARG", nil, "--data can have at most %d bytes", DATA_BYTES_MAX) end
@@ -168,6 +169,9 @@ local function expire_payment(tx, req)
     check_caller(tx)
     local attempt = find_attempt(tx, req.payment)
     if attempt.status ~= "open" then return response_of(attempt, true) end
+    if tx.feature_level >= 4 and (req.failed or req.discard) then
+        require("engine.checkout_failures").add(tx, attempt)
+    end
     if not req.discard then
         attempts.close(tx, attempt, req.failed and "failed" or "expired")
     elseif attempt.reference then
