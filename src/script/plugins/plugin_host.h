@@ -4,6 +4,7 @@
 #ifndef USHER_SCRIPT_PLUGIN_HOST_H
 #define USHER_SCRIPT_PLUGIN_HOST_H
 
+#include "base/failure_streak.h"
 #include "base/log.h"
 #include "script/route_call.h"
 #include "script/tasks/script_vm.h"
@@ -16,6 +17,7 @@ struct plugin_route {
     uint64_t timeout_ms;
     uint64_t responses[STATUS_CLASSES], busy_ns;
     uint64_t failures, failed_ms; /* `failed_ms` is the monotonic time of the last failure. */
+    struct failure_streak streak; /* Of guests for whom the route raised an error or timed out. */
     struct log_limit log_limit;
     char last_error[ERROR_MESSAGE_BYTES];
 };

@@ -1,6 +1,7 @@
 /* Reports the state of this node's plugins to `doctor`, to the other nodes and to Prometheus. */
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "sandbox/lua_json.h"
 #include "script/hooks/hooks.h"
@@ -50,6 +51,11 @@ static void report_running(struct problem_visit *v, const struct vm *vm, uint64_
             report(v, PLUGIN_FAILING, "%s failed %llu times, last with: %s", route->label,
                    (unsigned long long)route->failures, route->last_error);
         }
+        if (failure_streak_counts(&route->streak, now_ms) &&
+            strcmp(strrchr(route->label, '/'), "/pay") == 0) {
+            report(v, PLUGIN_FAILS_BUYERS, "%s has failed for the last buyers: %s", route->label,
+                   route->last_error);
+        }
     }
     hooks_each_failing(vm, report_timer, v);
 }
@@ -96,6 +102,7 @@ static void append_problem(void *arg, const char *plugin, unsigned kind, const c
     script_set_string(L, "kind",
                       kind == PLUGIN_NOT_LOADED     ? "not_loaded"
                       : kind == PLUGIN_LACKS_SECRET ? "lacks_secret"
+                      : kind == PLUGIN_FAILS_BUYERS ? "fails_buyers"
                                                     : "failing");
     lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
 }

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/hash.h"
 #include "base/limits.h"
 #include "base/list.h"
 #include "base/mem.h"
@@ -20,8 +21,9 @@ struct route_call {
     const struct route_output *output;
     void *arg;
     uint64_t started_ns, deadline_ms;
-    int status;    /* The HTTP status of the response, or 0 until the route responds. */
-    bool released; /* The server has called route_call_release(). */
+    uint64_t guest; /* A hash of the guest's ID, or 0. */
+    int status;     /* The HTTP status of the response, or 0 until the route responds. */
+    bool released;  /* The server has called route_call_release(). */
     bool streams, timed_out;
 };
 
@@ -114,6 +116,7 @@ static void record_failure(struct route_call *c, const char *message, struct spa
     struct plugin_route *route = c->route;
     route->failures++;
     route->failed_ms = env_of(c)->ops->mono_ms(env_of(c));
+    failure_streak_add(&route->streak, c->guest, route->failed_ms);
     (void)snprintf(route->last_error, sizeof route->last_error, "%s", message);
     if (log_allowed(&route->log_limit, route->failed_ms, 1000)) {
         log_error("%s: %s: %s", c->plugin->vm->name, route->label, message);
@@ -132,6 +135,8 @@ static void on_done(void *arg, int task_status, const struct error *e, struct sp
     int failure_status = c->timed_out ? 504 : cancelled ? 503 : 500;
     if (task_status != 0 && !cancelled) {
         record_failure(c, e != NULL ? e->message : "the route failed", traceback);
+    } else if (c->status / 100 == 2) {
+        c->route->streak = (struct failure_streak){ 0 };
     }
     /* c->status is the HTTP status that the route sent, or 0 if it sent none. If the route sent
      * none or failed afterwards, the metrics record `failure_status` instead. */
@@ -370,6 +375,7 @@ void route_call_run(struct route_call *c, const struct route_request *r,
         output->fail(arg, 503);
         return;
     }
+    c->guest = r->guest != NULL ? hash64(r->guest, strlen(r->guest)) : 0;
     c->output = output;
     c->arg = arg;
     c->started_ns = env_of(c)->ops->mono_ns(env_of(c));
