@@ -39,6 +39,8 @@ local M = {}
 --- restrict who can call the command.
 ---@field details? fun(tx: Tx, event: Event, order?: Order): table Returns the form's dynamic parts, as a table with
 --- the fields `text` and `choices`. `choices` maps an argument's name to a list of `{ value =, label = }`.
+---@field ended? fun(tx: Tx, event: Event, order: Order): table? For the page of a cancelled order, returns a `title`
+--- and a `text` that replace "This order was cancelled", or nil.
 
 -- Returns the value that a request gives for the command's argument called `name`, or nil. `name` may be nil.
 local function argument(req, name) return name and req[name:gsub("%-", "_")] end
@@ -178,6 +180,10 @@ function M.forms(tx, event, order)
         local show = one.guest.form.show
         if belongs_on(one.guest, order) and (not show or show(tx, event, order)) then
             out[#out + 1] = form_for(tx, one.guest, one.definition, event, order)
+        elseif order and order.status == "cancelled" and one.guest.form.ended then
+            local note = one.guest.form.ended(tx, event, order)
+            out[#out + 1] = note and { route = one.definition.guest.route, title = note.title, text = note.text,
+                contact = false, values = {}, fields = json.list {} } or nil
         end
     end
     return out

@@ -57,6 +57,7 @@ end
 ---   args                 the command's arguments after the first one, which is always the order
 ---   show(tx, order)      optional: a further condition for showing the form
 ---   choices(tx, order)   optional: the choices for each form field; the default offers the order's tickets
+---   ended                optional: as in a form
 local function order_command(spec)
     local action, args = spec.action, { { "order", "order", help = "the order's ID" }, table.unpack(spec.args) }
     local names, labels = {}, {}
@@ -65,7 +66,8 @@ local function order_command(spec)
         names[i] = name
         if i > 1 then labels[name] = words.label(name) end -- The first argument is the order, which needs no label.
     end
-    local form = { title = words.label(action .. "_title"), button = words.label(action .. "_title"), labels = labels }
+    local form = { title = words.label(action .. "_title"), button = words.label(action .. "_title"), labels = labels,
+        ended = spec.ended }
     function form.show(tx, _, order)
         return #terms.choices(tx, order, action) > 0 and (not spec.show or spec.show(tx, order))
     end
@@ -118,7 +120,8 @@ return plugin {
             args = { TICKETS, { "name", "string", help = "the recipient's name" },
                 { "email", "string", help = "the recipient's e-mail address" } } },
         order_command { name = "offer-tickets", action = "resale", run = resale.offer, args = { TICKETS },
-            summary = "Offer tickets of a sold-out event to the waiting list", show = resale.is_sold_out },
+            summary = "Offer tickets of a sold-out event to the waiting list", show = resale.is_sold_out,
+            ended = resale.describe_offers },
         command { name = "check-offer", group = "orders", access = "operator", run = resale.check,
             summary = "End a resale offer if its time is up; the plugin's job runs this",
             args = { { "offer", "string", help = "the offer's key" } } },

@@ -60,6 +60,21 @@ end
 ---@return boolean
 function M.has_offers(tx, order) return tx:get("seller/" .. order.id) ~= nil end
 
+--- Returns the title and text for the page of an order that has open offers, or nil.
+---@param tx Tx
+---@param event Event
+---@param order Order
+---@return { title: Label, text: Label }?
+function M.describe_offers(tx, event, order)
+    local ends_at
+    for _, key in ipairs(M.has_offers(tx, order) and tx:keys(event_prefix(event)) or {}) do
+        local offer = tx:get(key)
+        if offer.order == order.id then ends_at = math.max(ends_at or 0, offer.ends_at) end
+    end
+    return ends_at and { title = words.label "resale_open",
+        text = words.label({ "resale_done", "resale_outcome" }, { deadline = formats.time(ends_at, event) }) }
+end
+
 --- Adds `change` to the stored number of an order's open resale offers.
 local function adjust_offer_count(tx, order_id, change)
     local count = (tx:get("seller/" .. order_id) or 0) + change

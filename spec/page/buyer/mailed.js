@@ -71,3 +71,20 @@ exports.selfService = async (/** @type {any} */ { buyer, open }) => {
     await page.getByRole("heading", { name: "This order was cancelled" }).waitFor();
     await page.getByRole("main").getByText("will be refunded").waitFor();
 };
+
+/** Event 4 has one seat, so it is sold out after this purchase. */
+exports.resale = async (/** @type {any} */ { buyer, open }) => {
+    /** @type {Page} */
+    const page = await buyer();
+    await open(page, "/events/4");
+    await chooseSeat(page, "A1");
+    await enterDetails(page);
+    await payWith(page, "€25.00", "Pay 25.00 EUR");
+    await page.locator("summary", { hasText: "Offer tickets for resale" }).click();
+    await page.getByRole("form", { name: "Offer tickets for resale" }).getByRole("combobox").selectOption({ index: 1 });
+    await press(page, "Offer tickets for resale");
+    await page.getByRole("heading", { name: "Your tickets are on offer" }).waitFor();
+    await page.reload();
+    await page.getByText("You get a refund if they sell").waitFor();
+    await inspect(page, "on-offer");
+};

@@ -3,7 +3,7 @@
  * change it. A cookie identifies the buyer. In another browser, a secret in the URL (the "guest key") does so. */
 import { Problem, request } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
-import { translate } from "../../shared/text.js";
+import { localized, translate } from "../../shared/text.js";
 import { publicPath } from "../../shared/paths.js";
 import { sendsMail } from "../features.js";
 import { createFormCards, fetchForms } from "../forms.js";
@@ -84,7 +84,7 @@ class OrderPage {
             await showCheckout(this.main, this.settings, order, event,
                 { forms: [...await this.#forms(order), ...slot("checkout", { order, event })],
                     reload: this.#reload, booked: (ids) => this.#showBooked(ids), message });
-        } else this.#showEnded(order, event);
+        } else await this.#showEnded(order, event);
         if (this.#sawReturn || isReturned(latest)) showNote(translate("payment-returned"));
         else if (message && !isCheckout) showNote(message);
     };
@@ -136,10 +136,13 @@ class OrderPage {
 
     /** Shows the status of an order that has ended, or that is held for a different buyer, with a link to its event.
      * @param {Order} order @param {import("../what.js").ShopEvent} event */
-    #showEnded(order, event) {
+    async #showEnded(order, event) {
         const status = isHeld(order) ? "held" : order.status === "held" ? "expired" : order.status;
-        fill(this.main, h("section", { class: "middle stack" }, h("h1", { tabindex: -1 }, translate(`order-${status}`)),
-            h("p", { class: "soft" }, translate(`order-${status}-text`)),
+        // A plugin may know better what became of the tickets, for example that they are on offer for resale.
+        const [note] = order.mine && status === "cancelled" ? await fetchForms(order.seats[0]?.event ?? "", order.order) : [];
+        fill(this.main, h("section", { class: "middle stack" },
+            h("h1", { tabindex: -1 }, localized(note?.title ?? translate(`order-${status}`))),
+            h("p", { class: "soft" }, localized(note?.text ?? translate(`order-${status}-text`))),
             h("a", { class: "button primary", href: eventPath(event) }, translate("to-event", { event: titleOf(event) }))));
     }
 
