@@ -1,0 +1,273 @@
+--- Tests when `doctor` and the metric usher_sales_blocked report that nothing can be sold, and when they must not.
+local cluster = require "spec.support.cluster"
+local curl = require "spec.support.curl"
+local process = require "spec.support.process"
+local shim = require "spec.support.shim"
+
+local PRICE = "price = function() return 2500 end"
+
+-- A payment provider whose behavior is a setting.
+local PROVIDER = [[
+return plugin(require("usher.payments").definition {
+    name = "acme", label = "Card",
+    settings = { mood = { "string", default = "fine", help = "how the provider behaves" } },
+    ttl = function(ctx) return assert(ctx.settings.mood ~= "buggy", "oops") and 600000 end,
+    ping = function(ctx) assert(ctx.settings.mood ~= "down", "no route to host") end,
+    start = function(ctx, attempt)
+        assert(ctx.settings.mood ~= "down", "no route to host")
+        if ctx.settings.mood == "refusing" then return nil, "the account is suspended" end
+        return { reference = "c" .. attempt.payment, url = "https://pay.example/" }
+    end,
+    fetch = function(ctx) return { status = ctx.settings.mood == "declining" and "failed" or "open" } end,
+})]]
+
+describe("the check that tickets can be sold", function()
+    local c, web, seat
+
+    --- Returns the causes that `doctor --sales` reports on node i, separated by spaces, and their texts.
+    local function causes(i)
+        local names, texts = {}, {}
+        for _, row in ipairs(c:must(i or 1, "doctor", "--sales")) do
+            if row.status ~= "ok" then names[#names + 1], texts[#texts + 1] = row.check, row.text end
+        end
+        return table.concat(names, " "), table.concat(texts, "\n")
+    end
+
+    local function await(expected, i)
+        process.wait_for(("the causes are '%s'"):format(expected), 30, function()
+            local found, texts = causes(i)
+            return found == expected, texts
+        end)
+    end
+
+    local function await_readiness(i, expected)
+        return process.wait_for("/readyz responds with " .. expected, 30, function()
+            local status, body = web:get(i, "/readyz")
+            return status == expected and body
+        end)
+    end
+
+    --- Checks that nothing is reported, once the leader's status report covers the requests so far.
+    local function assert_quiet()
+        local index = c:must(1, "set", "marker", tostring(process.now())).index
+        process.wait_for("a new status report", 30, function()
+            return c:must(1, "status", "--cluster")[1].applied >= index
+        end)
+        assert.same({ "", "" }, { causes() })
+    end
+
+    local function deploy(fields)
+        c:must(1, "deploy-policy", ("return policy { %s, %s }"):format(PRICE, fields or ""))
+    end
+
+    local function install(name, source)
+        local path = ("%s/%s"):format(c.dir, name)
+        assert(os.execute(("mkdir '%s'"):format(path)))
+        cluster.write(path .. "/plugin.lua", source)
+        local status, out, err = c:run("plugin", "install", path, "--yes")
+        assert.equal(0, status, out .. err)
+    end
+
+    local function post(guest, path, fields)
+        local jar = ("%s/cookies-%s"):format(c.dir, guest)
+        return web:post(1, path, fields, "-b", jar, "-c", jar)
+    end
+
+    local function hold(guest, code)
+        seat = seat + 1
+        return post(guest, "/shop/hold", { event = "1", seats = { "A" .. seat }, code = code })
+    end
+
+    local function start(n)
+        local port = cluster.free_port(n)
+        c = shim.new { n = n, profile = ('web = { listen = "localhost:%d" }'):format(port) }
+        web, seat = curl.new(port), 0
+        process.wait_for("feature level 4", 30, function() return c:must(1, "status").feature_level >= 4 end)
+        deploy()
+        c:must(1, "add-event", "1", "A 1-90", "--currency", "EUR")
+    end
+
+    describe("on one node", function()
+        setup(function() start(1) end)
+        teardown(function() shim.close(c) end)
+        before_each(function()
+            deploy()
+            await ""
+        end)
+
+        it("finds a policy that fails every sale before a buyer does, and exports that", function()
+            local function await_metric(value)
+                process.wait_for("the metric is " .. value, 60, function()
+                    return select(2, web:get(1, "/metrics")):find('\nusher_sales_blocked{cause="policy"} ' .. value)
+                end)
+            end
+            deploy 'rules = { rule { name = "oops", seat = function(_, _, seat) return seat.nothing.here end } }'
+            await "policy"
+            assert.matches("nothing", select(2, causes()))
+            await_metric(1)
+            local status, out = c:run "doctor"
+            assert.equal(1, status)
+            assert.matches("\nsales +error +nothing can be sold", out)
+            deploy()
+            await_metric(0)
+            assert.matches("\nsales +ok", select(2, c:run "doctor"))
+            assert.same({}, c:must(1, "orders", "--customer", "usher-trial"))
+            assert.falsy(select(2, web:get(1, "/metrics")):find('command="hold"', 1, true))
+        end)
+
+        it("finds a plugin that fails every booking", function()
+            install("crm", 'return plugin { name = "crm", hooks = { booked = function() error "oops" end } }')
+            await "policy"
+            c:must(1, "plugin", "disable", "crm")
+            await ""
+        end)
+
+        it("finds a policy that fails only in the shop once two buyers have failed", function()
+            deploy 'rules = { rule { name = "oops", check = function(tx) return not tx.user.guest or tx.a.b end } }'
+            for _ = 1, 3 do assert.equal(500, (hold "ann")) end
+            assert_quiet()
+            assert.equal(500, (hold "bob"))
+            c:must(1, "book", "1", "counter", "A90")
+            await "policy"
+        end)
+
+        it("ignores errors for bad input between sales", function()
+            deploy 'rules = { rule { name = "oops", check = function(tx, ask) return not ask.codes.X or tx.a.b end } }'
+            assert.equal(500, (hold("ann", "X")))
+            assert.truthy(select(2, hold "cat").order)
+            assert.equal(500, (hold("bob", "X")))
+            assert_quiet()
+        end)
+
+        it("trusts a real sale more than its own trial", function()
+            deploy [[rules = { rule { name = "members",
+                check = function(_, ask) return ({ ann = {} })[ask.customer].banned == nil end } }]]
+            await "policy"
+            c:must(1, "book", "1", "ann", "A89")
+            await ""
+        end)
+
+        it("ignores rejections and taken seats", function()
+            deploy 'rules = { rule { name = "closed", check = function() return false end } }'
+            for _, guest in ipairs { "ann", "bob", "cat" } do assert.equal(422, (hold(guest))) end
+            assert_quiet()
+            deploy()
+            c:must(1, "add-event", "full", '[{"row":"A","seats":1}]')
+            c:must(1, "book", "full", "ann", "A1")
+            for _, name in ipairs { "bob", "cat" } do
+                assert.matches("^TAKEN", select(2, c:call(1, "book", "full", name, "A1")))
+            end
+            assert_quiet()
+        end)
+
+        it("finds a full disk, with which the node is not ready", function()
+            c:faults(1, "space 1000 /")
+            finally(function() c:faults(1, nil) end)
+            await "disk"
+            assert.matches("disk is full", await_readiness(1, 503).reasons[1])
+            c:faults(1, nil)
+            await ""
+            await_readiness(1, 200)
+        end)
+
+        it("finds a full job queue", function()
+            deploy [[commands = { command { name = "fill", run = function(tx)
+                for _ = 1, 8 do tx:enqueue("big", ("x"):rep(32000)) end
+                return {}
+            end } }]]
+            local client = assert(c:connect(1))
+            finally(function() client:close() end)
+            local reply, why
+            repeat reply, why = client:call "fill" until not reply
+            assert.matches("^LIMIT", why)
+            await "jobs"
+            c:must(1, "jobs", "drop", "policy/big")
+            await ""
+        end)
+
+        describe("with a payment provider", function()
+            local function pay(guest)
+                local order = select(2, hold(guest)).order
+                post(guest, "/shop/contact",
+                    { order = order, contact = { name = guest, email = guest .. "@example.org", consent = true } })
+                return post(guest, "/x/acme/pay", { orders = { order }, amount = 2500 })
+            end
+
+            --- Changes how the provider behaves, and waits until paying gives this status.
+            local function pay_in_mood(mood, guest, expected)
+                c:must(1, "plugin", "set", "acme", "mood=" .. mood)
+                return process.wait_for(mood, 30, function()
+                    local status, body = pay(guest)
+                    return status == expected and body, status
+                end)
+            end
+
+            setup(function() install("acme", PROVIDER) end)
+            after_each(function()
+                c:must(1, "plugin", "enable", "acme")
+                pay_in_mood("fine", "zoe", 200)
+                await ""
+            end)
+
+            it("finds that it refuses every payment, but ignores one buyer's refusals", function()
+                pay_in_mood("refusing", "ann", 403)
+                assert.equal(403, (pay "ann"))
+                assert_quiet()
+                assert.equal(403, (pay "bob"))
+                await "payment"
+                assert.matches("acme", select(2, causes()))
+            end)
+
+            it("ignores declined cards", function()
+                for _, guest in ipairs { "dan", "eve", "fay" } do
+                    local attempt = pay_in_mood("declining", guest, 200).payment
+                    process.wait_for("the card is declined", 30, function()
+                        web:get(1, "/x/acme/return/" .. attempt)
+                        return c:must(1, "payment", attempt).status == "failed"
+                    end)
+                end
+                assert_quiet()
+            end)
+
+            it("finds that its plugin fails for every buyer", function()
+                pay_in_mood("buggy", "gil", 500)
+                assert_quiet()
+                assert.equal(500, (pay "hal"))
+                await "payment"
+            end)
+
+            it("finds that it is down after one buyer, until its plugin is disabled", function()
+                pay_in_mood("down", "ida", 503)
+                await "payment"
+                c:must(1, "plugin", "disable", "acme")
+                await ""
+            end)
+        end)
+    end)
+
+    describe("in a cluster", function()
+        setup(function() start(3) end)
+        teardown(function() shim.close(c) end)
+
+        it("reports on a follower what the leader has seen, full disks only of a majority, and no leader", function()
+            c:lead(2)
+            deploy 'rules = { rule { name = "oops", check = function(tx) return not tx.user.guest or tx.a.b end } }'
+            c:catch_up()
+            hold "ann"
+            hold "bob"
+            await("policy", 3)
+            deploy()
+            await("", 3)
+            c:faults(1, "space 1000 /")
+            process.wait_for("one disk is full", 30, function() return (c:json(3, "health") or {}).why end)
+            assert.equal("", (causes(3)))
+            await_readiness(3, 200)
+            c:faults(3, "space 1000 /")
+            await("disk", 2)
+            await_readiness(2, 503)
+            c:kill(1)
+            c:kill(3)
+            await("leader", 2)
+        end)
+    end)
+end)
