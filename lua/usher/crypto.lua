@@ -49,6 +49,11 @@ function M.hmac_sha1(key, data) return native.hmac("sha1", key, data) end
 ---@return boolean equal Whether they are equal.
 function M.equal(a, b) return native.equal(a, b) end
 
+--- Returns whether an API key starts with `test_` or `WORD_test_`, which is how many services mark a key for trials.
+---@param key string|Secret The key.
+---@return boolean is_test Whether it has the mark.
+function M.is_test_key(key) return native.is_test_key(key) end
+
 --- Returns unpredictable bytes from the operating system.
 ---@param count integer The number of bytes, from 1 to 1,024.
 ---@return string bytes The random bytes.

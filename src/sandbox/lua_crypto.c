@@ -7,6 +7,7 @@
 #include <openssl/hmac.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
+#include <string.h>
 
 #include "base/base64.h"
 #include "base/hash.h"
@@ -232,6 +233,18 @@ static int crypto_is_secret(lua_State *L)
     return 1;
 }
 
+/* Implements is_test_key(key), which returns whether the key starts with "test_" or "WORD_test_".
+ */
+static int crypto_is_test_key(lua_State *L)
+{
+    static const char mark[] = "test_";
+    const char *key = (const char *)check_bytes(L, 1).data; /* It ends with a NUL byte. */
+    const char *gap = key + strspn(key, "abcdefghijklmnopqrstuvwxyz");
+    lua_pushboolean(L, strncmp(key, mark, sizeof mark - 1) == 0 ||
+                           (*gap == '_' && strncmp(gap + 1, mark, sizeof mark - 1) == 0));
+    return 1;
+}
+
 void lua_crypto_open(lua_State *L)
 {
     static const luaL_Reg functions[] = {
@@ -246,6 +259,7 @@ void lua_crypto_open(lua_State *L)
         { "verify", crypto_verify },
         { "secret", crypto_secret },
         { "is_secret", crypto_is_secret },
+        { "is_test_key", crypto_is_test_key },
         { NULL, NULL },
     };
     luaL_newlib(L, functions);
