@@ -28,6 +28,7 @@ function plugin(spec) end
 ---@field site? string The profile's `web.url`.
 ---@field usher table The plugin's `usher` table, for built-in libraries, which do not see the plugin's globals.
 ---@field now fun(): integer The plugin's `now` function, for the same purpose.
+---@field sleep fun(duration: number|string) The plugin's `sleep` function, for the same purpose.
 local PluginContext = {}
 
 --- Adds a job to the plugin's own queue.
@@ -105,4 +106,5 @@ function PluginContext:keys(prefix, after) end
 --- An entry of a plugin's `timers`.
 ---@class PluginTimer: Closed
 ---@field every string An interval such as `"5m"`, or a time of day such as `"24h at 03:00 Europe/Berlin"`.
+---@field at_start? boolean Whether a node also runs it as soon as it has loaded the plugin and is the leader.
 ---@field run fun(ctx: PluginContext) Runs on the leader. Runs never overlap on one node.

@@ -202,7 +202,8 @@ local function new_registrar(side, owner)
     function host.every(period, f, options, time_of_day_ms, zone)
         local next_time_after = schedule(period, time_of_day_ms, zone)
         owner.timers[#owner.timers + 1] = { label = options and options.label or "every", run = f,
-            after = next_time_after, due = next_time_after(side.house.now) }
+            after = next_time_after, due = options and options.at_start and side.house.now
+                or next_time_after(side.house.now) }
     end
     return host
 end

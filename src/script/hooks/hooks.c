@@ -376,6 +376,8 @@ int host_every(lua_State *L)
     if (script_vm(L)->kind == VM_PLUGIN) {
         lua_getfield(L, 3, "label");
         (void)snprintf(h->where, sizeof h->where, "%s", luaL_checkstring(L, -1));
+        lua_getfield(L, 3, "at_start");
+        h->at_start = lua_toboolean(L, -1);
     }
     h->period_ms = (uint64_t)ms;
     h->at_ms = at_ms;
@@ -426,6 +428,9 @@ void push_handlers(lua_State *L, const struct vm *vm, const char *hook)
 
 /* ---- Timers, cleanup and reload -------------------------------------------------------------- */
 
+/* How often a timer with `at_start` checks whether this node has become the leader. */
+#define AT_START_RETRY_MS 500
+
 /* Returns when a daily timer next fires: the first moment after `after_ms` at which the local time
  * in h->zone is h->at_ms. If a clock change skips that time, the timer fires later. If a clock
  * change repeats that time, the timer fires only once. */
@@ -450,7 +455,9 @@ static void start_period(struct handler *h, bool just_fired)
 {
     struct env *env = h->vm->scripts->env;
     uint64_t wait = h->period_ms;
-    if (h->at_ms >= 0) {
+    if (h->at_start) {
+        wait = just_fired ? AT_START_RETRY_MS : 0;
+    } else if (h->at_ms >= 0) {
         /* The handler runs daily at a fixed time. After a run, look at least half a period ahead.
          * Otherwise, a timer that fired slightly early would run the handler twice on one day. */
         uint64_t now = env->ops->wall_ms(env);
@@ -471,8 +478,10 @@ static void on_every(void *arg)
     if (s->halting) {
         return;
     }
+    bool may_run = !h->vm->retired && (!h->leader_only || s->role == ROLE_LEADER);
+    h->at_start = h->at_start && !may_run;
     start_period(h, /*just_fired=*/true);
-    if (h->vm->retired || (h->leader_only && s->role != ROLE_LEADER)) {
+    if (!may_run) {
         return;
     }
     /* An earlier run is still queued, because too many tasks were running. Try to start it now. */

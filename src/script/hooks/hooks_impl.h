@@ -35,6 +35,7 @@ struct handler {
      * call has failed. */
     bool failing, failed_now;
     uint64_t period_ms; /* The timer's period, or 0 for a hook. */
+    bool at_start;      /* The timer's first run is still due, as soon as this node may run it. */
     int64_t at_ms;      /* Time of day of a daily timer, or -1 for an interval timer. */
     char zone[TIME_ZONE_NAME_BYTES]; /* The time zone of `at_ms`. */
     struct env_timer *timer;
