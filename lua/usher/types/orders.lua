@@ -95,6 +95,7 @@
 ---@field amount integer The amount paid, refunded or transferred.
 ---@field method? string The payment method.
 ---@field reference? string The provider's ID of the payment or refund.
+---@field chargeback? boolean True for a `refund` that the buyer's bank forced.
 ---@field payment? integer For a refund or transfer, the entry of the payment that it returns or moves.
 ---@field payment_reference? string The reference of that payment.
 ---@field already? boolean True if `tx:pay` or `tx:refund` found this earlier entry with the same reference.

@@ -1,4 +1,6 @@
 /* Renders ledger entries as JSON, for responses, hooks and webhooks. */
+#include <string.h>
+
 #include "base/json.h"
 #include "policy/response/response_json.h"
 #include "store/ledger/ledger.h"
@@ -31,6 +33,21 @@ static void put_lines(struct buf *out, struct ledger_entry *entry)
     buf_put_u8(out, ']');
 }
 
+/* Appends an entry's reference. A chargeback is stored as a refund whose reference ends with a
+ * mark, which becomes the field "chargeback". */
+static void put_reference(struct buf *out, const struct ledger_entry *entry)
+{
+    static const char mark[] = " chargeback";
+    const size_t mark_len = sizeof mark - 1;
+    struct span text = entry->reference;
+    if (entry->kind == LEDGER_REFUND && text.len > mark_len &&
+        memcmp(text.data + text.len - mark_len, mark, mark_len) == 0) {
+        text.len -= mark_len;
+        json_field_bool(out, "chargeback", true);
+    }
+    field_unless_empty(out, "reference", text);
+}
+
 /* Appends the ledger entry with this serial number to `out` as a JSON object. */
 void render_ledger_entry(struct buf *out, const struct store *s, uint32_t serial)
 {
@@ -46,7 +63,7 @@ void render_ledger_entry(struct buf *out, const struct store *s, uint32_t serial
     json_field_int(out, "amount", entry.amount);
     field_unless_empty(out, "currency", entry.currency);
     field_unless_empty(out, "method", entry.method);
-    field_unless_empty(out, "reference", entry.reference);
+    put_reference(out, &entry);
     field_unless_empty(out, "user", entry.user);
     /* If the entry refers to an earlier payment, as a refund does, identify that payment too. */
     if (entry.payment != 0 && entry.payment != serial) {

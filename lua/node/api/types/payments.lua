@@ -20,6 +20,8 @@ object("LedgerEntry", "An entry of the ledger. It never changes and contains no 
     { "currency?", "string", "The ISO 4217 code." },
     { "method?", "string", "The payment method. It is `elsewhere` if the client gave no payment details." },
     { "reference?", "string", "The provider's ID of the payment or refund, or a receipt number." },
+    { "chargeback?", "boolean", "True for a `refund` that the buyer's bank forced. To record one, end its reference "
+        .. "with a space and `chargeback`." },
     { "user?", "string", "The user who caused the entry. It is absent for a guest and for the node itself." },
     { "payment?", "integer", "For a refund or transfer, the entry of the payment that it returns or moves." },
     { "payment_reference?", "string", "The reference of that payment." },
