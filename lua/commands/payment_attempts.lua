@@ -2,6 +2,7 @@
 --- latest-payment.
 local attempts = require "engine.payment_attempts"
 local helpers = require "engine.order_helpers"
+local plugins = require "engine.plugin_runner"
 local settlement = require "engine.settlement"
 
 local TTL_DEFAULT_MS, TTL_MAX_MS = 30 * 60000, 30 * 86400000
@@ -71,6 +72,8 @@ local function check_payable(tx, order, currency)
     helpers.need_live(order)
     if order.status == "held" and order.expires_at <= tx.now then
         reject("EXPIRED", "hold the seats again", "the hold of order %s has expired", order.id)
+    elseif order.status == "held" and attempts.finished_event(tx, order) then
+        reject("EXPIRED", nil, "event %s is over", attempts.finished_event(tx, order).id)
     elseif order.balance <= 0 then
         reject("CONFLICT", order.status == "held" and "use confirm" or nil, "order %s has no balance", order.id)
     elseif not order.currency or order.currency ~= currency then
@@ -113,8 +116,24 @@ local function started_attempt(tx, req)
     return newest
 end
 
+--- Merges the JSON object `text` into an attempt's data.
+local function merge_data(tx, attempt, text)
+    if #text > DATA_BYTES_MAX then reject("BADARG", nil, "--data can have at most %d bytes", DATA_BYTES_MAX) end
+    local was_disputed, old_instructions = attempts.dispute(attempt), (attempt.data or {}).instructions
+    attempt.data = json.decode(helpers.merge_text(attempt.data and json.encode(attempt.data),
+        helpers.object_text(text, "data")))
+    if attempts.dispute(attempt) and not was_disputed then attempt.resolved = nil end
+    local instructions, first_order = attempt.data.instructions, tx:order(attempt.parts[1].order)
+    if attempt.status == "open" and instructions and first_order
+        and json.encode(instructions) ~= json.encode(old_instructions or false) then
+        local orders = json.list()
+        for i, part in ipairs(attempt.parts) do orders[i] = part.order end
+        plugins.announce(tx, first_order, "instructions", { instructions = instructions, orders = orders })
+    end
+end
+
 --- Implements `set-payment`, which updates an attempt's provider reference, data or expiry. With --resolved, it records
---- that an operator has dealt with an "unmatched" attempt, which is a payment that the ledger could not record.
+--- that an operator has dealt with a dispute, or with a payment that the ledger could not record ("unmatched").
 local function set_payment(tx, req)
     check_caller(tx)
     local attempt = find_attempt(tx, req.payment)
@@ -124,13 +143,11 @@ local function set_payment(tx, req)
         attempt.reference = req.reference
         if tx.feature_level >= 4 then require("engine.checkout_failures").clear(tx, attempt.provider) end
     end
-    if req.data then
-        if #req.data > DATA_BYTES_MAX then reject("BADARG", nil, "--data can have at most %d bytes", DATA_BYTES_MAX) end
-        attempt.data = json.decode(helpers.merge_text(attempt.data and json.encode(attempt.data),
-            helpers.object_text(req.data, "data")))
-    end
+    if req.data then merge_data(tx, attempt, req.data) end
     if req.resolved then
-        if attempt.status ~= "unmatched" then reject("CONFLICT", nil, "only an unmatched attempt can be resolved") end
+        if attempt.status ~= "unmatched" and not attempts.dispute(attempt) then
+            reject("CONFLICT", nil, "only an unmatched or disputed attempt can be resolved")
+        end
         attempt.resolved = true
     end
     if req.ttl and attempt.status == "open" then attempt.expires_at = expiry_of(tx, attempt.started_at, req.ttl) end
@@ -188,6 +205,10 @@ local function show_payment(tx, req) return response_of(find_attempt(tx, req.pay
 
 --- Returns a payment attempt by its ID or, with --provider, by that provider's reference.
 local function payment_by_id_or_reference(tx, req)
+    if req.origin then
+        if req.provider then reject("BADARG", nil, "--origin needs an attempt's ID, so leave out --provider") end
+        return { payment = req.payment:sub(1, QUOTED_ID_BYTES_MAX), origin = attempts.origin(tx, req.payment) }
+    end
     if not req.provider then return show_payment(tx, req) end
     check_provider(req.provider)
     local attempt = #req.payment <= REFERENCE_BYTES_MAX and attempts.find_reference(tx, req.provider, req.payment)
@@ -195,26 +216,24 @@ local function payment_by_id_or_reference(tx, req)
     return response_of(attempt)
 end
 
---- Implements `payments`, which lists all payment attempts. The request can have one filter: an order, --open PROVIDER
---- for that provider's open attempts, or --unmatched for unresolved payments that the ledger could not record.
+--- Implements `payments`, which lists all payment attempts, or those that one filter selects.
 local function list_payments(tx, req)
     local has_order_or_provider = req.order or req.open
-    if (req.order and req.open) or (req.unmatched and has_order_or_provider) then
-        reject("BADARG", nil, "give only one of an order, --open and --unmatched")
+    local filter = req.open and " --open " .. req.open or ""
+    local filters_count = (req.order and 1 or 0) + (req.open and 1 or 0)
+    for _, flag in ipairs { "unmatched", "disputed", "test" } do
+        if req[flag] then filter, filters_count = " --" .. flag, filters_count + 1 end
+    end
+    if filters_count > 1 then
+        reject("BADARG", nil, "give only one of an order, --open, --unmatched, --disputed and --test")
     end
     if req.open then check_provider(req.open) end
     if not has_order_or_provider and tx.user.access == "client" then
         reject("NOPERM", "name an order, or a provider with --open", "only an operator can list all payment attempts")
     end
-    local page = attempts.list(tx, { order = req.order, open_at = req.open, unmatched = req.unmatched }, req.after,
-        PAGE_ROWS)
+    local page = attempts.list(tx, { order = req.order, open_at = req.open, unmatched = req.unmatched,
+        disputed = req.disputed, test = req.test }, req.after, PAGE_ROWS)
     local is_full = #page == PAGE_ROWS
-    local filter = ""
-    if req.open then
-        filter = " --open " .. req.open
-    elseif req.unmatched then
-        filter = " --unmatched"
-    end
     return helpers.list(page, is_full, is_full and ("payments%s --after %s"):format(filter, page[#page].payment))
 end
 
@@ -241,7 +260,7 @@ return {
         description = [[Creates a payment attempt for the balance of the orders. Call this command before you send the
             buyer to the payment provider, and use the attempt's ID as the idempotency key in your request to the
             provider. Until the attempt is settled or expires, the orders' seats and prices cannot change, and their
-            holds do not expire.
+            holds do not expire before their event starts.
 
             An order can have up to 20 attempts, for example after a declined card.]],
         args = { { "orders", "order", many = true, meta = "ORDER", help = "the held or unpaid orders" } },
@@ -254,7 +273,7 @@ return {
         errors = {
             BADARG = "The provider or the duration is invalid, an order is listed twice, or an answer is missing.",
             NOTFOUND = "An order does not exist.",
-            EXPIRED = "A hold has expired.",
+            EXPIRED = "A hold has expired, or its event is over.",
             LIMIT = "There are more than 50 orders, or an order already has 20 attempts.",
             CONFLICT = "An order has ended or has no balance, the currencies differ, the balance differs from "
                 .. "`--amount`, or a node runs a version before 0.3.0.",
@@ -269,19 +288,23 @@ return {
         example = "set-payment P3F9 --reference cs_123",
         description = [[Stores the payment provider's own ID for a payment attempt. When a webhook arrives with that ID,
             you can look up the attempt with `payment --provider`. If the provider sets its own time limit for the
-            payment, pass that limit as `--ttl`.]],
+            payment, pass that limit as `--ttl`.
+
+            Three fields of `data` have a meaning. `"test": true` marks a payment in test mode. `dispute`, an object
+            with `amount` and the time `since`, marks one that the buyer disputes. `instructions` are mailed to
+            the buyer.]],
         args = { PAYMENT },
         options = {
             { "reference", "string", help = "the provider's ID of the checkout; it can be set once" },
             { "ttl", "duration", help = "how long from now an open attempt lasts" },
             { "data", "json", help = "fields to merge into the attempt's `data`; do not store personal data there" },
-            { "resolved", "bool", help = "record that an unmatched payment was dealt with, so `doctor` omits it" },
+            { "resolved", "bool", help = "record that an unmatched or disputed payment was dealt with" },
         },
         errors = {
             BADARG = "The reference, the duration or the data is invalid.",
             NOTFOUND = NO_ATTEMPT,
             CONFLICT = "The attempt already has another reference, another attempt has this one, or `--resolved` is "
-                .. "given for an attempt that is not unmatched.",
+                .. "given for an attempt that is neither unmatched nor disputed.",
         },
         run = set_payment,
         again = show_payment,
@@ -297,8 +320,8 @@ return {
 
             - `paid` means that the orders are booked and paid.
 
-            - `returned` means that the orders could not be booked or were already paid, or that the amount was wrong.
-              The ledger records the payment, and records that the full amount must be refunded.
+            - `returned` means that the orders could not be booked or were already paid, that the event of a hold is
+              over, or that the amount was wrong. The ledger records the payment, and that all of it must be refunded.
 
             - `unmatched` means that the ledger cannot record the payment, because the currency is wrong or an order was
               deleted. Refund such a payment at the provider.
@@ -341,13 +364,16 @@ return {
     },
     command {
         name = "payment", group = "orders", kind = "transaction", access = "client", read = "linearizable",
-        since = "0.3.0", response = "PaymentAttempt",
+        since = "0.3.0", response = "FoundPayment",
         summary = "Show a payment attempt",
         example = "payment P3F9",
         description = "Returns a payment attempt. Attempts are kept for 400 days.",
         args = { PAYMENT },
-        options = { { "provider", "string", help = "treat the argument as this provider's reference" } },
-        errors = { BADARG = "The provider's name is invalid.", NOTFOUND = NO_ATTEMPT },
+        options = {
+            { "provider", "string", help = "treat the argument as this provider's reference" },
+            { "origin", "bool", help = "show only whether this installation issued the ID, even if it is not stored" },
+        },
+        errors = { BADARG = "The provider's name is invalid, or both options are given.", NOTFOUND = NO_ATTEMPT },
         run = payment_by_id_or_reference,
     },
     command {
@@ -362,6 +388,8 @@ return {
         options = {
             { "open", "string", meta = "PROVIDER", help = "only the open attempts at this provider" },
             { "unmatched", "bool", help = "only the unmatched attempts that are not resolved" },
+            { "disputed", "bool", help = "only the payments that a buyer disputes, such as by a chargeback" },
+            { "test", "bool", help = "only the payments that were made in test mode" },
             { "after", "string", meta = "PAYMENT", help = "continue the list after this attempt" },
         },
         errors = {

@@ -1,7 +1,8 @@
 --- Stores payment attempts. An attempt is one try to pay for one or more orders at a payment provider.
 ---
 --- While an attempt is open, its orders carry the field `payment_lock`, and the engine rejects changes to their seats,
---- price and customer (src/policy/rules/do_effect.c). Their holds last at least as long as the lock.
+--- price and customer (src/policy/rules/do_effect.c). Their holds last at least as long as the lock, and the lock of
+--- a hold never outlasts the hold's event.
 ---
 --- An attempt is "unmatched" if money has arrived that could neither pay for its orders nor be refunded.
 ---
@@ -10,7 +11,11 @@
 ---   \1payment-order:ORDER:ID             one key for each of its orders
 ---   \1payment-open:PROVIDER:ID           exists while it is open
 ---   \1payment-unmatched:ID               exists while it is unmatched and not resolved
+---   \1payment-test:ID                    exists if it was paid in test mode (from feature level 4)
+---   \1payment-disputed:ID                exists while the buyer disputes it (from feature level 4)
 ---   \1payment-ref:PROVIDER:REFERENCE     its ID, for each of its references
+local productions = require "engine.productions"
+
 local M = {}
 
 ---@class AttemptPart
@@ -31,11 +36,13 @@ local M = {}
 ---@field data? table What the caller stored with `set-payment`.
 ---@field received? { amount: integer, currency: string, reference: string }
 ---@field reason? string Why the money did not pay for the orders.
----@field resolved? boolean Whether staff have dealt with an unmatched payment.
+---@field resolved? boolean Whether staff have dealt with an unmatched or disputed payment.
 
 local ATTEMPT_PREFIX, UNMATCHED_PREFIX = "\1payment:", "\1payment-unmatched:"
+local TEST_PREFIX, DISPUTED_PREFIX = "\1payment-test:", "\1payment-disputed:"
 local KEEP_MS = 400 * 86400000 -- How long attempts are kept. Card payments can be disputed for about a year.
 local RETRY_MS = 5 * 60000 -- How long a hold outlasts a failed attempt, so that the buyer can try again.
+local CHECKOUT_MS = 3600000 -- How long a hold can last for a payment that starts shortly before its event.
 local DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 
 local function order_prefix(order_id) return ("\1payment-order:%s:"):format(order_id) end
@@ -50,6 +57,29 @@ local function base32(number, count)
         digits[i], number = DIGITS:sub(at, at), number >> 5
     end
     return table.concat(digits)
+end
+
+--- Returns the part of an attempt's ID that is the same throughout this installation, also after a restore.
+local function installation_mark(tx)
+    local a, b, c = tx:derive "payment attempts":byte(1, 3)
+    return base32(a << 16 | b << 8 | c, 4)
+end
+
+--- Returns where the attempt with this ID was started, whether or not it is stored. IDs of version 0.3.0 do not say.
+---@param id string
+---@return "here"|"elsewhere"|"unknown"
+function M.origin(tx, id)
+    if M.find(tx, id) then return "here" end
+    if #id ~= 26 or not id:find "^P[%u%d]+$" then return "unknown" end
+    return id:sub(11, 14) == installation_mark(tx) and "here" or "elsewhere"
+end
+
+--- Returns an attempt's `data.dispute` if it is valid, and otherwise nil.
+---@param attempt Attempt
+---@return { amount: integer, since: integer }|nil
+function M.dispute(attempt)
+    local dispute = attempt.received and (attempt.data or {}).dispute
+    return type(dispute) == "table" and math.type(dispute.amount) and math.type(dispute.since) and dispute or nil
 end
 
 --- Returns the payment attempt with this ID, or nil. Text over 64 bytes cannot be an ID, and is not looked up.
@@ -67,8 +97,8 @@ function M.find_reference(tx, provider, reference)
 end
 
 --- Returns up to `limit` payment attempts, oldest first, starting after the attempt with the ID `after`.
----@param filter { order?: string, open_at?: string, unmatched?: boolean } `open_at` is the name of a payment provider.
---- It selects that provider's open attempts.
+---@param filter { order?: string, open_at?: string, unmatched?: boolean, test?: boolean, disputed?: boolean }
+--- `open_at` is the name of a payment provider. It selects that provider's open attempts.
 ---@param after? string
 ---@param limit? integer
 ---@return Attempt[]
@@ -80,6 +110,8 @@ function M.list(tx, filter, after, limit)
         prefix = open_prefix(filter.open_at)
     elseif filter.unmatched then
         prefix = UNMATCHED_PREFIX
+    elseif filter.test or filter.disputed then
+        prefix = filter.test and TEST_PREFIX or DISPUTED_PREFIX
     end
     local attempts = {}
     for _, key in ipairs(tx:keys(prefix, after and prefix .. after, limit)) do
@@ -97,6 +129,11 @@ local function write(tx, attempt, keep)
     tx:set(open_prefix(attempt.provider) .. id, is_open or nil)
     local is_unresolved = keep and not attempt.resolved
     if attempt.status == "unmatched" then tx:set(UNMATCHED_PREFIX .. id, is_unresolved or nil) end
+    if attempt.received and attempt.data and tx.feature_level >= 4 then
+        if attempt.data.test == true then tx:set(TEST_PREFIX .. id, keep) end
+        local is_disputed = keep and M.dispute(attempt) ~= nil
+        if is_disputed or tx:get(DISPUTED_PREFIX .. id) then tx:set(DISPUTED_PREFIX .. id, is_disputed or nil) end
+    end
     for _, part in ipairs(attempt.parts) do tx:set(order_prefix(part.order) .. id, keep) end
     -- Either reference may be nil. `pairs` skips a nil, whereas `ipairs` would stop there.
     for _, reference in pairs { attempt.reference, (attempt.received or {}).reference } do
@@ -115,9 +152,31 @@ function M.add(tx, attempt)
     for _, old in ipairs(M.list(tx, {}, nil, 2)) do
         if old.expires_at + KEEP_MS < tx.now then write(tx, old, nil) end -- Nil deletes it.
     end
-    -- The ID is "P", the time and 60 random bits, so IDs sort by age.
-    attempt.payment = "P" .. base32(tx.now, 9) .. base32(tx:random(0, (1 << 60) - 1), 12)
+    -- The ID is "P", the time, the installation's mark and 60 random bits, so IDs sort by age.
+    attempt.payment = "P" .. base32(tx.now, 9) .. installation_mark(tx) .. base32(tx:random(0, (1 << 60) - 1), 12)
     M.save(tx, attempt)
+end
+
+--- Returns an event of the order that is over, or nil. A hold with such an event cannot be paid any more.
+---@param order Order
+---@return Event|nil
+function M.finished_event(tx, order)
+    for _, place in ipairs(order.seats) do
+        if (productions.ends_at(place.event) or math.maxinteger) <= tx.now then return place.event end
+    end
+end
+
+--- Returns the time beyond which a payment that began at `started_at` does not keep a hold: the start of the hold's
+--- first event. A buyer who comes at the last minute gets CHECKOUT_MS, but only until the event ends.
+local function hold_limit(order, started_at)
+    local limit = math.maxinteger
+    for _, place in ipairs(order.seats) do
+        local starts_at = place.event.starts_at
+        if starts_at then
+            limit = math.min(limit, productions.ends_at(place.event), math.max(starts_at, started_at + CHECKOUT_MS))
+        end
+    end
+    return limit
 end
 
 --- Locks an order against changes until its last open payment attempt expires. Unlocks the order if no attempt is open,
@@ -129,12 +188,14 @@ end
 ---@param retry_ms? integer How long the buyer has to try again. The default is RETRY_MS.
 function M.update_lock(tx, order, retry_ms)
     local lock, locked_until = tx:order_field(order, "payment_lock") or {}, nil
+    local is_held = order.status == "held" and order.expires_at > tx.now
     for _, attempt in ipairs(M.list(tx, { order = order.id })) do
-        if attempt.status == "open" and attempt.expires_at > (locked_until or tx.now) then
-            locked_until = attempt.expires_at
+        if attempt.status == "open" then
+            local ends_at = is_held and math.min(attempt.expires_at, hold_limit(order, attempt.started_at))
+                or attempt.expires_at
+            if ends_at > (locked_until or tx.now) then locked_until = ends_at end
         end
     end
-    local is_held = order.status == "held" and order.expires_at > tx.now
     -- An order is locked during a payment, and the lock can extend the hold. `own_expiry` is the hold's expiry time
     -- without that extension. If the hold and the lock expire together, read the original time from the lock.
     local own_expiry
@@ -160,6 +221,14 @@ function M.update_locks(tx, attempt, retry_ms)
     for _, part in ipairs(attempt.parts) do
         local order = tx:order(part.order)
         if order then M.update_lock(tx, order, retry_ms) end
+    end
+end
+
+--- Updates the holds that are being paid at an event whose start has changed.
+---@param event Event
+function M.follow_event(tx, event)
+    for order in tx:each_order { event = event, status = "held" } do
+        if tx:order_field(order, "payment_lock") then M.update_lock(tx, order) end
     end
 end
 

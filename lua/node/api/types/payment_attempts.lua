@@ -24,7 +24,7 @@ object("PaymentAttempt", "One attempt to pay for orders at a payment provider.",
     { "instalments?", "Instalment[]", "The bank transfers that `transfer-received` has recorded." },
     { "due?", "money", "For `transfer-received`, what the orders still cost." },
     { "refund_owed?", "money", "For `transfer-received`, what is owed back for the orders." },
-    { "resolved?", "boolean", "True if an `unmatched` payment has been dealt with." },
+    { "resolved?", "boolean", "True if an `unmatched` or disputed payment has been dealt with." },
     { "already?", "boolean", "True if the request changed nothing." },
     declare.INDEX,
 })
@@ -45,6 +45,13 @@ object("ReceivedPayment", "The money that a provider received.", {
     { "currency", "string", "The ISO 4217 code." },
     { "reference", "string", "The provider's ID of the payment, which the ledger records." },
 })
+
+object("PaymentOrigin", "The result of `payment --origin`.", {
+    { "payment", "string", "The attempt's ID." },
+    { "origin", "'here'|'elsewhere'|'unknown'", "Which installation of Usher started the attempt." },
+})
+
+alias("FoundPayment", "PaymentAttempt|PaymentOrigin", "A payment attempt, or only its origin.")
 
 alias("PaymentAttempts", "(PaymentAttempt|More)[]", "A list of payment attempts.")
 
