@@ -1,4 +1,5 @@
---- The checks of `doctor` for payments and refunds that staff must resolve manually.
+--- The checks of `doctor` for payments and refunds that staff must resolve manually, and for test mode. They read this
+--- node's own state, because `doctor` must also work without a leader.
 -- luacheck: read globals now usher
 local M = {}
 
@@ -7,26 +8,96 @@ local ROWS_MAX = 200
 
 local function count_of(list) return #list >= ROWS_MAX and ROWS_MAX .. " or more" or tostring(#list) end
 
---- Appends a warning row if there are payments that the ledger could not record ("unmatched"), and another if refunds
---- have been outstanding for more than OWED_DAYS. It reads this node's own state, because `doctor` must also work
---- without a leader.
+local function read(command, arguments)
+    arguments["local"] = true
+    return usher.call("usher:" .. command, arguments) or {}
+end
+
+local function warn(rows, check, advice, text, ...)
+    rows[#rows + 1] = { check = check, status = "warn", text = text:format(...), advice = advice }
+end
+
+--- Returns the payment attempts that a flag of `payments` selects, from up to `pages` pages.
+local function attempts_with(flag, pages)
+    local attempts = {}
+    for _ = 1, pages do
+        local page = read("payments", { [flag] = true, after = attempts[1] and attempts[#attempts].payment })
+        local has_more = page[1] and page[#page].more and table.remove(page)
+        table.move(page, 1, #page, #attempts + 1, attempts)
+        if not has_more then break end
+    end
+    return attempts
+end
+
+local function add_unmatched(rows)
+    local unmatched = attempts_with("unmatched", 1)
+    if #unmatched == 0 then return end
+    warn(rows, "payments",
+        "refund each of `payments --unmatched` at its provider, then run `set-payment ID --resolved`",
+        "unmatched payments: %s; the oldest is %s, because %s", count_of(unmatched), unmatched[1].payment,
+        unmatched[1].reason)
+end
+
+--- Warns about disputes that nobody has dealt with. Returns the set of the orders of all disputed payments.
+local function add_disputes(rows)
+    local unresolved, orders = {}, {}
+    for _, attempt in ipairs(attempts_with("disputed", 10)) do
+        if not attempt.resolved then unresolved[#unresolved + 1] = attempt end
+        for _, part in ipairs(attempt.parts) do orders[part.order] = true end
+    end
+    if #unresolved > 0 then
+        warn(rows, "chargebacks", "do not refund these buyers; for each of `payments --disputed`, answer the dispute "
+            .. "at the provider, cancel tickets that should be void, then run `set-payment ID --resolved`",
+            "payments that buyers dispute (chargebacks): %s; the oldest is %s at %s, for order %s",
+            count_of(unresolved), unresolved[1].payment, unresolved[1].provider, unresolved[1].parts[1].order)
+    end
+    return orders
+end
+
+local function add_old_refunds(rows, disputed_orders)
+    local owed = {}
+    for _, entry in ipairs(read("ledger", { owed = true, to = now() - OWED_DAYS * DAY_MS, limit = ROWS_MAX })) do
+        if entry.order and not disputed_orders[entry.order] then owed[#owed + 1] = entry end
+    end
+    if #owed == 0 then return end
+    warn(rows, "refunds", "see `ledger --owed` and `jobs`; after you pay one back yourself, record that with `refund`",
+        "orders that have been owed a refund for over %d days: %s, such as %s", OWED_DAYS, count_of(owed),
+        owed[1].order)
+end
+
+--- Returns whether an order has valid tickets for an event that has not started.
+local function is_ahead(id)
+    local order = read("order", { id })
+    return order.status == "booked" and (read("event", { order.seats[1].event }).starts_at or math.huge) > now()
+end
+
+--- Warns about each provider in test mode, and about the tickets that a trial has left behind.
+local function add_test_mode(rows)
+    local is_testing, left_over = {}, {}
+    for _, feature in ipairs(read("shop-features", {})) do
+        if feature.payment and feature.payment.test then
+            is_testing[feature.plugin] = true
+            warn(rows, "test mode", "before you open sales, put the live key into the profile, or remove the plugin",
+                "%s is in test mode, so buyers get real tickets without paying", feature.plugin)
+        end
+    end
+    for _, attempt in ipairs(attempts_with("test", 1)) do
+        local order = attempt.parts[1].order
+        if attempt.status == "paid" and not is_testing[attempt.provider] and is_ahead(order) then
+            left_over[#left_over + 1] = order
+        end
+    end
+    if #left_over > 0 then
+        warn(rows, "test mode", "`payments --test` lists them; cancel those that should not admit anyone",
+            "orders with valid tickets that were paid in test mode: %s, such as %s", count_of(left_over), left_over[1])
+    end
+end
+
 ---@param rows table[] The rows of `doctor`.
 function M.add(rows)
-    local unmatched = usher.call("usher:payments", { unmatched = true, ["local"] = true }) or {}
-    if #unmatched > 0 then
-        rows[#rows + 1] = { check = "payments", status = "warn",
-            text = ("unmatched payments: %s; the oldest is %s, because %s"):format(count_of(unmatched),
-                unmatched[1].payment, unmatched[1].reason),
-            advice = "refund each of `payments --unmatched` at its provider, then run `set-payment ID --resolved`" }
-    end
-    local owed = usher.call("usher:ledger",
-        { owed = true, to = now() - OWED_DAYS * DAY_MS, limit = ROWS_MAX, ["local"] = true }) or {}
-    if #owed > 0 then
-        rows[#rows + 1] = { check = "refunds", status = "warn",
-            text = ("orders that have been owed a refund for over %d days: %s, such as %s"):format(OWED_DAYS,
-                count_of(owed), owed[1].order),
-            advice = "see `ledger --owed` and `jobs`; after you pay one back yourself, record that with `refund`" }
-    end
+    add_unmatched(rows)
+    add_old_refunds(rows, add_disputes(rows))
+    add_test_mode(rows)
 end
 
 return M

@@ -7,8 +7,11 @@
 ---     })
 local checkout = require "usher.payments.checkout"
 local deny = require("engine.policy").deny
+local mode = require "usher.payments.mode"
+local pacing = require "usher.payments.pacing"
 local reconcile = require "usher.payments.reconcile"
 local refunds = require "usher.payments.refunds"
+local returns = require "usher.payments.returns"
 local sync = require "usher.payments.sync"
 
 local M = {}
@@ -21,20 +24,29 @@ local M = {}
 ---@field version? string The plugin's version.
 ---@field summary? string The plugin's summary.
 ---@field settings? table Further settings of the plugin.
----@field secrets? string[] The plugin's secrets.
+---@field secrets? string[] The plugin's secrets. If the first is a [test key](#cryptois_test_key), the provider is in
+--- test mode.
+---@field test? boolean Whether the provider is always in test mode.
 ---@field http? boolean Whether the plugin sends requests.
 ---@field routes? table[] Further routes.
 ---@field commands? table[] Further commands.
 ---@field ttl? fun(ctx: table): integer Returns how long the buyer has to pay, in milliseconds. The default is 30
 --- minutes.
+---@field slow? boolean Whether every payment may take the whole `ttl`, which must then depend only on `ctx.settings`.
+--- Buyers can choose the provider only if that time ends before the event starts.
+---@field slow_ms? integer How long the provider's slow methods may take, if it has both kinds. The plugin gets the
+--- setting `slow_methods`, and `start` must obey `allow_slow`.
 ---@field start fun(ctx: table, attempt: table, checkout: CheckoutDetails): StartedCheckout Creates the checkout.
 ---@field fetch fun(ctx: table, attempt: table): ProviderStatus Returns the current state of an attempt.
 ---@field ping? fun(ctx: table) Sends any harmless request. After an outage begins, `doctor` warns until this succeeds.
----@field cancel? fun(ctx: table, attempt: table) Closes the checkout, if the provider allows that.
+---@field cancel? fun(ctx: table, attempt: table) Closes the checkout, if the provider allows that, and releases
+--- an authorization.
+---@field capture? fun(ctx: table, attempt: table): ProviderStatus? Collects an `authorized` payment. Usher calls it
+--- only if the buyer has not cancelled and the tickets can be booked. It may be called more than once.
 ---@field webhook? fun(ctx: table, req: table): string|false|nil Returns the reference of the checkout or payment that a
 --- webhook is about. It returns false if the request is not authentic, and nil if the notification can be ignored.
----@field refund? fun(ctx: table, refund: RefundRequest): ProviderReturn Starts a refund. Without this function, staff
---- must pay each refund themselves and record it. Until then, the amount remains owed to the buyer.
+---@field refund? fun(ctx: table, refund: RefundRequest): ProviderReturn?, string? Starts a refund, or returns nil and
+--- the reason if it can never be made. Without this function, staff must pay each refund themselves and record it.
 ---@field refunds? fun(ctx: table, reference: string): ProviderReturn[] Lists a payment's refunds. `refund` requires it.
 ---@field chargebacks? fun(ctx: table, reference: string): ProviderReturn[] Lists a payment's chargebacks.
 ---@field each_payment? fun(ctx: table, from: integer, visit: fun(payment: ProviderPayment)) Calls `visit` for each
@@ -49,6 +61,7 @@ local M = {}
 ---@field return_url string Where the provider sends the buyer afterward, whatever the outcome.
 ---@field webhook_url string Where the provider reports changes.
 ---@field starts_at? integer When the earliest event of the orders starts.
+---@field allow_slow boolean Whether the venue allows slow methods, and `slow_ms` are left until `starts_at`.
 
 --- The checkout that a payment provider's `start` function returns. To reject the payment, `start` returns nil and a
 --- message for the buyer.
@@ -57,15 +70,19 @@ local M = {}
 ---@field url? string The page on which the buyer pays.
 ---@field instructions? table What the shop shows if there is no such page, such as a bank account.
 ---@field expires_at? integer When the checkout ends, if the provider decides that.
+---@field test? boolean Whether the checkout is in test mode, if the provider says so.
 
 --- The state of a payment attempt at the provider.
 ---@class ProviderStatus
----@field status "open"|"paid"|"failed"|"expired" It must stay `open` as long as the money can still arrive.
+---@field status "open"|"authorized"|"paid"|"failed"|"expired"|"missing" It must stay `open` as long as the money can
+--- still arrive. `authorized` needs `capture`. `missing` means that the provider does not know the checkout.
 ---@field amount? integer For `paid`, the amount received, in the minor units of ISO 4217.
 ---@field currency? string For `paid`, the currency received.
 ---@field reference? string For `paid`, the provider's ID of the payment, if it differs from that of the checkout.
 ---@field has_returns? boolean For `paid`, whether the payment already has refunds or chargebacks.
+---@field has_chargebacks? boolean For `paid`, whether it has chargebacks. If not, `chargebacks` may fail.
 ---@field expires_at? integer For `open`, when the checkout ends.
+---@field processing? boolean For `open`, whether the buyer has paid and the money is on its way. The seats stay held.
 
 --- A refund that Usher asks the payment provider to make.
 ---@class RefundRequest
@@ -81,6 +98,7 @@ local M = {}
 ---@field amount integer The amount in minor units.
 ---@field status "pending"|"made"|"failed" `failed` also means that a refund bounced or a chargeback was reversed.
 ---@field key? string The `key` of the request, if Usher started this refund.
+---@field disputed? boolean Whether a refund has failed because the buyer disputes the payment.
 
 --- A successful payment at the provider.
 ---@class ProviderPayment
@@ -117,23 +135,38 @@ local function reject_unpaid_guest(tx, order)
     end
 end
 
---- Returns the payment method's label for the shop, and whether guests may pay at the door instead.
-local function describe_method(tx)
-    return { label = tx.plugin.settings.label, at_door = tx.plugin.settings.pay_at_door }
+--- Returns the payment method as the shop offers it.
+local function describe_method(provider, tx)
+    local settings = tx.plugin.settings
+    return { label = settings.label, at_door = settings.pay_at_door, test = mode.is_published_test(provider, tx) or nil,
+        lead_ms = provider.slow and provider.ttl { settings = settings } or nil }
 end
+
+--- Sends a request like `assert(http(request))`, but repeats it for some seconds while the status is 429.
+---@param ctx table The plugin's `ctx`.
+---@param http function The plugin's `http`.
+---@param request table The request.
+---@return table response The last response.
+function M.send(ctx, http, request) return pacing.send(ctx, http, request) end
+
+-- An installed plugin fails to load if it differs from its stored manifest. So a provider may get a further need, hook,
+-- route, timer or command only if it asks for that with a new field.
 
 --- Builds the definition of a plugin for a payment provider. Pass the result to `plugin()`.
 ---@param provider PaymentProvider The provider.
 ---@return table definition The plugin's definition.
 function M.definition(provider)
     -- `start` and `fetch` are always required. A provider that can start refunds must also be able to list them.
-    for _, name in ipairs { "start", "fetch", provider.refund and "refunds" } do
+    local required = concatenated({ "start", "fetch", provider.refund and "refunds" }, provider.slow and { "ttl" })
+    for _, name in ipairs(required) do
         if type(provider[name]) ~= "function" then error(("the provider needs a function `%s`"):format(name), 2) end
     end
     local settings = {
         label = { "string", default = provider.label, help = "the name of this payment method in the shop" },
         pay_at_door = { "bool", default = false, help = "whether guests may also book without paying" },
         poll = { "duration", default = "1m", help = "how often to ask the provider about an open payment or refund" },
+        slow_methods = provider.slow_ms and { "bool", default = false,
+            help = "whether buyers may use methods that take days, if the event is far enough away" },
     }
     for name, setting in pairs(provider.settings or {}) do settings[name] = setting end
     local needed_commands = {} -- The built-in commands that the plugin calls.
@@ -142,14 +175,14 @@ function M.definition(provider)
         name = provider.name, version = provider.version, summary = provider.summary,
         settings = settings, secrets = provider.secrets,
         needs = { commands = needed_commands, tx = { "pay", "refund" }, http = provider.http },
-        shop = { payment = describe_method },
+        shop = { payment = function(tx) return describe_method(provider, tx) end },
         hooks = { booked = reject_unpaid_guest, refund = provider.refund and refunds.hook(provider) },
         jobs = { poll = sync.job(provider), refund = provider.refund and refunds.job(provider),
             outage = provider.ping and function(ctx) provider.ping(ctx) end },
-        timers = { poll = { every = "10m", run = sync.poll_all_open } },
+        timers = { poll = sync.timer(provider) },
         -- `concatenated` stops at the first nil argument, so a missing list is passed as false.
         routes = with_priority(concatenated(checkout.routes(provider), provider.routes or false)),
-        commands = concatenated({ refunds.command(provider), provider.each_payment and reconcile.command(provider) },
+        commands = concatenated({ returns.command(provider), provider.each_payment and reconcile.command(provider) },
             provider.commands or false),
     }
 end

@@ -85,6 +85,47 @@ for _, name in ipairs { "stripe", "mollie" } do
             assert.equal("held", c:must(1, "order", order).status)
         end)
 
+        it("passes on the buyer's language, offers no slow method, and repeats a request after a 429", function()
+            local order = shop:hold()
+            shop:fake "logRequests"
+            shop:fake("set", { rateLimitsLeft = 3 })
+            local checkout, attempt = shop:check_out(order)
+            for _, request in ipairs(shop:fake("get", "requests")) do
+                if request.method == "POST" then assert.equal(attempt, request.key) end
+            end
+            assert.equal(name == "stripe" and "de" or "de_DE", shop:fake("find", checkout).locale)
+            assert.is_false(shop:fake("choose", checkout, shop:fake("get", "slowMethod")))
+            shop:fake("finish", checkout, "expired")
+        end)
+
+        it("gives up at once on a refund that can never succeed", function()
+            local order, checkout = shop:buy()
+            shop:fake("change", checkout, { isUnrefundable = true })
+            c:must(1, "cancel", order)
+            wait_for_warning(name .. "/refund has 1 dead.*" .. order)
+            c:must(1, "refund", order, "--method", "cash")
+            c:must(1, "jobs", "drop", name .. "/refund", "--state", "dead")
+        end)
+
+        if name == "stripe" then
+            it("refunds with a key that cannot read disputes, and reports a dispute that it cannot read", function()
+                local order = shop:buy()
+                local disputed, checkout = shop:buy()
+                shop:fake("set", { canReadDisputes = false })
+                finally(function() shop:fake("set", { canReadDisputes = true }) end)
+                c:must(1, "cancel", order, "A" .. shop.seats - 2)
+                shop:wait_until("order", order, { refund_owed = false })
+                c:must(1, "cancel", order)
+                shop:wait_until("order", order, { refund_owed = false, paid = 0 })
+                shop:fake("chargeBack", checkout)
+                wait_for_warning("chargebacks.*" .. disputed)
+                shop:fake("set", { canReadDisputes = true })
+                c:must(1, "reconcile", "--record")
+                c:must(1, "set-payment", c:must(1, "payments", disputed)[1].payment, "--resolved")
+                assert.is_nil(shop:warning "chargebacks")
+            end)
+        end
+
         it("tells the buyer when the provider rejects the amount, and reports no outage", function()
             local order = shop:hold()
             c:must(1, "pay", order, "4999", "--method", "cash")
@@ -98,8 +139,11 @@ for _, name in ipairs { "stripe", "mollie" } do
             shop:fake("configure", { repeatedWebhooks = 0.5 })
             shop:fake("chargeBack", checkout)
             shop:wait_until("order", order, { status = "booked", balance = 5000 })
+            wait_for_warning("chargebacks.*" .. order)
             shop:fake("reverseChargeback", checkout)
+            if name == "mollie" then c:must(1, "reconcile", "--record") end -- Mollie sends no webhook for this.
             shop:wait_until("order", order, { balance = 0 })
+            process.wait_for("the warning ends", 20, function() return not shop:warning "chargebacks" end)
             shop:fake("refund", checkout, 700)
             shop:wait_until("order", order, { status = "booked", balance = 700 })
         end)
@@ -186,3 +230,36 @@ for _, name in ipairs { "stripe", "mollie" } do
         end)
     end)
 end
+
+describe("a test key", function()
+    it("shows in the shop, `doctor` and the reports, and leaves nothing open after the change to a live key", function()
+        local shop = payments.shop("stripe", "100ms", { key = payments.TEST_KEY })
+        finally(function() shop:close() end)
+        local c = shop.c
+        local function is_test_shown() return select(2, c.web:get(1, "/shop/usher:shop-features"))[1].payment.test end
+        process.wait_for("the warning", 20, function() return shop:warning "stripe is in test mode", c:logs() end)
+        assert.is_true(is_test_shown())
+        local trial = shop:buy()
+        local _, open = shop:check_out(shop:hold())
+
+        c:kill(1)
+        local profile = assert(io.open(c.config)):read "a"
+        assert(io.open(c.config, "w")):write((profile:gsub(payments.TEST_KEY, payments.KEY))):close()
+        c:start(1)
+        c:ready()
+        shop:wait_until("payment", open, { status = "expired" })
+        process.wait_for("live mode", 20, function() return not is_test_shown() end)
+        shop:buy()
+        assert.truthy(shop:warning("paid in test mode.*" .. trial))
+        local period = { "--from", "yesterday", "--by", "currency" }
+        local takings = c:must(1, "takings", table.unpack(period))[1]
+        local sales = c:must(1, "sales", table.unpack(period))[1]
+        assert.same({ 10000, 5000, 4, 2 }, { takings.net, takings.test_net, sales.tickets, sales.test_tickets })
+
+        c:must(1, "cancel", trial)
+        shop:wait_until("order", trial, { refund_owed = false })
+        assert.is_nil(shop:warning "test mode")
+        assert.equal(0, c:must(1, "takings", table.unpack(period))[1].test_net)
+        assert.same({}, c:must(1, "reconcile"))
+    end)
+end)

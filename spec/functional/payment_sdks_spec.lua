@@ -13,6 +13,7 @@ end
 --- Returns the names and types of all values in a request's fields.
 local function shape_of(value)
     if type(value) ~= "table" then return type(value) end
+    if value[1] or value["0"] then return { shape_of(value[1] or value["0"]) } end -- A list's length does not matter.
     local shape = {}
     for name, member in pairs(value) do shape[name] = shape_of(member) end
     return shape

@@ -5,7 +5,8 @@ local process = require "spec.support.process"
 local shim = require "spec.support.shim"
 local json = require "cjson"
 
-local M = { KEY = "test_key_of_the_fake_provider", SECRET = "whsec_of_the_fake_provider" }
+local M = { KEY = "live_key_of_the_fake_provider", TEST_KEY = "test_key_of_the_fake_provider",
+    SECRET = "whsec_of_the_fake_provider" }
 
 --- Returns the part of a profile that both plugins need, for fakes on these ports.
 function M.profile(...)
@@ -15,11 +16,14 @@ function M.profile(...)
         mollie = { secrets = { key = %q } } }]]):format(table.concat(origins, ", "), M.KEY, M.SECRET, M.KEY)
 end
 
---- Installs a provider's plugin for the fake on `port`, and waits until every node runs it.
-function M.install(c, name, port, poll)
+--- Installs a provider's plugin for the fake on `port`, and waits until every node runs it. `options.source` is
+--- a folder to install instead of the shipped plugin, and `options.slow` allows slow methods.
+function M.install(c, name, port, poll, options)
+    options = options or {}
+    local words = { "plugin", "install", options.source or "usher:" .. name, "--yes", "--set", "poll=" .. poll,
+        "--set", "api=http://127.0.0.1:" .. port, options.slow and "--set", options.slow and "slow_methods=true" }
     process.wait_for("the cluster accepts plugins", 30, function()
-        local status, out, err = c:run("plugin", "install", "usher:" .. name, "--yes", "--set", "poll=" .. poll,
-            "--set", "api=http://127.0.0.1:" .. port)
+        local status, out, err = c:run(table.unpack(words, 1, options.slow and 10 or 8))
         return status == 0, out .. err
     end)
     for i = 1, c.n do
@@ -33,18 +37,19 @@ local Shop = {}
 Shop.__index = Shop
 
 --- Starts one node that sells seats for 25.00 EUR at event 1 and for 2500 ISK at event 2, and the provider's fake.
-function M.shop(name, poll)
+--- `options` is as for M.install, and `options.key` replaces M.KEY.
+function M.shop(name, poll, options)
     local port, control_port, web_port = cluster.free_port(), cluster.free_port(), cluster.free_port()
     local self = setmetatable({ name = name, port = port, control_port = control_port, seats = 0 }, Shop)
-    local c = shim.new { n = 1,
-        profile = ('web = { listen = "localhost:%d" }, %s'):format(web_port, M.profile(self.port)) }
+    local plugins = M.profile(self.port):gsub(M.KEY, options and options.key or M.KEY)
+    local c = shim.new { n = 1, profile = ('web = { listen = "localhost:%d" }, %s'):format(web_port, plugins) }
     self.c, c.web = c, curl.new(web_port)
     self.process = process.start({ "node", "spec/support/payments/serve.mjs", name, tostring(self.port),
         tostring(self.control_port), M.KEY }, { out = c.dir .. "/provider.log" })
     c:must(1, "deploy-policy", "return policy { price = function() return 2500 end }")
     c:must(1, "add-event", "1", '[{"row":"A","seats":90}]', "--currency", "EUR")
     c:must(1, "add-event", "2", '[{"row":"A","seats":90}]', "--currency", "ISK")
-    M.install(c, name, self.port, poll)
+    M.install(c, name, self.port, poll, options)
     process.wait_for("the fake starts", 30, function() return self.process:output():find "ready" end)
     self.webhook_url = c.web:address(1, ("/x/%s/webhook"):format(name))
     self:fake("set", { webhookUrl = self.webhook_url, webhookSecret = M.SECRET })
@@ -71,7 +76,8 @@ function Shop:hold(event)
     local _, order = self:post("/shop/hold",
         { event = event or "1", seats = { "A" .. self.seats - 1, "A" .. self.seats } })
     self:post("/shop/contact",
-        { order = order.order, contact = { name = "Ann", email = "ann@example.org", consent = true } })
+        { order = order.order, contact = { name = "Ann", email = "ann@example.org", consent = true,
+            language = "de" } })
     return order.order
 end
 

@@ -77,15 +77,15 @@ return {
     {
         name = "pending-refund-not-polled", breaks = "a pending refund is confirmed without a webhook",
         file = "lua/usher/payments/refunds.lua",
-        from = "then return job:repeat_after(ctx.settings.poll) end",
-        to = "then return end",
+        from = "if refund then return job:repeat_after(",
+        to = "if false then return job:repeat_after(",
         spec = "spec/functional/payment_providers_spec.lua", case = "stripe makes one partial refund",
     },
     {
         name = "refund-key-from-job", breaks = "a pending refund is not started again",
         file = "lua/usher/payments/refunds.lua",
-        from = "    local owed, obstacle = job.data, nil",
-        to = "    local owed, obstacle = job.data, nil owed.key = job.id",
+        from = "    local attempt = returns.attempt_of(ctx, owed.reference)",
+        to = "    local attempt = returns.attempt_of(ctx, owed.reference) owed.key = job.id",
         spec = "spec/functional/payment_providers_spec.lua", case = "stripe makes one partial refund",
     },
     {

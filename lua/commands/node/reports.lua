@@ -91,13 +91,14 @@ end
 ---@field by string The default of --by.
 ---@field count string The column that counts items.
 ---@field amounts string[] The columns with amounts of money.
+---@field test string The column with the part that was paid in test mode. Only a report with such a part has it.
 ---@field sums fun(totals: table): table Converts the sums of a row of node.totals to those columns.
 
 ---@type ReportKind
 local TAKINGS = {
     sales = false, groups = { "day", "month", "user", "method", "production", "event", "currency" },
     by = "day,user,method",
-    count = "payments", amounts = { "received", "refunded", "net" },
+    count = "payments", amounts = { "received", "refunded", "net" }, test = "test_net",
     sums = function(t)
         return { payments = t.payments, received = t.received, refunded = t.refunded, net = t.received - t.refunded }
     end,
@@ -107,7 +108,7 @@ local TAKINGS = {
 local SALES = {
     sales = true, groups = { "production", "event", "category", "type", "day", "month", "user", "currency" },
     by = "event,category,type",
-    count = "tickets", amounts = { "ticket_prices", "charges", "total" },
+    count = "tickets", amounts = { "ticket_prices", "charges", "total" }, test = "test_tickets",
     sums = function(t)
         return { tickets = t.tickets, ticket_prices = t.ticket_prices, charges = t.charges,
             total = t.ticket_prices + t.charges }
@@ -157,7 +158,7 @@ local function sorted_rows(kind, totals, groups, zone, days)
         -- two.
         if row[kind.count] ~= 0 or row[kind.amounts[1]] ~= 0 or row[kind.amounts[2]] ~= 0 then
             for i, name in ipairs(groups) do row[name], key[i] = total[name], total[name] or "" end
-            row.zone = zone
+            row.zone, row[kind.test] = zone, total.test
             -- Join the fields into one sort key. "\1" sorts before every printable character, so the rows are ordered
             -- by the first field, then by the second, and so on.
             keys[#keys + 1] = table.concat(key, "\1")
@@ -223,6 +224,7 @@ local function as_csv(kind, rows, columns)
     local csv, money = require "usher.csv", require "usher.money"
     for _, row in ipairs(rows) do
         for _, name in ipairs(kind.amounts) do row[name] = money.decimal(row[name], row.currency) end
+        row.test_net = row.test_net and money.decimal(row.test_net, row.currency)
         local start = row.starts_at and date(row.starts_at, row.zone)
         row.starts_at = start and start.date .. " " .. start.time
     end
@@ -249,12 +251,15 @@ local function report(kind)
         if node.status().feature_level < 3 then
             return nil, "reports need the ledger, which starts at feature level 3", "NOTREADY", "upgrade all nodes"
         end
-        local totals
-        totals, message, code = node.totals { sales = kind.sales, bounds = bounds, by = by,
+        local query = { sales = kind.sales, bounds = bounds, by = by,
             only = { production = req.production, event = req.event, user = req.user, method = req.method } }
+        local totals
+        totals, message, code = node.totals(query)
         if not totals then return nil, message, code, "choose a shorter period, or fewer groups with --by" end
+        local has_tests = node.require("node.test_totals").add(totals, query)
         local rows, position = page_of(sorted_rows(kind, totals, groups, zone, days), req)
         local columns = columns_of(kind, groups, req.titles)
+        columns[#columns + 1] = has_tests and kind.test or nil
         if req.titles then add_titles(rows) end
         if req.csv then return as_csv(kind, rows, columns) end
         if position then

@@ -1,12 +1,19 @@
 -- Takes payments with Mollie's hosted checkout. See docs/guides/online-payments.md.
 local money = require "usher.money"
+local payments = require "usher.payments"
 local url = require "usher.url"
+
+-- The methods whose money can arrive days after the checkout. A bank transfer stays open for 12 days, and 2 more.
+local SLOW_METHODS = { bacs = true, banktransfer = true, directdebit = true, multibanco = true, paybybank = true }
+local SLOW_MS = 14 * 86400000
+local LOCALES = "en_GB en_US nl_NL nl_BE fr_FR fr_BE fr_LU de_DE de_AT de_CH de_LU es_ES ca_ES pt_PT it_IT nb_NO sv_SE "
+    .. "fi_FI da_DK is_IS hu_HU pl_PL lv_LV lt_LT" -- A language's first locale is its default.
 
 -- ---- Requests ----
 
 --- Sends a request and returns the decoded response, or nil, an error message and the HTTP status.
 local function send(ctx, method, path, body, idempotency_key)
-    local response = assert(http { method = method, url = ctx.settings.api .. path, body = body,
+    local response = payments.send(ctx, http, { method = method, url = ctx.settings.api .. path, body = body,
         headers = { Authorization = "Bearer " .. ctx.secrets.key, ["Idempotency-Key"] = idempotency_key } })
     local is_json, decoded = pcall(json.decode, response.body)
     if response.status < 300 and is_json then return decoded end
@@ -44,20 +51,50 @@ local function metadata_field(object, name) return type(object.metadata) == "tab
 
 -- ---- Payments ----
 
+--- Returns Mollie's locale for a language tag. Without one, Mollie uses the language of the browser.
+local function locale_of(language)
+    local code, region = (language or ""):match "^(%a%a)%f[%A]%-?(%a*)"
+    return code and (LOCALES:match(("%s_%s%%f[%%A]"):format(code:lower(), region:upper()))
+        or LOCALES:match(code:lower() .. "_%u%u"))
+end
+
+--- Returns the account's methods for an attempt without the slow ones, because Mollie cannot exclude a method. If
+--- Mollie does not reveal them to this key, only cards are offered.
+local function quick_methods(ctx, attempt)
+    local page, message, status = send(ctx, "GET", "/v2/methods?" .. url.query {
+        amount = to_mollie(attempt.amount, attempt.currency), includeWallets = "applepay,googlepay" })
+    if status == 403 or status == 404 or status == 422 then
+        ctx.log.warn(message)
+        return { "creditcard" }
+    end
+    local quick = {}
+    for _, method in ipairs(assert(page, message)._embedded.methods) do
+        if not SLOW_METHODS[method.id] then quick[#quick + 1] = method.id end
+    end
+    return quick
+end
+
+local REFUSAL = "the payment provider does not accept this payment; please contact the box office"
+
 --- Creates a Mollie payment for a payment attempt, and returns its reference and checkout URL. Returns nil and a
 --- message for the buyer if Mollie rejects it. The attempt's ID, `attempt.payment`, serves as the idempotency key.
 local function start(ctx, attempt, checkout)
+    local methods = not checkout.allow_slow and quick_methods(ctx, attempt) or nil
+    if methods and #methods == 0 then
+        ctx.log.warn "the Mollie account has no quick method for this amount; enable one, or set slow_methods"
+        return nil, REFUSAL
+    end
     local payment, message, status = send(ctx, "POST", "/v2/payments", {
         amount = to_mollie(attempt.amount, attempt.currency), description = checkout.description,
         redirectUrl = checkout.return_url, webhookUrl = ctx.settings.webhooks and checkout.webhook_url or nil,
-        metadata = { usher_payment = attempt.payment },
+        metadata = { usher_payment = attempt.payment }, method = methods, locale = locale_of(checkout.language),
     }, attempt.payment)
     if status == 422 then -- For example, no payment method accepts the amount, or Mollie cannot reach the webhook.
         ctx.log.warn(message)
-        return nil, "the payment provider does not accept this payment; please contact the box office"
+        return nil, REFUSAL
     end
     assert(payment, message)
-    return { reference = payment.id, url = payment._links.checkout.href,
+    return { reference = payment.id, url = payment._links.checkout.href, test = payment.mode == "test",
         expires_at = payment.expiresAt and time(payment.expiresAt) }
 end
 
@@ -71,9 +108,13 @@ end
 
 --- Asks Mollie for the current status and amount of an attempt's payment.
 local function fetch(ctx, attempt)
-    local payment = request(ctx, "GET", path_of(attempt.reference))
+    local payment, message, status = send(ctx, "GET", path_of(attempt.reference))
+    if status == 404 then return { status = "missing" } end
+    assert(payment, message)
     return { status = STATUSES[payment.status] or "open", amount = from_mollie(payment.amount),
         currency = payment.amount.currency, has_returns = has_returns(payment),
+        has_chargebacks = from_mollie(payment.amountChargedBack) ~= 0,
+        processing = payment.status == "pending" and SLOW_METHODS[payment.method],
         expires_at = payment.expiresAt and time(payment.expiresAt) }
 end
 
@@ -107,9 +148,11 @@ end
 --- Asks Mollie to make the refund that `wanted` describes. For a while after a refund, Mollie rejects another refund of
 --- the same amount with status 409. This function then raises an error, and the calling job is retried later.
 local function refund(ctx, wanted)
-    return describe_refund(request(ctx, "POST", path_of(wanted.reference) .. "/refunds",
+    local made, message, status = send(ctx, "POST", path_of(wanted.reference) .. "/refunds",
         { amount = to_mollie(wanted.amount, wanted.currency), metadata = { usher_refund = wanted.key } },
-        wanted.idempotency_key))
+        wanted.idempotency_key)
+    if status == 422 then return nil, message end -- For example, gift cards and paysafecard have no refunds.
+    return describe_refund(assert(made, message))
 end
 
 --- Returns all refunds of the Mollie payment with this reference.
@@ -130,13 +173,13 @@ local function chargebacks(ctx, reference)
     return list
 end
 
-return plugin(require("usher.payments").definition {
-    name = "mollie", version = "1.0", summary = "Takes payments with Mollie", label = "Pay online", http = true,
+return plugin(payments.definition {
+    name = "mollie", version = "1.1", summary = "Takes payments with Mollie", label = "Pay online", http = true,
     settings = {
         api = { "url", default = "https://api.mollie.com", help = "the address of Mollie's API" },
         webhooks = { "bool", default = true, help = "whether Mollie can reach the shop; if not, Usher only polls" },
     },
-    secrets = { "key" },
+    secrets = { "key" }, slow_ms = SLOW_MS,
     ping = function(ctx) request(ctx, "GET", "/v2/payments?limit=1") end,
     start = start, fetch = fetch, cancel = cancel,
     -- Mollie does not sign webhooks. That is safe, because Usher reads only the payment's ID from the request,

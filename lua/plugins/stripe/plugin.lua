@@ -1,20 +1,27 @@
 -- Takes payments with Stripe Checkout. See docs/guides/online-payments.md.
 local crypto = require "usher.crypto"
+local payments = require "usher.payments"
 local url = require "usher.url"
 
 -- Every request specifies this version of Stripe's API, so the Stripe account's default version does not matter.
-local API_VERSION = "2025-03-31.basil"
+local API_VERSION = "2025-09-30.clover"
 local TOLERANCE_SECONDS = 300
 local SESSION_MS = 35 * 60000 -- How long a Stripe checkout page stays open. Stripe's minimum is 30 minutes.
+-- Bank debits, transfers and vouchers, whose money arrives days after the checkout.
+local SLOW_METHODS = { "acss_debit", "au_becs_debit", "bacs_debit", "boleto", "customer_balance", "konbini",
+    "multibanco", "nz_bank_account", "oxxo", "sepa_debit", "sofort", "us_bank_account" }
+local SLOW_MS = 14 * 86400000
+local LOCALES = " bg cs da de el en en-GB es es-419 et fi fil fr fr-CA hr hu id it ja ko lt lv ms mt nb nl pl pt pt-BR "
+    .. "ro ru sk sl sv th tr vi zh zh-HK zh-TW "
 
 -- ---- Requests ----
 
---- Sends a request and returns the decoded response, or nil, an error message and the HTTP status.
+--- Sends a request and returns the decoded response, or nil, an error message, the HTTP status and Stripe's error.
 local function send(ctx, method, path, fields, idempotency_key)
     local query = url.query(fields or {})
     -- A GET request has the fields in its URL, and a POST request has them in its body.
     local url_suffix = method == "GET" and query ~= "" and "?" .. query or ""
-    local response = assert(http {
+    local response = payments.send(ctx, http, {
         method = method, body = method == "POST" and query or nil,
         url = ctx.settings.api .. path .. url_suffix,
         headers = { Authorization = "Bearer " .. ctx.secrets.key, ["Stripe-Version"] = API_VERSION,
@@ -25,7 +32,7 @@ local function send(ctx, method, path, fields, idempotency_key)
     local problem = is_json and type(body) == "table" and body.error
     local reason = problem and problem.message or "no details"
     return nil, ("Stripe responded to %s %s with status %d: %s"):format(method, path, response.status, reason),
-        response.status
+        response.status, problem or {}
 end
 
 local function request(...) return (assert(send(...))) end
@@ -64,12 +71,21 @@ end
 
 -- ---- Payments ----
 
+--- Returns Stripe's locale for a language tag. Without one, Stripe uses the language of the browser.
+local function locale_of(language)
+    for _, tag in ipairs { language or "", (language or ""):match "^%a*":lower() } do
+        if LOCALES:find(" " .. tag .. " ", 1, true) then return tag end
+    end
+end
+
 --- Creates a Stripe Checkout session for a payment attempt, and returns its reference and URL. Returns nil and a
 --- message for the buyer if Stripe rejects it. The attempt's ID, `attempt.payment`, serves as the idempotency key.
 local function start(ctx, attempt, checkout)
     local session, message, status = send(ctx, "POST", "/v1/checkout/sessions", {
         mode = "payment", client_reference_id = attempt.payment, customer_email = checkout.email,
         success_url = checkout.return_url, cancel_url = checkout.return_url, expires_at = attempt.expires_at // 1000,
+        locale = locale_of(checkout.language),
+        excluded_payment_method_types = not checkout.allow_slow and SLOW_METHODS or nil,
         -- Stripe allows no negative line items for discounts, so the whole amount is sent as one item.
         line_items = { { quantity = 1, price_data = { currency = attempt.currency:lower(),
             unit_amount = to_stripe(attempt.amount, attempt.currency),
@@ -81,25 +97,28 @@ local function start(ctx, attempt, checkout)
         return nil, "the payment provider does not accept this payment; please contact the box office"
     end
     assert(session, message)
-    return { reference = session.id, url = session.url }
+    return { reference = session.id, url = session.url, test = session.livemode == false }
 end
 
 local function has_returns(charge) return charge.amount_refunded > 0 or charge.disputed end
 
 --- Asks Stripe whether an attempt's Checkout session is open, paid, failed or expired.
 local function fetch(ctx, attempt)
-    local session = request(ctx, "GET", "/v1/checkout/sessions/" .. url.encode(attempt.reference),
+    local session, message, status = send(ctx, "GET", "/v1/checkout/sessions/" .. url.encode(attempt.reference),
         { expand = { "payment_intent.latest_charge" } })
-    local intent = session.payment_intent or {}
+    if status == 404 then return { status = "missing" } end
+    local intent = assert(session, message).payment_intent or {}
     if session.payment_status == "paid" then
         return { status = "paid", reference = intent.id, currency = session.currency:upper(),
             amount = from_stripe(session.amount_total, session.currency),
-            has_returns = intent.latest_charge and has_returns(intent.latest_charge) }
+            has_returns = intent.latest_charge and has_returns(intent.latest_charge),
+            has_chargebacks = intent.latest_charge and intent.latest_charge.disputed }
     end
     if session.status == "expired" then return { status = "expired" } end
     -- With a bank debit, the Checkout session is "complete" at once, but the payment succeeds or fails days later.
     local has_failed = intent.status == "requires_payment_method" or intent.status == "canceled"
-    return { status = session.status == "complete" and has_failed and "failed" or "open" }
+    if session.status ~= "complete" then return { status = "open" } end
+    return has_failed and { status = "failed" } or { status = "open", processing = true }
 end
 
 --- Expires an attempt's Checkout session, so that it can no longer be paid.
@@ -124,14 +143,23 @@ local REFUND_STATUSES = { succeeded = "made", failed = "failed", canceled = "fai
 --- Converts a Stripe refund to the form that usher.payments expects.
 local function describe_refund(refund)
     return { reference = refund.id, amount = from_stripe(refund.amount, refund.currency),
-        status = REFUND_STATUSES[refund.status] or "pending", key = (refund.metadata or {}).usher_refund }
+        status = REFUND_STATUSES[refund.status] or "pending", key = (refund.metadata or {}).usher_refund,
+        disputed = refund.failure_reason == "charge_for_pending_refund_disputed" }
 end
+
+-- The errors after which a later try can succeed, or finds that the buyer already has the money.
+local PASSING_ERRORS = { balance_insufficient = true, charge_already_refunded = true, charge_disputed = true,
+    refund_disputed_payment = true, idempotency_error = true }
 
 --- Asks Stripe to make the refund that `wanted` describes. Returns the refund in the form that usher.payments expects.
 local function refund(ctx, wanted)
-    return describe_refund(request(ctx, "POST", "/v1/refunds", { payment_intent = wanted.reference,
+    local made, message, status, problem = send(ctx, "POST", "/v1/refunds", { payment_intent = wanted.reference,
         amount = to_stripe(wanted.amount, wanted.currency), metadata = { usher_refund = wanted.key } },
-        wanted.idempotency_key))
+        wanted.idempotency_key)
+    if (status == 400 or status == 402) and not PASSING_ERRORS[problem.code or problem.type] then
+        return nil, message
+    end
+    return describe_refund(assert(made, message))
 end
 
 --- Returns all refunds of the Stripe payment intent with this reference.
@@ -142,9 +170,10 @@ local function refunds(ctx, reference)
 end
 
 -- Maps the status of a Stripe dispute to Usher's chargeback status. "made" means that the money was taken from the
--- venue, which Stripe does as soon as a dispute opens. "failed" means that the venue got the money back. Stripe's other
--- statuses belong to inquiries, which move no money.
-local DISPUTE_STATUSES = { needs_response = "made", under_review = "made", lost = "made", won = "failed" }
+-- venue, which Stripe does as soon as a dispute opens. "failed" means that the venue has the money. Stripe's other
+-- statuses belong to open inquiries, which move no money.
+local DISPUTE_STATUSES = { needs_response = "made", under_review = "made", lost = "made", won = "failed",
+    warning_closed = "failed" }
 
 --- Returns all disputes of the Stripe payment intent with this reference.
 local function chargebacks(ctx, reference)
@@ -182,11 +211,11 @@ local function webhook(ctx, req)
     return object.object == "checkout.session" and object.id or object.payment_intent
 end
 
-return plugin(require("usher.payments").definition {
-    name = "stripe", version = "1.0", summary = "Takes payments with Stripe Checkout", label = "Card", http = true,
+return plugin(payments.definition {
+    name = "stripe", version = "1.1", summary = "Takes payments with Stripe Checkout", label = "Card", http = true,
     settings = { api = { "url", default = "https://api.stripe.com", help = "the address of Stripe's API" } },
     secrets = { "key", "webhook_secret?" },
-    ttl = function() return SESSION_MS end,
+    ttl = function() return SESSION_MS end, slow_ms = SLOW_MS,
     ping = function(ctx) request(ctx, "GET", "/v1/charges", { limit = 1 }) end,
     start = start, fetch = fetch, cancel = cancel, webhook = webhook,
     refund = refund, refunds = refunds, chargebacks = chargebacks, each_payment = each_payment,

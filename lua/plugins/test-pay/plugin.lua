@@ -75,8 +75,8 @@ local function checkout_page(ctx, req)
 end
 
 return plugin(require("usher.payments").definition {
-    name = "test-pay", version = "1.0", summary = "Pretends to take payments, for demos",
-    label = "Test payment (no money)",
+    name = "test-pay", version = "1.1", summary = "Pretends to take payments, for demos",
+    label = "Test payment (no money)", test = true,
     secrets = { "allow" },
     start = start, fetch = fetch,
     refund = function(_, wanted) return { reference = wanted.key, amount = wanted.amount, status = "made" } end,

@@ -1,5 +1,7 @@
 --- The HTTP routes of a payment plugin: the routes that the shop calls, the route that buyers return to after the
 --- checkout, and the provider's webhook.
+local mode = require "usher.payments.mode"
+local pacing = require "usher.payments.pacing"
 local sync = require "usher.payments.sync"
 local url = require "usher.url"
 
@@ -11,6 +13,8 @@ local ORDERS_MAX = 50
 local GUEST_ATTEMPTS_MAX = 6
 -- How many times the background job `outage` tries to ping an unreachable provider. The tries span about a week.
 local OUTAGE_ATTEMPTS = 1000
+-- A `start` that raises an error is tried again, with the same attempt, unless the buyer has waited this long.
+local START_TRIES_MAX, START_MS_MAX = 3, 3000
 local HTTP_STATUSES = { BADARG = 400, DENIED = 403, NOTFOUND = 404, CONFLICT = 409, LIMIT = 409, TAKEN = 409,
     EXPIRED = 410 }
 
@@ -33,9 +37,11 @@ local function guest_view(attempt)
     local orders, details = json.list(), attempt.status == "open" and attempt.data or {}
     for i, part in ipairs(attempt.parts) do orders[i] = part.order end
     return { payment = attempt.payment, status = attempt.status, orders = orders, amount = attempt.amount,
-        currency = attempt.currency, expires_at = attempt.expires_at, url = details.url,
-        instructions = details.instructions }
+        currency = attempt.currency, expires_at = attempt.expires_at, processing = details.processing,
+        url = not details.processing and details.url or nil, instructions = details.instructions }
 end
+
+local function is_own(req, order) return order.customer == req.guest or (req.guests or {})[order.customer] end
 
 --- Returns the HTTP response for a failed lookup of a payment. An unknown or malformed ID gives NOTFOUND. So does a nil
 --- `code`, which means that the payment exists but belongs to someone else. Any other error is temporary and gives
@@ -60,7 +66,7 @@ local function guests_attempt(ctx, req)
     if not attempt then return nil, rejection end
     -- An attempt can pay for several orders (`parts`). Check who owns the first order.
     local order, message, code = ctx.usher.order { attempt.parts[1].order }
-    if order and order.customer == req.guest then return attempt end
+    if order and is_own(req, order) then return attempt end
     return nil, lookup_failed(message, code) -- For another customer's order, `code` is nil, which gives NOTFOUND.
 end
 
@@ -75,7 +81,10 @@ local function payable_orders(ctx, req)
     for i, id in ipairs(ids) do
         local order, message, code = ctx.usher.order { tostring(id) }
         if not order and code ~= "NOTFOUND" and code ~= "BADARG" then return nil, problem(code, message) end
-        if not order or order.customer ~= req.guest then return nil, problem("NOTFOUND", "there is no such order") end
+        if not order or not is_own(req, order) then return nil, problem("NOTFOUND", "there is no such order") end
+        if order.customer ~= (orders[1] or order).customer then
+            return nil, problem("BADARG", "these orders belong to different buyers; pay for them separately")
+        end
         if not (order.contact or {}).email then
             return nil, problem("BADARG", "enter your name and e-mail address first")
         end
@@ -98,23 +107,43 @@ local function is_reusable(ctx, attempt, orders, amount)
     return matches
 end
 
---- Returns what a provider needs to create a checkout: the buyer's email and language, the URLs and the earliest event
---- start.
-local function checkout_details(ctx, req, attempt, orders)
-    local details = { email = orders[1].contact.email, language = orders[1].contact.language,
-        description = "Tickets " .. orders[1].order, webhook_url = ("%s/x/%s/webhook"):format(req.site, ctx.name),
-        return_url = ("%s/x/%s/return/%s"):format(req.site, ctx.name, attempt.payment) }
-    local seen = {}
+--- Returns when the earliest event of the orders starts, or nil if none has a start time.
+local function earliest_start(ctx, orders)
+    local seen, earliest = {}, nil
     for _, order in ipairs(orders) do
         for _, seat in ipairs(order.seats) do
             ---@type any
             local starts_at = not seen[seat.event] and assert(ctx.usher.event { seat.event }).starts_at
             seen[seat.event] = true -- Each event is looked up once.
-            -- Keep the earliest start time. Skip an event that was already looked up or has no start time.
-            if math.type(starts_at) then details.starts_at = math.min(details.starts_at or starts_at, starts_at) end
+            if math.type(starts_at) then earliest = math.min(earliest or starts_at, starts_at) end
         end
     end
-    return details
+    return earliest
+end
+
+---@return CheckoutDetails
+local function checkout_details(provider, ctx, req, attempt, orders, starts_at)
+    return { email = orders[1].contact.email, language = orders[1].contact.language, starts_at = starts_at,
+        description = "Tickets " .. orders[1].order, webhook_url = ("%s/x/%s/webhook"):format(req.site, ctx.name),
+        return_url = ("%s/x/%s/return/%s"):format(req.site, ctx.name, attempt.payment),
+        allow_slow = provider.slow_ms ~= nil and ctx.settings.slow_methods == true
+            and ctx.now() + provider.slow_ms <= (starts_at or math.maxinteger) }
+end
+
+local is_down = setmetatable({}, { __mode = "k" }) -- Whether the last `start` of each provider raised an error.
+
+--- Calls the provider's `start` like pcall. One error, such as a rate limit, does not turn the buyer away. During an
+--- outage, each buyer causes only one request.
+local function try_start(provider, ctx, attempt, details)
+    local deadline = ctx.now() + START_MS_MAX
+    for try = 1, START_TRIES_MAX do
+        local reached, result, refusal = pcall(provider.start, ctx, attempt, details)
+        if reached or is_down[provider] or try == START_TRIES_MAX or ctx.now() > deadline then
+            is_down[provider] = not reached
+            return reached, result, refusal
+        end
+        ctx.sleep(pacing.retry_pause(try) / 1000)
+    end
 end
 
 --- Asks the provider to create a checkout for a new payment attempt, and returns the HTTP response for the buyer. If
@@ -123,7 +152,7 @@ end
 local function create_checkout(provider, ctx, attempt, details)
     -- If the provider is unreachable, `start` raises an error, so `reached` is false. If the provider rejects the
     -- payment, `start` returns nil and a message.
-    local reached, checkout_or_error, refusal = pcall(provider.start, ctx, attempt, details)
+    local reached, checkout_or_error, refusal = try_start(provider, ctx, attempt, details)
     if not (reached and checkout_or_error) then
         assert(ctx.usher.expire_payment { attempt.payment, failed = true, discard = not reached })
         -- If `reached` is false, `checkout_or_error` is the error that `start` raised.
@@ -132,8 +161,9 @@ local function create_checkout(provider, ctx, attempt, details)
     local started = checkout_or_error
     sync.start_polling(ctx, attempt.payment)
     attempt = assert(ctx.usher.set_payment { attempt.payment, reference = started.reference,
-        data = { url = started.url, instructions = started.instructions } })
-    sync.follow_expiry(ctx, attempt, started.expires_at)
+        data = { url = started.url, instructions = started.instructions, slow = details.allow_slow or nil,
+            test = mode.publish(provider, ctx, started.test) } })
+    sync.follow_expiry(provider, ctx, attempt, started)
     return { body = guest_view(attempt) }
 end
 
@@ -149,12 +179,16 @@ local function pay(provider, ctx, req)
     if #earlier >= GUEST_ATTEMPTS_MAX then
         return problem("LIMIT", "there have been too many payment attempts; please choose your seats again")
     end
+    local ttl_ms, starts_at = provider.ttl and provider.ttl(ctx), earliest_start(ctx, orders)
+    if provider.slow and starts_at and starts_at < ctx.now() + ttl_ms then
+        return problem("DENIED", "the event is too soon for this way to pay; please choose another")
+    end
     local arguments = { provider = ctx.name, amount = req.json.amount, require_answers = true,
-        ttl = provider.ttl and provider.ttl(ctx) .. "ms" }
+        ttl = ttl_ms and ttl_ms .. "ms" }
     for i, order in ipairs(orders) do arguments[i] = order.order end
     local attempt, message, code = ctx.usher.start_payment(arguments)
     if not attempt then return problem(code, message) end
-    return create_checkout(provider, ctx, attempt, checkout_details(ctx, req, attempt, orders))
+    return create_checkout(provider, ctx, attempt, checkout_details(provider, ctx, req, attempt, orders, starts_at))
 end
 
 -- ---- Following a payment ----
@@ -174,7 +208,7 @@ local function cancel(provider, ctx, req)
     if attempt.status ~= "open" then return { body = guest_view(attempt) } end
     if provider.cancel and attempt.reference then pcall(provider.cancel, ctx, attempt) end
     -- Check with the provider whether the guest has already paid. If so, `expire_payment` below changes nothing.
-    pcall(sync.attempt, provider, ctx, attempt)
+    pcall(sync.attempt, provider, ctx, attempt, true)
     return { body = guest_view(assert(ctx.usher.expire_payment { attempt.payment, failed = true })) }
 end
 

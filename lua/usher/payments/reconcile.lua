@@ -1,6 +1,7 @@
 --- Compares the ledger with a payment provider's records for a given period. A payment counts as part of that period if
 --- its payment attempt started during the period.
-local refunds = require "usher.payments.refunds"
+local mode = require "usher.payments.mode"
+local returns = require "usher.payments.returns"
 local sync = require "usher.payments.sync"
 
 local M = {}
@@ -13,7 +14,7 @@ local function ledger_totals(ctx, from)
     for entry in ctx.usher.each("ledger", { from = from }) do
         if entry.method == ctx.name and entry.kind == "payment" then
             local reference = entry.reference or "none"
-            local id = refunds.provider_reference(reference)
+            local id = returns.provider_reference(reference)
             if id and id == reference then
                 totals[id] = totals[id] or { received = 0, returned = 0, currency = entry.currency, at = entry.at }
                 totals[id].received = totals[id].received + entry.amount
@@ -23,7 +24,7 @@ local function ledger_totals(ctx, from)
                 totals[id].returned = totals[id].returned - entry.amount
             end
         elseif entry.method == ctx.name and entry.kind == "refund" then
-            local total = totals[refunds.provider_reference(entry.payment_reference)]
+            local total = totals[returns.provider_reference(entry.payment_reference)]
             if total then total.returned = total.returned + entry.amount end
         end
     end
@@ -32,11 +33,9 @@ end
 
 --- Returns the amount of a payment that the provider has paid back.
 local function returned_at_provider(provider, ctx, payment)
-    local returned = 0
-    for _, refund in ipairs(payment.has_returns and refunds.returns_of(provider, ctx, payment.reference) or {}) do
-        if refund.status == "made" then returned = returned + refund.amount end
-    end
-    return returned
+    if not payment.has_returns then return 0 end
+    local refunds, chargebacks = returns.list(provider, ctx, payment.reference)
+    return returns.sum(refunds, "made") + returns.sum(chargebacks, "made")
 end
 
 --- Compares one payment in the provider's records with the ledger. `returned` is the amount that the provider has paid
@@ -58,6 +57,13 @@ local function find_attempt(ctx, arguments)
     return attempt
 end
 
+--- Returns whether a payment was started by another installation of Usher that uses the same account.
+local function is_foreign(ctx, payment)
+    local found, message, code = ctx.usher.payment { payment.attempt, origin = true }
+    assert(found or code == "BADARG", message) -- A leader that runs version 0.3.0 does not have the option.
+    return found ~= nil and found.origin == "elsewhere"
+end
+
 --- Compares the provider with the ledger, for the payment attempts that started between the times `from` and `to`.
 --- Returns a list of the differences, and the number of the provider's payments that were compared.
 local function differences(provider, ctx, from, to)
@@ -70,6 +76,7 @@ local function differences(provider, ctx, from, to)
         rows[#rows + 1] = row
     end
     provider.each_payment(ctx, from, function(payment)
+        if not totals[payment.reference] and is_foreign(ctx, payment) then return end
         local paid_back = returned_at_provider(provider, ctx, payment)
         local kind, theirs, ours = compare(payment, paid_back, totals[payment.reference])
         totals[payment.reference] = nil
@@ -82,7 +89,7 @@ local function differences(provider, ctx, from, to)
     for reference, recorded in pairs(totals) do
         local attempt = find_attempt(ctx, { reference, provider = ctx.name })
         -- If no payment attempt was found, report the payment only if it was recorded before the end time `to`.
-        if attempt or recorded.at < to then
+        if (attempt or recorded.at < to) and not mode.is_left_over(provider, ctx, attempt) then
             add(attempt, { reference = reference, difference = "not at the provider", at_provider = 0,
                 in_ledger = recorded.received, currency = recorded.currency })
         end
@@ -105,7 +112,7 @@ function M.command(provider)
             local to_resolve = req.record and differences(provider, ctx, req.from, req.to) or {}
             for _, row in ipairs(to_resolve) do
                 local attempt = row.payment and sync.attempt(provider, ctx, assert(ctx.usher.payment { row.payment }))
-                if attempt and attempt.received then refunds.record_external(provider, ctx, attempt) end
+                if attempt and attempt.received then returns.record_all(provider, ctx, attempt) end
             end
             local rows, compared = differences(provider, ctx, req.from, req.to)
             return { differences = rows, compared = compared }

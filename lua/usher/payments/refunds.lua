@@ -1,6 +1,7 @@
---- Carries out the refunds that the ledger records as due, and records the refunds and chargebacks that were started at
---- the provider.
-local deny = require("engine.policy").deny
+--- Carries out the refunds that the ledger records as due.
+local mode = require "usher.payments.mode"
+local pacing = require "usher.payments.pacing"
+local returns = require "usher.payments.returns"
 
 local M = {}
 
@@ -9,166 +10,8 @@ local REFUND_ATTEMPTS = 1000 -- A failing refund job is retried for about a week
 --- same error for a key whose request has failed. The new key cannot cause a double refund: the job first checks the
 --- provider's list of refunds, and by then the previous request is minutes old, so the list shows its result.
 local ATTEMPTS_PER_KEY = 20
-
---- Returns the provider's ID of a payment, which is the first word of the payment's reference in the ledger. The
---- reference has further words only if the money came back because a chargeback was reversed or a refund failed.
----@param ledger_reference? string
----@return string?
-function M.provider_reference(ledger_reference) return ledger_reference and ledger_reference:match "^[^ ]+" end
-
--- ---- Recording money that went back ----
-
---- Finds the orders that hold money from one payment: those in `orders`, and any that were split off from them.
---- `method` is the provider's name, and `payment_reference` is the provider's ID of the payment.
----
---- Returns one record for each ledger entry that brought this money into an order. A record has these fields:
---- - `order`: the order's ID.
---- - `entry` and `reference`: the number of that ledger entry, and the payment's reference in the ledger.
---- - `left`: the amount that can still be refunded.
---- - `returned`: a map from the provider's ID of each recorded refund to the refund's amount.
-local function holders_of(tx, method, payment_reference, orders)
-    local holders, seen = {}, {}
-    for _, order in ipairs(orders) do -- The loop appends split-off orders to `orders`, and visits them too.
-        local by_entry = {}
-        local entries = not seen[order] and tx:ledger(order) or {} -- Read each order's ledger only once.
-        for _, entry in ipairs(entries) do
-            local reference = entry.kind == "payment" and entry.reference or entry.payment_reference
-            local is_other_provider = entry.kind == "payment" and entry.method ~= method
-            if M.provider_reference(reference) == payment_reference and not is_other_provider then
-                -- Get the number of the ledger entry that brought the money into this order. That is the entry that
-                -- `entry.payment` refers to, or else this entry itself.
-                local number = entry.payment or entry.entry
-                if not by_entry[number] then
-                    by_entry[number] = { order = order, entry = number, left = 0, returned = {}, reference = reference }
-                    holders[#holders + 1] = by_entry[number]
-                end
-                local holder = by_entry[number]
-                -- Only these four kinds of entry move money into or out of the order.
-                local sign = ({ payment = 1, transfer_in = 1, refund = -1, transfer_out = -1 })[entry.kind] or 0
-                holder.left = holder.left + sign * entry.amount
-                if entry.kind == "refund" and entry.reference then holder.returned[entry.reference] = entry.amount end
-                if entry.kind == "transfer_out" then orders[#orders + 1] = entry.other_order end
-            end
-        end
-        seen[order] = true
-    end
-    return holders
-end
-
---- Records the refund or chargeback `req` in the ledger, except for any part that is already recorded. `holders` lists
---- the orders that hold money from the original payment. The amount is taken from one order after another. Returns the
---- amount that remains unrecorded because the orders hold too little.
-local function record_return(tx, holders, req)
-    local unrecorded = req.amount
-    for _, holder in ipairs(holders) do unrecorded = unrecorded - (holder.returned[req.reference] or 0) end
-    for _, holder in ipairs(holders) do
-        -- Skip an order whose ledger already has this refund. `holder.left` is the most that the order can refund.
-        local amount = holder.returned[req.reference] and 0 or math.min(unrecorded, holder.left)
-        if amount > 0 then
-            local _, entry = tx:refund(holder.order, { amount = amount, payment = holder.entry,
-                reference = req.reference })
-            -- `already` means that tx:refund found an earlier entry with this reference, and recorded nothing.
-            unrecorded = unrecorded - (entry.already and 0 or amount)
-        end
-    end
-    return unrecorded
-end
-
---- Records that money has come back to the venue, because a chargeback was reversed or a refund failed. `holders` lists
---- the orders that the original payment paid for. Each order gets a new payment for the amount that it had lost.
---- Returns the amount that could not be recorded, which is always 0.
-local function record_reversal(tx, holders, method, req)
-    for _, holder in ipairs(holders) do
-        -- `holder.returned` maps the ID of each chargeback or refund of `holder.order` to its amount.
-        if holder.returned[req.reference] then
-            -- The new payment's reference combines the IDs of the original payment and of the chargeback or refund.
-            tx:pay(holder.order, { amount = holder.returned[req.reference], method = method,
-                reference = ("%s after %s"):format(req.payment, req.reference) })
-        end
-    end
-    return 0
-end
-
---- Returns the transaction command with which the plugin records money that the provider has paid back.
----@param provider PaymentProvider
-function M.command(provider)
-    return {
-        name = provider.name .. "-return", group = "orders", access = "operator",
-        summary = ("Record a refund or chargeback of %s (the plugin calls this)"):format(provider.name),
-        args = { { "orders", "string", many = true, help = "the orders that the payment was for" } },
-        options = {
-            { "payment", "string", help = "the provider's ID of the payment" },
-            { "reference", "string", help = "the provider's ID of the refund or chargeback" },
-            { "amount", "money", help = "its amount" },
-            { "reversed", "bool", help = "the money has come back to the venue" },
-        },
-        run = function(tx, req)
-            if not (req.payment and req.reference and req.amount) then
-                deny { code = "BADARG", message = "--payment, --reference and --amount are required" }
-            end
-            -- `holders` lists the orders that hold money from the original payment.
-            local holders = holders_of(tx, provider.name, req.payment, { table.unpack(req.orders) })
-            -- Both functions return the amount that could not be recorded in the ledger.
-            local unrecorded = req.reversed and record_reversal(tx, holders, provider.name, req)
-                or record_return(tx, holders, req)
-            return { unrecorded = unrecorded }
-        end,
-    }
-end
-
---- Returns the refunds and chargebacks of a payment, as one list.
----@param provider PaymentProvider
----@param reference string The provider's ID of the payment.
----@return ProviderReturn[]
-function M.returns_of(provider, ctx, reference)
-    local returns = provider.refunds and provider.refunds(ctx, reference) or {}
-    for _, chargeback in ipairs(provider.chargebacks and provider.chargebacks(ctx, reference) or {}) do
-        returns[#returns + 1] = chargeback
-    end
-    return returns
-end
-
---- Records a refund or chargeback in the ledger, by running the plugin's command NAME-return. A failed refund is
---- recorded as reversed, because the venue gets the money back. `payment` is the provider's ID of the original payment,
---- and `orders` lists the orders that this payment was for.
----@param refund ProviderReturn
-local function record(ctx, orders, payment, refund)
-    local arguments = { payment = payment, reference = refund.reference, amount = refund.amount,
-        reversed = refund.status == "failed", table.unpack(orders) }
-    local unrecorded = assert(ctx.usher.call(ctx.name .. "-return", arguments)).unrecorded
-    -- If the refund is larger than the unrefunded part of the payment, the excess cannot be recorded.
-    if unrecorded > 0 then
-        ctx.log.warn(("%s returns %d more than %s paid"):format(refund.reference, unrecorded, payment))
-    end
-end
-
---- Updates the ledger with what happened to a payment at the provider: chargebacks, refunds that staff made in the
---- provider's dashboard, and refunds that failed. After a chargeback or a dashboard refund, the order keeps its seats
---- but has an unpaid balance, which door staff see at check-in.
----
---- A payment attempt with the status "unmatched" is not in the ledger, so nothing is recorded for it. It is marked as
---- resolved once all of its money has been paid back.
----@param provider PaymentProvider
----@param attempt table A response of `payment`.
----@param returns? ProviderReturn[] The payment's refunds and chargebacks, if the caller has fetched them.
-function M.record_external(provider, ctx, attempt, returns)
-    local payment_reference, orders, unmatched_refunded = attempt.received.reference, {}, 0
-    for i, part in ipairs(attempt.parts) do orders[i] = part.order end
-    for _, refund in ipairs(returns or M.returns_of(provider, ctx, payment_reference)) do
-        if attempt.status == "unmatched" then
-            unmatched_refunded = unmatched_refunded + (refund.status == "made" and refund.amount or 0)
-        -- Record failed refunds, and successful refunds that have no `key`. A `key` means that Usher's refund job
-        -- started the refund. That job records the success itself.
-        elseif refund.status == "failed" or refund.status == "made" and not refund.key then
-            record(ctx, orders, payment_reference, refund)
-        end
-    end
-    if unmatched_refunded >= attempt.received.amount then
-        assert(ctx.usher.set_payment { attempt.payment, resolved = true })
-    end
-end
-
--- ---- Refunds that Usher owes ----
+-- A job gives up after this many attempts, about six hours, if the provider works but does not accept the refund.
+local REJECTED_ATTEMPTS_MAX = 45
 
 --- If the order was cancelled because its event is being removed, returns the time until which the event can be
 --- restored. Otherwise returns nil. The order's refund is delayed until that time, because a refund cannot be undone.
@@ -189,10 +32,11 @@ function M.hook(provider)
     return function(tx, order, entry)
         if entry.kind ~= "refund_owed" or entry.method ~= provider.name or not entry.payment_reference then return end
         -- If the order's event is being removed, the option `at` delays the job until the event cannot be restored.
+        local at = removed_until(order)
         tx:enqueue("refund", { key = ("%s-%d"):format(entry.order, entry.entry), order = entry.order,
-            payment = entry.payment, amount = entry.amount, currency = entry.currency,
-            reference = M.provider_reference(entry.payment_reference) },
-            { attempts = REFUND_ATTEMPTS, at = removed_until(order) })
+            payment = entry.payment, amount = entry.amount, currency = entry.currency, since = at or tx.now,
+            reference = returns.provider_reference(entry.payment_reference) },
+            { attempts = REFUND_ATTEMPTS, at = at })
     end
 end
 
@@ -225,42 +69,69 @@ local function refunds_left(entries, payment)
     return left
 end
 
---- Returns the amount that a refund job must still pay back. The list `returns` has the refunds and chargebacks that
---- the payment provider reports. The function first records them in the ledger, because they can reduce the amount.
-local function still_owed(provider, ctx, job_data, returns)
-    if #returns > 0 then
-        local attempt, message, code = ctx.usher.payment { job_data.reference, provider = ctx.name }
-        assert(attempt or code == "NOTFOUND", message) -- NOTFOUND is normal for a payment that staff recorded manually.
-        if attempt and attempt.received then M.record_external(provider, ctx, attempt, returns) end
-    end
-    local entry = tonumber(job_data.key:match "%d+$") -- The key ends with the number of the refund's ledger entry.
-    local owed_by_entry = refunds_left(assert(ctx.usher.ledger { job_data.order }), job_data.payment)
-    return owed_by_entry[entry] or 0
+--- Returns the amount that the ledger still owes for a refund job.
+local function still_owed(ctx, owed)
+    -- The key ends with the number of the refund's ledger entry, unless the job was carried over to another ledger.
+    local entry = owed.entry or tonumber(owed.key:match "%d+$")
+    return refunds_left(assert(ctx.usher.ledger { owed.order }), owed.payment)[entry] or 0
 end
 
---- Finds or starts the refund at the provider for a refund job. The first case that applies decides the result:
---- - If the provider already has this job's refund, returns that refund.
---- - If nothing is owed any more, returns nil.
---- - If another refund of the same payment is an obstacle, returns that refund. An obstacle is a pending refund that
----   staff started at the provider, or a failed refund that Usher started.
---- - Otherwise, starts a new refund and returns it.
+--- Returns the provider's refund that has a job's key and has not failed, or nil.
+local function own_refund(refunds, owed)
+    for _, refund in ipairs(refunds) do
+        if refund.key == owed.key and refund.status ~= "failed" then return refund end
+    end
+end
+
+--- Asks the provider for a new refund. Returns it, or nil and the reason why it can never be made.
+local function start_refund(provider, ctx, job, amount, failed_count)
+    local owed = job.data
+    local idempotency_key = ("%s-%d"):format(owed.key, job.attempt // ATTEMPTS_PER_KEY)
+    if failed_count > 0 then idempotency_key = ("%s-%d"):format(idempotency_key, failed_count) end
+    local responded, refund, refusal = pcall(provider.refund, ctx, { reference = owed.reference, amount = amount,
+        currency = owed.currency, key = owed.key, idempotency_key = idempotency_key })
+    if responded then
+        assert(refund or refusal, "the provider's refund returned nothing")
+        if refund and refund.status == "failed" and not refund.disputed then
+            return nil, ("refund %s failed"):format(refund.reference)
+        end
+        return refund, refusal
+    end
+    if job.attempt < REJECTED_ATTEMPTS_MAX then error(refund, 0) end
+    -- Staff will be told to pay, so make sure that the request has really had no effect.
+    return own_refund(provider.refunds(ctx, owed.reference), owed), tostring(refund)
+end
+
+local WAIT = { status = "pending" }
+
+--- Finds or starts the refund of a job. Returns that refund, or WAIT while something else at the provider can change
+--- what is owed. Returns nothing if nothing is owed any more, and nil and a reason if staff must pay the buyer.
 local function find_or_start_refund(provider, ctx, job)
-    local owed, obstacle = job.data, nil -- `owed` describes the refund that this job must make.
-    local repayments = provider.refunds(ctx, owed.reference) -- Chargebacks are appended below.
-    for _, refund in ipairs(repayments) do
-        if refund.key == owed.key then return refund end
-        -- A refund with a `key` was started by Usher, and blocks a new refund if it has failed. A refund without a
-        -- `key` was started by staff, and blocks a new refund while it is pending.
-        if refund.status == (refund.key and "failed" or "pending") then obstacle = refund end
+    local owed = job.data -- `owed` describes the refund that this job must make.
+    local attempt = returns.attempt_of(ctx, owed.reference)
+    if mode.is_left_over(provider, ctx, attempt) then -- No money was paid, so none has to move.
+        local amount = still_owed(ctx, owed)
+        return amount > 0 and { reference = "test-" .. owed.key, amount = amount, status = "made" } or nil
     end
-    for _, chargeback in ipairs(provider.chargebacks and provider.chargebacks(ctx, owed.reference) or {}) do
-        repayments[#repayments + 1] = chargeback
-    end
-    local amount = still_owed(provider, ctx, owed, repayments)
+    local refunds = provider.refunds(ctx, owed.reference)
+    local own = own_refund(refunds, owed)
+    if own then return own end
+    -- What else went back to the buyer reduces the amount.
+    local chargebacks = returns.chargebacks_of(provider, ctx, owed.reference)
+    if attempt then returns.record_all(provider, ctx, attempt, refunds, chargebacks) end
+    local amount = still_owed(ctx, owed)
     if amount <= 0 then return nil end
-    -- The idempotency key changes after every ATTEMPTS_PER_KEY attempts.
-    return obstacle or provider.refund(ctx, { reference = owed.reference, amount = amount, currency = owed.currency,
-        key = owed.key, idempotency_key = ("%s-%d"):format(owed.key, job.attempt // ATTEMPTS_PER_KEY) })
+    if returns.awaits_dispute(refunds, chargebacks) then return WAIT end
+    local failed = {}
+    for _, refund in ipairs(refunds) do
+        -- A refund without a `key` was started by staff.
+        if refund.status == "pending" and not refund.key then return WAIT end
+        if refund.status == "failed" and refund.key then failed[#failed + 1] = refund.reference end
+    end
+    -- A refund that has failed would fail again, unless a chargeback that has since been reversed explains it.
+    local _, reversed_count = returns.sum(chargebacks, "failed")
+    if #failed > reversed_count then return nil, ("refund %s failed"):format(failed[1]) end
+    return start_refund(provider, ctx, job, amount, #failed)
 end
 
 --- Returns the handler of the job that makes one refund. The ledger shows the refund as owed until the provider
@@ -268,14 +139,16 @@ end
 ---@param provider PaymentProvider
 function M.job(provider)
     return function(ctx, job)
-        local refund = find_or_start_refund(provider, ctx, job)
-        if not refund then return end
-        if refund.status == "pending" then return job:repeat_after(ctx.settings.poll) end
-        if refund.status == "failed" then
-            return job:give_up(("refund %s failed; pay order %s back in another way, and record that with `refund`")
-                :format(refund.reference, job.data.order))
+        local owed = job.data
+        local refund, reason = find_or_start_refund(provider, ctx, job)
+        if refund and refund.status == "made" then
+            return returns.record(ctx, { owed.order }, owed.reference, refund)
         end
-        record(ctx, { job.data.order }, job.data.reference, refund)
+        if refund then return job:repeat_after(pacing.poll_delay(ctx, owed.since or 0)) end
+        if reason then
+            return job:give_up(("%s; if `ledger --owed` still lists order %s, pay it back in another way, and record "
+                .. "that with `refund`"):format(reason, owed.order))
+        end
     end
 end
 

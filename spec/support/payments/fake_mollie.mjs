@@ -4,6 +4,9 @@ import { FakeProvider, Rejection } from "./fake_provider.mjs";
 
 const REFUND_STATUSES = { pending: "pending", made: "refunded", failed: "failed" };
 const DUPLICATE_MS = 1000; // How long a second refund of the same amount is rejected. Mollie waits longer.
+const METHODS = ["creditcard", "ideal", "paysafecard", "banktransfer"]; // What the account has enabled.
+const LOCALES = ["en_US", "en_GB", "de_DE", "de_AT", "de_CH", "es_ES", "fr_FR", "fr_BE", "nl_NL", "it_IT", "pt_PT"];
+const CHECKOUT_MS = 15 * 60000, TRANSFER_MS = 14 * 86400000;
 
 const decimalsOf = (currency) => ["ISK", "JPY"].includes(currency) ? 0 : 2;
 const timeOf = (ms) => new Date(ms).toISOString().replace(/\.\d+Z$/, "+00:00");
@@ -24,12 +27,14 @@ export class FakeMollie extends FakeProvider {
     contentType = "application/hal+json";
     invalidStatus = 422;
     chargebackPrefix = "chb_";
+    slowMethod = "banktransfer";
     routes = [
+        [/^GET \/v2\/methods$/, (fields) => this.#listMethods(fields)],
         [/^POST \/v2\/payments$/, (fields) => this.#createPayment(fields), 201],
         [/^GET \/v2\/payments$/, (fields) => this.#listPayments(fields)],
-        [/^GET \/v2\/payments\/(\w+)$/, (_, id) => this.#payment(this.find(id))],
+        [/^GET \/v2\/payments\/(\w+)$/, (_, id) => this.#payment(this.findVisible(id))],
         [/^DELETE \/v2\/payments\/(\w+)$/, () => check(false, "A hosted checkout cannot be canceled.")],
-        [/^POST \/v2\/payments\/(\w+)\/refunds$/, (fields, id) => this.#createRefund(this.find(id), fields), 201],
+        [/^POST \/v2\/payments\/(\w+)\/refunds$/, (fields, id) => this.#createRefund(this.findVisible(id), fields), 201],
         [/^GET \/v2\/payments\/(\w+)\/refunds$/, (_, id) => this.#listReturns(id, "refunds", this.#refund)],
         [/^GET \/v2\/payments\/(\w+)\/chargebacks$/, (_, id) => this.#listReturns(id, "chargebacks", this.#chargeback)],
     ];
@@ -45,8 +50,9 @@ export class FakeMollie extends FakeProvider {
 
     #payment(payment) {
         const { id, status, currency } = payment, isOpen = status === "open";
-        return { resource: "payment", id, mode: "test", status: status === "processing" ? "pending" : status,
-            createdAt: timeOf(payment.createdAt), expiresAt: isOpen ? timeOf(payment.createdAt + 900000) : undefined,
+        return { resource: "payment", id, status: status === "processing" ? "pending" : status,
+            mode: payment.isTest ? "test" : "live", method: payment.method ?? null, createdAt: timeOf(payment.createdAt),
+            expiresAt: isOpen ? timeOf(payment.createdAt + (payment.lifetimeMs ?? CHECKOUT_MS)) : undefined,
             amount: formatAmount(payment.amount, currency), metadata: payment.metadata,
             amountRefunded: status === "paid" ? formatAmount(this.refunded(payment), currency) : undefined,
             amountChargedBack: this.chargedBack(payment) ? formatAmount(this.chargedBack(payment), currency) : undefined,
@@ -66,15 +72,24 @@ export class FakeMollie extends FakeProvider {
 
     // ---- Routes ----
 
-    #createPayment({ amount, description, redirectUrl, webhookUrl, metadata = null, ...others }) {
+    #createPayment({ amount, description, redirectUrl, webhookUrl, metadata = null, method = METHODS, locale, ...others }) {
         check(amount && description && redirectUrl && Object.keys(others).length === 0, "The fields are invalid.");
         check(parseAmount(amount) >= 50, "The amount is below the minimum of every method.");
+        check([method].flat().every((one) => METHODS.includes(one)), "The method is not activated.");
+        check(!locale || LOCALES.includes(locale), "The locale is invalid.");
         return this.#payment(this.addPayment({ id: this.newId("tr_"), amount: parseAmount(amount),
-            currency: amount.currency, returnUrl: redirectUrl, webhookUrl, metadata }));
+            currency: amount.currency, returnUrl: redirectUrl, webhookUrl, metadata, methods: [method].flat(), locale }));
+    }
+
+    #listMethods(fields) {
+        const amount = parseAmount({ value: fields["amount[value]"], currency: fields["amount[currency]"] });
+        const methods = amount >= 50 ? METHODS.map((id) => ({ resource: "method", id, _links: {} })) : [];
+        return { count: methods.length, _embedded: { methods }, _links: {} };
     }
 
     #createRefund(payment, fields) {
         const amount = parseAmount(fields.amount);
+        check(payment.method !== "paysafecard" && !payment.isUnrefundable, "This method has no refunds.");
         check(fields.amount.currency === payment.currency, "The currency differs from the payment's.");
         if (payment.refunds.some((one) => one.amount === amount && one.createdAt > this.now() - DUPLICATE_MS)) {
             throw new Rejection(409, "This refund is a duplicate.");
@@ -91,7 +106,7 @@ export class FakeMollie extends FakeProvider {
     }
 
     #listReturns(id, kind, describe) {
-        const list = this.find(id)[kind].map((one) => describe(this.find(id), one)).reverse();
+        const list = this.findVisible(id)[kind].map((one) => describe(this.find(id), one)).reverse();
         return { count: list.length, _embedded: { [kind]: list }, _links: { next: null } };
     }
 
@@ -99,8 +114,12 @@ export class FakeMollie extends FakeProvider {
 
     decline(id) { this.finish(id, "failed"); }
 
-    notify(payment) {
-        if (payment.status === "processing") return;
+    /** A payment by bank transfer stays open, and expires much later. */
+    beginSlowPayment(payment) { payment.lifetimeMs = TRANSFER_MS; }
+
+    /** A payment's webhook is not called when it becomes pending, or when a chargeback is reversed. */
+    notify(payment, kind, detail) {
+        if (payment.status === "processing" || kind === "chargeback" && detail.reversed) return;
         this.deliver(payment.webhookUrl, () => ({ "Content-Type": "application/x-www-form-urlencoded" }),
             `id=${payment.id}`);
     }

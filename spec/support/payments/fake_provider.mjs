@@ -31,9 +31,9 @@ export function send(method, url, headers, body) {
 
 /** An error response of the API. */
 export class Rejection extends Error {
-    constructor(status, message) {
+    constructor(status, message, code) {
         super(message);
-        this.status = status;
+        Object.assign(this, { status, code });
     }
 }
 
@@ -47,6 +47,7 @@ export const HEALTHY = {
     lostRequests: 0, // The connection closes before the request takes effect.
     lostResponses: 0, // The connection closes afterward.
     errors: 0, // The response has status 500, and the request may have taken effect.
+    rateLimited: 0, // The response has status 429. The request has no effect, and its idempotency key stays unused.
     lostWebhooks: 0, // The webhook is never delivered.
     repeatedWebhooks: 0,
     refundMs: 0, // How long a refund is pending. If it is negative, it is pending until `finishRefunds`.
@@ -60,6 +61,10 @@ export class FakeProvider {
     requests = null;
     webhooksInFlight = 0;
     clockOffsetMs = 0;
+    /** How many of the next requests get status 429. */
+    rateLimitsLeft = 0;
+    /** Whether the current request has the test key, which is `key` with "test" for "live". */
+    isTest = false;
     #byId = new Map();
     #responses = new Map(); // By idempotency key.
     #serial = 0;
@@ -95,12 +100,19 @@ export class FakeProvider {
         return response.writeHead(status, { "Content-Type": this.contentType }).end(text);
     }
 
-    #failure(status, message) { return [status, JSON.stringify(this.errorBody(status, message))]; }
+    #failure(status, message, code) { return [status, JSON.stringify(this.errorBody(status, message, code))]; }
 
     /** Returns the status and body for a request. An idempotency key replays its first response, even a 500. */
     #respondOnce(request, body) {
         if (this.settings.down) return this.#failure(503, "The service is unavailable.");
-        if (request.headers.authorization !== `Bearer ${this.key}`) return this.#failure(401, "The key is invalid.");
+        const { authorization } = request.headers;
+        this.isTest = authorization === `Bearer ${this.key.replace("live", "test")}`;
+        if (!this.isTest && authorization !== `Bearer ${this.key}`) return this.#failure(401, "The key is invalid.");
+        if (this.rateLimitsLeft > 0 || this.#happens("rateLimited")) {
+            this.rateLimitsLeft = Math.max(this.rateLimitsLeft - 1, 0);
+            this.requests?.push({ method: request.method, path: request.url, key: request.headers["idempotency-key"] });
+            return this.#failure(429, "There are too many requests.", "rate_limit");
+        }
         const key = request.method === "POST" && request.headers["idempotency-key"], earlier = this.#responses.get(key);
         if (earlier) {
             return earlier.request === request.url + body ? earlier.response
@@ -118,7 +130,7 @@ export class FakeProvider {
         try {
             const fields = this.parse(search.slice(1), body, headers);
             this.requests?.push({ method, path, fields, version: headers["stripe-version"],
-                type: body && body !== "{}" ? headers["content-type"] : undefined });
+                key: headers["idempotency-key"], type: body && body !== "{}" ? headers["content-type"] : undefined });
             for (const [pattern, run, status = 200] of this.routes) {
                 const match = pattern.exec(`${method} ${path}`);
                 if (match) return [status, JSON.stringify(run(fields, match[1]))];
@@ -126,7 +138,7 @@ export class FakeProvider {
             throw new Rejection(404, `There is no route ${method} ${path}.`);
         } catch (error) {
             if (!(error instanceof Rejection)) throw error;
-            return this.#failure(error.status, error.message);
+            return this.#failure(error.status, error.message, error.code);
         }
     }
 
@@ -147,7 +159,7 @@ export class FakeProvider {
 
     addPayment(fields, ...otherIds) {
         const payment = { status: "open", refunds: [], chargebacks: [], createdAt: this.now(),
-            position: this.payments.length, ...fields };
+            position: this.payments.length, isTest: this.isTest, ...fields };
         this.payments.push(payment);
         for (const id of [payment.id, ...otherIds]) this.#byId.set(id, payment);
         return payment;
@@ -158,11 +170,21 @@ export class FakeProvider {
         return this.#byId.get(id);
     }
 
-    /** Returns up to `limit` payments that `accept` selects, newest first and starting at a position. */
+    #isVisible(payment) { return payment.isTest === this.isTest && !payment.isDeleted; }
+
+    /** Finds a payment for a request. A key sees only the payments of its own mode. */
+    findVisible(id) {
+        if (!this.#byId.has(id) || !this.#isVisible(this.find(id))) {
+            throw new Rejection(404, `There is no payment ${id} in this mode.`, "resource_missing");
+        }
+        return this.find(id);
+    }
+
+    /** Returns up to `limit` visible payments that `accept` selects, newest first and starting at a position. */
     newestPayments(position, limit, accept = () => true) {
         const page = [];
         for (; position >= 0 && page.length < limit; position--) {
-            if (accept(this.payments[position])) page.push(this.payments[position]);
+            if (this.#isVisible(this.payments[position]) && accept(this.payments[position])) page.push(this.payments[position]);
         }
         return page;
     }
@@ -174,6 +196,15 @@ export class FakeProvider {
     }
 
     // ---- What buyers, staff and banks do ----
+
+    /** Picks a method on the checkout page. Returns false if the page does not offer it. */
+    choose(id, method) {
+        const payment = this.find(id);
+        if (!payment.methods.includes(method)) return false;
+        payment.method = method;
+        if (method === this.slowMethod) this.beginSlowPayment(payment);
+        return true;
+    }
 
     /** Moves an unfinished payment to "processing", "paid", "failed", "canceled" or "expired". Returns if it did. */
     finish(id, status) {
@@ -192,9 +223,11 @@ export class FakeProvider {
         }
         payment.refunds.push(refund);
         const complete = () => {
+            if (refund.status !== "pending") return;
             refund.status = "made";
             this.notify(payment, "refund", refund);
         };
+        if (payment.hasSlowRefunds) return refund;
         if (this.settings.refundMs === 0) complete();
         if (this.settings.refundMs > 0) setTimeout(complete, this.random() * this.settings.refundMs);
         return refund;

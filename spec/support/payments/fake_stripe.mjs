@@ -3,13 +3,16 @@ import { createHmac } from "node:crypto";
 import { FakeProvider, Rejection } from "./fake_provider.mjs";
 
 const SESSION_FIELDS = ["mode", "client_reference_id", "customer_email", "success_url", "cancel_url", "expires_at",
-    "line_items", "payment_intent_data"];
+    "line_items", "payment_intent_data", "locale", "excluded_payment_method_types"];
+const METHODS = ["card", "sepa_debit"]; // What the account has enabled.
+const LOCALES = ["auto", "de", "en", "en-GB", "es", "fr", "fr-CA", "it", "nl", "pt", "pt-BR"];
+const EXCLUSION_VERSION = "2025-09-30"; // The first version of the API in which a session can exclude methods.
 const INTENT_STATUSES = { processing: "processing", paid: "succeeded", failed: "requires_payment_method" };
 const REFUND_STATUSES = { pending: "pending", made: "succeeded", failed: "failed" };
 
 const seconds = (ms) => Math.floor(ms / 1000);
 
-function check(condition, message) { if (!condition) throw new Rejection(400, message); }
+function check(condition, message, code) { if (!condition) throw new Rejection(400, message, code); }
 
 function checkFields(fields, names) {
     for (const name of Object.keys(fields)) check(names.includes(name), `The parameter ${name} is unknown.`);
@@ -19,20 +22,23 @@ export class FakeStripe extends FakeProvider {
     contentType = "application/json";
     invalidStatus = 400;
     chargebackPrefix = "dp_";
+    slowMethod = "sepa_debit";
+    /** False stands for a restricted key without the right to read disputes. */
+    canReadDisputes = true;
     webhookUrl = null;
     webhookSecret = null;
     routes = [
         [/^POST \/v1\/checkout\/sessions$/, (fields) => this.#createSession(fields)],
-        [/^GET \/v1\/checkout\/sessions\/(\w+)$/, ({ expand }, id) => this.#session(this.find(id), expand?.[0])],
-        [/^POST \/v1\/checkout\/sessions\/(\w+)\/expire$/, (_, id) => this.#expireSession(this.find(id))],
+        [/^GET \/v1\/checkout\/sessions\/(\w+)$/, ({ expand }, id) => this.#session(this.findVisible(id), expand?.[0])],
+        [/^POST \/v1\/checkout\/sessions\/(\w+)\/expire$/, (_, id) => this.#expireSession(this.findVisible(id))],
         [/^GET \/v1\/charges$/, (fields) => this.#listCharges(fields)],
         [/^POST \/v1\/refunds$/, (fields) => this.#createRefund(fields)],
         [/^GET \/v1\/refunds$/, (fields) => this.#listReturns(fields, "refunds", this.#refund)],
         [/^GET \/v1\/disputes$/, (fields) => this.#listReturns(fields, "chargebacks", this.#dispute)],
     ];
 
-    errorBody(status, message) {
-        return { error: { type: status < 500 ? "invalid_request_error" : "api_error", message } };
+    errorBody(status, message, code) {
+        return { error: { type: status < 500 ? "invalid_request_error" : "api_error", message, code } };
     }
 
     /** Decodes a form whose names are nested with brackets. Lists become objects with numeric keys. */
@@ -43,6 +49,8 @@ export class FakeStripe extends FakeProvider {
             const keys = name.match(/[^[\]]+/g), last = keys.pop();
             keys.reduce((parent, key) => parent[key] ??= {}, fields)[last] = value;
         }
+        check(!fields.excluded_payment_method_types || headers["stripe-version"] >= EXCLUSION_VERSION,
+            "The parameter excluded_payment_method_types is unknown.");
         return fields;
     }
 
@@ -55,6 +63,7 @@ export class FakeStripe extends FakeProvider {
             status: INTENT_STATUSES[payment.status] ?? "requires_payment_method",
             latest_charge: expand.endsWith(".latest_charge") ? this.#charge(payment) : payment.charge };
         return { id: payment.id, object: "checkout.session", mode: "payment", amount_total: payment.amount,
+            livemode: !payment.isTest, payment_method_types: payment.methods, locale: payment.locale ?? null,
             currency: payment.currency, expires_at: payment.expiresAt, payment_intent: hasIntent ? intent : null,
             status: payment.status in INTENT_STATUSES ? "complete" : payment.status,
             payment_status: payment.status === "paid" ? "paid" : "unpaid",
@@ -70,7 +79,8 @@ export class FakeStripe extends FakeProvider {
 
     #refund(payment, refund) {
         return { id: refund.id, object: "refund", amount: refund.amount, currency: payment.currency,
-            metadata: refund.metadata ?? {}, payment_intent: payment.intent, status: REFUND_STATUSES[refund.status] };
+            metadata: refund.metadata ?? {}, payment_intent: payment.intent, status: REFUND_STATUSES[refund.status],
+            failure_reason: refund.status === "failed" ? refund.reason ?? "unknown" : undefined };
     }
 
     #dispute(payment, chargeback) {
@@ -88,8 +98,11 @@ export class FakeStripe extends FakeProvider {
         check(Number.isInteger(amount) && amount >= 50, "The total is below the minimum.");
         check(!["isk", "ugx"].includes(price.currency) || amount % 100 === 0, "The amount must be a multiple of 100.");
         check(lifetime >= 1800 && lifetime <= 86400, "expires_at must be 30 minutes to 24 hours ahead.");
+        check(LOCALES.includes(fields.locale ?? "auto"), "The locale is invalid.");
+        const excluded = Object.values(fields.excluded_payment_method_types ?? {});
         const [intent, charge] = [this.newId("pi_"), this.newId("ch_")];
-        return this.#session(this.addPayment({ id: this.newId("cs_test_"), intent, charge, amount,
+        return this.#session(this.addPayment({ id: this.newId(this.isTest ? "cs_test_" : "cs_live_"), intent, charge, amount,
+            methods: METHODS.filter((method) => !excluded.includes(method)), locale: fields.locale,
             currency: price.currency, expiresAt: Number(fields.expires_at), returnUrl: fields.success_url,
             metadata: fields.payment_intent_data?.metadata ?? {} }, intent, charge));
     }
@@ -102,7 +115,10 @@ export class FakeStripe extends FakeProvider {
 
     #createRefund(fields) {
         checkFields(fields, ["payment_intent", "amount", "metadata"]);
-        const payment = this.find(fields.payment_intent);
+        const payment = this.findVisible(fields.payment_intent);
+        check(!payment.isUnrefundable, "This charge cannot be refunded.", "charge_not_refundable");
+        check(this.chargedBack(payment) === 0, "The charge has been charged back.", "charge_disputed");
+        check(this.remaining(payment) > 0, "The charge has been refunded.", "charge_already_refunded");
         return this.#refund(payment, this.refund(payment.id, Number(fields.amount), fields.metadata));
     }
 
@@ -115,11 +131,24 @@ export class FakeStripe extends FakeProvider {
     }
 
     #listReturns(fields, kind, describe) {
-        const payment = this.find(fields.payment_intent);
+        if (kind === "chargebacks" && !this.canReadDisputes) throw new Rejection(403, "The key may not read disputes.");
+        const payment = this.findVisible(fields.payment_intent);
         return { object: "list", data: payment[kind].map((one) => describe(payment, one)).reverse(), has_more: false };
     }
 
     // ---- Buyers and webhooks ----
+
+    /** A debit completes the session at once, and succeeds or fails days later. */
+    beginSlowPayment(payment) { this.finish(payment.id, "processing"); }
+
+    /** A dispute makes the payment's pending refunds fail. */
+    chargeBack(id) {
+        for (const refund of this.find(id).refunds.filter((one) => one.status === "pending")) {
+            Object.assign(refund, { status: "failed", reason: "charge_for_pending_refund_disputed" });
+            this.notify(this.find(id), "refund", refund);
+        }
+        super.chargeBack(id);
+    }
 
     /** Declines a card. The session stays open, so that the buyer can try another. */
     decline(id) { this.find(id).wasDeclined = true; }

@@ -12,10 +12,12 @@ async function control({ controlPort }, ...call) {
 }
 
 async function callStripe(options) {
-    const stripe = require("stripe")(options.key, { host: "127.0.0.1", port: options.port, protocol: "http" });
+    const stripe = require("stripe")(options.key, { host: "127.0.0.1", port: options.port, protocol: "http",
+        apiVersion: "2025-09-30.clover" });
     const create = () => stripe.checkout.sessions.create({
         mode: "payment", client_reference_id: "P1", customer_email: "ann@example.org", success_url: RETURN_URL,
         cancel_url: RETURN_URL, expires_at: Math.floor(Date.now() / 1000) + 2100,
+        locale: "de", excluded_payment_method_types: ["sepa_debit"],
         line_items: [{ quantity: 1, price_data: { currency: "eur", unit_amount: 5000, product_data: { name: "T" } } }],
         payment_intent_data: { description: "T", metadata: { usher_payment: "P1" } },
     });
@@ -52,8 +54,10 @@ async function callMollie(options) {
     https.Agent = http.Agent; // The SDK has no setting for a server without TLS.
     const mollie = require("@mollie/api-client")
         .createMollieClient({ apiKey: options.key, apiEndpoint: `http://127.0.0.1:${options.port}/v2/` });
+    const methods = await mollie.methods.list({ amount: { currency: "EUR", value: "50.00" }, includeWallets: "applepay" });
     const created = await mollie.payments.create({ amount: { currency: "EUR", value: "50.00" }, description: "T",
-        redirectUrl: RETURN_URL, webhookUrl: options.webhookUrl, metadata: { usher_payment: "P1" } });
+        redirectUrl: RETURN_URL, webhookUrl: options.webhookUrl, metadata: { usher_payment: "P1" },
+        method: methods.map((one) => one.id), locale: "de_DE" });
     const paymentId = created.id;
     assert.ok(created.getCheckoutUrl());
     await assert.rejects(mollie.payments.cancel(paymentId), { statusCode: 422 });

@@ -43,6 +43,8 @@ alias("GuestForms", "GuestForm[]", "The forms on one page of the shop.")
 object("PaymentMethod", "A way to pay that a plugin offers in the shop.", {
     { "label", "Label", "The name that buyers see." },
     { "at_door?", "boolean", "Whether the plugin also lets guests book without paying." },
+    { "test?", "boolean", "Whether the provider is in test mode, so that no money moves." },
+    { "lead_ms?", "integer", "The shop offers the method only for events that start at least this long from now." },
 })
 
 object("ShopFeature", "What one plugin offers in the shop. Its routes are below `/x/PLUGIN`.", {

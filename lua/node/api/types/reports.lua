@@ -38,6 +38,7 @@ object("Takings", "The payments and refunds of one report row.", {
     { "received", "money", "The sum of the payments." },
     { "refunded", "money", "The sum of the refunds that were made." },
     { "net", "money", "`received` less `refunded`." },
+    { "test_net?", "money", "The part of `net` that was paid in test mode, so that no money has moved." },
 })
 
 object("Sales", "The sales of one report row, minus cancellations. Any of the sums can be negative.", {
@@ -45,6 +46,7 @@ object("Sales", "The sales of one report row, minus cancellations. Any of the su
     { "category?", "string", "The price category." },
     { "type?", "string", "The ticket type." },
     { "tickets", "integer", "The number of tickets." },
+    { "test_tickets?", "integer", "How many of them were paid in test mode." },
     { "ticket_prices", "money", "The sum of the tickets' prices." },
     { "charges", "money", "The sum of fees, added taxes, discounts and adjustments." },
     { "total", "money", "`ticket_prices` plus `charges`." },

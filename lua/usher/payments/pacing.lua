@@ -1,0 +1,38 @@
+--- Decides when a payment provider is asked again.
+local crypto = require "usher.crypto"
+
+local M = {}
+
+local POLL_MS_MAX = 6 * 3600000
+local FIRST_RETRY_MS = 250
+local RETRIES_MS_MAX = 8000 -- How long a rate-limited request is repeated. A buyer may be waiting for it.
+
+--- Returns the delay before the next question about something that began at `since`. The delay grows with the age, from
+--- the setting `poll` up to POLL_MS_MAX.
+---@param since integer
+---@return integer delay_ms
+function M.poll_delay(ctx, since)
+    return math.max(ctx.settings.poll, math.min((ctx.now() - since) // 4, POLL_MS_MAX))
+end
+
+--- Returns the pause before retry number `retry`. It varies, so that buyers who were rejected together do not return
+--- together.
+---@param retry integer
+---@return integer pause_ms
+function M.retry_pause(retry) return (FIRST_RETRY_MS << retry - 1) * (256 + crypto.random(1):byte()) // 256 end
+
+--- Implements `usher.payments.send`.
+function M.send(ctx, http, request)
+    local deadline, retry = ctx.now() + RETRIES_MS_MAX, 0
+    while true do
+        local response = assert(http(request))
+        if response.status ~= 429 then return response end
+        retry = retry + 1
+        local asked_seconds = tonumber((response.headers["retry-after"] or ""):match "^%d+$" or 0)
+        local pause_ms = math.max(M.retry_pause(retry), asked_seconds * 1000.0)
+        if ctx.now() + pause_ms > deadline then return response end
+        ctx.sleep(pause_ms / 1000)
+    end
+end
+
+return M
