@@ -190,7 +190,7 @@ function M.read_timers(timers)
         local known, problem = require("engine.time_zone").check(zone or "UTC")
         if not known then fail(where, "%s", problem) end
         if type(timer.run) ~= "function" then fail(where, "`run` must be a function(ctx)") end
-        out[name] = { every = timer.every, run = timer.run }
+        out[name] = { every = timer.every, at_start = timer.at_start, run = timer.run }
     end
     if count > TIMERS_MAX then fail("timers", "a plugin can have at most %d timers", TIMERS_MAX) end
     return out
