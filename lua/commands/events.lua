@@ -289,7 +289,10 @@ local function set_event(tx, req)
     -- A production is indexed by the end of its last event. Saving it updates the index if this event's time changed.
     if production then helpers.productions.save(tx, production) end
     record_change(tx, req.event, old_settings)
-    if req.event.starts_at ~= previous_start then plugins.run_reschedule_hooks(tx, req.event, previous_start) end
+    if req.event.starts_at ~= previous_start then
+        require("engine.payment_attempts").follow_event(tx, req.event)
+        plugins.run_reschedule_hooks(tx, req.event, previous_start)
+    end
     if seat_changes and tx.dry_run then
         return { event = req.event.id, chart = req.chart, seats = summary_of(seat_changes) }
     end

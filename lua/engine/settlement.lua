@@ -44,6 +44,8 @@ local function pay_part(tx, part, payment)
     local order = order_of(tx, part)
     local status = order.status == "held" and order.expires_at <= tx.now and "expired" or order.status
     if status == "released" or status == "cancelled" then reject("order %s was %s", order.id, status) end
+    local finished = status ~= "booked" and attempts.finished_event(tx, order)
+    if finished then reject("event %s is over", finished.id) end
     if status == "booked" and order.balance <= 0 then reject("order %s was already paid", order.id) end
     if status ~= "expired" and order.balance ~= part.amount then
         reject("the balance of order %s changed from %d to %d", order.id, part.amount, order.balance)
