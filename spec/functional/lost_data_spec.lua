@@ -63,6 +63,55 @@ describe("a single node", function()
     end)
 end)
 
+describe("the first of several nodes", function()
+    it("joins its cluster with an empty directory, but founds no other one beside the archive", function()
+        local archive = assert(uv.fs_realpath(cluster.directory()))
+        local c = cluster.new { profile = ("archive = %q"):format(archive) }
+        finally(function()
+            c:close()
+            os.execute(("rm -r '%s'"):format(archive))
+        end)
+        process.wait_for("the archive starts", 30, function() return c:must(1, "status").archive.index >= 1 end)
+        c:stop(1)
+        c:start(1, "--rebuild")
+        process.wait_for("the node has rejoined", 60, function() return c:call(1, "events", "--local"), c:logs() end)
+
+        for i = 1, 3 do c:stop(i) end
+        assert(os.rename(c.dir .. "/default", c.dir .. "/unmounted"))
+        for i = 1, 3 do c:start(i) end
+        assert.equal(1, c.nodes[1].process:wait(30), c:logs())
+        assert.truthy(c.nodes[1].process:output():find "holds cluster .*%-%-found", c:logs())
+        c:start(1, "--found")
+        c:ready()
+    end)
+end)
+
+describe("`restore --find`", function()
+    it("finds a command that has left the log, by its name and by what it changed", function()
+        local c = restored.start()
+        finally(function() c:close() end)
+        c:must(1, "add-event", "gala", '[{"row":"A","seats":9}]')
+        local order = c:must(1, "book", "gala", "ann", "A1").order
+        local mistake = c:must(1, "cancel-orders", "gala").index
+        c:must(1, "set", "pin", '"secret"')
+        c:must(1, "purge")
+        c:stop(1)
+        local function find(...)
+            local status, out, err = c:run("restore", "--file", c.config, "-w", "json", "--find", ...)
+            assert.equal(0, status, err)
+            assert.is_nil(out:find "secret")
+            local found = {}
+            for i, row in ipairs(json.decode(out)) do found[i] = { row.command, row.changed, row.index == mistake } end
+            return found
+        end
+        assert.same({ { "cancel-orders", "gala", true } }, find "cancel gala")
+        assert.same({ { "book", order, false }, { "cancel-orders", "gala", true } }, find(order))
+        assert.same({ { "book", order, false } }, find(order, "--until", ("%d"):format(mistake - 1)))
+        assert.same({ { "set", "", false } }, find "pin")
+        assert.same({}, find "cancel other")
+    end)
+end)
+
 describe("a command that root runs", function()
     local function give_away(dir) assert.equal(0, (process.run { "chown", "-R", "4321:4322", dir })) end
 

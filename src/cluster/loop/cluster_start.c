@@ -20,6 +20,7 @@
 #include "cluster/members/members.h"
 #include "cluster/raft/driver.h"
 #include "cluster/recovery/archiver.h"
+#include "cluster/recovery/earlier_cluster.h"
 #include "cluster/snapshot/cluster_snapshot.h"
 #include "cluster/wire/raft_message.h"
 
@@ -239,6 +240,24 @@ static int start_raft_or_bootstrap(struct cluster *c, uint64_t term, uint64_t vo
     return rv;
 }
 
+/* A single node would found a cluster at once, so it fails before it creates any file. The first of
+ * several may be about to join an existing cluster, so it fails only when the others are empty too.
+ */
+static int check_founding(struct cluster *c, struct error *e)
+{
+    struct error reason;
+    bool alone = c->nodes_count == 1;
+    if (!bootstrap_is_founder(c) || earlier_cluster_check(c->env, &c->o, alone, &reason) == 0) {
+        return 0;
+    }
+    if (!alone) {
+        bootstrap_forbid_founding(c, &reason);
+        return 0;
+    }
+    *e = reason;
+    return e->code;
+}
+
 /* Finishes stopping the cluster after a failed start, once the transport has closed. */
 static void closed_after_error(void *arg)
 {
@@ -268,6 +287,7 @@ int cluster_start(struct env *env, const struct cluster_options *o, struct clust
     c->store = store_new();
     int rv =
         copy_options(c, o) == 0 && c->store != NULL ? 0 : error_set(e, ERR_NOMEM, "out of memory");
+    rv = rv != 0 ? rv : check_founding(c, e);
     rv = rv != 0 ? rv : archiver_open(c, e);
     rv = rv != 0 ? rv : recover_state(c, &term, &vote, e);
     rv = rv != 0 ? rv : driver_open(c, e);

@@ -396,6 +396,11 @@ static void request_promises(struct cluster *c)
     }
 }
 
+void bootstrap_forbid_founding(struct cluster *c, const struct error *reason)
+{
+    c->members_state->founding_refusal = *reason;
+}
+
 /* Performs the next steps of creating the cluster, if this node is the one that creates it (the
  * founder). Once enough peers are available, it generates the cluster ID and asks them to join.
  * Once they have agreed, it writes the initial configuration. If `send_requests` is true, peers
@@ -404,6 +409,12 @@ static void founder_advance(struct cluster *c, bool send_requests)
 {
     if (c->members_state->bootstrap == BOOTSTRAP_GATHER &&
         has_enough_nodes(c, count_eligible_peers(c, /*only_promised=*/false))) {
+        const struct error *refusal = &c->members_state->founding_refusal;
+        if (refusal->code != 0) {
+            cluster_fail(c, /*stop_process=*/true, refusal->code, "%s; %s", refusal->message,
+                         refusal->hint);
+            return;
+        }
         generate_cluster_id(c);
         send_requests = true;
     }

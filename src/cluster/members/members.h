@@ -11,6 +11,8 @@ void bootstrap_begin(struct cluster *c, uint64_t term, uint64_t vote);
 /* Marks bootstrapping as finished. Call this at startup if the node already belongs to a
  * cluster. */
 void bootstrap_skip(struct cluster *c);
+/* Makes the node exit with this error instead of founding a cluster. It can still join one. */
+void bootstrap_forbid_founding(struct cluster *c, const struct error *reason);
 void bootstrap_tick(struct cluster *c);
 void bootstrap_on_connect(struct cluster *c, struct cluster_peer *p);
 /* Sends a hello frame to the peer. If `want_reply` is true, the peer sends one back. */

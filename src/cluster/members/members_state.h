@@ -26,6 +26,7 @@ struct members_state {
     enum bootstrap_state bootstrap;
     uint64_t bootstrap_since_ms, hello_sent_ms;
     uint64_t founder_id;
+    struct error founding_refusal;
     struct log_limit bootstrap_log;
     /* bootstrap_status.c */
     struct log_limit status_log;

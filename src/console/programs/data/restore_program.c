@@ -305,7 +305,8 @@ int restore_main(const struct restore_options *o)
     if (rc != 0) {
         render_error(&e, SPAN_EMPTY);
     } else {
-        render_print(render, buf_span(&json), SPAN_EMPTY);
+        render_print(render, buf_span(&json),
+                     o->find != NULL ? span_of(RESTORE_FIND_COLUMNS) : SPAN_EMPTY);
         (void)fflush(stdout);
         print_next_steps(o, &result);
     }

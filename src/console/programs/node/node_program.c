@@ -1,6 +1,5 @@
 /* Implements the subcommands that act as node N of a profile. `usher node` runs the node, and
  * `usher restore` creates its data directory from a backup. */
-#include <libgen.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -12,7 +11,6 @@
 #include "console/client/client_tls.h"
 #include "console/programs/data/data_programs.h"
 #include "console/programs/data/file_owner.h"
-#include "console/programs/data/other_clusters.h"
 #include "console/programs/node/node_programs.h"
 #include "console/programs/program.h"
 #include "console/terminal/render.h"
@@ -85,21 +83,6 @@ static int format_data_dir(const struct program_options *o, const struct config 
     return snprintf(out, cap, "%s/%s/%s", root, config->profile, address);
 }
 
-/* The node of a profile with one address would found a cluster at once if it has no data, where the
- * nodes of a longer list would hear from the others. */
-static int check_single_node(const struct program_options *o, const struct config *config,
-                             const char *dir, struct error *e)
-{
-    char folder[4096];
-    if (config->nodes_count > 1 || o->found) {
-        return 0;
-    }
-    /* With --data, the neighboring directories need not have anything to do with this profile. */
-    (void)snprintf(folder, sizeof folder, "%s", dir);
-    return other_clusters_check(dir, o->data == NULL ? dirname(folder) : NULL, config->archive.dir,
-                                e);
-}
-
 /* Runs node number `id` of the profile until it stops, and returns the exit status. */
 static int run_node(const struct program_options *o, const struct config *config, size_t id)
 {
@@ -110,10 +93,12 @@ static int run_node(const struct program_options *o, const struct config *config
     if (n < 0 || (size_t)n >= sizeof dir) {
         return usage_error("node", "the data directory's path is too long", "");
     }
+    /* A demo whose ports are in use starts another cluster beside its earlier one. */
+    bool is_lone_demo = config->nodes_count == 1 && getenv(DEMO_NODE_VARIABLE) != NULL;
     struct node_options options = { .config = config,
                                     .address = address,
                                     .dir = dir,
-                                    .found = o->found,
+                                    .found = o->found || is_lone_demo,
                                     .version = USHER_VERSION };
     const struct rebuild_options rebuild = { .dir = dir,
                                              .address = address,
@@ -134,7 +119,6 @@ static int run_node(const struct program_options *o, const struct config *config
     bool with_console;
     /* Run the startup steps in order, and stop at the first one that fails. */
     if ((o->rebuild && rebuild_prepare(&rebuild, &e) != 0) ||
-        check_single_node(o, config, dir, &e) != 0 ||
         choose_console(o, config, &console, &with_console, &e) != 0 ||
         (with_console && client_tls_profile(config, /*always=*/true, &e) != 0) ||
         node_start(&options, &node, &e) != 0) {
