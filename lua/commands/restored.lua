@@ -1,6 +1,8 @@
 --- The transactions that follow a restore: `restore-status`, `reopen-sales`, and `carry-step`, with which
 --- node/carry_over.lua changes the replicated state.
-local restored = require "engine.restored"
+
+--- Loaded late, because a copy of this file in a policy must also load on releases without that module.
+local function restored() return require "engine.restored" end
 
 local USED_MAX = 20 -- The share of the transaction's budget, in percent, after which a step takes no more items.
 local KEYS_PER_PAGE = 1000
@@ -8,26 +10,26 @@ local KEYS_PER_PAGE = 1000
 local function count_closed(tx)
     local count, keys = 0, {}
     repeat
-        keys = tx:keys(restored.CLOSED, keys[#keys], KEYS_PER_PAGE)
+        keys = tx:keys(restored().CLOSED, keys[#keys], KEYS_PER_PAGE)
         count = count + #keys
     until #keys < KEYS_PER_PAGE
     return count
 end
 
 local function status(tx)
-    local result = restored.source(tx) or {} --[[@as table]]
+    local result = restored().source(tx) or {} --[[@as table]]
     result.events_closed = count_closed(tx)
     return result
 end
 
 local function reopen_sales(tx)
     local result = { opened = 0 }
-    for key in function() return tx:key_at(restored.CLOSED, 1) end do
+    for key in function() return tx:key_at(restored().CLOSED, 1) end do
         if tx:used() >= USED_MAX then
             result.next = "reopen-sales"
             break
         end
-        local event = tx:event(key:sub(#restored.CLOSED + 1))
+        local event = tx:event(key:sub(#restored().CLOSED + 1))
         local is_withdrawn = not event or event.attributes.cancelled or event.attributes.production_draft
         if event and not is_withdrawn and event.status ~= "open" then
             tx:event_set(event, { open = true })
@@ -54,19 +56,19 @@ end
 
 --- Copies values and jobs that belong to no order, unless that has been done.
 function actions.data(tx, part, archive)
-    if restored.outcome(tx, part.subject, part.version) then return false end
+    if restored().outcome(tx, part.subject, part.version) then return false end
     local groups = require "engine.carry_over.groups"
     local written = { orders = {}, keys = groups.put_keys(tx, part.keys, part.overwrite), jobs = {} }
     for i, job in ipairs(part.jobs) do written.jobs[i] = groups.put_job(tx, job) end
     if part.personal then require("engine.erasure_scan").revisit(tx, archive.time, written) end
-    restored.set_outcome(tx, part.subject, part.version, "carried")
+    restored().set_outcome(tx, part.subject, part.version, "carried")
     return true
 end
 
 --- Records the operator's decision about a subject, if there is one, and returns whether the subject is decided.
 function actions.decide(tx, item)
-    if item.outcome then restored.set_outcome(tx, item.subject, item.version, item.outcome) end
-    return restored.outcome(tx, item.subject, item.version) ~= nil
+    if item.outcome then restored().set_outcome(tx, item.subject, item.version, item.outcome) end
+    return restored().outcome(tx, item.subject, item.version) ~= nil
 end
 
 --- Returns by how much a code has been used beyond its limit.
@@ -77,7 +79,7 @@ function actions.excess(tx, item)
 end
 
 function actions.conflicts(tx, item)
-    restored.set_conflicts(tx, item.count)
+    restored().set_conflicts(tx, item.count)
     return true
 end
 
@@ -89,7 +91,7 @@ local function carry_step(tx, req)
     local is_json, step = pcall(json.decode, req.step)
     local action = is_json and type(step) == "table" and type(step.items) == "table" and actions[step.action]
     if not action then deny { code = "BADARG", message = "the step is malformed", hint = "use `carry-over`" } end
-    if step.items[1] and not restored.source(tx) then
+    if step.items[1] and not restored().source(tx) then
         deny { code = "NOTFOUND", message = "this cluster was not restored from an archive with later changes" }
     end
     local results = json.list()
@@ -118,7 +120,7 @@ return {
         description = [[Opens the events that were open at the restored point, except for those that have been cancelled
             or turned into drafts since. If the response has `next`, run the command again.]],
         run = reopen_sales,
-        again = function(tx) return { opened = 0, next = tx:key_at(restored.CLOSED, 1) and "reopen-sales" } end,
+        again = function(tx) return { opened = 0, next = tx:key_at(restored().CLOSED, 1) and "reopen-sales" } end,
     },
     command {
         name = "carry-step", group = "cluster", kind = "transaction", access = "admin",

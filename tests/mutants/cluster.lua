@@ -331,4 +331,22 @@ return {
         from = "    rc = rc != 0 ? rc : env->ops->file_sync(file, &a->error);\n", to = "",
         spec = "spec/functional/power_cut_spec.lua", case = "reported as archived", seconds = 600,
     },
+    {
+        name = "found-beside-earlier", breaks = "a node without data does not replace the archived cluster",
+        file = "src/cluster/loop/cluster_start.c",
+        from = "    rv = rv != 0 ? rv : check_founding(c, e);\n", to = "    (void)check_founding;\n",
+        spec = "spec/functional/lost_data_spec.lua", case = "address was edited",
+    },
+    {
+        name = "restore-guesses-cluster", breaks = "restore does not choose between unrelated clusters",
+        file = "src/console/programs/data/restore_program.c",
+        from = "o->file == NULL && archive_is_ambiguous(", to = "o->file != NULL && archive_is_ambiguous(",
+        spec = "spec/functional/lost_data_spec.lua", case = "disk is missing",
+    },
+    {
+        name = "carry-over-unerases", breaks = "a person who was erased after a restore stays erased",
+        file = "lua/engine/carry_over/groups.lua",
+        from = "    erasure_scan.revisit(tx, archive.time, written)\n", to = "",
+        spec = "spec/functional/carry_over_spec.lua", case = "keeps people erased",
+    },
 }

@@ -271,7 +271,8 @@ function M.carry(tx, group, archive)
     local done, problem = true, nil
     if items[1] then done, problem = tx:attempt(carry, tx, items, group.entries, archive) end
     if not done then
-        if type(problem) ~= "table" or problem.code == "INTERNAL" then error(problem, 0) end
+        -- An error, for example in a refund hook, must not keep the other groups from being carried over.
+        if type(problem) ~= "table" then problem = { message = tostring(problem) } end
         result.conflict = problem.conflict or { kind = "rejected", order = items[1].order, message = problem.message }
         return result
     end
