@@ -104,9 +104,11 @@ exports.transfer = async (/** @type {any} */ tools) => {
     const { page } = await atCheckout(tools, "1", "A6");
     const reference = await startTransfer(page);
     await inspect(page, "transfer");
+    assert.equal((await tools.command("transfer-received", { reference, amount: "18.00" })).due, 700);
     await page.reload();
     await page.getByText(reference).waitFor();
-    assert.equal((await tools.command("transfer-received", { reference, amount: "25.00" })).status, "paid");
+    await page.locator(".transfer").getByText("€7.00").waitFor();
+    assert.equal((await tools.command("transfer-received", { reference, amount: "7.00" })).status, "paid");
     await page.getByText(CONFIRMED).waitFor();
 };
 
