@@ -23,6 +23,7 @@ local SCENES = {
     { "sells", "sells by card and as a comp, with questions and a code, and corrects a name" },
     { "reserves", "reserves on the phone, and the door collects the payment" },
     { "exchanges", "exchanges tickets to another date, and collects or refunds the difference" },
+    { "refunds", "refunds in cash what a removed gift card has paid" },
     { "overrides", "shows a rule's hint on a phone, and lets only a manager override it" },
     { "keeps", "keeps and sells house seats, closes online sales, and adds a name to the waiting list" },
     { "finds", "finds customers however they are spelled, and erases them" },

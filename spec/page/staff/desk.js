@@ -138,6 +138,22 @@ exports.reserves = async (tools) => {
     assert.deepEqual(await moneyOf(other.order), ["payment card 2650"]);
 };
 
+exports.refunds = async (tools) => {
+    const { visit, must, show, moneyOf } = desk(tools);
+    await show("gift", "Lear", 24);
+    // These responses have a field `code`, which `must` takes for an error.
+    assert.equal((await tools.command("set-code", { code: "GIFT-2026", kind: "gift-card", amount: 5000 })).left, 5000);
+    const { order } = await must("book", { event: "gift", customer: "gil", seats: ["Balcony-A1"], code: ["GIFT-2026"] });
+    assert.ok((await tools.command("remove-code", { code: "GIFT-2026" })).removed);
+    await must("cancel", { order });
+    const page = await visit(`/staff/orders/${order}`);
+    await press(page, "Mark as refunded");
+    await page.getByRole("alert").getByText("has been removed").waitFor();
+    await press(page, "Refunded in cash");
+    await page.locator("#refund").waitFor({ state: "detached" });
+    assert.deepEqual(await moneyOf(order), ["payment gift-card 2650", "refund cash 2650"]);
+};
+
 exports.exchanges = async (tools) => {
     const { visit, must, show, moneyOf } = desk(tools);
     await show("first", "Hamlet", 24);

@@ -19,8 +19,8 @@ const SHOWN_KINDS = ["payment", "refund_owed", "refund", "transfer_out", "transf
 const TRANSLATED_METHODS = ["cash", "card", "comp", "elsewhere"];
 
 /** Returns a list element for an order's payments and refunds. The element is filled in when the data arrives.
- * @param {Order} order */
-function ledgerList(order) {
+ * @param {Order} order @param {(entries: LedgerEntry[]) => void} loaded */
+function ledgerList(order, loaded) {
     const list = h("ul", { class: "small soft", id: "ledger" });
     const methodName = (method = "") => TRANSLATED_METHODS.includes(method) ? t(`ledger-${method}`) : method;
     /** @param {LedgerEntry} entry */
@@ -32,6 +32,7 @@ function ledgerList(order) {
     }
     void runCommand("usher:ledger", { order: order.order }).then((/** @type {LedgerEntry[]} */ entries) => {
         fill(list, entries.filter((entry) => SHOWN_KINDS.includes(entry.kind)).map(listItem));
+        loaded(entries);
     }, () => fill(list, h("li", null, t("ledger-failed"))));
     return list;
 }
@@ -51,15 +52,22 @@ export function paymentPanel(desk, order) {
             const updated = await runCommand("usher:collect", { order: order.order, amount: balance, method });
             return desk.showOrder(updated, t("payment-recorded", { amount: money(balance, currency) }));
         });
-    async function refund() {
-        const updated = await runCommand("usher:refund", { order: order.order, amount: owed });
+    /** @param {string} [method] The default is the method of the payment. */
+    async function refund(method) {
+        const updated = await runCommand("usher:refund", { order: order.order, amount: owed, method });
         return desk.showOrder(updated, t("refund-recorded", { amount: money(owed, currency) }));
     }
     const amounts = h("p", null, t("paid", { amount: money(paid, currency) }), " ",
         due && h("strong", null, t("balance-due", { amount: money(balance, currency) }), " "),
         owed > 0 && h("strong", null, t("refund-owed", { amount: money(owed, currency) })));
     const payButtons = due && h("div", { class: "line pair" }, collectButton("cash"), collectButton("card"));
-    const refundButton = owed > 0 && actionButton({ id: "refund" }, t("mark-refunded"), errorSlot, refund);
+    const refundButton = owed > 0 && actionButton({ id: "refund" }, t("mark-refunded"), errorSlot, () => refund());
+    /** Offers a refund in cash, because a gift card that can no longer be spent rejects its refund.
+     * @param {LedgerEntry[]} entries */
+    function offerCash(entries) {
+        if (!refundButton || !entries.some((entry) => entry.method === "gift-card")) return;
+        refundButton.after(actionButton({ id: "refund-cash" }, t("refunded-cash"), errorSlot, () => refund("cash")));
+    }
     return h("div", { class: "stack section", id: "payments" },
-        amounts, payButtons, refundButton, errorSlot, ledgerList(order));
+        amounts, payButtons, refundButton, errorSlot, ledgerList(order, offerCash));
 }

@@ -113,6 +113,7 @@ export default {
     "refund-owed": "Zu erstatten: {amount}.",
     "paid-cash": "Bar bezahlt",
     "paid-card": "Mit Karte bezahlt",
+    "refunded-cash": "Bar erstattet",
     "mark-refunded": "Als erstattet markieren",
     "payment-recorded": "Zahlung von {amount} erfasst.",
     "refund-recorded": "Erstattung von {amount} erfasst.",

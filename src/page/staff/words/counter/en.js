@@ -112,6 +112,7 @@ export default {
     "refund-owed": "Refund owed: {amount}.",
     "paid-cash": "Paid in cash",
     "paid-card": "Paid by card",
+    "refunded-cash": "Refunded in cash",
     "mark-refunded": "Mark as refunded",
     "payment-recorded": "Payment of {amount} recorded.",
     "refund-recorded": "Refund of {amount} recorded.",

@@ -117,6 +117,7 @@ export default {
     "refund-owed": "Reembolso pendiente: {amount}.",
     "paid-cash": "Pagado en efectivo",
     "paid-card": "Pagado con tarjeta",
+    "refunded-cash": "Reembolsado en efectivo",
     "mark-refunded": "Marcar como reembolsado",
     "payment-recorded": "Pago de {amount} registrado.",
     "refund-recorded": "Reembolso de {amount} registrado.",

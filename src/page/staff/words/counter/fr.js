@@ -113,6 +113,7 @@ export default {
     "refund-owed": "À rembourser : {amount}.",
     "paid-cash": "Payé en espèces",
     "paid-card": "Payé par carte",
+    "refunded-cash": "Remboursé en espèces",
     "mark-refunded": "Marquer comme remboursé",
     "payment-recorded": "Paiement de {amount} enregistré.",
     "refund-recorded": "Remboursement de {amount} enregistré.",
