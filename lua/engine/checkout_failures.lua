@@ -7,8 +7,9 @@
 local M = {}
 
 ---@class CheckoutFailures
----@field order string The order that failed last. It stands for its customer, who may be erased.
----@field at integer When it failed.
+---@field order? string The order that failed last. It stands for its customer, who may be erased. It is absent once a
+--- checkout has succeeded again.
+---@field at integer When that order failed, or when that checkout succeeded.
 ---@field several boolean Whether different buyers have failed.
 
 local KEY = "\1checkout-failures"
@@ -24,7 +25,7 @@ function M.add(tx, attempt)
         if failures.at + GAP_MS > tx.now then providers[name] = failures end
     end
     local last, order_id = providers[attempt.provider], attempt.parts[1].order
-    local earlier, order = last and tx:order(last.order), tx:order(order_id)
+    local earlier, order = last and last.order and tx:order(last.order), tx:order(order_id)
     local is_other_buyer = earlier and order and earlier.customer ~= order.customer
     local several = last and last.several or is_other_buyer == true
     providers[attempt.provider] = { order = order_id, at = tx.now, several = several }
@@ -35,9 +36,9 @@ end
 ---@param provider string
 function M.clear(tx, provider)
     local providers = tx:get(KEY)
-    if not (providers and providers[provider]) then return end
-    providers[provider] = nil
-    tx:set(KEY, next(providers) and providers or nil)
+    if not (providers and providers[provider] and providers[provider].order) then return end
+    providers[provider] = { at = tx.now, several = false }
+    tx:set(KEY, providers)
 end
 
 return M

@@ -5,6 +5,7 @@ local M = {}
 
 local TRIAL_CUSTOMER, TRIAL_EVENTS_MAX, TIMEOUT_MS = "usher-trial", 3, 5000
 local REPORT_MS = 3600000 -- How long failed checkouts are reported if no buyer tries again.
+local BACKOFF_MAX_MS = 600000 -- The job `outage` may take this long to notice that a provider is back.
 
 --- The causes, in the order of their rows, each with its text while all is well, and with its advice.
 local CAUSES = {
@@ -82,14 +83,16 @@ local function check_leader(view, found)
 end
 
 --- Returns what keeps a payment plugin from creating checkouts, or nil.
+---@param failures? CheckoutFailures
 local function payment_problem(node, plugin, queues, failures)
     for _, problem in ipairs(node.plugin_problems()) do
         if problem.plugin == plugin and (problem.kind == "not_loaded" or problem.kind == "fails_buyers") then
             return ("%s: %s"):format(plugin, problem.text)
         end
     end
+    local has_recovered = failures and not failures.order and now() - failures.at < BACKOFF_MAX_MS
     for _, queue in ipairs(queues) do
-        if queue.queue == plugin .. "/outage" and queue.failing > 0 then
+        if queue.queue == plugin .. "/outage" and queue.failing > 0 and not has_recovered then
             return ("%s is not available: %s"):format(plugin, queue.error)
         end
     end

@@ -12,7 +12,7 @@ return plugin(require("usher.payments").definition {
     name = "acme", label = "Card",
     settings = { mood = { "string", default = "fine", help = "how the provider behaves" } },
     ttl = function(ctx) return assert(ctx.settings.mood ~= "buggy", "oops") and 600000 end,
-    ping = function(ctx) assert(ctx.settings.mood ~= "down", "no route to host") end,
+    ping = function(ctx) assert(ctx.settings.mood == "fine", "no route to host") end,
     start = function(ctx, attempt)
         assert(ctx.settings.mood ~= "down", "no route to host")
         if ctx.settings.mood == "refusing" then return nil, "the account is suspended" end
@@ -234,6 +234,13 @@ describe("the check that tickets can be sold", function()
                 assert_quiet()
                 assert.equal(500, (pay "hal"))
                 await "payment"
+            end)
+
+            it("ends the report of an outage with the first checkout, even before a ping succeeds", function()
+                pay_in_mood("down", "jo", 503)
+                await "payment"
+                pay_in_mood("declining", "kim", 200)
+                await ""
             end)
 
             it("finds that it is down after one buyer, until its plugin is disabled", function()
