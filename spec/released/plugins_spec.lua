@@ -20,11 +20,24 @@ local function plugins_with_specs(release)
     return names
 end
 
+--- Returns a folder with a released plugin and its specs. The mail spec of 0.3.0 expects a waiting list offer to last
+--- 15 minutes at night, nine days before the event, which was a fault. A copy of it sets that time in its policy.
+local function folder_of(release, name)
+    local folder = release.tree .. "/lua/plugins/" .. name
+    if release.version ~= "0.3.0" or name ~= "mail" then return folder end
+    local copy = assert(uv.fs_mkdtemp(uv.os_tmpdir() .. "/usher-mail-XXXXXX"))
+    finally(function() process.run { "rm", "-r", copy } end)
+    assert.equal(0, (process.run { "cp", "-r", folder .. "/.", copy }))
+    assert.equal(0, (process.run { "sed", "-i", "s/return policy { price/return policy { wait_ttl = '15m', price/",
+        copy .. "/mail_spec.lua" }))
+    return copy
+end
+
 local function describe_plugins(release)
     for _, name in ipairs(plugins_with_specs(release)) do
         it("pass the released specs of " .. name, function()
-            local status, out, err = process.run({ cluster.usher, "plugin", "test",
-                release.tree .. "/lua/plugins/" .. name }, { seconds = 300 })
+            local status, out, err = process.run({ cluster.usher, "plugin", "test", folder_of(release, name) },
+                { seconds = 300 })
             assert.equal(0, status, out .. err)
             assert.matches("[1-9]%d* successes / 0 failures / 0 errors", out)
         end)
