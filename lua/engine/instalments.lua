@@ -7,7 +7,6 @@ local attempts = require "engine.payment_attempts"
 local deny = require("engine.policy").deny
 local money = require "usher.money"
 local plugins = require "engine.plugin_runner"
-local productions = require "engine.productions"
 local settlement = require "engine.settlement"
 
 local M = {}
@@ -37,13 +36,6 @@ end
 
 local function status_of(tx, order)
     return order.status == "held" and order.expires_at <= tx.now and "expired" or order.status
-end
-
-local function is_over(tx, order)
-    for _, place in ipairs(order.seats) do
-        if place.event and tx.now >= (productions.ends_at(place.event) or math.maxinteger) then return true end
-    end
-    return false
 end
 
 local function balance_of(orders)
@@ -86,9 +78,8 @@ local function pay_orders(tx, attempt, payment)
     for _, order in ipairs(orders) do
         local status = status_of(tx, order)
         if status == "released" or status == "cancelled" then reject("order %s was %s", order.id, status) end
-        if status ~= "booked" and is_over(tx, order) then
-            reject("the event of order %s is over", order.id)
-        end
+        local finished = status ~= "booked" and attempts.finished_event(tx, order)
+        if finished then reject("event %s is over", finished.id) end
         local takes_back_refund = attempt.status ~= "paid" and #attempt.instalments > 1 and order.refund_owed > 0
         if status == "expired" then
             book_late(tx, order)

@@ -208,6 +208,12 @@ describe("a gift card", function()
         end)
     end
 
+    it("for one event leaves its refund owed when that event is called off", function()
+        local h = house ""
+        h:play "set-code G gift-card --amount 3000 --event 1\no = book 1 ann A1 --code G\ncancel-orders 1"
+        h:grants("order $o", { refund_owed = 2000 })
+    end)
+
     it("receives an owed refund once it is valid again", function()
         local h = house ""
         h:play "set-code G gift-card --amount 3000\no = hold 1 ann A1 --code G\nremove-code G"

@@ -112,6 +112,7 @@ describe("bank transfers", function()
     local ENDINGS = {
         ["the seats have been sold"] = function(h) h:pass "8d" h:grants "book 1 bob A2" end,
         ["the event is over"] = function(h) h:pass "21d" end,
+        ["the event was removed"] = function(h) h:pass "8d" h:grants "remove-event 1" end,
         ["the event was cancelled"] = function(h) h:grants "cancel-orders 1" end,
     }
     for name, happen in pairs(ENDINGS) do
@@ -166,6 +167,15 @@ describe("bank transfers", function()
         h:as { name = "dora", access = "operator", staff_role = "door" }:refuses(line, { code = "NOPERM" })
         h:as { name = "carl", access = "operator", staff_role = "cashier" }:grants(line, { status = "paid" })
         assert.equal("carl", h:grants("ledger " .. order)[1].user)
+    end)
+
+    it("are not offered if the event starts before their deadline", function()
+        local h = awaiting()
+        h:pass "13d"
+        local response = h:request("POST /x/transfer/pay",
+            { user = { guest = "ann" }, body = { orders = { hold(h, "2 ann A1") }, amount = 4000 } })
+        assert.equal("DENIED", response.json.code)
+        assert.equal(7 * 86400000, h:grants("shop-features")[1].payment.lead_ms)
     end)
 
     it("tell the plugins what is still due", function()
