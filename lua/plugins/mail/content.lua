@@ -67,7 +67,8 @@ local function add_seats(tx, facts, order)
     if job.kind == "transfer" or order.status == "held" and holds.awaits_transfer(tx, order) then
         facts.bank = promise and promise.bank
     end
-    facts.price, facts.balance = order.price, order.balance
+    -- The transfer may be for further orders, beside which this order's total would be confusing.
+    facts.price, facts.balance = (job.kind == "transfer" or not facts.bank) and order.price or 0, order.balance
     if order.status == "booked" and job.kind ~= "transfer" then
         facts.events = describe.tickets(tx, order, job.event)
         return

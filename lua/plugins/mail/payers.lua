@@ -26,8 +26,10 @@ end
 ---@return string
 function M.keep_giver(tx, order)
     local key, contact = prefix_of(order.customer) .. order.id, order.contact or {}
+    local starts_at = last_start(tx, order)
     -- `apply-erasures` finds the value by its field `customer`.
-    tx:set(key, { customer = order.customer, expires_at = last_start(tx, order) + GIVER_KEEP_MS,
+    tx:set(key, { customer = order.customer, given = order.id, starts_at = starts_at,
+        expires_at = starts_at + GIVER_KEEP_MS,
         contact = { name = contact.name, email = contact.email, language = contact.language } })
     return key
 end
@@ -54,6 +56,17 @@ end
 function M.giver_of(tx, order, payment)
     local giver, own = payment and (tx:get("paid/" .. payment) or {}).giver, prefix_of(order.customer)
     return giver and giver:sub(1, #own) ~= own and giver or nil
+end
+
+--- Returns whether a stored value has the details of a giver whose order has lost its own after the event, as it does
+--- with the configuration key `keep_contacts`.
+---@param tx Tx
+---@param record table
+---@return boolean
+function M.has_outlived_order(tx, record)
+    if not record.given or record.starts_at > tx.now then return false end
+    local order = tx:order(record.given)
+    return not (order and order.contact)
 end
 
 --- Deletes a customer's contact details, and returns whether there were any.

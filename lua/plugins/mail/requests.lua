@@ -121,7 +121,7 @@ end
 --- Returns true if a stored record has expired, or if its event has started, was cancelled or was removed. A record
 --- that has neither `expires_at` nor `event` is never outdated.
 local function is_outdated(tx, record)
-    if (record.expires_at or math.huge) <= tx.now then return true end
+    if (record.expires_at or math.huge) <= tx.now or payers.has_outlived_order(tx, record) then return true end
     if not record.event then return false end
     local event = tx:event(record.event)
     return not event or event.attributes.cancelled == true or (event.starts_at or math.huge) <= tx.now

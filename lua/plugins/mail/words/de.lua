@@ -38,7 +38,7 @@ return {
     called_off_held_text = "diese Veranstaltung findet leider nicht statt. Ihre Reservierung wurde storniert. Bitte "
         .. "bezahlen Sie sie nicht.",
     expired_subject = "Reservierung abgelaufen: {title}",
-    expired_text = "Ihre Zahlung ist nicht rechtzeitig eingegangen. Diese Plätze sind daher nicht mehr reserviert.",
+    expired_text = "Ihre Reservierung ist unbezahlt abgelaufen, die Plätze sind frei. Bitte zahlen Sie nicht.",
     restored_subject = "Ihre Karten gelten wieder: {title}",
     restored_text = "die Stornierung Ihrer Bestellung wurde zurückgenommen. Hier sind Ihre Karten.",
     readdressed_subject = "Ihre Karten: {title}",

@@ -36,7 +36,7 @@ return {
     called_off_held_text = "We are sorry that this event will not take place. Your reservation has been cancelled, so "
         .. "please do not pay for it.",
     expired_subject = "Reservation expired: {title}",
-    expired_text = "We did not receive your payment in time, so these seats are no longer reserved for you.",
+    expired_text = "Your reservation ended before it was paid, and these seats are free again. Please do not pay.",
     restored_subject = "Your tickets are valid again: {title}",
     restored_text = "The cancellation of your order has been undone. Here are your tickets.",
     readdressed_subject = "Your tickets: {title}",

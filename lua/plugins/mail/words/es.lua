@@ -35,7 +35,7 @@ return {
     cancelled_held_text = "Estas plazas ya no están reservadas para usted. No las pague.",
     called_off_held_text = "Lamentamos que este evento no se celebre. Su reserva se ha anulado, así que no la pague.",
     expired_subject = "Reserva caducada: {title}",
-    expired_text = "No hemos recibido su pago a tiempo, por lo que estas plazas ya no están reservadas.",
+    expired_text = "Su reserva ha finalizado sin el pago y estas plazas vuelven a estar libres. No las pague.",
     restored_subject = "Sus entradas vuelven a ser válidas: {title}",
     restored_text = "Hemos revocado la anulación de su pedido. Aquí tiene sus entradas.",
     readdressed_subject = "Sus entradas: {title}",

@@ -36,7 +36,7 @@ return {
     called_off_held_text =
         "Nous sommes désolés : cet événement n’aura pas lieu. Votre réservation est annulée, merci de ne pas la payer.",
     expired_subject = "Réservation expirée : {title}",
-    expired_text = "Nous n’avons pas reçu votre paiement à temps. Ces places ne vous sont donc plus réservées.",
+    expired_text = "Votre réservation a pris fin sans paiement et ces places sont libérées. Merci de ne pas payer.",
     restored_subject = "Vos billets sont à nouveau valables : {title}",
     restored_text = "L’annulation de votre commande a été retirée. Voici vos billets.",
     readdressed_subject = "Vos billets : {title}",
