@@ -1,0 +1,315 @@
+-- Tests that each change of an order causes one mail, to the person it concerns, together with the other shipped
+-- plugins. lua/plugins/mail/mail_spec.lua tests the mail plugin by itself.
+local test = require "usher.test"
+
+local ANN = "guest-" .. ("a"):rep(32)
+local IBAN = "DE02120300000000202051"
+
+local function play(day) return { currency = "EUR", attributes = { title = "Hamlet", zone = "Europe/Berlin",
+    start = ("2026-02-%02d 19:30"):format(day) } } end
+
+local house
+before_each(function()
+    house = test.house { policy = "return policy { price = function() return 2500 end }", rows = { "A: ..." },
+        events = { ["1"] = play(1), ["2"] = play(2) } }
+    house:install("lua/plugins/mail", { remind = false })
+end)
+
+--- Advances the clock, and returns the mails that were sent meanwhile, sorted by recipient.
+local function mails(duration)
+    local before = #house:sent_mail()
+    for _, job in ipairs(house:advance(duration or "1s")) do assert.is_nil(job.error) end
+    local sent = { table.unpack(house:sent_mail(), before + 1) }
+    table.sort(sent, function(a, b) return a.to < b.to end)
+    return sent
+end
+
+--- Asserts a mail's recipient and subject, and that both of its bodies have each of the texts `...`.
+local function check(mail, name, subject, ...)
+    assert.same({ name .. "@example.org", subject }, { mail.to, mail.subject })
+    for _, part in ipairs { ... } do
+        for _, body in ipairs { mail.text, mail.html } do
+            assert(body:find(part, 1, true), part .. " is not in\n" .. body)
+        end
+    end
+    assert.falsy(mail.text:find "{[%w_]+}")
+    return mail
+end
+
+--- Asserts that exactly one mail is sent in this time, and checks it.
+local function only(duration, ...)
+    local sent, subjects = mails(duration), {}
+    for i, mail in ipairs(sent) do subjects[i] = mail.subject end
+    assert.equal(1, #sent, table.concat(subjects, " | "))
+    return check(sent[1], ...)
+end
+
+local function sell(seats)
+    local order = house:grants(("sell 1 ann %s --method card --name Ann --email ann@example.org"):format(seats)).order
+    only("1s", "ann", "Your tickets: Hamlet")
+    return order
+end
+
+local function reserve(seats)
+    local order = house:grants(("reserve 1 ann %s --until 2026-01-20T17:00Z --email ann@example.org"):format(seats))
+    only("1s", "ann", "Your reservation: Hamlet", "until Tuesday, 20 January 2026 at 18:00", "Row A, seat 1", "Total: ")
+    return order.order
+end
+
+local function move_date() house:grants [[set-event 1 --merge '{"start":"2026-02-05 20:00"}']] end
+
+--- Returns the starts in the calendar of a person who has opened the calendar file of each mail.
+local function calendar_of(name)
+    local entries, starts = {}, {}
+    for _, mail in ipairs(house:sent_mail()) do
+        local file = mail.to == name .. "@example.org" and mail.attachments[#mail.attachments]
+        for entry in (file and file.body or ""):gmatch "BEGIN:VEVENT(.-)END:VEVENT" do
+            local uid, sequence = entry:match "UID:(%S+)", tonumber(entry:match "SEQUENCE:(%d+)")
+            if not entries[uid] or sequence > entries[uid].sequence then
+                entries[uid] = { sequence = sequence,
+                    start = not entry:find "STATUS:CANCELLED" and entry:match "DTSTART:(%d+)" or nil }
+            end
+        end
+    end
+    for _, entry in pairs(entries) do starts[#starts + 1] = entry.start end
+    table.sort(starts)
+    return starts
+end
+
+describe("a reservation", function()
+    it("is confirmed without tickets, and so is each change", function()
+        local order = reserve "A1 A2"
+        assert.same({}, house:sent_mail()[1].attachments)
+        house:grants(("move %s A2 A3"):format(order))
+        only("1s", "ann", "Your reservation has changed: Hamlet", "Row A, seat 3")
+        house:grants(("extend %s --until 2026-01-25T17:00Z"):format(order))
+        only("1s", "ann", "Your reservation has changed: Hamlet", "25 January")
+        house:grants(("release %s A3"):format(order))
+        only("1s", "ann", "Reservation cancelled: Hamlet", "Row A, seat 3", "remain reserved", "Row A, seat 1")
+        house:grants(("collect %s 2500 --method cash"):format(order))
+        only("30d", "ann", "Your tickets: Hamlet")
+    end)
+
+    it("is told of a moved date and of a cancelled one", function()
+        reserve "A1"
+        move_date()
+        only("3m", "ann", "New date or time: Hamlet", "5 February 2026 at 20:00", "reserved for you until Tuesday")
+        house:grants "cancel-orders 1"
+        only("11m", "ann", "Event cancelled: Hamlet", "Your reservation has been cancelled")
+    end)
+
+    it("is told when it expires, but an abandoned basket is not", function()
+        reserve "A1"
+        local basket = house:grants("hold 2 bob A1").order
+        house:grants(("set-contact %s --email bob@example.org"):format(basket))
+        only("21d", "ann", "Reservation expired: Hamlet", "Row A, seat 1")
+    end)
+end)
+
+describe("an awaited bank transfer", function()
+    local orders, reference
+    before_each(function()
+        house:install("lua/plugins/transfer", { holder = "Playhouse & Co", iban = IBAN })
+        orders = {}
+        for i = 1, 2 do
+            orders[i] = house:grants(("hold %d %s A1"):format(i, ANN)).order
+            house:grants(("set-contact %s --name Ann --email ann@example.org"):format(orders[i]))
+        end
+        local attempt = house:request("POST /x/transfer/pay",
+            { user = { guest = ANN }, body = { orders = orders, amount = 5000 } }).json
+        reference = attempt.instructions.reference
+        only("1s", "ann", "Bank details for your order: Hamlet", "DE02 1203 0000 0000 2020 51", "50.00 EUR",
+            reference, "8 January 2026", "1 February", "2 February")
+    end)
+
+    it("gets the remaining amount after an instalment", function()
+        house:grants(("transfer-received %s 20.00"):format(reference))
+        only("1s", "ann", "Bank details for your order: Hamlet", "30.00 EUR")
+    end)
+
+    it("gets the bank details again when its date is moved", function()
+        move_date()
+        only("3m", "ann", "New date or time: Hamlet", "5 February", "DE02 1203")
+    end)
+
+    it("is told not to pay when its date is cancelled", function()
+        house:grants "cancel-orders 1"
+        local sent = mails "11m"
+        table.sort(sent, function(a, b) return a.subject < b.subject end)
+        assert.falsy(check(sent[1], "ann", "Event cancelled: Hamlet", "do not pay").text:find "DE02")
+    end)
+end)
+
+describe("a plugin's notice", function()
+    it("cannot make a mail show bank details", function()
+        house:install { ["plugin.lua"] = [[return plugin { name = "other", hooks = { booked = function(tx, order)
+            tx:announce(order, "instructions", { orders = { order.id }, instructions = { iban = "XX00", amount = 1 } })
+        end } }]] }
+        house:grants "sell 1 ann A1 --unpaid --email ann@example.org"
+        only("1s", "ann", "Your tickets: Hamlet")
+    end)
+end)
+
+describe("a corrected address", function()
+    it("gets the tickets, and their new codes after a reissue", function()
+        local order = sell "A1"
+        house:grants(("set-contact %s --email right@example.org"):format(order))
+        only("1s", "right", "Your tickets: Hamlet", "now has this email address")
+        local code = house:grants("reissue " .. order).tickets[1].code
+        only("1s", "right", "Your new tickets: Hamlet", code)
+    end)
+
+    it("gets the reservation", function()
+        house:grants(("set-contact %s --email right@example.org"):format(reserve "A1"))
+        only("1s", "right", "Your reservation: Hamlet")
+    end)
+end)
+
+describe("the buyer's calendar", function()
+    it("follows an exchange there and back, and a cancellation", function()
+        local order = sell "A1 A2"
+        house:grants(("move %s A1 2:A1 A2 2:A2"):format(order))
+        only("1s", "ann", "Your tickets have changed: Hamlet")
+        assert.same({ "20260202" }, calendar_of "ann")
+        house:grants(("move %s 2:A1 1:A1"):format(order))
+        mails()
+        assert.same({ "20260201", "20260202" }, calendar_of "ann")
+        house:grants(("cancel %s 2:A2"):format(order))
+        mails()
+        assert.same({ "20260201" }, calendar_of "ann")
+        house:grants "cancel-orders 1"
+        mails "11m"
+        assert.same({}, calendar_of "ann")
+    end)
+
+    it("keeps a date for which tickets remain", function()
+        house:grants(("cancel %s A1"):format(sell "A1 A2"))
+        mails()
+        assert.same({ "20260201" }, calendar_of "ann")
+    end)
+
+    it("loses the first date if the order is exchanged and cancelled before a mail leaves", function()
+        local order = sell "A1"
+        house:grants(("move %s A1 2:A1"):format(order))
+        house:grants("cancel " .. order)
+        only("1s", "ann", "Tickets cancelled: Hamlet")
+        assert.same({}, calendar_of "ann")
+    end)
+end)
+
+describe("a refund", function()
+    it("of several payments is one mail", function()
+        local order = house:grants("sell 1 ann A1 A2 --unpaid --email ann@example.org").order
+        house:grants(("pay %s 2000 --method cash"):format(order))
+        house:grants(("pay %s 3000 --method card"):format(order))
+        house:grants("cancel " .. order)
+        only("1s", "ann", "Tickets cancelled: Hamlet", "50.00 EUR will be refunded")
+        house:grants("refund " .. order)
+        only("1h", "ann", "Refund for order " .. order, "We have refunded 50.00 EUR")
+    end)
+
+    it("that a provider makes in parts is one mail, even if a part never follows", function()
+        house:install { ["plugin.lua"] = [[return plugin { name = "bank", needs = { tx = { "refund" } },
+            jobs = { back = function(_, job) assert(usher.bank_return { job.data.order }) end },
+            hooks = { cancel = function(tx, order)
+                for i = 1, 2 do tx:enqueue("back", { order = order.id }, { delay = i * 5000 }) end
+            end },
+            commands = { command { name = "bank-return", args = { { "order", "order" } },
+                run = function(tx, req) return (tx:refund(req.order, { amount = 1000 })) end } } }]] }
+        local order = sell "A1"
+        house:grants("cancel " .. order)
+        only("1s", "ann", "Tickets cancelled: Hamlet")
+        only("1h", "ann", "Refund for order " .. order, "We have refunded 20.00 EUR")
+    end)
+
+    it("that the buyer's bank forced has no mail", function()
+        house:install("lua/plugins/test-pay", nil, { allow = "free tickets" })
+        local order = house:grants("sell 1 ann A1 --method test-pay --reference p1 --email ann@example.org").order
+        mails()
+        house:grants(("test-pay-return %s --payment p1 --reference c1 --amount 2500 --chargeback"):format(order),
+            { unrecorded = 0 })
+        assert.same({}, mails "1h")
+    end)
+
+    it("that is recorded together with the cancellation has no mail of its own", function()
+        local order = house:grants("hold 1 ann A1").order
+        house:grants(("set-contact %s --email ann@example.org"):format(order))
+        house:grants("confirm " .. order)
+        mails()
+        house:grants("cancel " .. order)
+        only("1h", "ann", "Tickets cancelled: Hamlet", "25.00 EUR will be refunded")
+    end)
+end)
+
+describe("tickets that are passed on", function()
+    before_each(function() house:install("lua/plugins/self-service", { pass = true }) end)
+
+    local function pass(order, tickets, name)
+        house:grants(("pass-tickets %s %s %s %s@example.org"):format(order, tickets, name, name))
+        local sent = mails()
+        assert.equal(2, #sent)
+        check(sent[2], name, "Tickets for you: Hamlet")
+        return sent[1], sent[2].text:match "Order (%w+)"
+    end
+
+    it("are confirmed to the giver, who gets neither their new codes nor a link to them", function()
+        local order = sell "A1"
+        local mail = check(pass(order, "all", "rita"), "ann", "Tickets passed on: Hamlet", "Row A, seat 1")
+        assert.falsy(mail.text:find(house:grants("tickets " .. order).tickets[1].code, 1, true))
+        assert.falsy(mail.text:find "/orders/")
+        assert.same({ {}, { "20260201" } }, { calendar_of "ann", calendar_of "rita" })
+    end)
+
+    it("are refunded to the payer, however often they were split and passed on", function()
+        local mail, part = pass(sell "A1 A2 A3", "1:A1", "rita")
+        check(mail, "ann", "Tickets passed on: Hamlet", "remain valid")
+        assert.same({ "20260201" }, calendar_of "ann")
+        check(pass(part, "all", "tom"), "rita", "Tickets passed on: Hamlet")
+        house:grants("cancel " .. part)
+        only("1s", "tom", "Tickets cancelled: Hamlet", "refunded to the person who paid")
+        house:grants("refund " .. part)
+        only("1s", "ann", "Refund for order " .. part, "We have refunded 25.00 EUR")
+    end)
+
+    local ERASURES = {
+        ["with forget"] = function() house:grants "forget ann" end,
+        ["with forget --email"] = function()
+            local crypto = require "usher.crypto"
+            house:grants(([[erase-step '[{"kind":"email","hash":"%s"}]']])
+                :format(crypto.hex(crypto.sha256 "ann@example.org"):sub(1, 32)))
+        end,
+        ["a month after the event"] = function() mails "62d" end,
+        ["when the order's details are erased after the event"] = function()
+            house:grants("forget " .. house:grants("orders")[1].customer)
+            mails "32d"
+        end,
+    }
+    for how, erase in pairs(ERASURES) do
+        it("lose the payer's address " .. how .. ", and the recipient still gets no refund mail", function()
+            local order = sell "A1"
+            pass(order, "all", "rita")
+            erase()
+            house:grants(("refund %s 500"):format(order))
+            assert.same({}, mails "1h")
+        end)
+    end
+end)
+
+describe("the jobs of version 0.3.0", function()
+    it("are still sent", function()
+        local crypto, cjson = require "usher.crypto", require "cjson"
+        local order = sell "A1"
+        local function enqueue(data)
+            data.order, data.owner = order, crypto.hex(crypto.sha256(order .. " ann"):sub(1, 10))
+            assert(house:run { "enqueue", "mail/send", cjson.encode(data) })
+        end
+        enqueue { kind = "changed" }
+        only("1s", "ann", "Your tickets have changed: Hamlet")
+        enqueue { kind = "refund", amount = 700, currency = "EUR" }
+        only("1s", "ann", "Refund for order " .. order, "We have refunded 7.00 EUR")
+        enqueue { kind = "cancelled", amount = 700, currency = "EUR",
+            gone = { { id = "2", title = "Hamlet", starts_at = 1770057000000, seats = { "A9" } } } }
+        local mail = only("1s", "ann", "Tickets cancelled: Hamlet", "A9", "7.00 EUR will be refunded")
+        assert.matches("STATUS:CANCELLED", mail.attachments[2].body)
+    end)
+end)
