@@ -5,7 +5,8 @@
 --- was applied. After every change of an order, the function `save` adds the difference between the old and the new
 --- record to the counters, so the counters always equal the sum of the records. The keys are:
 ---   \1code-uses:ORDER        the order's list of CodeUse
----   \1code-parts:CODE\1ORDER  after ORDER was split, how many orders share its one use of CODE (absent if only one)
+---   \1code-parts:CODE\1ORDER  after ORDER was split, how many orders share its one use of CODE (one if absent)
+---   \1code-reserved:ORDER\1NAME  the CodeUse list of a cancelled ticket that has a deposit (engine/deposits.lua)
 local charges = require "engine.charges"
 local code_data = require "engine.code_data"
 local gift_cards = require "engine.gift_cards"
@@ -14,7 +15,7 @@ local price_lists = require "engine.price_lists"
 
 local M = {}
 
-local USES, PARTS = "\1code-uses:", "\1code-parts:"
+local USES, PARTS, RESERVED = "\1code-uses:", "\1code-parts:", "\1code-reserved:"
 local RULE_NAME = "codes"
 
 --- The record of one voucher, pass, gift card or access code that an order uses.
@@ -138,13 +139,19 @@ local function customer_uses(tx, request, use)
     -- `use` records how the current request uses the code. `use.purchase` is the ID of the original order, before any
     -- split. Mark that purchase as seen, so that it is not counted.
     local seen_purchases = { [use.purchase or ""] = true }
-    for order in tx:each_order { customer = request.customer, status = "live" } do
-        local other_use = order ~= request.order and find_use(uses_of(tx, order), use.code)
+    local function add(other_use)
         if other_use and other_use.tickets then -- A per-ticket code.
             count = count + sum(other_use.tickets)
         elseif other_use and other_use.purchase and not seen_purchases[other_use.purchase] then
             count, seen_purchases[other_use.purchase] = count + 1, true
         end
+    end
+    for order in tx:each_order { customer = request.customer, status = "live" } do
+        add(order ~= request.order and find_use(uses_of(tx, order), use.code))
+    end
+    if not tx:key_at(RESERVED, 1) then return count end
+    for order in tx:each_order { customer = request.customer } do
+        for _, key in ipairs(tx:keys(RESERVED .. order.id .. "\1")) do add(find_use(tx:get(key), use.code)) end
     end
     return count
 end
@@ -314,14 +321,16 @@ end
 
 -- ---- Counting ---------------------------------------------------------------------
 
+local function parts_key(use) return PARTS .. use.code .. "\1" .. use.purchase end
+
 -- Adds `change` (1 or -1) to the number of orders that share one use of a per-order code. Several orders share a use
 -- after the original order has been split. `begins` is true if the use is new and has not been counted yet.
 local function add_sharing_orders(tx, use, change, begins)
-    local key = PARTS .. use.code .. "\1" .. use.purchase
-    -- Only counts above 1 are stored. If none is stored, the count is 1, or 0 if this is the first order (`begins`).
+    local key = parts_key(use)
+    -- If no count is stored, the count is 1, or 0 if this is the first order (`begins`).
     local default_count = begins and 0 or 1
     local order_count = (tx:get(key) or default_count) + change
-    if order_count > 1 then
+    if order_count > 0 and not begins then
         tx:set(key, order_count)
     elseif tx:get(key) then
         tx:set(key, nil)
@@ -357,17 +366,17 @@ local function save(tx, order, uses)
     if #uses > 0 or tx:get(USES .. order.id) then tx:set(USES .. order.id, #uses > 0 and uses or nil) end
 end
 
--- Removes a released, cancelled or expired order from the usage counters of its vouchers and other codes, so that they
--- can be used again. It also deletes the order's list of codes.
-local function end_uses(tx, order)
-    local uses = tx:get(USES .. order.id)
+-- Removes the uses that are stored under `key` from the usage counters of their vouchers and other codes, so that they
+-- can be used again. It also deletes the key.
+local function end_uses(tx, key)
+    local uses = tx:get(key)
     if not uses then return end
     for _, use in ipairs(uses) do
         if use.tickets then count_tickets(tx, use, {}) end -- Per-ticket code: release the uses of all tickets.
         -- After an order is split, several orders can share one use of a discount code. Stop counting this order.
         if use.purchase then add_sharing_orders(tx, use, -1) end
     end
-    tx:set(USES .. order.id, nil)
+    tx:set(key, nil)
 end
 
 local function filter(list, keep)
@@ -437,7 +446,7 @@ end
 -- The hook for a release, a cancellation or an expiry. Updates the usage counters of the order's vouchers and other
 -- codes. If only some tickets were removed, `remaining` is the order that keeps the rest.
 local function shrink(tx, order, _, remaining)
-    if not is_live(order) then end_uses(tx, order) end
+    if not is_live(order) then end_uses(tx, USES .. order.id) end
     if remaining then save(tx, remaining, uses_of(tx, remaining)) end
 end
 
@@ -476,9 +485,11 @@ end
 ---@return CodeUse[]
 function M.of(tx, order) return uses_of(tx, order) end
 
--- Returns whether the customer has another held or booked order that uses the voucher `use.code` as part of the same
--- purchase. This happens after an order is split. `use.purchase` is the ID of the order before the split.
+-- Returns whether another held or booked order uses the voucher `use.code` as part of the same purchase.
+-- This happens after an order is split. `use.purchase` is the ID of the order before the split.
 local function is_shared(tx, order, use)
+    if tx:get(parts_key(use)) then return true end
+    -- Version 0.3.0 stored no count for the last remaining part.
     for other in tx:each_order { customer = order.customer, status = "live" } do
         local other_use = find_use(uses_of(tx, other), use.code)
         if other_use and other_use.purchase == use.purchase then return true end
@@ -506,13 +517,44 @@ function M.restore(tx, order, uses)
         if problem then policy.deny { code = "CONFLICT", message = problem, rule = RULE_NAME } end
         -- Count this use of the code again, unless another order shares the use and has kept it counted.
         if use.purchase then add_sharing_orders(tx, use, 1, not shared) end
+        -- Store the count even for the first part, because the other parts may belong to other customers.
+        if use.purchase and not shared then tx:set(parts_key(use), 1) end
     end
     save(tx, order, uses)
 end
 
+--- Keeps the codes of one of the order's tickets for `event` in use, although that ticket is about to be cancelled.
+---@param order Order
+---@param name string Identifies the reservation among those of the order.
+---@param event Event
+function M.reserve(tx, order, name, event)
+    local reserved = {}
+    for _, use in ipairs(filter(uses_of(tx, order), is_not_card)) do
+        -- The copy has no discount, because a ticket that returns keeps its price.
+        local copy = { code = use.code, kind = use.kind, per = use.per, purchase = use.purchase }
+        if use.tickets then count_tickets(tx, copy, { [event.id] = 1 }) end
+        if use.purchase then add_sharing_orders(tx, copy, 1) end
+        reserved[#reserved + 1] = copy
+    end
+    if reserved[1] then tx:set(RESERVED .. order.id .. "\1" .. name, reserved) end
+end
+
+--- Frees the uses that `reserve` has kept, or passes them on to `heir`, a live order that has no codes.
+---@param order_id string
+---@param name string
+---@param heir? Order
+function M.end_reservation(tx, order_id, name, heir)
+    local key = RESERVED .. order_id .. "\1" .. name
+    local reserved = tx:get(key)
+    if not (reserved and is_live(heir) and #uses_of(tx, heir) == 0) then return end_uses(tx, key) end
+    tx:set(key, nil)
+    save(tx, heir, reserved)
+end
+
 local HOOKS = {
     take = function(tx, order)
-        end_uses(tx, order) -- If the order is an expired hold being confirmed, first forget the codes that it used.
+        -- If the order is an expired hold being confirmed, first forget the codes that it used.
+        end_uses(tx, USES .. order.id)
         update(tx, order)
     end,
     confirm = update, reseat = update, release = shrink, cancel = shrink, expire = shrink, split = split, give = give,

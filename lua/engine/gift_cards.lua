@@ -17,9 +17,10 @@ local PAYMENT, PAYMENTS = "\1code-payment:", "\1code-payments"
 ---@param order Order
 ---@param name string The card's code, as code_data.normalize returns it.
 ---@param card CodeSpec
+---@param most? integer The largest amount to pay.
 ---@return boolean
-function M.pay(tx, order, name, card)
-    local amount = math.min(order.balance, card.amount - code_data.used(tx, name))
+function M.pay(tx, order, name, card, most)
+    local amount = math.min(order.balance, card.amount - code_data.used(tx, name), most or math.maxinteger)
     if amount <= 0 then return false end
     local number = (tx:get(PAYMENTS) or 0) + 1 -- This counter makes the payment's reference unique.
     tx:set(PAYMENTS, number)
@@ -77,6 +78,27 @@ function M.refund(tx, order, entry)
     -- Track how much of the payment is still refundable. Delete the record once nothing is left.
     payment.amount = payment.amount - entry.amount
     tx:set(key, payment.amount > 0 and payment or nil)
+end
+
+--- Returns the gift cards that have paid for the order, by the number of the payment's ledger entry as a string.
+---@param order Order
+---@return table<string, string>
+function M.of(tx, order)
+    local cards = {}
+    for _, entry in ipairs(tx:get(PAYMENTS) and tx:ledger(order) or {}) do
+        local number = tostring(entry.payment or entry.entry)
+        cards[number] = (tx:get(PAYMENT .. number) or {}).code
+    end
+    return cards
+end
+
+--- Takes back a refund of `amount` that was credited to the card `name`, as far as it has not been spent.
+---@param order Order
+---@param name string
+---@param amount integer
+function M.pay_again(tx, order, name, amount)
+    local card = code_data.find(tx, name)
+    if card and card.kind == "gift-card" then M.pay(tx, order, name, card, amount) end
 end
 
 return M
