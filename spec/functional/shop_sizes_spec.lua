@@ -63,6 +63,11 @@ describe("a request without a login", function()
         assert.equal(200, (post("203.0.113.3", "/shop/hold", padded(0, "A4"))))
     end)
 
+    it("uses the same quota on a plugin's guest route", function()
+        for _ = 1, 10 do assert.equal(200, (post("203.0.113.5", "/x/echo/size", padded(59 * KIB, "A5")))) end
+        assert.equal(429, (post("203.0.113.5", "/shop/hold", padded(0, "A5"))))
+    end)
+
     it("lists the possible arguments if it has one that guests cannot pass", function()
         local status, problem = post("203.0.113.4", "/shop/hold", json.encode { event = "1", customer = "ann" })
         assert.same({ 400, { "event", "seats", "code", "answers" } }, { status, problem.possible })

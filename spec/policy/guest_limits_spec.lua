@@ -49,6 +49,7 @@ describe("a guest's values", function()
             "best 1 ann 1" .. codes(1, 513),
             "wait 1 ann 1" .. codes(1, 513),
             "wait 1 ann 2" .. (" 1=child"):rep(1200),
+            ([[hold 1 ann A1 --answers '{"tickets":[%s{}]}']]):format(("{},"):rep(8200)),
             "join 1 ann" .. codes(1, 513),
             "remark " .. ("x"):rep(8193),
             "remark" .. (" xxxxxxxx"):rep(1025),

@@ -6,10 +6,15 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "base/json_read.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "command/permission.h"
+
+/* The most names, values and brackets in a guest's JSON argument. It is enough for 200 tickets with
+ * 32 answers each. */
+#define GUEST_JSON_TOKENS_MAX 16384
 
 static const char *const type_names[] = {
     [ARG_STRING] = "string",     [ARG_INT] = "int",           [ARG_BOOL] = "bool",
@@ -308,12 +313,34 @@ static size_t guest_bytes_max(const struct command_def *def, const struct arg_de
                                                      : GUEST_ARGUMENT_BYTES_MAX;
 }
 
+/* Returns whether a JSON text is so finely divided that decoding it could exhaust the CPU budget.
+ */
+static bool has_too_many_tokens(struct span json)
+{
+    struct json_scan s;
+    enum json_token token;
+    size_t count = 0;
+    json_scan_init(&s, json);
+    do {
+        token = json_next(&s);
+    } while (token != JSON_DONE && token != JSON_FAILED && ++count <= GUEST_JSON_TOKENS_MAX);
+    json_scan_free(&s);
+    return count > GUEST_JSON_TOKENS_MAX;
+}
+
 static int check_guest_size(const struct call *c, const struct arg_def *arg, struct error *e)
 {
     size_t bytes = 0, most = guest_bytes_max(c->def, arg);
     for (size_t i = 0; i < c->values_count && bytes <= most; i++) {
-        if (c->values[i].def == arg && c->values[i].given) {
-            bytes = (arg->type == ARG_SEAT ? 0 : bytes) + c->values[i].text.len;
+        const struct call_value *v = &c->values[i];
+        if (v->def != arg || !v->given) {
+            continue;
+        }
+        bytes = (arg->type == ARG_SEAT ? 0 : bytes) + v->text.len;
+        if (arg->type == ARG_JSON && v->text.len > GUEST_JSON_TOKENS_MAX &&
+            has_too_many_tokens(v->text)) {
+            return error_set(e, ERR_TOOBIG, "%s: guests can pass at most %d names and values",
+                             arg->name, GUEST_JSON_TOKENS_MAX);
         }
     }
     return bytes <= most ? 0

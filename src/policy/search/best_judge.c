@@ -6,6 +6,9 @@
 #include "policy/search/best.h"
 #include "policy/vm/vm_values.h"
 
+/* The share of the request's budget that a guest's search may spend on rejected blocks. */
+#define GUEST_SEARCH_PERCENT 50
+
 /* Pushes and returns a list of the seats in s->block, the block that the search is trying. Each
  * seat is listed once for each requested event. [-0, +1] */
 static struct places *push_places(const struct search *s)
@@ -210,13 +213,28 @@ static void score_block(struct search *s)
     lua_rawseti(L, s->scored, (lua_Integer)lua_rawlen(L, s->scored) + 1);
 }
 
+/* Returns true, and notes it, if a guest's search should give up. If the rules reject every block,
+ * the guest would otherwise use up the request's budget, which is reported as the policy's fault.
+ */
+static bool gives_up(struct search *s)
+{
+    const struct policy_user *user = vm_of(s->L)->user;
+    if (s->rejected == 0 || user == NULL || user->guest == NULL ||
+        sandbox_used(sandbox_of(s->L)) < GUEST_SEARCH_PERCENT) {
+        return false;
+    }
+    s->limit_reached = true;
+    s->tries_max = s->rejected; /* The error states this number. */
+    return true;
+}
+
 /* Tries the current candidate block of seats. If the search has a score function, this records the
  * block's score for later. Otherwise it checks the block against the rules, and the search ends if
  * they allow it. Returns true if the search is over, because the block was accepted or the limit on
  * tries was reached. */
 bool best_try(struct search *s)
 {
-    if (s->tried >= s->tries_max) {
+    if (s->tried >= s->tries_max || gives_up(s)) {
         s->limit_reached = true;
         return true;
     }
@@ -266,7 +284,8 @@ bool best_finish_tier(struct search *s, bool search_over)
     lua_pushvalue(L, s->scored);
     lua_pushcfunction(L, by_score);
     lua_call(L, 2, 0);
-    for (lua_Integer i = 1; !s->found && lua_rawgeti(L, s->scored, i) == LUA_TTABLE; i++) {
+    for (lua_Integer i = 1; !s->found && !gives_up(s) && lua_rawgeti(L, s->scored, i) == LUA_TTABLE;
+         i++) {
         read_block(s);
         s->found = evaluate_block(s);
         lua_pop(L, 1);

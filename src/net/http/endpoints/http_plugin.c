@@ -362,7 +362,8 @@ static bool identify_guest(struct http_exchange *x)
     if (!x->shop->had_cookie) {
         shop_put_cookies(x);
     }
-    return true;
+    /* With a quota for each route, every plugin would add to what one address can store. */
+    return method_matches(x, "GET") || shop_count_change(x);
 }
 
 /* Checks that the user may call the plugin's route, and passes the request to the plugin. */

@@ -11,11 +11,12 @@
 
 /* When a guest joins a waiting list, the requested seats count as held by the guest's IP address
  * for this long. */
-#define WAITING_LIST_MS 3600000
+#define WAITING_LIST_MS  3600000
 /* While a request is pending, the requested seats count toward the quotas. If the client
  * disconnects before the response, the seats stop counting after this time. */
-#define HOLD_MS         600000
-#define COUNT_MAX       (1 << 24) /* More seats than any limit can allow. */
+#define HOLD_MS          600000
+#define SEATS_PER_CHANGE 50
+#define COUNT_MAX        (1 << 24) /* More seats than any limit can allow. */
 
 /* Returns the time of the monotonic clock. */
 static uint64_t now_ms(const struct http_exchange *x)
@@ -200,6 +201,9 @@ bool shop_reserve_quota(struct http_exchange *x, const struct call *call)
         !shop_check_booking_quota(x, visit->places)) {
         return false;
     }
+    /* A short request can make a large order, whose seats are stored too. */
+    visitors_count(h->visitors, visit->address, QUOTA_CHANGES, visit->places / SEATS_PER_CHANGE,
+                   now_ms(x));
     /* Add a temporary hold with a unique name, so that the seats count toward the quota while the
      * command runs. shop_settle_quota() removes this hold afterwards. */
     (void)snprintf(visit->hold, sizeof visit->hold, "%llu", (unsigned long long)++h->shop_holds);
