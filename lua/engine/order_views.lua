@@ -9,7 +9,8 @@ local function shown_customer(customer)
     return customer:find("@", 1, true) and customer:match("^" .. utf8.charpattern) .. "***" or customer
 end
 
---- Before version 0.4.0, the stored line of a voucher had its whole code. Returns the text to show instead, or nil.
+--- The stored line of a voucher has its whole code, with which a reader could buy. Returns the text to show instead, or
+--- nil for any other line.
 local function masked_text(tx, line)
     local name = type(line) == "table" and type(line.text) == "string" and line.text:match "^Voucher (.+)$"
     if not name or not code_data.find(tx, name) then return nil end
@@ -54,9 +55,9 @@ end
 ---@param tx Tx
 ---@param response any
 ---@param is_order fun(value: any): boolean
+---@param is_door boolean False for a guest.
 ---@return any
-function M.shown(tx, response, is_order)
-    local is_door = tx.user.staff_role == "door"
+function M.shown(tx, response, is_order, is_door)
     local function shown(value)
         if is_order(value) and (is_door or has_whole_code(tx, value)) then value = copy_of(tx, value) end
         if type(value) ~= "table" then return value end

@@ -120,6 +120,10 @@ void policy_look_ahead(struct policy *p, const struct store *s, const struct cal
 /* Rebuilds the response to an earlier request from its stored result `r`. */
 void policy_repeat_response(struct policy *p, struct store *s, const struct call *call,
                             const struct result *r, uint64_t index, struct policy_response *out);
+/* Does the same, but leaves out what door staff or a guest may not see. `user` may be NULL. */
+void policy_repeat_response_to(struct policy *p, struct store *s, const struct call *call,
+                               const struct policy_user *user, const struct result *r,
+                               uint64_t index, struct policy_response *out);
 /* Validates a guest's contact details, a JSON object, and appends them to `out` in their stored
  * form. Returns ERR_BADARG if they are invalid. It needs no store, so any node can call it. */
 int policy_check_contact(struct policy *p, struct span json, struct buf *out, struct error *e);

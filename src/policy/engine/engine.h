@@ -47,6 +47,8 @@ struct policy_engine {
 
     /* The stored result whose response is being rebuilt, or NULL for a new request. */
     const struct result *repeated_result;
+    /* Who has repeated that request, or NULL. Lua code does not see this user. */
+    const struct policy_user *repeating_user;
     /* True if the command's definition has the function `again`, which rebuilds the response to a
      * repeated request. */
     bool has_again_function;

@@ -45,16 +45,23 @@ static int is_order(lua_State *L)
     return 1;
 }
 
+static bool is_restricted(const struct policy_user *user)
+{
+    return user != NULL && (user->guest != NULL || user->staff_role == STAFF_DOOR);
+}
+
 /* Replaces the response on top of the stack with what the user may see of it. [-1, +1] */
 static void restrict_response(lua_State *L)
 {
-    const struct policy *p = vm_of(L);
-    if (p->user != NULL && (p->user->guest != NULL || p->user->staff_role == STAFF_DOOR)) {
+    struct policy *p = vm_of(L);
+    const struct policy_user *user = p->user != NULL ? p->user : engine_of(p)->repeating_user;
+    if (is_restricted(user)) {
         vm_push_builtin_function(L, "engine.order_views", "shown");
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
         lua_rotate(L, -3, -1);
         lua_pushcfunction(L, is_order);
-        lua_call(L, 3, 1);
+        lua_pushboolean(L, user->staff_role == STAFF_DOOR);
+        lua_call(L, 4, 1);
     }
 }
 
@@ -251,10 +258,23 @@ static int find_again(lua_State *L)
     return 0;
 }
 
-/* Rebuilds the response to a repeated request from `r`, the stored result of the original
- * request. */
+static int put_restricted_order(lua_State *L)
+{
+    object_push_order(L, engine_of(vm_of(L))->repeated_result->order);
+    restrict_response(L);
+    response_put(L, -1);
+    return 0;
+}
+
 void policy_repeat_response(struct policy *p, struct store *s, const struct call *call,
                             const struct result *r, uint64_t index, struct policy_response *out)
+{
+    policy_repeat_response_to(p, s, call, NULL, r, index, out);
+}
+
+void policy_repeat_response_to(struct policy *p, struct store *s, const struct call *call,
+                               const struct policy_user *user, const struct result *r,
+                               uint64_t index, struct policy_response *out)
 {
     clear_response(out);
     if (r->code != 0) {
@@ -266,6 +286,7 @@ void policy_repeat_response(struct policy *p, struct store *s, const struct call
     engine_begin(p, s, call, NULL, store_time_ms(s), index, out);
     p->read_only = true;
     engine->repeated_result = r;
+    engine->repeating_user = user;
     engine->has_again_function = false;
     struct error e;
     error_clear(&e);
@@ -276,6 +297,9 @@ void policy_repeat_response(struct policy *p, struct store *s, const struct call
     if ((r->order.len == 0 || r->order2.len > 0) &&
         engine_run(p, find_again, engine->budget, &e) == 0 && engine->has_again_function) {
         rebuilt = engine_run(p, evaluate_entry, budget_for(p, call), &e) == 0 && out->code == 0;
+    } else if (is_restricted(user) && r->order.len > 0 && r->order2.len == 0 &&
+               store_order(s, r->order) != NULL) {
+        rebuilt = engine_run(p, put_restricted_order, engine->budget, &e) == 0;
     }
     if (!rebuilt) {
         buf_clear(&out->json);
@@ -288,5 +312,6 @@ void policy_repeat_response(struct policy *p, struct store *s, const struct call
     out->index = vm_response_index(p);
     out->order = r->order;
     out->order2 = r->order2;
+    engine->repeating_user = NULL;
     engine_end(p);
 }
