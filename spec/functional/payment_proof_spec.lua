@@ -15,15 +15,17 @@ describe("online payments", function()
         math.randomseed(SEED)
         local stripe_port, mollie_port = cluster.free_port(), cluster.free_port()
         local c = plugin_cluster.new { web = 'proxies = { "127.0.0.1" }',
-            profile = payments.profile(stripe_port, mollie_port) }
+            -- Stripe has a live key, and Mollie has a test key.
+            profile = (payments.profile(stripe_port, mollie_port):gsub("(mollie.-)" .. payments.KEY,
+                "%1" .. payments.TEST_KEY)) }
         local driver
         finally(function()
             if driver then driver:kill() end
             c:close()
         end)
         c:must(1, "deploy-policy", "return policy { price = function() return 1999 end }")
-        payments.install(c, "stripe", stripe_port, "2s")
-        payments.install(c, "mollie", mollie_port, "2s")
+        payments.install(c, "stripe", stripe_port, "2s", { slow = true })
+        payments.install(c, "mollie", mollie_port, "2s", { slow = true })
         local staff_key = c:must(1, "key", "create", "staff", "--access", "operator").key
         c:ready()
         driver = process.start({ "node", "spec/support/payments/purchases.mjs", json.encode { purchases = PURCHASES,
@@ -32,7 +34,7 @@ describe("online payments", function()
             { out = c.dir .. "/driver.log" })
 
         local function has_bought() return driver:ended() or driver:output():find "bought" end
-        process.wait_for("the first purchase", 60, function() return driver:ended() or c:call(1, "event", "1") end)
+        process.wait_for("the first purchase", 60, function() return driver:ended() or c:call(1, "chart", "box") end)
         local kills = 0
         -- The pauses grow with the run, because a node that restarts has more and more to load.
         while not process.poll(math.random() * math.min(0.5 + kills, 20), has_bought) do

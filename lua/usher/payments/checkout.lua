@@ -193,10 +193,21 @@ end
 
 -- ---- Following a payment ----
 
---- Responds with the status of the guest's own payment attempt.
+--- Responds with the status of the guest's own payment attempt. An open one also has `held_until`, the end of its first
+--- hold, which is 0 if a hold has ended.
 local function show_status(_, ctx, req)
     local attempt, rejection = guests_attempt(ctx, req)
-    return attempt and { body = guest_view(attempt) } or rejection
+    if not attempt then return rejection end
+    local view = guest_view(attempt)
+    for _, part in ipairs(attempt.status == "open" and attempt.parts or {}) do
+        local order, message, code = ctx.usher.order { part.order }
+        if not order and code ~= "NOTFOUND" then return problem("NOTREADY", message) end
+        if not order or order.status ~= "booked" then
+            local ends_at = order and order.status == "held" and order.expires_at or 0
+            view.held_until = math.min(view.held_until or ends_at, ends_at)
+        end
+    end
+    return { body = view }
 end
 
 --- Handles a guest's request to abandon a payment attempt. The attempt is closed unless the provider reports that the

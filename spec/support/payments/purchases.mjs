@@ -10,8 +10,9 @@ import { FakeStripe } from "./fake_stripe.mjs";
 
 const options = JSON.parse(process.argv[2]), random = seededRandom(options.seed);
 const BUYERS = options.purchases > 10000 ? 160 : 64, JOBS_WAITING_MAX = 1000, SEATS_PER_EVENT = 2000, PATIENCE_MS = 180000;
+const DAY_MS = 86400000, CHECKOUT_MS = 30000;
 const FAULTS = { ...HEALTHY, delayed: 0.1, delayMs: 100, lostRequests: 0.02, lostResponses: 0.02, errors: 0.01,
-    lostWebhooks: 0.1, repeatedWebhooks: 0.2, refundMs: 1000 };
+    rateLimited: 0.02, lostWebhooks: 0.1, repeatedWebhooks: 0.2, refundMs: 1000 };
 const fakes = { stripe: new FakeStripe(options.key, options.seed + 1), mollie: new FakeMollie(options.key, options.seed + 2) };
 
 const pick = (list) => list[Math.floor(random() * list.length)];
@@ -67,15 +68,19 @@ async function inParallel(count, work) {
 
 // ---- The steps of a purchase ----
 
-const events = [];
+const events = {};
 let seatsUsed = 0;
+
+const startIn = (days) => ({ start: new Date(Date.now() + days * DAY_MS).toISOString().replace(/\.\d+/, "") });
 
 /** Holds two seats that nobody has tried yet, as a new guest with an address of its own. */
 async function holdSeats(purchase) {
-    const first = seatsUsed % SEATS_PER_EVENT, event = String(Math.floor(seatsUsed / SEATS_PER_EVENT) + 1);
+    const { days = 60, ownEvent } = KINDS[purchase.kind][3] ?? {}, first = ownEvent ? 0 : seatsUsed % SEATS_PER_EVENT;
+    const event = ownEvent ? `own-${seatsUsed}` : `${days}-${Math.floor(seatsUsed / SEATS_PER_EVENT)}`;
     seatsUsed += 2;
     const address = `10.${seatsUsed >> 17 & 255}.${seatsUsed >> 9 & 255}.${seatsUsed >> 1 & 255}`;
-    await (events[event] ??= write("add-event", { id: event, chart: "hall", currency: "EUR" }).then(bodyOf));
+    await (events[event] ??= write("add-event", { id: event, chart: ownEvent ? "box" : "hall", currency: "EUR",
+        attributes: startIn(days) }).then(bodyOf));
     const seats = [`A${first + 1}`, `A${first + 2}`], headers = { "X-Forwarded-For": address };
     const held = await post("/shop/hold", { event, seats }, headers);
     if (held.body.code === "TAKEN") return holdSeats(purchase); // A response was lost, and with it the guest's cookie.
@@ -121,14 +126,76 @@ async function letHoldExpire(purchase) {
     });
 }
 
+/** Lets the buyer return to the shop until `check` accepts the order, because any one request can fail. */
+function returnUntil(purchase, checkout, what, check) {
+    return until(`${purchase.order} ${what}`, async () => {
+        await send("GET", checkout.payment.returnUrl, purchase.headers);
+        return check(await orderOf(purchase));
+    });
+}
+
+async function chooseSlowMethod(purchase, checkout) {
+    assert.ok(checkout.fake.choose(checkout.id, checkout.fake.slowMethod));
+    await returnUntil(purchase, checkout, "is held for days", (order) => order.expires_at > Date.now() + 13 * DAY_MS);
+}
+
+let chargebackCount = 0, refusedCount = 0;
+
+function chargeBack(checkout) {
+    chargebackCount++;
+    checkout.fake.chargeBack(checkout.id);
+}
+
+/** Cancels the order, and disputes its payment while the refund is pending, which makes that refund fail. */
+async function disputeDuringRefund(purchase, checkout) {
+    checkout.payment.hasSlowRefunds = true;
+    await payAndWait(purchase, checkout);
+    bodyOf(await write("cancel", { order: purchase.order }));
+    await until(`the refund of ${purchase.order} starts`, () => checkout.payment.refunds.length > 0);
+    checkout.payment.hasSlowRefunds = false;
+    chargeBack(checkout);
+}
+
 // Each kind of purchase has a weight, the number of seats that the buyer must have in the end, and what happens after
-// the first checkout has started. If that returns false, the purchase starts again.
+// the first checkout has started. If that returns false, the purchase starts again. The options are the `provider`, the
+// `days` until the event, whether the purchase has its `ownEvent`, and who pays the buyer back if Usher's refund does
+// not (`repaidBy`).
 const KINDS = {
-    "paid": [66, 2, pay],
-    "paid by a slow method": [4, 2, (purchase, checkout) => {
-        checkout.fake.finish(checkout.id, "processing");
-        return sleep(50).then(() => pay(purchase, checkout));
-    }],
+    "paid": [58, 2, pay],
+    "paid by a slow method": [4, 2, (purchase, checkout) =>
+        chooseSlowMethod(purchase, checkout).then(() => pay(purchase, checkout))],
+    "paid by card, because the event is near": [2, 2, (purchase, checkout) => {
+        assert.ok(!checkout.fake.choose(checkout.id, checkout.fake.slowMethod));
+        return pay(purchase, checkout);
+    }, { days: 2 }],
+    "paid after the event": [1, 0, async (purchase, checkout) => {
+        await chooseSlowMethod(purchase, checkout);
+        bodyOf(await write("set-event", { event: purchase.event, merge: startIn(-1) }));
+        assert.ok((await orderOf(purchase)).expires_at < Date.now() + DAY_MS);
+        await pay(purchase, checkout);
+    }, { ownEvent: true }],
+    "lost with the provider's test data": [1, 0, async (purchase, checkout) => {
+        checkout.payment.isDeleted = true;
+        bodyOf(await write("set-payment", { payment: checkout.attempt, ttl: "1s" }));
+        await until(`${checkout.attempt} ends`, async () => (await run("payment", { payment: checkout.attempt })).closed_at);
+    }, { provider: "mollie" }],
+    "disputed during its refund": [2, 0, disputeDuringRefund, { provider: "stripe", repaidBy: "bank" }],
+    "refunded after a dispute was won": [1, 0, async (purchase, checkout) => {
+        await disputeDuringRefund(purchase, checkout);
+        await until(`the chargeback of ${purchase.order} is recorded`, async () => !(await orderOf(purchase)).refund_owed);
+        checkout.fake.reverseChargeback(checkout.id);
+        await until(`${purchase.order} is refunded again`, async () => {
+            if (checkout.payment.refunds.length > 1) return true;
+            checkout.fake.notify(checkout.payment, "chargeback", checkout.payment.chargebacks[0]); // It may be lost.
+            return sleep(1000);
+        });
+    }, { provider: "stripe" }],
+    "cancelled, but the method has no refunds": [1, 0, async (purchase, checkout) => {
+        checkout.fake.choose(checkout.id, "paysafecard");
+        await payAndWait(purchase, checkout);
+        bodyOf(await write("cancel", { order: purchase.order }));
+        refusedCount++;
+    }, { provider: "mollie", repaidBy: "staff" }],
     "declined, then paid": [8, 2, async (purchase, declined) => {
         declined.fake.decline(declined.id);
         bodyOf(await post(`/x/${declined.name}/cancel/${declined.attempt}`, {}, purchase.headers));
@@ -163,7 +230,7 @@ const KINDS = {
     }],
     "charged back": [2, 2, async (purchase, checkout) => {
         await pay(purchase, checkout);
-        checkout.fake.chargeBack(checkout.id);
+        chargeBack(checkout);
         if (random() < 0.5) await sleep(50).then(() => checkout.fake.reverseChargeback(checkout.id));
     }],
 };
@@ -171,22 +238,27 @@ const LOTS = Object.entries(KINDS).flatMap(([kind, [weight]]) => Array(weight).f
 
 /** Returns whether the jobs keep up. On a slow machine, new buyers would otherwise outrun them without limit. */
 async function hasFewJobs() {
-    return (await run("jobs")).every((queue) => queue.waiting < JOBS_WAITING_MAX);
+    return (await run("jobs")).every((queue) => queue.waiting < JOBS_WAITING_MAX + chargebackCount);
 }
 
 async function buy(kind) {
     for (;;) {
         const purchase = { kind, paid: [] };
         await holdSeats(purchase);
-        const checkout = await checkOut(purchase);
-        if (checkout && await KINDS[kind][2](purchase, checkout) !== false) return purchase;
+        const checkout = await checkOut(purchase, KINDS[kind][3]?.provider);
+        if (!checkout) continue;
+        const isDone = await KINDS[kind][2](purchase, checkout) !== false;
+        setTimeout(() => checkout.fake.finish(checkout.id, "expired"), CHECKOUT_MS); // If it was abandoned.
+        if (isDone) return purchase;
     }
 }
 
 // ---- Checks ----
 
-/** Heals the providers, expires their unpaid checkouts, and waits until no webhook or job is left. */
+/** Heals the providers, expires their unpaid checkouts, and waits until no webhook or job is left, apart from polls
+ * that have slowed down. */
 async function drain() {
+    let slowPolls = chargebackCount;
     for (const fake of Object.values(fakes)) {
         fake.settings = { ...HEALTHY };
         for (const payment of fake.payments) fake.finish(payment.id, "expired");
@@ -196,13 +268,14 @@ async function drain() {
         for (const name of Object.keys(fakes)) {
             // A node that was killed can leave an attempt without a checkout, which is polled for half an hour.
             for (const { payment, reference } of await run("payments", { open: name })) {
-                if (payment && !reference) bodyOf(await write("expire-payment", { payment }));
+                if (payment && reference) return false;
+                if (payment && bodyOf(await write("expire-payment", { payment }))) slowPolls++;
             }
         }
         const queues = await run("jobs");
-        assert.deepEqual(queues.filter((queue) => queue.dead > 0), []);
+        assert.deepEqual(queues.filter((queue) => queue.dead > (queue.queue === "mollie/refund" ? refusedCount : 0)), []);
         if (queues.some((queue) => queue.failing > 0)) await write("jobs", { action: "retry" }); // Skips the backoff.
-        return queues.every((queue) => queue.waiting + queue.failing === 0);
+        return queues.every(({ queue, waiting, failing }) => failing === 0 && waiting <= (/poll$/.test(queue) ? slowPolls : 0));
     });
 }
 
@@ -211,11 +284,45 @@ const ownRefunds = (payment) => payment.refunds.filter((refund) => refund.metada
 /** Checks an order against the providers' records alone: the money that Usher kept must be the price of the seats. */
 async function checkPurchase(purchase) {
     const order = await orderOf(purchase), payments = purchase.paid.map((checkout) => checkout.payment);
-    const details = JSON.stringify({ kind: purchase.kind, order, payments });
-    const refunds = payments.flatMap(ownRefunds), isBooked = order.status === "booked";
+    const details = JSON.stringify({ kind: purchase.kind, order, payments }), { repaidBy } = KINDS[purchase.kind][3] ?? {};
+    const refunds = payments.flatMap(ownRefunds).filter((refund) => !refund.reason), isBooked = order.status === "booked";
+    const owed = order.refund_owed ?? 0, chargedBack = repaidBy === "bank" ? sum(payments[0].chargebacks) : 0;
     assert.equal(isBooked ? order.seats.length : 0, KINDS[purchase.kind][1], details);
-    assert.equal(sum(payments) - sum(refunds), isBooked ? order.price : 0, details);
-    assert.ok(refunds.length <= 1 && refunds.every((refund) => refund.status === "made") && !order.refund_owed, details);
+    assert.equal(sum(payments) - sum(refunds) - chargedBack - owed, isBooked ? order.price : 0, details);
+    assert.ok(refunds.length <= 1 && refunds.every((refund) => refund.status === "made"), details);
+    assert.equal(owed, repaidBy === "staff" ? purchase.price : 0, details);
+}
+
+/** Waits until the provider's last word on each payment of a purchase has reached Usher. */
+async function awaitPayments(purchase) {
+    for (const { attempt } of purchase.paid) {
+        await until(`${attempt} is settled`, async () => (await run("payment", { payment: attempt })).received);
+    }
+}
+
+/** Returns the provider's IDs of the payments that `payments` lists with a filter, in order. */
+async function listedPayments(filter) {
+    const references = [];
+    for (let page = [{ more: true }], after; page.at(-1)?.more; after = page.at(-2)?.payment) {
+        page = await run("payments", { ...filter, after });
+        references.push(...page.filter((row) => row.received).map((row) => row.received.reference));
+    }
+    return references.sort();
+}
+
+/** Checks that Usher knows which payments were tests, and which ones are disputed. */
+async function checkMarks(paid) {
+    const references = (list) => list.map((payment) => payment.intent ?? payment.id).sort();
+    assert.deepEqual(await listedPayments({ test: true }), references(paid.filter((payment) => payment.isTest)));
+    assert.deepEqual(await listedPayments({ disputed: true }),
+        references(paid.filter((payment) => payment.chargebacks.some((chargeback) => !chargeback.reversed))));
+}
+
+/** Adds a payment that another installation has taken on the same account. */
+function addForeignPayment() {
+    const { stripe } = fakes, [intent, charge] = [stripe.newId("pi_"), stripe.newId("ch_")];
+    stripe.addPayment({ id: stripe.newId("cs_live_"), intent, charge, amount: 100, currency: "eur", status: "paid",
+        isTest: false, isForeign: true, metadata: { usher_payment: `P${"Z".repeat(25)}` } }, intent, charge);
 }
 
 /** Checks `reconcile`. Only a lost webhook about something that began at the provider may leave a difference. */
@@ -243,7 +350,8 @@ async function checkBalances() {
         after = page.at(-1).entry;
     }
     for (const [name, fake] of Object.entries(fakes)) {
-        assert.equal(balances[name], fake.payments.reduce((total, one) => total + fake.remaining(one), 0), name);
+        assert.equal(balances[name], fake.payments.filter((one) => !one.isForeign)
+            .reduce((total, one) => total + fake.remaining(one), 0), name);
     }
     return balances.stripe + balances.mollie;
 }
@@ -255,6 +363,8 @@ for (const [name, fake] of Object.entries(fakes)) {
     await fake.listen(options[`${name}Port`]);
 }
 bodyOf(await write("add-chart", { id: "hall", plan: [{ row: "A", seats: SEATS_PER_EVENT }] }));
+bodyOf(await write("add-chart", { id: "box", plan: [{ row: "A", seats: 2 }] }));
+addForeignPayment();
 
 const purchases = [], startedAt = Date.now(), elapsed = () => `${Math.round((Date.now() - startedAt) / 1000)} s`;
 let room;
@@ -265,10 +375,13 @@ await inParallel(options.purchases, async (i) => {
     if (i % 10000 === 9999) console.log(`${i + 1} purchases after ${elapsed()}`);
 });
 console.log(`bought ${purchases.length} times in ${elapsed()}`);
+await inParallel(purchases.length, (i) => awaitPayments(purchases[i]));
 await drain();
 await inParallel(purchases.length, (i) => checkPurchase(purchases[i]));
 const recorded = await checkReconciliation(), balance = await checkBalances();
-const paid = Object.values(fakes).flatMap((fake) => fake.payments).filter((payment) => payment.status === "paid");
+const paid = Object.values(fakes).flatMap((fake) => fake.payments)
+    .filter((payment) => payment.status === "paid" && !payment.isForeign);
+await checkMarks(paid);
 console.log(`${paid.length} payments, ${paid.flatMap(ownRefunds).length} refunds, ${recorded} corrections by `
     + `reconcile --record, and ${balance} cents both in the ledger and at the providers, after ${elapsed()}`);
 process.exit(failures > 0 ? 1 : 0);
