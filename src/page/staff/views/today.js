@@ -10,6 +10,7 @@ import { countsLine, occupancyBar, totals } from "../parts/event_bar.js";
 import { eventPages } from "../parts/event_pages.js";
 import { staffUrl, poll } from "../parts/go.js";
 import { runAction } from "../parts/problem.js";
+import { disputes } from "./disputes.js";
 import { removedEvents } from "./removed_events.js";
 
 /** @typedef {import("../data/ask.js").Event} Event */
@@ -136,7 +137,7 @@ export async function open() {
     const title = t("nav-events");
     const stopPolling = poll(POLL_MS, pages.load);
     const header = h("header", { class: "page-head" }, h("h1", null, day(Date.now())), pages.search);
-    const element = h("div", { class: "stack wide-gap events" }, header, empty, todaySection, upcomingSection,
-        pages.more, past.element, can("removed-events") && removedEvents());
+    const element = h("div", { class: "stack wide-gap events" }, header, can("payments") && disputes(), empty,
+        todaySection, upcomingSection, pages.more, past.element, can("removed-events") && removedEvents());
     return { title, close: stopPolling, element };
 }

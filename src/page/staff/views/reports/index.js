@@ -3,6 +3,7 @@ import { h } from "../../../shared/dom.js";
 import { can } from "../../data/access.js";
 import { useStyles, useWords } from "../../parts/assets.js";
 import { staffUrl } from "../../parts/go.js";
+import { disputes } from "../disputes.js";
 import { openChanges } from "./changes.js";
 import { openRefunds } from "./refunds.js";
 import { openSales } from "./sales.js";
@@ -30,5 +31,5 @@ export async function open({ params: [wanted], query }) {
     return { title: t(`title-${current}`), element: h("div", { class: "stack reports" },
         h("header", { class: "page-head" }, h("div", null, h("h1", null, t(`title-${current}`)),
             h("p", null, t(`about-${current}`))), tabs),
-        await load(query)) };
+        current === "refunds" && disputes(), await load(query)) };
 }

@@ -16,7 +16,7 @@ import { DAY_MS, choiceField, dayField, emptyReport, filteredReport, formatDay, 
  * @typedef {{ tickets: number, ticket_prices: number, charges: number, total: number, currency?: string, title?: string,
  *   starts_at?: number } & Record<string, any>} Sales */
 
-const t = useWords("reports");
+const t = useWords("reports"), aboutPayments = useWords("payments");
 
 const GROUPS = ["production", "event", "category", "type", "user"];
 /** The longest period, in days, for which the chart has one bar per day. A longer period gets one bar per month. */
@@ -57,7 +57,7 @@ function overview(rows, periods, unit, comps) {
     /** @param {number} amount */
     const amountText = (amount) => money(amount, currency);
     /** @param {string} name */
-    const sum = (name) => rows.reduce((total, row) => total + row[name], 0);
+    const sum = (name) => rows.reduce((total, row) => total + (row[name] ?? 0), 0);
     /** @param {string} period */
     const longName = (period) => formatDay(period, unit === "day" ? { dateStyle: "medium" } : { month: "long", year: "numeric" });
     const totalByPeriod = new Map(rows.map((row) => [row[unit], row.total]));
@@ -77,6 +77,8 @@ function overview(rows, periods, unit, comps) {
         tableRow(columns, [longName(row[unit]), formatNumber(row.tickets), amountText(row.total)]));
     return h("div", { class: "stack" },
         h("dl", { class: "figures" }, figures.map(([name, value]) => h("div", null, h("dt", null, name), h("dd", null, value)))),
+        sum("test_tickets") > 0
+            && h("p", { class: "note bad" }, aboutPayments("test-sales", { number: formatNumber(sum("test_tickets")) })),
         compValue > 0 && h("p", { class: "soft small" }, t("comp-sales", { amount: amountText(compValue) })),
         h("section", { class: "card stack" }, h("h2", null, t(`chart-${unit}`)), barChart(bars, amountText, summary),
             h("details", { class: "no-print" }, h("summary", null, t("chart-table")),

@@ -12,9 +12,9 @@ import { dayField, emptyReport, filteredReport, formatDay, today, userName } fro
 /** A number of payments, and the amounts in minor units.
  * @typedef {{ payments: number, received: number, refunded: number, net: number }} Sums */
 /** The sums for one user, payment method and currency.
- * @typedef {Sums & { user?: string, method?: string, currency?: string }} Takings */
+ * @typedef {Sums & { user?: string, method?: string, currency?: string, test_net?: number }} Takings */
 
-const t = useWords("reports");
+const t = useWords("reports"), aboutPayments = useWords("payments");
 
 /** The payment methods that have a translated name. Any other method is the name of a payment provider. */
 const METHODS = ["cash", "card", "comp", "elsewhere", "gift-card"];
@@ -62,7 +62,9 @@ function currencySection(rows, day) {
     const methods = [...new Set(rows.map((row) => row.method))].filter((method) => method !== "comp");
     /** Returns a labelled figure with the net amount of the rows in `part`. @param {string} label @param {Takings[]} part */
     const figure = (label, part) => h("div", null, h("dt", null, label), h("dd", null, money(sumOf(part).net, currency)));
+    const testNet = rows.reduce((total, row) => total + (row.test_net ?? 0), 0);
     return h("div", { class: "stack" },
+        testNet !== 0 && h("p", { class: "note bad" }, aboutPayments("test-takings", { amount: money(testNet, currency) })),
         h("dl", { class: "figures" }, figure(t("total"), rows),
             methods.map((method) => figure(methodName(method), rows.filter((row) => row.method === method)))),
         dataTable(columns, body,
@@ -80,9 +82,12 @@ async function load({ day }) {
 
 /** Downloads one day's takings as a CSV file. @param {Record<string, string>} filters */
 async function exportCsv({ day }) {
-    const rows = (await fetchTakings(day)).map((row) => [day, clerkName(row.user), methodName(row.method),
-        row.currency, row.payments, ...[row.received, row.refunded, row.net].map((amount) => decimal(amount, row.currency))]);
+    const takings = await fetchTakings(day), hasTests = takings.some((row) => row.test_net !== undefined);
+    const rows = takings.map((row) => [day, clerkName(row.user), methodName(row.method), row.currency, row.payments,
+        ...[row.received, row.refunded, row.net, ...hasTests ? [row.test_net ?? 0] : []]
+            .map((amount) => decimal(amount, row.currency))]);
     const headings = ["day", "clerk", "method", "currency", "payments", "received", "refunded", "net"].map((key) => t(key));
+    if (hasTests) headings.push(aboutPayments("test-column"));
     download(`${t("file-till")}-${day}.csv`, csv([headings, ...rows]));
 }
 
