@@ -6,12 +6,14 @@ local process = require "spec.support.process"
 describe("mail{}", function()
     local dir, relays, clusters
 
-    --- Starts a relay, with TLS and a login if `secure` is set. `...` are login mechanisms that it does not offer.
+    --- Starts a relay, with TLS and a login if `secure` is set, and otherwise without SMTPUTF8. `...` are login
+    --- mechanisms that it does not offer.
     local function start_relay(secure, ...)
         local port = cluster.free_port()
         local relay = process.start({ "/usr/bin/python3", "spec/support/mail_relay.py", tostring(port),
             secure and dir .. "/relay.pem" or nil, secure and dir .. "/relay.key" or nil, ... },
-            { out = ("%s/relay-%d.out"):format(dir, port), err = dir .. "/relay.err" })
+            { out = ("%s/relay-%d.out"):format(dir, port), err = dir .. "/relay.err",
+                env = { ASCII_ONLY = not secure and "1" or nil } })
         relays[#relays + 1], relay.url = relay, "smtp://127.0.0.1:" .. port
         process.wait_for("the relay", 30, function() return relay:output():find "ready" end)
         return relay

@@ -1,14 +1,15 @@
 """An SMTP relay for specs: mail_relay.py PORT [CERTIFICATE KEY [MECHANISM_TO_OMIT...]].
 
 It prints each message as one line of JSON, as Python's own mail parser reads it. With a certificate, it requires
-STARTTLS and the login box-office:relay-password, and offers SMTPUTF8. The name in an address selects a fault: slow@, or
-one of the tables below.
+STARTTLS and the login box-office:relay-password. It offers SMTPUTF8 unless $ASCII_ONLY is set. The name in an address
+selects a fault: slow@, or one of the tables below.
 """
 import asyncio
 import email
 import email.policy
 import hmac
 import json
+import os
 import ssl
 import sys
 
@@ -66,7 +67,8 @@ def check_login(server, session, envelope, mechanism, login):
 
 
 async def main(port, certificate=None, key=None, *omitted):
-    options = {"enable_SMTPUTF8": bool(certificate), "hostname": "relay.example", "auth_exclude_mechanism": omitted}
+    options = {"enable_SMTPUTF8": "ASCII_ONLY" not in os.environ, "hostname": "relay.example",
+               "auth_exclude_mechanism": omitted}
     if certificate:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(certificate, key)
