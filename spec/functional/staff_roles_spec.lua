@@ -119,6 +119,7 @@ describe("staff roles", function()
             local row = search("door", text)[1]
             assert.same({ order, "Kim Door", "k***" }, { row.order, row.name, row.customer, row.email, row.phone })
         end
+        for _ = 1, 2 do assert.equal("k***", clients.door:json("admit", order, "--request", "kim").customer) end
     end)
 
     it("apply to MULTI, and give no console, scripts, backup, cluster details or metrics", function()

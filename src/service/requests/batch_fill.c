@@ -101,7 +101,8 @@ static bool replay_known_result(struct service *s, const struct batch *b, const 
     if (same && known.code != 0) {
         rebuild_rejection(s, b, p, &known);
     } else if (same) {
-        policy_repeat_response(s->policy, store, &p->call, &known, b->index, b->response);
+        policy_repeat_response_to(s->policy, store, &p->call, &p->user, &known, b->index,
+                                  b->response);
     } else {
         set_rejection(b->response, ERR_CONFLICT,
                       "this request ID was already used with different arguments; nothing was done",
