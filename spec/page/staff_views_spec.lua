@@ -16,6 +16,7 @@ local SCENES = {
     { "door", "finds", "find an order by name, email address, customer, seat, ID and QR code" },
     { "payments", "collects", "collect a balance and record a refund" },
     { "payments", "restores", "restore a removed event with its bookings" },
+    { "payments", "disputes", "show disputed payments and those in test mode" },
     { "papers", "names", "keep names as plain text on the page, on tickets and in CSV files" },
     { "papers", "list", "print the door list" },
     { "plans", "json", "preview a JSON plan and create an event from an existing chart" },

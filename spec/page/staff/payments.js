@@ -1,5 +1,6 @@
 /* A browser scene in which staff collect a balance and record a refund. */
 const assert = require("node:assert");
+const { inspect } = require("../support/inspect.js");
 const box = require("./box.js");
 
 exports.collects = async (tools) => {
@@ -33,4 +34,26 @@ exports.restores = async (tools) => {
     await page.getByRole("link", { name: "Pericles" }).waitFor();
     await page.getByRole("button", { name: "Restore: Pericles" }).waitFor({ state: "detached" });
     assert.equal((await command("order", { order: paid.order })).status, "booked");
+};
+
+/** Staff learn of a chargeback and mark it as dealt with. The reports say what was paid in test mode. */
+exports.disputes = async (tools) => {
+    const { visit, command, show } = box(tools);
+    const { order } = await command("hold", { event: await show("Cymbeline", 5), customer: "ann", seats: ["A1"] });
+    const { payment } = await command("start-payment", { orders: [order], provider: "stripe" });
+    await command("settle", { payment, amount: 3000, currency: "EUR" });
+    await command("refund", { order, amount: 1000, reference: "dp_1 chargeback" });
+    await command("set-payment", { payment, data: { test: true, dispute: { amount: 1000, since: Date.now() } } });
+    const page = await visit("/staff/reports/till");
+    await page.getByText("€20.00 of this was paid in test mode").waitFor();
+    await tools.open(page, "/staff/reports/sales");
+    await page.getByText("paid in test mode, without real money: 1").waitFor();
+    await tools.open(page, `/staff/orders/${order}`);
+    await page.locator("#ledger").getByText("Chargeback: €10.00").waitFor();
+    await tools.open(page, "/staff");
+    await page.getByText("Do not refund them as well.").waitFor();
+    await inspect(page, "disputes");
+    await page.getByRole("button", { name: `Dealt with: ${order}` }).click();
+    await page.getByText("Do not refund them as well.").waitFor({ state: "hidden" });
+    assert.equal((await command("payment", { payment })).resolved, true);
 };

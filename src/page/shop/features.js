@@ -3,7 +3,8 @@
 import { request } from "../shared/api.js";
 
 /** What one plugin adds to the shop. The command `shop-features` returns a list of these objects.
- * @typedef {{ plugin: string, payment?: { label: import("../shared/text.js").Label, at_door?: boolean }, sends_mail?: boolean,
+ * @typedef {{ plugin: string, payment?: { label: import("../shared/text.js").Label, at_door?: boolean,
+ *   test?: boolean, lead_ms?: number }, sends_mail?: boolean,
  *   resend_route?: string, waiting_route?: string, slots?: Record<string, string> }} Feature */
 
 /** @type {Feature[]} */

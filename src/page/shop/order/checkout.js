@@ -76,7 +76,8 @@ class Checkout {
         this.booked = booked;
         this.contact = contactFields(translate("consent", { theatre: settings.name || translate("the-theatre") }),
             items[0].order.contact);
-        this.methods = offersProviders(settings, items[0].order) ? createMethodChoice(true) : null;
+        this.methods = offersProviders(settings, items[0].order)
+            ? createMethodChoice(true, items.map((item) => item.event)) : null;
         this.methods?.element.addEventListener("change", () => this.#showPrice());
         this.countdown = createCountdown({ extend: () => this.#extend(), ended: () => { reload(); } });
         this.form = h("form", { class: "card stack", novalidate: true, oninput: this.contact.save,

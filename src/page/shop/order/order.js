@@ -124,7 +124,7 @@ class OrderPage {
     async #showTicket(order, event, attempt) {
         const forms = [...await this.#forms(order), ...slot("ticket", { order, event })];
         await showTicket(this.main, this.settings, order, event, { forms, payment: () => attempt
-            ? createPending(attempt, true, this.showOutcome) : order.mine && createBalanceForm(order, this.#reload) });
+            ? createPending(attempt, true, this.showOutcome) : order.mine && createBalanceForm(order, event, this.#reload) });
     }
 
     /** Shows the orders of a payment that is still in progress. @param {Attempt} attempt */

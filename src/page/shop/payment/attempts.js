@@ -13,7 +13,7 @@ import { embedded } from "../frame.js";
 /** The fields of a payment attempt that a provider's plugin returns to the buyer.
  * @typedef {{ provider: string, payment: string, status: "open"|"failed"|"expired"|"paid"|"returned"|"unmatched",
  *   orders: string[], amount: number, currency: string, expires_at: number, url?: string,
- *   instructions?: Instructions }} Attempt */
+ *   instructions?: Instructions, processing?: boolean, held_until?: number }} Attempt */
 /** The fields that identify a payment attempt. @typedef {Pick<Attempt, "provider"|"payment">} AttemptId */
 
 /** The query string that makes an order's page redirect straight to the payment page. The URL's fragment must also

@@ -1,5 +1,5 @@
 /* The choice of a payment method, and the form that pays the balance of a booked order. */
-import { Problem } from "../../shared/api.js";
+import { Problem, serverTime } from "../../shared/api.js";
 import { h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { tabStore } from "../../shared/storage.js";
@@ -22,26 +22,35 @@ function methodName(label) {
 
 /** Creates the radio buttons for the payment methods. The buyer's last choice in this tab is selected.
  * @param {boolean} offerDoor If true, paying at the door is offered too, provided that every payment provider allows
- * it. */
-export function createMethodChoice(offerDoor) {
-    const methods = paymentMethods(), choices = methods.map((one) => [one.plugin, methodName(one.label)]);
-    if (offerDoor && methods.every((one) => one.at_door)) choices.push([AT_DOOR, translate("at-door")]);
+ * it.
+ * @param {import("../what.js").ShopEvent[]} events A method that would take until after one of them is left out, unless
+ * there is no other. The server then explains the rejection. */
+export function createMethodChoice(offerDoor, events) {
+    const timeLeft = Math.min(...events.map((event) => event.starts_at ?? Infinity)) - serverTime();
+    const methods = paymentMethods(), inTime = methods.filter((one) => !one.lead_ms || one.lead_ms <= timeLeft);
+    const canPayAtDoor = offerDoor && methods.every((one) => one.at_door);
+    const offered = inTime.length > 0 || canPayAtDoor ? inTime : methods;
+    const choices = offered.map((one) => [one.plugin, methodName(one.label)]);
+    if (canPayAtDoor) choices.push([AT_DOOR, translate("at-door")]);
     const selected = Math.max(0, choices.findIndex(([value]) => value === tabStore.getItem(STORAGE_KEY)));
     const inputs = choices.map(([value], i) => h("input", { type: "radio", name: "method", value, checked: i === selected,
         onchange: () => tabStore.setItem(STORAGE_KEY, value) }));
     return {
         element: h("fieldset", { class: "methods" }, h("legend", null, translate("payment-method")),
-            inputs.map((input, i) => h("label", { class: "choice" }, input, h("bdi", null, choices[i][1])))),
+            inputs.map((input, i) => h("label", { class: "choice" }, input, h("bdi", null, choices[i][1]))),
+            offered.map((one) => one.test
+                && h("p", { class: "note" }, translate("test-mode", { method: methodName(one.label) })))),
         /** Returns the name of the chosen payment plugin, or AT_DOOR if the buyer chose to pay at the door. */
         value: () => choices[inputs.findIndex((input) => input.checked)][0],
     };
 }
 
 /** Returns the form that pays the balance of a booked order, or null if there is nothing to pay online.
- * @param {import("../what.js").Order} order @param {(message?: string) => Promise<void>} reload */
-export function createBalanceForm(order, reload) {
+ * @param {import("../what.js").Order} order @param {import("../what.js").ShopEvent} event
+ * @param {(message?: string) => Promise<void>} reload */
+export function createBalanceForm(order, event, reload) {
     if (paymentMethods().length === 0 || (order.balance ?? 0) <= 0) return null;
-    const choice = createMethodChoice(false), price = money(amountDue([order]), order.currency);
+    const choice = createMethodChoice(false, [event]), price = money(amountDue([order]), order.currency);
     const errorNote = h("p", { class: "note bad", role: "alert", hidden: true });
     let busy = false;
 

@@ -15,30 +15,40 @@ const FIRST_POLL_MS = 1000, SLOWEST_POLL_MS = 30000;
 /** Inserts a space after every fourth character, as banks print numbers. @param {string} text */
 const inGroups = (text) => text.replace(/\s/g, "").replace(/.{4}(?!$)/g, "$& ");
 
+/** @param {number} ms */
+const longTime = (ms) => new Date(ms).toLocaleString(locale(), { dateStyle: "long", timeStyle: "short" });
+
+/** Returns whether, and how long, the seats of an attempt stay reserved. @param {Attempt} attempt */
+function holdText({ held_until: until, expires_at: expiresAt }) {
+    return until === 0 ? translate("pending-lapsed") : translate("pending-held", { date: longTime(until ?? expiresAt) });
+}
+
 /** Returns the details that the buyer needs for a bank transfer.
  * @param {Attempt} attempt @param {import("./attempts.js").Instructions} instructions */
 function transferDetails(attempt, { holder, iban, bic, reference, until, amount }) {
-    const date = new Date(until).toLocaleString(locale(), { dateStyle: "long", timeStyle: "short" });
+    const date = longTime(Math.min(until, attempt.held_until || until));
     const rows = [["holder", holder], ["iban", iban && inGroups(iban)], ["bic", bic],
         ["amount", money(amount ?? attempt.amount, attempt.currency)], ["reference", reference]];
     return [h("p", null, translate("transfer-text", { date })), h("dl", { class: "transfer" }, rows.map(([name, value]) =>
         value && h("div", null, h("dt", null, translate(`transfer-${name}`)), h("dd", null, value))))];
 }
 
-/** Polls a payment attempt while `element` is on the page, and calls `ended` once the attempt has finished. `delayMs`
- * is the wait before the next poll. It grows by 30% with each poll, up to SLOWEST_POLL_MS.
- * @param {Attempt} attempt @param {HTMLElement} element @param {(attempt: Attempt) => void} ended */
-function follow(attempt, element, ended, delayMs = FIRST_POLL_MS) {
+/** Polls a payment attempt while `element` is on the page, and calls `changed` once the attempt has finished or its
+ * holds have changed. `delayMs` is the wait before the next poll. It grows by 30% with each poll, up to SLOWEST_POLL_MS.
+ * @param {Attempt} attempt @param {HTMLElement} element @param {(attempt: Attempt) => void} changed */
+function follow(attempt, element, changed, delayMs = FIRST_POLL_MS) {
     setTimeout(async () => {
         // A failed request counts as no change, so the polling continues.
         const latest = element.isConnected && await fetchAttempt(attempt).catch(() => attempt);
         if (!latest || !element.isConnected) return;
-        if (latest.status === "open") follow(attempt, element, ended, Math.min(delayMs * 1.3, SLOWEST_POLL_MS));
-        else ended(latest);
+        const isSame = latest.status === "open" && latest.held_until === attempt.held_until
+            && latest.processing === attempt.processing;
+        if (isSame) follow(attempt, element, changed, Math.min(delayMs * 1.3, SLOWEST_POLL_MS));
+        else changed(latest);
     }, delayMs);
 }
 
-/** Creates the panel for a payment that is in progress. When the payment has finished, the callback `ended` receives
+/** Creates the panel for a payment that is in progress. When the payment has finished or changed, `ended` receives
  * the attempt and a flag that is true if the buyer abandoned it.
  * @param {Attempt} attempt
  * @param {boolean} isBooked True if the order is already booked, and this payment settles its remaining balance.
@@ -72,8 +82,10 @@ export function createPending(attempt, isBooked, ended) {
     }
     const element = h("section", { class: "card stack pending", "aria-labelledby": "pending" },
         h("h2", { id: "pending" }, translate("pending")),
-        instructions ? transferDetails(attempt, instructions) : h("p", null, translate("pending-text", { price })),
-        !isBooked && h("p", { class: "soft" }, translate(sendsMail() ? "pending-mail" : "pending-no-mail")), errorNote,
+        instructions ? transferDetails(attempt, instructions)
+            : h("p", null, translate(attempt.processing ? "pending-processing" : "pending-text", { price })),
+        !isBooked && h("p", { class: attempt.held_until === 0 ? "note" : "soft" }, holdText(attempt), " ",
+            translate(sendsMail() ? "pending-mail" : "pending-no-mail")), errorNote,
         // The buttons: continue at the provider's page, print the transfer details, and cancel the payment.
         h("div", { class: "line no-print" },
             url && h("button", { type: "button", class: "primary",

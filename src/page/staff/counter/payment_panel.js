@@ -11,7 +11,7 @@ import { actionButton } from "./fields.js";
 /** @typedef {import("./counter.js").Desk} Desk */
 /** An entry of the ledger, which records an order's payments and refunds.
  * @typedef {{ kind: string, at: number, amount: number, currency?: string, method?: string, reference?: string,
- *   user?: string }} LedgerEntry */
+ *   user?: string, chargeback?: boolean }} LedgerEntry */
 
 const t = useWords("counter");
 
@@ -25,7 +25,8 @@ function ledgerList(order, loaded) {
     const methodName = (method = "") => TRANSLATED_METHODS.includes(method) ? t(`ledger-${method}`) : method;
     /** @param {LedgerEntry} entry */
     function listItem(entry) {
-        const summary = t(`ledger-${entry.kind}`, { amount: money(entry.amount, entry.currency ?? null) });
+        const kind = entry.chargeback ? "chargeback" : entry.kind;
+        const summary = t(`ledger-${kind}`, { amount: money(entry.amount, entry.currency ?? null) });
         const userName = entry.user?.replace(/^key:/, ""); // The user name of an API key is "key:NAME".
         const details = [methodName(entry.method), entry.reference, userName, shortTime(entry.at)];
         return h("li", null, summary, ", ", h("bdi", null, details.filter(Boolean).join(", ")));

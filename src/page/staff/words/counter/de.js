@@ -119,6 +119,7 @@ export default {
     "refund-recorded": "Erstattung von {amount} erfasst.",
     "ledger-payment": "Zahlung: {amount}",
     "ledger-refund_owed": "Zu erstatten: {amount}",
+    "ledger-chargeback": "Rückbuchung: {amount}",
     "ledger-refund": "Erstattung: {amount}",
     "ledger-transfer_out": "Auf eine andere Bestellung übertragen: {amount}",
     "ledger-refund_withdrawn": "Erstattung zurückgenommen: {amount}",

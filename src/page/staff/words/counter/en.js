@@ -118,6 +118,7 @@ export default {
     "refund-recorded": "Refund of {amount} recorded.",
     "ledger-payment": "Payment: {amount}",
     "ledger-refund_owed": "Refund owed: {amount}",
+    "ledger-chargeback": "Chargeback: {amount}",
     "ledger-refund": "Refund: {amount}",
     "ledger-transfer_out": "Moved to another order: {amount}",
     "ledger-refund_withdrawn": "Refund withdrawn: {amount}",

@@ -123,6 +123,7 @@ export default {
     "refund-recorded": "Reembolso de {amount} registrado.",
     "ledger-payment": "Pago: {amount}",
     "ledger-refund_owed": "Reembolso pendiente: {amount}",
+    "ledger-chargeback": "Contracargo: {amount}",
     "ledger-refund": "Reembolso: {amount}",
     "ledger-transfer_out": "Transferido a otro pedido: {amount}",
     "ledger-refund_withdrawn": "Reembolso anulado: {amount}",

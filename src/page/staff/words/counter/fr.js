@@ -119,6 +119,7 @@ export default {
     "refund-recorded": "Remboursement de {amount} enregistré.",
     "ledger-payment": "Paiement : {amount}",
     "ledger-refund_owed": "À rembourser : {amount}",
+    "ledger-chargeback": "Rétrofacturation : {amount}",
     "ledger-refund": "Remboursement : {amount}",
     "ledger-transfer_out": "Transféré vers une autre commande : {amount}",
     "ledger-refund_withdrawn": "Remboursement annulé : {amount}",
