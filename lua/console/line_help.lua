@@ -92,6 +92,9 @@ function M.words(line)
     return words, open, broken
 end
 
+--- Returns the words of a line as a JSON list.
+function M.words_json(line) return M.native.encode((M.words(line))) end
+
 --- Returns the definition of the command that a line runs, or nil if the line is Lua.
 local function command_of(line)
     local word, rest = line:match("^%s*([%w_-]+)(.*)$")
@@ -561,7 +564,7 @@ function M.keep(line)
         local prefix_length = typed:find "^>" and #typed - #line or 0
         return "file", typed:sub(1, prefix_length) .. masked(typed:sub(prefix_length + 1), definition)
     end
-    if line_masking.looks_personal(line) then return "session" end
+    if line_masking.looks_personal(line, by_name) then return "session" end
     return "file", typed
 end
 
