@@ -40,7 +40,7 @@ local LOG = layout "index term time user what kind request effects"
 local LAYOUTS = {
     orders = { ORDERS }, ["my-orders"] = { ORDERS }, swap = { ORDERS }, split = { ORDERS },
     ledger = { layout("entry kind at order event amount currency method reference user payment payment_reference"
-        .. " other_order sold lines paid refund_owed recorded_at amount_decimal sold_decimal") },
+        .. " other_order sold lines paid refund_owed recorded_at amount_decimal sold_decimal chargeback") },
     events = { EVENTS },
     event = { layout(EVENT_NAMES .. " index seats categories areas waiting_room", "counts") },
     ["removed-events"] = { layout "event title start removed_at restorable_until" },
