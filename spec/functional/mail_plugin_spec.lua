@@ -6,6 +6,7 @@ local process = require "spec.support.process"
 
 local TITLE = "Roméo; Juliette, <b>encore</b> \\ " .. ("é"):rep(60) .. "\r\nBcc: x@example.org"
 local NAME, ADDRESS = '<script>alert(1)</script> "Zoë", Bcc: y@example.org', "zoë@bücher.example"
+local SENT_TO = "zoë@xn--bcher-kva.example"
 
 describe("the mail plugin on a node", function()
     local c, relay, relay_port, order
@@ -73,7 +74,7 @@ describe("the mail plugin on a node", function()
     it("keeps names, titles and addresses as text", function()
         local mail = wait_for_mail(1)
         mail.to[1][1] = mail.to[1][1]:gsub("  ", " ") -- Python keeps the space between the encoded words of a name.
-        assert.same({ {}, { ADDRESS }, { { NAME, ADDRESS } } }, { mail.defects, mail.recipients, mail.to })
+        assert.same({ {}, { SENT_TO }, { { NAME, SENT_TO } } }, { mail.defects, mail.recipients, mail.to })
         assert.same({ "Your tickets: " .. TITLE:gsub("\r\n", " ") }, { mail.headers.subject, mail.headers.bcc })
         assert.truthy(mail.parts[1].content:find(NAME, 1, true))
         assert.truthy(mail.parts[2].content:find("&lt;script&gt;", 1, true))
@@ -118,6 +119,6 @@ describe("the mail plugin on a node", function()
             responses[i] = { status, body }
         end
         assert.same({ { 202, { accepted = true } }, { 202, { accepted = true } } }, responses)
-        assert.same({ ADDRESS }, wait_for_mail(2).recipients)
+        assert.same({ SENT_TO }, wait_for_mail(2).recipients)
     end)
 end)
