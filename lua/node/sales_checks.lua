@@ -24,18 +24,21 @@ local CAUSE_OF_CODE = { INTERNAL = "policy", NOSPACE = "disk", NOQUORUM = "leade
 
 ---@alias Obstacles table<string, string> What prevents sales, by cause.
 
---- Holds and books a party's tickets in dry runs. Returns the last response, or nil, a message and a code.
+--- Holds and sells a party's tickets in dry runs. Returns the last response, or nil, a message and a code.
 local function try_party(node, event, size)
-    local function dry_run(command, ...)
-        return node.call_within(TIMEOUT_MS, command, "--dry-run", "--", event, TRIAL_CUSTOMER, ...)
+    local function dry_run(words, arguments)
+        table.move({ "--dry-run", "--", event, TRIAL_CUSTOMER }, 1, 4, #words + 1, words)
+        table.move(arguments, 1, #arguments, #words + 1, words)
+        return node.call_within(TIMEOUT_MS, table.unpack(words))
     end
-    local order, message, code = dry_run("best", size)
+    local order, message, code = dry_run({ "best" }, { size })
     if not order then return nil, message, code end
     local seats = {}
     for i, seat in ipairs(order.seats or {}) do seats[i] = seat.seat .. (seat.count and "*" .. seat.count or "") end
-    order, message, code = dry_run("hold", table.unpack(seats))
+    order, message, code = dry_run({ "hold" }, seats)
     if not order then return nil, message, code end
-    return dry_run("book", table.unpack(seats))
+    -- With an address, `sell` takes the steps of the shop: it holds, stores the contact details and confirms.
+    return dry_run({ "usher:sell", "--method", "card", "--name", "Trial", "--email", "trial@example.org" }, seats)
 end
 
 --- Tries to sell tickets for the next events that are on sale. Returns a cause and a text if no trial succeeds and one

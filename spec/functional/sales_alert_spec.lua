@@ -122,6 +122,13 @@ describe("the check that tickets can be sold", function()
             await ""
         end)
 
+        it("gives a plugin the contact details that a buyer in the shop would", function()
+            install("letters", [[return plugin { name = "letters",
+                hooks = { booked = function(_, order) assert(order.contact.email, "no address") end } }]])
+            finally(function() c:must(1, "plugin", "disable", "letters") end)
+            assert_quiet()
+        end)
+
         it("finds a policy that fails only in the shop once two buyers have failed", function()
             deploy 'rules = { rule { name = "oops", check = function(tx) return not tx.user.guest or tx.a.b end } }'
             for _ = 1, 3 do assert.equal(500, (hold "ann")) end
