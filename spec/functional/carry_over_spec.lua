@@ -113,6 +113,28 @@ describe("carry-over", function()
         assert.equal(0, (c:run("check", c.data)))
     end)
 
+    it("starts from a backup, and spares the bookings of a removed event", function()
+        run("set-code", "SPRING", "voucher", "--amount", "300")
+        local spared, shared = book("1", "a", "A1"), book("2", "b", "A1", "A2", "--code", "SPRING")
+        local basket = book("2", "c", "A3", "1:A3", "--method", "cash")
+        local backup = c.dir .. "/night.usher"
+        assert.equal(0, (c:run("backup", backup)))
+        local part = run("split", shared, "A2").orders[2].order
+        run("cancel", shared)
+        run("remove-event", "1", "--cancel-orders")
+        run("set", "note/" .. part, '"aisle"')
+
+        restored.restore(c, nil, backup)
+        local result, left_out = run("carry-over", "--mistake", "none"), { spared, basket }
+        table.sort(left_out)
+        assert.same({ {}, left_out }, { conflicts(result), result.left_out })
+        assert.same({ 2, 2 }, { run("event", "1").counts.booked, #run("order", basket).seats })
+        assert.same({}, run("ledger", "--owed"))
+        assert.same({ "aisle", 1 }, { run("get", "note/" .. part).value, run("codes")[1].used })
+        run("cancel", part)
+        assert.equal(0, run("codes")[1].used)
+    end)
+
     it("lists conflicts until the operator has decided each", function()
         run("set-code", "ONCE", "voucher", "--amount", "300")
         local both, mistaken = book("2", "a", "A9", "--method", "cash"), book("2", "z", "A20")

@@ -36,11 +36,12 @@ function M.last_index(c)
     return math.tointeger(rows[#rows].index) --[[@as integer]]
 end
 
---- Stops the node, deletes its data, and runs `usher restore` with these further arguments. Returns the report.
+--- Stops the node, deletes its data, and runs `usher restore` up to any `index`. Returns the report.
 function M.restore(c, index, ...)
+    local arguments = index and { "--until", tostring(index), ... } or { ... }
     if c:running(1) then c:stop(1) end
     os.execute(("rm -r '%s'"):format(c.data))
-    local status, out, err = c:run("restore", "--file", c.config, "-w", "json", "--until", tostring(index), ...)
+    local status, out, err = c:run("restore", "--file", c.config, "-w", "json", table.unpack(arguments))
     assert(status == 0, err)
     c:start(1)
     M.wait_ready(c)

@@ -251,7 +251,7 @@ local function carry_over(ctx, req)
     for _, dropped in ipairs(steps(nil, "finished_job", plan.finished_jobs)) do
         if dropped then result.finished_jobs = result.finished_jobs + 1 end
     end
-    copy_data(run, "sold-codes", { keys = plan.sold_codes }, false)
+    copy_data(run, "always", { keys = plan.always }, false)
     carry_orders(run)
     report_others(run)
     steps(nil, "conflicts", { { count = #result.conflicts } })

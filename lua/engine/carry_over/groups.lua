@@ -24,7 +24,8 @@ local MAIL_QUEUE, OWN_JOBS_MAX = "mail/send", 1000
 ---@field balance? integer The order's balance at the end of the archive.
 ---@field uses_before? CodeUse[]
 ---@field uses_after? CodeUse[]
----@field keys? CarryKey[]
+---@field keys CarryKey[]
+---@field reserved CarryKey[]
 ---@field jobs? table[] The jobs for this order that the old cluster had not finished.
 ---@field attempts? Attempt[]
 
@@ -150,6 +151,16 @@ function M.put_keys(tx, keys, overwrite)
     return written
 end
 
+--- Gives the keys in which the plugin `mail` notes who made a payment the payment's number in this ledger.
+---@param keys CarryKey[]
+local function renumbered(keys, numbers)
+    for _, change in ipairs(keys) do
+        local prefix, entry = assert(crypto.from_hex(change.key)):match "^(\1plugin%-data/mail/paid/)(%d+)$"
+        if prefix then change.key = crypto.hex(prefix .. (numbers[math.tointeger(entry)] or entry)) end
+    end
+    return keys
+end
+
 --- Adds an unfinished job of the old cluster, and returns it as it is stored here.
 ---@param tx Tx
 ---@param job table
@@ -232,9 +243,14 @@ local function carry(tx, items, all_entries, archive)
     for _, item in ipairs(items) do
         put_attempts(tx, item)
         put_jobs(tx, item, numbers, written.jobs)
-        if follows[item.order] then uses[item.order] = item.choice ~= "refund" and item.uses_after or {} end
+        if follows[item.order] then
+            uses[money.USES .. item.order] = item.choice ~= "refund" and item.uses_after or {}
+        end
         if item.choice ~= "leave" then
-            local keys = M.put_keys(tx, item.keys or {}, item.choice == "take")
+            for _, change in ipairs(item.reserved) do
+                uses[assert(crypto.from_hex(change.key))] = json.decode(change.after or "[]")
+            end
+            local keys = M.put_keys(tx, renumbered(item.keys, numbers), item.choice == "take")
             table.move(keys, 1, #keys, #written.keys + 1, written.keys)
         end
         written.orders[#written.orders + 1] = item.order

@@ -7,7 +7,8 @@ local versions = require "engine.carry_over.versions"
 local M = {}
 
 local CARD_METHOD, CARD_PAYMENT = "gift-card", "\1code-payment:"
-local USES, PARTS = "\1code-uses:", "\1code-parts:"
+local PARTS = "\1code-parts:"
+M.USES = "\1code-uses:"
 
 --- An entry that the old cluster recorded after the restore point. Its numbers are those of the old ledger.
 ---@class LaterEntry
@@ -125,14 +126,14 @@ end
 
 --- Replaces the codes that some orders use. Limits do not apply, because these buyers have their tickets already.
 ---@param tx Tx
----@param uses_by_order table<string, CodeUse[]> It must include every changed order that shares a use with another.
-function M.replace_uses(tx, uses_by_order)
+---@param uses_by_key table<string, CodeUse[]> It must include every changed list that shares a use with another.
+function M.replace_uses(tx, uses_by_key)
     local shares = {}
-    for id, uses in pairs(uses_by_order) do
-        local old = tx:get(USES .. id)
+    for key, uses in pairs(uses_by_key) do
+        local old = tx:get(key)
         count_uses(tx, old or {}, -1, shares)
         count_uses(tx, uses, 1, shares)
-        if old or uses[1] then tx:set(USES .. id, uses[1] and uses or nil) end
+        if old or uses[1] then tx:set(key, uses[1] and uses or nil) end
     end
     for key, share in pairs(shares) do
         local orders_before = tx:get(key) or share.existed and 1 or 0

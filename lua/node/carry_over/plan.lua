@@ -28,6 +28,7 @@ local INTERNAL_METHODS = { comp = true, [CARD_METHOD] = true }
 ---@field at? integer
 ---@field entries integer[]
 ---@field keys integer[]
+---@field reserved integer[] The codes that stay in use for tickets that are offered for resale.
 ---@field jobs integer[]
 ---@field attempts integer[]
 ---@field rank integer Orders that give seats up come first, and the others in the order of their last change.
@@ -41,7 +42,7 @@ local INTERNAL_METHODS = { comp = true, [CARD_METHOD] = true }
 ---@field called_off table<string, true> The events that were cancelled or removed.
 ---@field cards table<integer, string> The gift card of each later payment, by ledger entry.
 ---@field erasures Erasure[]
----@field sold_codes integer[] New gift cards and passes, and gift cards with another amount.
+---@field always integer[] The keys that are never the mistake, such as gift cards that were sold.
 ---@field used_codes string[]
 ---@field finished_jobs { queue: string, id: string }[]
 ---@field data table<string, { keys: integer[], jobs: integer[] }> What belongs to no changed order, by subject.
@@ -51,7 +52,7 @@ local function decoded(text) return text and json.decode(text) end
 local function order_of(plan, id)
     local order = plan.orders[id]
     if not order then
-        order = { id = id, entries = {}, keys = {}, jobs = {}, attempts = {}, rank = 0 }
+        order = { id = id, entries = {}, keys = {}, reserved = {}, jobs = {}, attempts = {}, rank = 0 }
         order.unit, plan.orders[id] = { order }, order
     end
     return order
@@ -69,12 +70,36 @@ end
 
 -- ---- Keys ---------------------------------------------------------------------------
 
---- Files a value of the policy or a plugin under the changed order that its key names, or else under `subject`.
-local function add_owned_key(plan, subject, name, at)
+--- Returns the changed order that a key names, or that its value is or has as the member `order`.
+local function named_order(plan, name, item)
     for word in name:gmatch "%w+" do
-        if plan.orders[word] then return table.insert(plan.orders[word].keys, at) end
+        if plan.orders[word] then return plan.orders[word] end
     end
-    table.insert(data_of(plan, subject).keys, at)
+    local value = decoded(item.after or item.before)
+    return plan.orders[type(value) == "table" and value.order or value]
+end
+
+--- Files a value of the policy or a plugin under its order, or else under `subject`.
+local function add_owned_key(plan, item, at, subject, name)
+    local order = named_order(plan, name, item)
+    plan.key_orders[subject .. " " .. name] = order
+    table.insert((order or data_of(plan, subject)).keys, at)
+end
+
+local function add_to_order(plan, _, at, id) table.insert(order_of(plan, id:sub(-ORDER_ID_BYTES)).keys, at) end
+
+local function add_always(plan, _, at) table.insert(plan.always, at) end
+
+--- Links an order to the others that share the use of a voucher with it.
+local function link_purchases(plan, order, before, after)
+    for _, uses in pairs { decoded(before), decoded(after) } do
+        for _, use in ipairs(uses) do
+            if use.purchase then
+                plan.purchases[use.purchase] = plan.purchases[use.purchase] or order
+                link(plan.purchases[use.purchase], order)
+            end
+        end
+    end
 end
 
 --- A pattern for each kind of key that is carried over, and a function of the plan, the item, its offset and the
@@ -94,20 +119,33 @@ local KEYS = {
     { "^\1code%-payment:(%d+)$", function(plan, item, _, entry)
         plan.cards[math.tointeger(entry)] = item.after and decoded(item.after).code
     end },
-    { "^\1code%-payments$", function(plan, _, at) table.insert(plan.sold_codes, at) end },
+    { "^\1code%-payments$", add_always },
     { "^\1code%-used:([^\1]+)$", function(plan, _, _, code) table.insert(plan.used_codes, code) end },
     { "^\1code:", function(plan, item, at)
         local kind = item.after and decoded(item.after).kind
         local was_sold = kind == CARD_METHOD or kind == "pass" and not item.before
-        table.insert(was_sold and plan.sold_codes or data_of(plan, "codes").keys, at)
+        table.insert(was_sold and plan.always or data_of(plan, "codes").keys, at)
     end },
-    { "^\1ticket%-holder:(.+)$", function(plan, _, at, ids)
-        table.insert(order_of(plan, ids:sub(-ORDER_ID_BYTES)).keys, at)
+    { "^\1code%-reserved:(%w+)\1", function(plan, item, at, id)
+        table.insert(order_of(plan, id).reserved, at)
+        link_purchases(plan, plan.orders[id], item.before, item.after)
     end },
-    { "^\1plugin%-data/([^/]+)/(.*)$", function(plan, _, at, plugin, name)
-        add_owned_key(plan, "plugin:" .. plugin, name, at)
+    { "^\1ticket%-holder:(.+)$", add_to_order },
+    { "^\1deposit/(%w+)\1", add_to_order },
+    { "^\1event%-deposit/[^\1]+\1(%w+)\1", add_to_order },
+    { "^\1guest%-key:", add_always }, -- A guest's link that was revoked stays revoked.
+    { "^\1import/", function(plan, item, at)
+        local order = item.after and named_order(plan, "", item)
+        if order then table.insert(order.keys, at) end
     end },
-    { "^([^\1].*)$", function(plan, _, at, name) add_owned_key(plan, "policy", name, at) end },
+    -- This key ends with the number of a ledger entry, which changes together with the order's entries.
+    { "^\1plugin%-data/mail/paid/%d+$", function(plan, item, at)
+        if item.after then add_to_order(plan, item, at, decoded(item.after).giver) end
+    end },
+    { "^\1plugin%-data/([^/]+)/(.*)$", function(plan, item, at, plugin, name)
+        add_owned_key(plan, item, at, "plugin:" .. plugin, name)
+    end },
+    { "^([^\1].*)$", function(plan, item, at, name) add_owned_key(plan, item, at, "policy", name) end },
 }
 
 -- ---- Reading ------------------------------------------------------------------------
@@ -125,14 +163,7 @@ end
 function readers.order(plan, item, at)
     local order, status = order_of(plan, item.order), item.after and item.after.status
     order.at, order.rank = at, (status == "held" or status == "booked") and item.index or 0
-    for _, uses in pairs { decoded(item.value_before), decoded(item.value_after) } do
-        for _, use in ipairs(uses) do
-            if use.purchase then
-                plan.purchases[use.purchase] = plan.purchases[use.purchase] or order
-                link(plan.purchases[use.purchase], order)
-            end
-        end
-    end
+    link_purchases(plan, order, item.value_before, item.value_after)
 end
 
 function readers.entry(plan, item, at)
@@ -169,9 +200,13 @@ local function sort_jobs(plan)
     for _, new in ipairs(plan.new_jobs) do
         local job = plan.line(new.at).after
         local data, owner = type(job.data) == "table" and job.data or {}, job.queue:match "^[^/]+"
+        local subject = owner == "policy" and owner or "plugin:" .. owner
         local order = plan.orders[data.order] or plan.attempt_orders[data.payment]
+        for _, value in pairs(data) do
+            order = order or type(value) == "string" and plan.key_orders[subject .. " " .. value] or nil
+        end
         if not is_old[new.work] and (order or job.state ~= "dead" and job.name ~= "refund") then
-            table.insert((order or data_of(plan, owner == "policy" and owner or "plugin:" .. owner)).jobs, new.at)
+            table.insert((order or data_of(plan, subject)).jobs, new.at)
         end
     end
 end
@@ -179,9 +214,9 @@ end
 ---@param line fun(offset: integer): table, integer Returns the item at an offset, and the offset of the next.
 ---@return CarryPlan
 function M.read(line)
-    local plan = { line = line, orders = {}, units = {}, called_off = {}, cards = {}, erasures = {}, sold_codes = {},
+    local plan = { line = line, orders = {}, units = {}, called_off = {}, cards = {}, erasures = {}, always = {},
         used_codes = {}, finished_jobs = {}, data = {}, attempt_orders = {}, purchases = {},
-        new_jobs = {}, old_jobs = {} }
+        key_orders = {}, new_jobs = {}, old_jobs = {} }
     local at, item, next_at = 0, line(0)
     while item do
         readers[item.item](plan, item, at)
@@ -228,6 +263,7 @@ local function carry_order(plan, source, planned, entries)
     item.uses_before, item.uses_after = decoded(item.value_before), decoded(item.value_after)
     item.value_before, item.value_after = nil, nil
     item.keys, item.jobs = M.items(plan, planned.keys), M.items(plan, planned.jobs, "after")
+    item.reserved = M.items(plan, planned.reserved)
     item.attempts = M.items(plan, planned.attempts, "after")
     for i, text in ipairs(item.attempts) do item.attempts[i] = decoded(text) end
     for _, entry in ipairs(M.items(plan, planned.entries)) do
