@@ -497,10 +497,12 @@ describe("line editing help", function()
             assert.is_nil(assist.keep(line), line)
         end
         assert.equal("session", assist.keep "usher.sell { 1, 'A1', name = 'Ann' }")
+        assert.equal("session", assist.keep "usher.store { 'key', 1234 }")
         for line, stored in pairs {
             ["hold 1 ann  A1"] = "hold 1 ann  A1",
             ["hold 1 ann@example.org A1 --name 'Ann Lee' --ttl 5m"] = "hold 1 *** A1 --name *** --ttl 5m",
             ["> out.txt store key 1234"] = "> out.txt store key ***",
+            ["hold 1 ann A1 --cod SESAME --dry-run"] = "hold 1 ann A1 --cod *** --dry-run",
             ["forget --email=ann@example.org"] = "forget --email=***",
         } do
             assert.same({ "file", stored }, { assist.keep(line) })

@@ -28,8 +28,10 @@
 #include "base/limits.h"
 #include "base/text.h"
 #include "command/command.h"
+#include "command/command_secret.h"
 
-#define SHOWN(s) (int)((s).len < 60 ? (s).len : 60), (s).data != NULL ? (s).data : ""
+#define SHOWN_BYTES(s) ((s).len < 60 ? (s).len : 60)
+#define SHOWN(s)       (int)SHOWN_BYTES(s), (s).data != NULL ? (s).data : ""
 
 /* The maximum size of the varint that precedes each encoded argument and gives its length. */
 #define LENGTH_PREFIX_BYTES_MAX 10
@@ -127,6 +129,10 @@ static int put_value(struct parse *p, struct call_value *v, const struct arg_def
     *v = (struct call_value){ .def = def, .text = text, .given = true };
     int rc = arg_check(def, v, p->e);
     if (rc != 0) {
+        /* A mistyped choice is no secret, and a JSON error quotes only what is not JSON. */
+        if (p->e != NULL && def->secret && def->type != ARG_ONE_OF && def->type != ARG_JSON) {
+            secret_scrub(p->e->message, span_make(v->text.data, SHOWN_BYTES(v->text)));
+        }
         error_prefix(p->e, "%s%s", def->option ? "--" : "", def->name);
         return add_usage(p, rc);
     }

@@ -1,9 +1,10 @@
 /* Identifies the secret values in a request, so that they can be masked. It does not validate the
  * request, because logs also show invalid requests and requests for commands that no longer exist.
- * If the command does not define an option, the option's name alone decides whether its value is
+ * A value that the command's definition does not account for could be any secret, so it is
  * masked. */
 #include "command/command_secret.h"
 
+#include <string.h>
 #include <strings.h>
 
 #include "base/json_find.h"
@@ -15,11 +16,16 @@
 /* Arguments with these names are secret in every command. */
 static const char *const secret_names[] = { "code",  "presale-code", "password", "email",
                                             "phone", "contact",      "metadata", "answers" };
-/* These commands take a code or a search text as a positional argument, so the values of all their
- * arguments are hidden. */
+
+/* A shorter value is not masked inside a message, because it could match ordinary words. */
+#define SCRUBBED_BYTES_MIN 4
+#define SECRET_MASK_BYTES  3
+
+/* These commands take a code, a search text or part of another request as a positional argument,
+ * so the values of all their arguments are hidden. */
 static const char *const secret_commands[] = {
-    "scan",  "ticket", "set-code",       "remove-code",
-    "codes", "search", "set-price-list", "preview-prices"
+    "scan",   "ticket",         "set-code",       "remove-code", "codes",
+    "search", "set-price-list", "preview-prices", "complete",    "complete-argument"
 };
 
 /* Returns true if `command` is listed in `secret_commands`, ignoring case. The name may have the
@@ -55,33 +61,41 @@ void command_mark_secrets(struct command_def *def)
 {
     /* If the command takes `email` or `phone`, its argument `name` is assumed to be a person's
      * name, and is therefore secret. */
-    bool has_contact = false;
+    bool has_contact = false, has_metadata = false;
     for (size_t i = 0; i < def->args_count; i++) {
         const char *name = def->args[i].name;
         has_contact = has_contact || strcmp(name, "email") == 0 || strcmp(name, "phone") == 0;
+        has_metadata = has_metadata || strcmp(name, "metadata") == 0;
     }
+    bool takes_codes = def->name != NULL && is_secret_command(span_of(def->name));
     for (size_t i = 0; i < def->args_count; i++) {
         struct arg_def *a = &def->args[i];
         /* An argument is secret in any of these cases:
          * - Its definition declares it secret.
          * - Its name is listed in `secret_names`.
          * - It holds a person's name.
-         * - It is a positional argument of a command that is listed in `secret_commands`. */
+         * - It is merged into metadata.
+         * - It is a positional argument or the cursor of a command in `secret_commands`. */
         a->secret = a->secret || is_secret_name(span_of(a->name)) ||
                     (has_contact && strcmp(a->name, "name") == 0) ||
-                    (!a->option && def->name != NULL && is_secret_command(span_of(def->name)));
+                    (has_metadata && strcmp(a->name, "merge") == 0) ||
+                    (takes_codes && (!a->option || strcmp(a->name, "after") == 0));
     }
 }
 
-/* Prepares `m` to find the secret values among the arguments of one request for `command`. */
 void masker_init(struct masker *m, const struct registry *registry, struct span command)
 {
-    *m = (struct masker){ .def = registry != NULL ? registry_find(registry, command) : NULL,
-                          .all_secret = is_secret_command(command) };
+    masker_init_def(m, registry_find(registry, command));
+}
+
+void masker_init_def(struct masker *m, const struct command_def *def)
+{
+    *m = (struct masker){ .def = def,
+                          .all_secret = def == NULL || is_secret_command(span_of(def->name)) };
 }
 
 /* Returns what the word after the option `name` is: NEXT_VALUE for the option's value, NEXT_SECRET
- * for a secret value, or NEXT_ANY if the option is not known to take a value. */
+ * for a secret value, or NEXT_ANY if the option takes no value. */
 static int value_after(const struct masker *m, struct span name)
 {
     for (size_t i = 0; m->def != NULL && i < m->def->args_count; i++) {
@@ -93,22 +107,20 @@ static int value_after(const struct masker *m, struct span name)
             return a->secret ? NEXT_SECRET : NEXT_VALUE;
         }
     }
-    /* The command does not define this option, so decide by the option's name. --name is masked
-     * because it may hold a person's name. */
-    if (is_secret_name(name) || span_is(name, "name")) {
-        return NEXT_SECRET;
-    }
     /* Of the options that all commands share, only --request and --min-index take a value. */
-    return span_is(name, "request") || option_name_is(name, "min-index") ? NEXT_VALUE : NEXT_ANY;
+    if (span_is(name, "request") || option_name_is(name, "min-index")) {
+        return NEXT_VALUE;
+    }
+    return name.len == 0 || command_option_reserved(name) ? NEXT_ANY : NEXT_SECRET;
 }
 
 /* Returns whether the request's next positional value is secret, and advances `m` to the following
- * one. Returns false if the command is unknown or takes no more such values. */
+ * one. */
 static bool next_positional_is_secret(struct masker *m)
 {
     if (m->def == NULL || m->positional == m->def->args_count ||
         m->def->args[m->positional].option) {
-        return false;
+        return true;
     }
     const struct arg_def *a = &m->def->args[m->positional];
     /* Advance to the next argument. A repeatable argument takes all remaining values, so do not
@@ -157,4 +169,19 @@ bool masker_hides(struct masker *m, struct span word, size_t *shown)
     }
     *shown = len + 1;
     return value_kind == NEXT_SECRET || m->all_secret || has_secret_content(word);
+}
+
+void secret_scrub(char *message, struct span secret)
+{
+    if (secret.len < SCRUBBED_BYTES_MIN) {
+        return;
+    }
+    for (size_t at = 0, len = strlen(message); at + secret.len <= len; at++) {
+        if (text_ieq(span_make(message + at, secret.len), secret)) {
+            memset(message + at, '*', SECRET_MASK_BYTES);
+            memmove(message + at + SECRET_MASK_BYTES, message + at + secret.len,
+                    len - at - secret.len + 1);
+            len -= secret.len - SECRET_MASK_BYTES;
+        }
+    }
 }

@@ -1,5 +1,5 @@
 /* Finds the secrets and contact details in a request. They appear as *** in the output of the
- * commands `monitor` and `log`, and when logged requests are replayed to test a policy. */
+ * commands `monitor` and `log`, and wherever a rehearsal or the debugger shows a request. */
 #ifndef USHER_COMMAND_SECRET_H
 #define USHER_COMMAND_SECRET_H
 
@@ -19,11 +19,15 @@ struct masker {
     enum { NEXT_ANY, NEXT_VALUE, NEXT_SECRET } next;
 };
 
-/* Starts masking a request for `command`. `registry` may be NULL. */
+/* Starts masking a request for the command `def`, which is NULL if the command is unknown. */
+void masker_init_def(struct masker *m, const struct command_def *def);
 void masker_init(struct masker *m, const struct registry *registry, struct span command);
 /* Returns whether the next argument, `word`, must be masked. If so, sets *shown to the number of
  * leading bytes that are safe to show. For example, in "--code=SECRET" the prefix "--code=" is
  * safe. */
 bool masker_hides(struct masker *m, struct span word, size_t *shown);
+
+/* Replaces each occurrence of `secret` in a NUL-terminated message with ***, ignoring case. */
+void secret_scrub(char *message, struct span secret);
 
 #endif

@@ -65,7 +65,7 @@ local function recorded_target(downloaded, wanted)
     -- `doubts` lists the reasons why the replay might differ from the recorded decision.
     local target = { owner = replay, doubts = mismatch_reasons(wanted, is_known_user, downloaded.version) }
     target.description = {
-        ("Request %s: %s"):format(wanted.id, text.command(wanted.words)),
+        ("Request %s: %s"):format(wanted.id, window.masked_command(wanted)),
         ("Recorded: %s at %s%s"):format(wanted.code and "rejected with " .. wanted.code or "accepted",
             text.time(wanted.time), wanted.user ~= "" and ", sent by " .. wanted.user or ""),
     }

@@ -34,6 +34,9 @@
 --- run the request. Call `finish` on the returned object to get the `Trace` as JSON.
 ---@field trace fun(owner: any, builtins?: boolean, stop?: integer, query?: string): { finish: fun(self): string }
 ---@field files fun(bundle?: string): table<string, string>
+--- `masks` returns, for the position of each secret word of a request, how many of its first bytes may be shown.
+--- `definition` is a table as for `command`, or nil if the command is unknown.
+---@field masks fun(words: string[], definition?: table): table<integer, integer>
 --- `call` runs a command on the cluster, and returns the JSON response and any downloaded bytes. On failure, it returns
 --- nil, an error code, a message and a hint.
 ---@field call fun(words: string[]): string?, string, string?, string?

@@ -9,6 +9,8 @@ local json = core.json
 
 local DEFAULT_LAST = 50
 
+local function note(message) io.stderr:write(message, "\n") end
+
 --- Converts an age such as "15m", or a date and time in UTC, to milliseconds since 1970. `option` is the name of the
 --- command-line option, for the error message.
 local function parse_time(option, value, now)
@@ -16,7 +18,12 @@ local function parse_time(option, value, now)
     if age then return now - age end
     local parse_date = dates.new {}
     local ok, ms = pcall(parse_date, value)
-    if ok then return ms end
+    if ok then
+        -- A node of an older version has no notes.
+        local notes = native.call { "usher:explain-times", json.encode { "usher:policy", "--since", value } }
+        for _, message in ipairs(notes and json.decode(notes) or {}) do note("note: " .. message) end
+        return ms
+    end
     return text.fail("BADARG", ("--%s: '%s' is neither a time such as 2026-05-01T10:00 nor an age such as 15m")
         :format(option, value))
 end
@@ -82,7 +89,7 @@ return function(options)
     local rows, columns = json.list(), { "request", "time", "user", "result", "command" }
     for i, request in ipairs(requests) do
         rows[i] = { request = request.id, time = request.time, user = request.user, result = request.code or "OK",
-            command = text.command(request.words) }
+            command = window.masked_command(request) }
     end
     if options.replay and requests[1] then
         replay_rows(downloaded, requests[1].index, rows)
@@ -90,7 +97,6 @@ return function(options)
     end
     local bad_format, hint = native.print_table(json.encode(rows), json.encode(columns))
     if bad_format then text.fail("BADARG", bad_format, hint) end
-    local function note(message) io.stderr:write(message, "\n") end
     if count > #rows then note(("These are the last %d of %d requests; --last N lists more."):format(#rows, count)) end
     local oldest = count == 0 and downloaded:requests()()
     if oldest then note("The oldest request in the replay window is from " .. text.time(oldest.time) .. ".") end

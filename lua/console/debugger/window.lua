@@ -76,6 +76,33 @@ function Window:warning()
     return ("%d of the nodes did not send the requests that they had rejected"):format(self.nodes_missing)
 end
 
+--- Returns the cluster's commands by name, each as a table that `native.masks` accepts.
+local function download_definitions()
+    local by_name = {}
+    for _, command in ipairs((M.call "commands")) do
+        local definition = { name = command.name, args = {}, options = {} }
+        for _, one in ipairs(command.args) do
+            table.insert(one.option and definition.options or definition.args,
+                { one.name, one.type == "bool" and "bool" or "string", many = one.many, secret = one.secret })
+        end
+        by_name[command.name] = definition
+    end
+    return by_name
+end
+
+local definitions
+
+--- Formats a recorded request as a command line in which secret arguments are masked.
+---@param request RecordedRequest
+---@return string
+function M.masked_command(request)
+    definitions = definitions or download_definitions()
+    local words, shown = request.words, {}
+    local masks = native.masks(words, definitions[(words[1]:lower():gsub("^usher:", ""))])
+    for i, word in ipairs(words) do shown[i] = masks[i] and word:sub(1, masks[i]) .. "***" or word end
+    return text.command(shown)
+end
+
 local API_KEY_PREFIX = "\1key:" -- See lua/commands/key.lua.
 local INTERNAL_USERS = { jobs = true, script = true, webhooks = true }
 

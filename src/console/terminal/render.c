@@ -112,7 +112,8 @@ static int open_state(lua_State *L)
     for (const struct embed_file *f = embed_files; f->name != NULL; f++) {
         if (strncmp(f->name, "console/", strlen("console/")) == 0 ||
             strcmp(f->name, "usher/money") == 0 || strcmp(f->name, "engine/currencies") == 0 ||
-            strcmp(f->name, "engine/csv_syntax") == 0) {
+            strcmp(f->name, "engine/csv_syntax") == 0 ||
+            strcmp(f->name, "engine/request_words") == 0) {
             /* preload[module name] = loader. The module name has dots instead of slashes. */
             luaL_gsub(L, f->name, "/", ".");
             lua_pushlightuserdata(L, (void *)(uintptr_t)f);
@@ -190,6 +191,11 @@ void render_paged(struct render *r, bool paged) { r->paged = paged && r->tty; }
 
 /* Returns true if the output goes to a terminal. */
 bool render_on_terminal(const struct render *r) { return r->tty; }
+
+bool render_has_reader(const struct render *r)
+{
+    return isatty(STDERR_FILENO) == 1 || strcmp(r->format, "table") == 0;
+}
 
 /* Gets the terminal's size, or 80 by 24 if it is unknown. */
 static void terminal_size(const struct render *r, int *width, int *height)

@@ -25,6 +25,8 @@ void render_paged(struct render *r, bool paged);
 void render_set_output(struct render *r, FILE *out);
 /* Returns whether the output goes to a terminal. */
 bool render_on_terminal(const struct render *r);
+/* Returns whether a person is likely to read stderr: it is a terminal, or the format is "table". */
+bool render_has_reader(const struct render *r);
 /* Sets the command line whose responses are printed next, so that even an empty list gets that
  * command's columns. */
 void render_command(struct render *r, struct span line);

@@ -175,7 +175,7 @@ static int open_candidate(struct rehearsal *h, struct error *e)
     /* The random seed is arbitrary but fixed, so that a replay is repeatable. */
     struct policy_options o = { .seed = { 1, 2 }, .venue_zone = h->o->venue_zone };
     h->arguments = mem_alloc(RECORDED_ARGUMENTS_MAX * sizeof *h->arguments);
-    h->registry = registry_new();
+    h->report.registry = h->registry = registry_new();
     if (h->arguments == NULL || h->registry == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }

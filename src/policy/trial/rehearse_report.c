@@ -39,23 +39,30 @@ static void count_rule(struct report *r, const struct outcome *now, const struct
 
 /* Appends the JSON member "command" with the request as it would be typed. Secret arguments are
  * replaced with "***". Each argument is cut off after 100 bytes. Once the text has reached 200
- * bytes, the remaining arguments are left out. */
-static void put_command(struct span argv, struct buf *out)
+ * bytes, the remaining arguments are left out. The secrets are also removed from `message`. */
+static void put_command(const struct registry *registry, struct span argv, char *message,
+                        struct buf *out)
 {
     struct reader r;
     struct buf text = BUF_INIT;
     reader_init(&r, argv.data, argv.len);
     uint64_t n = reader_varint(&r);
     struct masker masker = { 0 };
-    for (uint64_t i = 0; i < n && !r.failed && text.len < 200; i++) {
+    for (uint64_t i = 0; i < n && !r.failed; i++) {
         struct span word = reader_bytes(&r);
         /* A secret argument can have a harmless prefix, such as "--code=", which is still shown. */
         size_t prefix_len = 0;
         bool secret = i > 0 && masker_hides(&masker, word, &prefix_len);
+        if (secret) {
+            secret_scrub(message, span_make(word.data + prefix_len, word.len - prefix_len));
+        }
+        if (text.len >= 200) {
+            continue;
+        }
         if (i > 0) {
             buf_put_u8(&text, ' ');
         } else { /* The first word is the command's name. */
-            masker_init(&masker, NULL, word);
+            masker_init(&masker, registry, word);
         }
         size_t shown = secret ? prefix_len : word.len;
         buf_put(&text, word.data, shown < 100 ? shown : 100);
@@ -84,14 +91,16 @@ static void put_example(struct report *r, struct span argv, uint64_t index,
     json_put_comma(b);
     buf_put_u8(b, '{');
     json_field_int(b, "index", (int64_t)index);
-    put_command(argv, b);
+    char message[sizeof now->message];
+    memcpy(message, now->message, sizeof message);
+    put_command(r->registry, argv, message, b);
     put_verdict(b, "was", was);
     put_verdict(b, "now", now);
     if (now->rule[0] != 0) {
         json_field_string(b, "rule", span_of(now->rule));
     }
     if (now->code != 0) {
-        json_field_string(b, "message", span_of(now->message));
+        json_field_string(b, "message", span_of(message));
     }
     /* "money" is the change in revenue under the new policy. If the new policy rejects the request,
      * report the original number of seats, and count the whole original price as a loss. */

@@ -5,6 +5,7 @@
 
 #include "base/buf.h"
 #include "base/error.h"
+#include "command/command.h"
 #include "policy/trial/rehearse.h"
 #include "store/store.h"
 
@@ -64,6 +65,7 @@ struct rule_tally {
 /* The totals from replaying past requests under a candidate policy. Zero the struct before use, and
  * free it with report_free(). */
 struct report {
+    const struct registry *registry; /* Says which arguments are secret. The caller sets it. */
     uint64_t requests, same, first_index, first_ms, last_index, last_ms;
     /* The number of requests that were not replayed, because the state that they saw could not be
      * rebuilt. rehearse.c increments this field directly. */

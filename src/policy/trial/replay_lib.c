@@ -5,6 +5,8 @@
 #include <lauxlib.h>
 #include <string.h>
 
+#include "command/command_lua.h"
+#include "command/command_secret.h"
 #include "policy/engine/engine.h"
 #include "policy/engine/line_trace.h"
 #include "policy/plugins/plugin_store.h"
@@ -320,6 +322,31 @@ static int bundle_files(lua_State *L)
     return 1;
 }
 
+/* Implements masks(words [, definition]); see native.lua. */
+static int find_masks(lua_State *L)
+{
+    struct command_def *def = NULL;
+    struct error e = { 0 };
+    struct masker masker;
+    size_t count;
+    lua_settop(L, 2);
+    const struct span *words = house_check_words(L, 1, &count);
+    lua_createtable(L, (int)count, 0); /* It has room for all results, so filling it cannot fail. */
+    if (!lua_isnil(L, 2) && command_def_from_lua(L, 2, COMMAND_TRANSACTION, &def, &e) != 0) {
+        return luaL_error(L, "%s", e.message);
+    }
+    masker_init_def(&masker, def);
+    for (size_t i = 1; i < count; i++) {
+        size_t shown;
+        if (masker_hides(&masker, words[i], &shown)) {
+            lua_pushinteger(L, (lua_Integer)shown);
+            lua_rawseti(L, -2, (lua_Integer)i + 1);
+        }
+    }
+    command_def_free(def);
+    return 1;
+}
+
 /* ---- Traces ---- */
 
 /* Implements trace(owner, builtins [, stop, query]), which starts tracing the next request.
@@ -382,9 +409,11 @@ void replay_lib_open(lua_State *L)
                                               { "__close", free_trace },
                                               { "__gc", free_trace },
                                               { NULL, NULL } };
-    static const luaL_Reg functions[] = {
-        { "replay", new_replay }, { "trace", new_trace }, { "files", bundle_files }, { NULL, NULL }
-    };
+    static const luaL_Reg functions[] = { { "replay", new_replay },
+                                          { "trace", new_trace },
+                                          { "files", bundle_files },
+                                          { "masks", find_masks },
+                                          { NULL, NULL } };
     house_new_class(L, REPLAY_TYPE, replay_methods);
     house_new_class(L, TRACE_TYPE, trace_methods);
     luaL_newlib(L, functions);

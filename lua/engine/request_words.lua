@@ -1,0 +1,51 @@
+--- Tells which word of a request belongs to which argument of its command. It does not validate the request.
+local M = {}
+
+---@class RequestValue
+---@field position integer The position of its word.
+---@field prefix string "--NAME=" if the word has that form, and otherwise "".
+---@field text string The rest of the word.
+---@field argument? table The argument's definition, or nil if the command has no such argument.
+
+local FLAG, WITH_VALUE = { type = "bool" }, { type = "string" }
+local SHARED_OPTIONS = { request = WITH_VALUE, ["min-index"] = WITH_VALUE, ["dry-run"] = FLAG, ["local"] = FLAG,
+    linearizable = FLAG, yes = FLAG, help = FLAG }
+
+--- Returns the values in a request. The word after an unknown option counts as that option's value.
+---@param definition table The command, as `commands` lists it.
+---@param words string[] The command's name and its arguments.
+---@return RequestValue[]
+function M.values(definition, words)
+    local options, positionals, values = setmetatable({}, { __index = SHARED_OPTIONS }), {}, {}
+    for _, argument in ipairs(definition.args) do
+        if argument.option then
+            options[argument.name:gsub("_", "-")] = argument
+        else
+            positionals[#positionals + 1] = argument
+        end
+    end
+    local function add(position, prefix, argument)
+        values[#values + 1] = { position = position, prefix = prefix, text = words[position]:sub(#prefix + 1),
+            argument = argument }
+    end
+    local i, options_ended = 2, false
+    while words[i] do
+        local name, equals = words[i]:match "^%-%-([^=]*)(=?)"
+        local option = name and options[name:gsub("_", "-")]
+        if not name or options_ended then
+            add(i, "", positionals[1])
+            if positionals[1] and not positionals[1].many then table.remove(positionals, 1) end
+        elseif words[i] == "--" then
+            options_ended = true
+        elseif equals == "=" then
+            add(i, "--" .. name .. "=", option)
+        elseif words[i + 1] and not (option and option.type == "bool") then
+            i = i + 1
+            add(i, "", option)
+        end
+        i = i + 1
+    end
+    return values
+end
+
+return M
