@@ -18,6 +18,7 @@
 #include "console/programs/program.h"
 #include "console/terminal/render.h"
 #include "console/terminal/terminal_io.h"
+#include "console/terminal/time_notes.h"
 #include "policy/engine/bundles/bundle_files.h"
 #include "script/script.h"
 
@@ -272,6 +273,7 @@ static int run_command(struct render *render, struct client *client, struct clie
     if (handles_ctrl_c) {
         interrupt_release();
     }
+    time_notes_print(render, client, list, code);
     buf_free(&words);
     buf_free(&explanation);
     return code;

@@ -25,6 +25,7 @@
 #include "console/programs/venue/venue_programs.h"
 #include "console/terminal/console_impl.h"
 #include "console/terminal/terminal_io.h"
+#include "console/terminal/time_notes.h"
 
 /* The status with which the node reports an incomplete statement. It is unrelated to the exit
  * status EXIT_USAGE, which has the same value. */
@@ -272,6 +273,15 @@ static void hint_to_use_shell(struct console *c, struct error *e)
     buf_free(&hint);
 }
 
+static void print_time_notes(struct console *c, int code)
+{
+    struct buf words = BUF_INIT;
+    if (call_line_help(c->render, "words_json", &c->running, 1, &words, NULL)) {
+        time_notes_print(c->render, c->client, buf_span(&words), code);
+    }
+    buf_free(&words);
+}
+
 /* Runs the buffered statement, locally or on the node. An incomplete statement stays buffered until
  * the next line arrives. */
 static void run_statement(struct console *c)
@@ -290,6 +300,9 @@ static void run_statement(struct console *c)
     if (!policy_line(c->o, c->running, &status) && !run_backup(c, &status, &e)) {
         status = client_line(c->client, c->running, &c->hooks, &e, &traceback);
         incomplete = status == STATUS_INCOMPLETE && e.code == 0;
+        if (status >= 0 && !incomplete) {
+            print_time_notes(c, e.code);
+        }
         hint_to_use_shell(c, &e);
         /* If the node does not know a help topic, try the local help texts. */
         if (e.code == ERR_NOTFOUND && (show_program_help(c) || show_lua_help(c))) {

@@ -121,6 +121,10 @@ export class DatesField {
     }
 }
 
+/** Adds a time zone to the value of a datetime-local input. An empty value stays empty.
+ * @param {string} value @param {string} zone */
+export const inZone = (value, zone) => value && `${value} ${zone}`;
+
 /** Opens the view that adds dates to a production. @param {string} id */
 export async function openAddDates(id) {
     /** @type {import("./parts.js").Production} */
@@ -134,7 +138,8 @@ export async function openAddDates(id) {
     form.onsubmit = (submitted) => {
         submitted.preventDefault();
         void runAction(button, errorSlot, async () => {
-            await runCommand("usher:add-dates", { id, dates: dates.values() });
+            await runCommand("usher:add-dates",
+                { id, dates: dates.values().map((date) => inZone(date, production.time_zone)) });
             dates.remember();
             edits.saved();
             navigate(staffUrl("productions", id));

@@ -10,7 +10,7 @@ import { PlanPicker, planPreview } from "../../parts/plan_picker.js";
 import { runAction } from "../../parts/problem.js";
 import { trackEdits } from "../../parts/unsaved.js";
 import { createPriceForm } from "../../prices/price_form.js";
-import { DatesField } from "./dates_field.js";
+import { DatesField, inZone } from "./dates_field.js";
 import { card, field, inputValue } from "./parts.js";
 import { pictureField } from "./picture_field.js";
 
@@ -56,8 +56,8 @@ function saleFields(initial, zone) {
             h("div", { class: "form-grid", oninput: validate }, field(t("on-sale"), onSale, { help: t("on-sale-help") }),
                 field(t("presale"), presale), field(t("presale-code"), code, { help: t("presale-code-help") }),
                 field(t("online-until"), until, { help: t("online-until-help") }))),
-        values: () => ({ on_sale: onSale.value, presale: presale.value, presale_code: code.value,
-            online_until: Number(until.value) }) };
+        values: (/** @type {string} */ chosenZone) => ({ on_sale: inZone(onSale.value, chosenZone),
+            presale: inZone(presale.value, chosenZone), presale_code: code.value, online_until: Number(until.value) }) };
 }
 
 /** Returns a selector of time zones. @param {string} zone The zone that is selected at first. */
@@ -160,12 +160,12 @@ class ProductionForm {
         const list = await this.#prices.save(id, title);
         if (!list) return;
         const values = { id, chart, zone: this.#zone.value, price_list: list.price_list, currency: list.currency,
-            ...await this.#show.values(), ...this.#sale.values() };
+            ...await this.#show.values(), ...this.#sale.values(this.#zone.value) };
         if (this.#id) await runCommand("usher:set-production", values);
         else await runCommand("usher:add-production", { ...values, from: this.#copyOf });
         this.#id = id;
         if (this.#dates?.values().length) {
-            await runCommand("usher:add-dates", { id, dates: this.#dates.values() });
+            await runCommand("usher:add-dates", { id, dates: this.#dates.values().map((date) => inZone(date, values.zone)) });
             this.#dates.remember();
             this.#dates.element.inert = true;
             this.#dates = null;
