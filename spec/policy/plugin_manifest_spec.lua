@@ -212,6 +212,8 @@ describe("the summary of a plugin's permissions", function()
 end)
 
 describe("an installed copy of a shipped plugin", function()
+    local MAIL_OF_0_3_0 = "5536d3c157ba3f790426cc7b28d610c0f81a716e5aab9a975fd26146991ff4a7"
+
     local function outdated(house)
         local names = {}
         for i, row in ipairs(house:as { access = "operator" }:run "outdated-plugins") do names[i] = row.name end
@@ -228,5 +230,23 @@ describe("an installed copy of a shipped plugin", function()
         assert(house:run "install-plugin usher:blocklist --yes")
         assert.same({}, outdated(house))
         house:refuses("book 1 eve A1", { message = "no" })
+    end)
+
+    it("is recognized by its files if version 0.3.0 installed it, unlike a user's plugin of that name", function()
+        local house = new_house()
+        house:install "return plugin { name = 'mail' }"
+        assert.same({}, outdated(house))
+        rewrite(house, "mail", { sha256 = MAIL_OF_0_3_0 })
+        assert.same({ "mail" }, outdated(house))
+    end)
+
+    it("is not replaced by files that an older node may be unable to load", function()
+        local house = new_house(3)
+        house:install "return plugin { name = 'mail' }"
+        rewrite(house, "mail", { sha256 = MAIL_OF_0_3_0 })
+        assert.same({}, outdated(house))
+        local _, rejection = house:run "install-plugin mail --yes"
+        assert.equal("CONFLICT", rejection.code)
+        assert(house:run "install-plugin mail --check")
     end)
 end)
