@@ -17,7 +17,7 @@ local LEVEL = {
     operator = [[add-chart chart charts remove-chart add-event set-event open-event close-event remove-event block
         restore-event removed-events
         unblock orders forget get set keys waits status nodes leader is-leader health doctor latency config scripts
-        forget-email erase-step
+        forget-email erase-step restore-status
         arrange-chart arrangement set-waiting-room
         sell collect set-contact customer guest-list event-totals keep-house-seats release-house-seats house-seats
         admit admissions webhooks ps kill log monitor reserve cancel-event cancel-orders reconcile search lookup-orders
@@ -25,7 +25,7 @@ local LEVEL = {
         add-production set-production remove-production cancel-production add-dates
         set-price-list price-list price-lists remove-price-list preview-prices outdated-plugins
         add-showtime remove-showtime get-logs get-raw-logs get-node-status]],
-    admin = [[reload
+    admin = [[reload carry-over carry-step reopen-sales
         key add-node remove-node replace-node transfer-leader drain snapshot backup backup-chunk policy policies
         deploy-policy rollback-policy plugin plugins install-plugin change-plugin plugin-get plugin-set plugin-keys
         erasures apply-erasures purge finish-jobs]],

@@ -61,7 +61,7 @@ local NOT_COMPARED = [[status nodes health doctor latency ps kill log monitor wa
 local NEED_MORE_STATE = [[plugin install-plugin change-plugin plugin-get plugin-set plugin-keys enqueue jobs finish-jobs
     add-production set-production remove-production cancel-production add-dates production productions programme
     set-price-list price-list price-lists remove-price-list preview-prices
-    forget-email erase-step erasures apply-erasures purge
+    forget-email erase-step erasures apply-erasures purge carry-over carry-step restore-status reopen-sales
     sell collect set-contact keep-house-seats release-house-seats transfer-received
     reconcile codes set-code remove-code set-answers ticket scan reserve cancel-orders latest-payment
     removed-events restore-event join place waiting-room set-waiting-room draw verify-draw]]
