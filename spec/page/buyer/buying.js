@@ -84,6 +84,37 @@ exports.purchase = async ({ buyer, open, shown, command }) => {
     assert.deepEqual([order.status, order.price, order.metadata.name], ["booked", 7650, "Ann Lovell"]);
 };
 
+/** A friend opens a buyer's link while the buyer holds another seat, and then buys a ticket. The link ends with a
+ * reissue. */
+exports.link = async ({ buyer, open, command }) => {
+    const [ann, bob] = [await buyer(), await buyer()];
+    const choose = async (page, /** @type {number} */ seat) => {
+        await open(page, "/events/1");
+        await page.getByRole("gridcell", { name: new RegExp(`^Row H, seat ${seat},`) }).click();
+        await page.getByRole("timer").waitFor();
+    };
+    const buy = async (page, /** @type {number} */ seat, /** @type {string} */ name) => {
+        await choose(page, seat);
+        await page.getByRole("button", { name: "Continue" }).click();
+        await checkOut(page, name);
+        return new URL(await page.getByRole("textbox", { name: "Your private link" }).inputValue());
+    };
+    const anns = await buy(ann, 1, "Ann Link");
+    await choose(ann, 2);
+    await open(bob, anns.pathname + anns.hash);
+    assert.equal(await bob.getByRole("textbox", { name: "Your private link" }).inputValue(), anns.href);
+    const bobs = await buy(bob, 3, "Bob Link");
+    assert.equal(await bob.locator(".order-id").count(), 1, "Ann's hold has joined Bob's basket");
+    await open(ann, bobs.pathname);
+    assert.equal(await ann.getByText("Bob Link").count(), 0, "Ann controls Bob's order");
+
+    await command("reissue", { order: anns.pathname.split("/").at(-1) });
+    await open(bob, anns.pathname + anns.hash);
+    await bob.getByRole("main").getByText("This link is no longer valid.").waitFor();
+    assert.equal(await bob.getByRole("img", { name: /^QR code/ }).count(), 0, "the old link shows the new tickets");
+    if (process.env.SCREENSHOT) await bob.screenshot({ path: process.env.SCREENSHOT, fullPage: true });
+};
+
 /** Two buyers click the same seat. One gets it, and the other accepts a suggested seat with one click. */
 exports.rivals = async ({ buyer, open }) => {
     const [ann, bob] = [await buyer(), await buyer({ node: 1 })];

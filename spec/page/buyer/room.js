@@ -36,6 +36,27 @@ const rewrite = (page, path, change) => page.route(`**/shop/usher:${path}*`, asy
 /** Returns the locator of a text outside the live regions, which repeat it. @param {Page} page @param {string|RegExp} text */
 const shows = (page, text) => page.getByRole("main").getByText(text);
 
+/** A link with a visitor's key moves the place in the queue to another browser, but only if its user agrees. */
+exports.link = async ({ buyer, open, command }) => {
+    const event = "replay";
+    await checked(command)("add-event", { id: event, chart: [{ row: "A", seats: 20, section: "lower" }],
+        attributes: { title: "The Replay", start: startIn(61) } });
+    const page = await buyer();
+    await open(page, `/events/${event}`);
+    await page.getByRole("button", { name: "Join the queue" }).click();
+    await page.getByRole("heading", { name: "You are in the draw" }).waitFor();
+    const keyOf = (/** @type {Page} */ one) => one.evaluate(async () => (await (await fetch("/shop/key")).json()).key);
+    const key = await keyOf(page);
+    for (const agrees of [false, true]) {
+        const other = await buyer();
+        other.once("dialog", (dialog) => agrees ? dialog.accept() : dialog.dismiss());
+        await open(other, `/events/${event}#${key}`);
+        await (agrees ? other.getByRole("heading", { name: "You are in the draw" })
+            : other.getByRole("button", { name: "Join the queue" })).waitFor();
+        assert.equal(await keyOf(other) === key, agrees);
+    }
+};
+
 exports.draw = async ({ buyer, open, shown, command }) => {
     const run = checked(command), event = "final";
     await run("add-event", { id: event, chart: [{ row: "A", seats: 20, section: "lower" }], currency: "EUR",

@@ -26,11 +26,12 @@ import { dateFormat, formatTime, startOf } from "../shared/time.js";
  *   text?: string, included?: number }} Line */
 /** An order as the shop receives it. Amounts are in minor units. `mine` is true if the order belongs to this buyer.
  * `already` is true if the request changed nothing, because the order was already in the requested state.
+ * `linked` is true in a list if the browser has the order only through its buyer's link.
  * @typedef {{ order: string, status: string, customer?: string|null, expires_at: number|null, seats: OrderSeat[],
  *   lines: Line[],
  *   price: number, currency: string|null, metadata?: Record<string, any>|null, mine?: boolean, already?: boolean,
  *   answers?: Record<string, any>, ticket_answers?: (Record<string, any>|null)[], codes_applied?: string[],
- *   codes_ignored?: string[], balance?: number, contact?: { email?: string } }} Order */
+ *   codes_ignored?: string[], balance?: number, contact?: { email?: string }, linked?: boolean }} Order */
 
 /** The venue's time zone. @type {string|undefined} */
 let zone;

@@ -10,7 +10,7 @@ import { createCodeField, hasPendingCode } from "../codes.js";
 import { createForm, fetchForms } from "../forms.js";
 import { slot } from "../slots.js";
 import { notifyEmbedder } from "../frame.js";
-import { rememberOrder } from "../order/own_link.js";
+import { mayContinue, openedOrder, rememberOrder } from "../order/own_link.js";
 import { isBeingPaid, orderPath } from "../payment/attempts.js";
 import { fetchPerformance } from "../sale.js";
 import { describeSeat, placeName, priceOf, rememberTypeNames, titleOf, typesOf } from "../what.js";
@@ -308,7 +308,7 @@ class EventPage {
      * @param {string[]} labels The selected seats. */
     #reportOrder(labels) {
         const order = this.basket.order();
-        rememberOrder(order?.order ?? null);
+        rememberOrder(order?.order ?? null, order?.order !== openedOrder());
         if (!order) return;
         const text = translate("held-now", { seats: labels.map((label) => this.#seatName(label)).join("; "),
             price: money(order.price, order.currency) });
@@ -374,7 +374,7 @@ class EventPage {
  * @param {string} id The event's ID. */
 async function fetchHolds(id) {
     /** @type {import("../what.js").Order[]} */
-    const holds = (await request("GET", "/shop/orders")).filter(isHeld);
+    const holds = (await request("GET", "/shop/orders")).filter(isHeld).filter(mayContinue);
     const here = holds.filter((order) => order.seats.some((place) => place.event === id));
     const isPaying = await Promise.all(here.map(isBeingPaid));
     return { basket: here.find((_, i) => !isPaying[i]) ?? null, beingPaid: here.filter((_, i) => isPaying[i]),

@@ -8,7 +8,7 @@ import { publicPath } from "../../shared/paths.js";
 import { sendsMail } from "../features.js";
 import { createFormCards, fetchForms } from "../forms.js";
 import { slot } from "../slots.js";
-import { rememberOrder, adoptGuestKey } from "./own_link.js";
+import { openLink, rememberOrder } from "./own_link.js";
 import { eventPath, timeOf, titleOf } from "../what.js";
 import { isHeld } from "../event/basket.js";
 import { PAY_QUERY, fetchAttempt, latestAttempt, orderPath } from "../payment/attempts.js";
@@ -174,8 +174,7 @@ export async function showOrder(main, settings, id) {
     // A shop that is embedded in another site sends the buyer here before the payment page. The URL's fragment then
     // holds the guest key, a secret that identifies the buyer.
     page.isOnWayToPay = location.search === PAY_QUERY && location.hash !== "";
-    await adoptGuestKey();
-    await page.show();
+    await page.show(await openLink(id) ? "" : translate("link-void"));
     page.isOnWayToPay = false;
 }
 

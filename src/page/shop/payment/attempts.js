@@ -61,7 +61,7 @@ export const isBeingPaid = async (order) => (await latestAttempt(order))?.status
  * page uses the key to identify the buyer, and then redirects to the payment page. The payment site never sees the key.
  * @param {string} url The payment page. @param {string} order The ID of the order to pay. */
 export async function goToPayment(url, order) {
-    const key = embedded && (await request("GET", "/shop/key")).key;
+    const key = embedded && (await request("GET", `/shop/key?order=${encodeURIComponent(order)}`)).key;
     open(key ? `${location.origin}${orderPath(order)}${PAY_QUERY}#${key}` : url, "_top");
 }
 

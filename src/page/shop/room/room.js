@@ -7,13 +7,13 @@ import { Problem, request, serverTime, setUnreachable } from "../../shared/api.j
 import { fill, h } from "../../shared/dom.js";
 import { publicPath } from "../../shared/paths.js";
 import { browserStore } from "../../shared/storage.js";
-import { language, loadTranslations } from "../../shared/text.js";
+import { language, loadTranslations, translate } from "../../shared/text.js";
 import { isHeld } from "../event/basket.js";
 import { errorMessage } from "../event/notice.js";
 import { isOnWaitingList } from "../event/waiting.js";
 import { createForm, fetchForms } from "../forms.js";
 import { slot } from "../slots.js";
-import { adoptGuestKey, rememberGuest } from "../order/own_link.js";
+import { continueInQueue, rememberGuest } from "../order/own_link.js";
 import { fetchPerformance } from "../sale.js";
 import { availableCount } from "../what.js";
 import { showPass } from "./pass.js";
@@ -203,7 +203,8 @@ async function fetchContext(event, venue) {
  * @returns {Promise<(page: Parameters<typeof showPass>[1]) => void>} */
 export async function waitForTurn(main, settings, event) {
     const id = event.event, visit = new Visit(id), showTimeLeft = showPass.bind(null, visit);
-    const [hasSwitchedGuest] = await Promise.all([adoptGuestKey(), loadAssets()]);
+    await loadAssets();
+    const hasSwitchedGuest = await continueInQueue(translate("room-continue"));
     // The browser stores the visitor's status in the queue. Fetch that status from the server again in three cases:
     // - The URL had a guest key, which identifies a buyer. The stored status may belong to a different buyer.
     // - The browser's storage is not persistent, so the status may have been lost.

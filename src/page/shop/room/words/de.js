@@ -2,6 +2,7 @@
 export default {
     "trouble": "Die Kasse ist gerade nicht erreichbar. Ihre Position und reservierte Plätze bleiben erhalten, wir versuchen es weiter.",
     "room": "Warteraum",
+    "room-continue": "Ist das Ihr eigener Link? Wenn Sie mit seinem Platz in der Warteschlange fortfahren, kann jede Person mit diesem Link Ihre Käufe sehen und ändern.",
     "room-join": "In die Warteschlange",
     "room-join-again": "Erneut in die Warteschlange",
     "room-code": "Wenn Sie einen Vorverkaufscode haben, geben Sie ihn vorher ein.",

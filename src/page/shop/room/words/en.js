@@ -2,6 +2,7 @@
 export default {
     "trouble": "We can’t reach the box office. You keep your position and any reserved seats while we keep trying.",
     "room": "Waiting room",
+    "room-continue": "Is this your own link? If you continue with its place in the queue, anyone who has the link can see and change what you buy.",
     "room-join": "Join the queue",
     "room-join-again": "Join the queue again",
     "room-code": "If you have a presale code, enter it before you join.",

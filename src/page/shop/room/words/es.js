@@ -2,6 +2,7 @@
 export default {
     "trouble": "La taquilla no responde. Conserva su posición y sus asientos reservados mientras volvemos a intentarlo.",
     "room": "Sala de espera",
+    "room-continue": "¿Es suyo este enlace? Si continúa con su puesto en la cola, cualquiera que tenga el enlace podrá ver y modificar lo que compre.",
     "room-join": "Entrar en la cola",
     "room-join-again": "Volver a entrar en la cola",
     "room-code": "Si tiene un código de preventa, introdúzcalo antes de entrar en la cola.",

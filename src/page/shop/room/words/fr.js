@@ -2,6 +2,7 @@
 export default {
     "trouble": "La billetterie ne répond pas. Vous gardez votre position et vos places réservées pendant que nous réessayons.",
     "room": "Salle d’attente",
+    "room-continue": "Ce lien est-il bien le vôtre ? Si vous reprenez sa place dans la file, toute personne qui possède ce lien pourra voir et modifier vos achats.",
     "room-join": "Rejoindre la file d’attente",
     "room-join-again": "Rejoindre de nouveau la file",
     "room-code": "Si vous avez un code de prévente, saisissez-le avant de rejoindre la file.",
