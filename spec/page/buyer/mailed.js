@@ -31,7 +31,7 @@ exports.wait = async (/** @type {any} */ { buyer, open }) => {
     /** @type {Page} */
     const page = await buyer();
     await open(page, "/events/3");
-    await page.getByRole("textbox", { name: "Email" }).fill("bob");
+    await page.getByRole("textbox", { name: "Email" }).fill("bob.@example.com");
     await press(page, "Join the waiting list");
     await page.getByText("Enter a valid email address").waitFor();
     await inspect(page, "waiting");

@@ -1,6 +1,7 @@
 /* Form fields with validation: the buyer's contact details, and the questions and arguments that a venue declares. */
 import { EXPONENTS } from "../shared/currencies.js";
 import { h, setAttribute } from "../shared/dom.js";
+import { EMAIL_PATTERN } from "../shared/email.js";
 import { money } from "../shared/money.js";
 import { tabStore } from "../shared/storage.js";
 import { language, locale, localized, translate } from "../shared/text.js";
@@ -44,11 +45,13 @@ function contactField(name, attributes) {
     return { input, errorSlot, validate };
 }
 
+const EMAIL_ATTRIBUTES = { type: "email", autocomplete: "email", maxlength: 254, pattern: EMAIL_PATTERN };
+
 /** Creates a standalone, labelled email field. Without `address`, the field is filled in with the address that the
  * buyer typed earlier in this tab, if any.
  * @param {string} [address] The address to fill in. */
 export function emailField(address) {
-    const { input, errorSlot, validate } = contactField("email", { type: "email", autocomplete: "email", maxlength: 254,
+    const { input, errorSlot, validate } = contactField("email", { ...EMAIL_ATTRIBUTES,
         value: address ?? JSON.parse(tabStore.getItem(CONTACT_KEY) ?? "{}").email ?? "" });
     return { input, validate, read: () => input.value.trim(),
         element: h("label", null, translate("contact-email"), input, errorSlot) };
@@ -61,7 +64,7 @@ export function emailField(address) {
 export function contactFields(consentText, known) {
     const saved = JSON.parse(tabStore.getItem(CONTACT_KEY) ?? "null") ?? known ?? {};
     const name = contactField("name", { autocomplete: "name", maxlength: 200, value: saved.name ?? "" });
-    const email = contactField("email", { type: "email", autocomplete: "email", maxlength: 254, value: saved.email ?? "" });
+    const email = contactField("email", { ...EMAIL_ATTRIBUTES, value: saved.email ?? "" });
     const consent = contactField("consent", { type: "checkbox" });
     return {
         details: [name, email].map(({ input, errorSlot }) =>

@@ -1,5 +1,6 @@
 /* Form controls that the counter's panels share: contact details, the payment method and the deadline of a reservation. */
 import { h, setAttribute } from "../../shared/dom.js";
+import { EMAIL_PATTERN } from "../../shared/email.js";
 import { tabStore } from "../../shared/storage.js";
 import { localInput } from "../data/clock.js";
 import { localStart } from "../data/words.js";
@@ -71,7 +72,7 @@ export function contactFields(details, needsName = () => false) {
         oninput(/** @type {any} */ event) { details[key] = event.target.value.trim(); } }, faultOf);
     const name = field("name", { maxlength: 200 }, (text) => !text && needsName() ? t("name-fault") : "");
     const email = field("email", { inputmode: "email", autocapitalize: "none", maxlength: 254 },
-        (text) => !text || /^[^\s@]+@[^\s@]+\.[^\s@]+$/.test(text) ? "" : t("email-fault"));
+        (text) => !text || new RegExp(`^${EMAIL_PATTERN}$`).test(text) ? "" : t("email-fault"));
     const phone = field("phone", { type: "tel", maxlength: 40 }, phoneFault);
     return { name: name.element, email: email.element, phone: phone.element,
         validate: () => [name, email, phone].forEach((one) => one.validate()) };
