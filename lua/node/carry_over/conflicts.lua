@@ -53,11 +53,11 @@ local KINDS = {
 --- Returns a row of the response type CarryConflict.
 ---@param subject string An order's ID, or what else the options of `carry-over` call the conflict.
 ---@param found table The conflict's `kind`, and the details of that kind.
----@return { subject: string, kind: string, text: string, advice: string }
+---@return { subject: string, kind: string, text: string, what_to_do: string }
 function M.row(subject, found)
     local text, advice = KINDS[found.kind](found)
     return { subject = subject, kind = found.kind, text = text,
-        advice = (advice:gsub("#", function() return subject end)) }
+        what_to_do = (advice:gsub("#", function() return subject end)) }
 end
 
 return M

@@ -32,7 +32,7 @@ object("CarryConflict", "Something that `carry-over` cannot decide.", {
     { "kind", "'seat-taken'|'event-missing'|'event-cancelled'|'changed-here'|'refund-unknown'|'rejected'"
         .. "|'code-overused'|'data'|'archive'", "The kind of conflict." },
     { "text", "string", "What is wrong." },
-    { "advice", "string", "What to do." },
+    { "what_to_do", "string", "The commands that resolve it." },
 })
 
 object("CarryStep", "The result of `carry-step`.", {

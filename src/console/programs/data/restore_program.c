@@ -271,8 +271,11 @@ static void print_next_steps(const struct restore_options *o, const struct resto
     }
     if (result->jobs_paused) {
         (void)fputs("Jobs are paused, so no mail or refund is sent. Review them with `usher jobs`, "
-                    "then run `usher jobs resume`.\n"
-                    "If people were erased or keys were revoked after the restored point, first "
+                    "then run `usher jobs resume`.\n",
+                    stderr);
+    }
+    if (result->jobs_paused && !result->can_carry_over) {
+        (void)fputs("If people were erased or keys were revoked after the restored point, first "
                     "run `usher apply-erasures @FILE`.\n",
                     stderr);
     }
