@@ -32,7 +32,7 @@ bool tickets_affected_by(const struct store *s, const struct effect *f)
                           f->kind == EFFECT_SPLIT || f->kind == EFFECT_GIVE;
     /* Reinstating an order makes it booked again. The other kinds of change matter only if f->id or
      * f->id2 names a booked order with ticket codes. booked_order() tests both conditions. */
-    return f->kind == EFFECT_REINSTATE ||
+    return f->kind == EFFECT_REINSTATE || (f->kind == EFFECT_ORDER_PUT && f->late) ||
            (changes_orders && (booked_order(s, f->id) != NULL || booked_order(s, f->id2) != NULL));
 }
 
@@ -251,4 +251,14 @@ int tx_reissue(lua_State *L)
     tickets_apply_effect(L, &f, NULL);
     object_push_order(L, f.id);
     return 1;
+}
+
+int tx_pin_tickets(lua_State *L)
+{
+    object_check_tx(L);
+    vm_push_span(L, order_id(object_order(L, 2)));
+    /* Take the steps that surround a change of seats, without the change. */
+    const struct effect f = { .kind = EFFECT_RESEAT, .id = vm_to_span(L, -1) };
+    tickets_apply_effect(L, &f, NULL);
+    return 0;
 }

@@ -19,5 +19,8 @@ void tickets_apply_effect(lua_State *L, const struct effect *f,
 
 /* tx:reissue(order) gives all tickets of a booked order new codes, and returns the order. */
 int tx_reissue(lua_State *L);
+/* tx:pin_tickets(order) stores the identity of each ticket of a booked order in its field
+ * `tickets`, and indexes the identities that other orders issued. */
+int tx_pin_tickets(lua_State *L);
 
 #endif

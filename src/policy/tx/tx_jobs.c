@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/backoff.h"
+#include "base/hash.h"
 #include "base/text.h"
 #include "policy/objects/object.h"
 #include "policy/rules/rules.h"
@@ -148,6 +149,40 @@ static uint32_t next_sequence(struct policy *p)
     return p->jobs.sequence++;
 }
 
+/* Changes the options of a job that tx:hold_jobs holds. Its key becomes `key`, which is specific to
+ * the hold. Otherwise the job would stand in for those of other requests, and delay them too. */
+static void apply_hold(const struct job_hold *hold, struct job_options *o,
+                       char key[2 * sizeof(uint64_t) + 1])
+{
+    o->due_ms = o->due_ms > hold->until_ms ? o->due_ms : hold->until_ms;
+    if (o->key.len > 0) {
+        uint64_t hash = hash64_seed(o->key.data, o->key.len, hold->until_ms);
+        hash_put_hex(&hash, sizeof hash, key);
+        o->key = span_make(key, 2 * sizeof hash);
+    }
+}
+
+/* Appends a job to the list that tx:hold_jobs returns. [-0, +0] */
+static void list_held_job(lua_State *L, const struct job_queue *q, struct span id)
+{
+    const struct job_hold *hold = &vm_of(L)->job_hold;
+    lua_rawgetp(L, LUA_REGISTRYINDEX, hold);
+    lua_createtable(L, 0, 3);
+    vm_push_span(L, q->owner);
+    lua_pushliteral(L, "/");
+    vm_push_span(L, q->name);
+    lua_concat(L, 3);
+    lua_setfield(L, -2, "queue");
+    vm_push_span(L, id);
+    lua_setfield(L, -2, "id");
+    if (hold->owed_entry != 0) {
+        lua_pushinteger(L, hold->owed_entry);
+        lua_setfield(L, -2, "entry");
+    }
+    lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
+    lua_pop(L, 1);
+}
+
 /* Adds a job to the queue `q`, with the data at stack index 3 and the options at index 4. Pushes
  * the job's ID and true. If a job with the same `key` option exists already, pushes that job's ID
  * and false instead. [-0, +2] */
@@ -156,7 +191,12 @@ static int enqueue(lua_State *L, const struct job_queue *q)
     struct policy *p = vm_of(L);
     struct store *s = store_with_jobs(L);
     lua_settop(L, 4);
-    const struct job_options o = read_options(L, 4);
+    struct job_options o = read_options(L, 4);
+    const bool is_held = p->job_hold.until_ms != 0;
+    char held_key[2 * sizeof(uint64_t) + 1];
+    if (is_held) {
+        apply_hold(&p->job_hold, &o, held_key);
+    }
     struct span existing_id = o.key.len > 0 ? jobs_key_holder(s, q, o.key) : SPAN_EMPTY;
     if (existing_id.len > 0) {
         vm_push_span(L, existing_id);
@@ -183,6 +223,9 @@ static int enqueue(lua_State *L, const struct job_queue *q)
                               .request = o.key,
                               .number = o.attempts };
     do_effect(L, &f);
+    if (is_held) {
+        list_held_job(L, q, f.id);
+    }
     vm_push_span(L, f.id);
     lua_pushboolean(L, 1);
     return 2;
@@ -249,6 +292,29 @@ static int tx_job_add(lua_State *L)
 {
     const struct job_queue q = check_queue(L, /*allow_groups=*/false);
     return enqueue(L, &q);
+}
+
+/* tx:hold_jobs(until_ms, f, ...) calls f(...), and returns the jobs that were added meanwhile. */
+static int tx_hold_jobs(lua_State *L)
+{
+    enum { UNTIL_ARG = 2, FUNCTION_ARG };
+    struct job_hold *hold = &vm_of(L)->job_hold;
+    object_check_tx(L);
+    lua_Integer until_ms = vm_check_integer(L, UNTIL_ARG, "the time");
+    luaL_argcheck(L, until_ms > 0 && (uint64_t)until_ms <= JOB_TIME_MS_MAX, UNTIL_ARG,
+                  "out of range");
+    luaL_checktype(L, FUNCTION_ARG, LUA_TFUNCTION);
+    if (hold->until_ms != 0) {
+        return luaL_error(L, "calls of tx:hold_jobs cannot be nested");
+    }
+    lua_newtable(L);
+    lua_pushvalue(L, -1);
+    lua_rawsetp(L, LUA_REGISTRYINDEX, hold);
+    lua_replace(L, UNTIL_ARG);
+    *hold = (struct job_hold){ .until_ms = (uint64_t)until_ms };
+    int status = lua_pcall(L, lua_gettop(L) - FUNCTION_ARG, 0, 0);
+    hold->until_ms = 0;
+    return status == LUA_OK ? 1 : lua_error(L);
 }
 
 /* tx:job_queues() lists the queues that have jobs. */
@@ -344,8 +410,7 @@ static int tx_job_fail(lua_State *L)
 }
 
 const luaL_Reg tx_job_methods[] = {
-    { "enqueue", tx_enqueue },       { "job_add", tx_job_add },
-    { "job_queues", tx_job_queues }, { "job", tx_job },
-    { "job_list", tx_job_list },     { "job_change", tx_job_change },
-    { "job_fail", tx_job_fail },     { NULL, NULL },
+    { "enqueue", tx_enqueue },   { "job_add", tx_job_add },     { "job_queues", tx_job_queues },
+    { "job", tx_job },           { "job_list", tx_job_list },   { "job_change", tx_job_change },
+    { "job_fail", tx_job_fail }, { "hold_jobs", tx_hold_jobs }, { NULL, NULL },
 };

@@ -123,6 +123,12 @@ struct job_counters {
     uint32_t sequence, enqueued;
 };
 
+/* What is known about new jobs while tx:hold_jobs runs. */
+struct job_hold {
+    uint64_t until_ms;   /* No new job is due before this time. It is 0 outside tx:hold_jobs. */
+    uint32_t owed_entry; /* The ledger entry of the owed refund whose hooks are running, or 0. */
+};
+
 /* Records the last time that an order was split without running the `split` hook. This happens when
  * only some seats of a hold are released. The engine moves those seats to a new order, and then
  * releases the new order. */
@@ -174,6 +180,8 @@ struct policy {
     struct pregenerated_ids pregenerated;
     struct user_table user_table;
     struct job_counters jobs;
+    struct job_hold job_hold;
+    bool defers_settling; /* tx:reinstate is adding tickets, and settles the payments afterward. */
     struct unhooked_split unhooked_split;
     struct code_effects code_effects;
     struct schedule schedule;

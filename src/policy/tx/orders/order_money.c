@@ -97,7 +97,11 @@ void money_record(lua_State *L, const struct effect *f)
     object_push_order(L, f->id);
     money_push_entry(L, serial);
     /* The hook's arguments are the order at top + 1 and the ledger entry at top + 2. */
+    struct job_hold *hold = &vm_of(L)->job_hold;
+    uint32_t outer_entry = hold->owed_entry;
+    hold->owed_entry = f->code == LEDGER_REFUND_OWED ? serial : 0;
     hooks_run(L, hook, top + 1, NULL, top + 2);
+    hold->owed_entry = outer_entry;
     lua_settop(L, top);
 }
 
@@ -326,7 +330,7 @@ void money_settle(lua_State *L, struct span id, int64_t price_before)
 {
     struct store *s = vm_store(L);
     const struct order *o = order_in_ledger(s, id);
-    if (o == NULL) {
+    if (o == NULL || vm_of(L)->defers_settling) {
         return;
     }
     struct ledger_account account = order_account(s, o);

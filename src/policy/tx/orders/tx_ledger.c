@@ -3,11 +3,13 @@
 
 #include "policy/response/response_json.h"
 #include "policy/rules/rules.h"
+#include "policy/rules/ticket_changes.h"
 #include "policy/tx/orders/field_changes.h"
 #include "policy/tx/orders/order_money.h"
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
+#include "store/order_fields.h"
 
 #define LEDGER_PAGE_MAX 1000 /* The maximum number of entries in one page of tx:ledger_page. */
 
@@ -454,35 +456,116 @@ static void notify_hook(lua_State *L, enum hook hook, struct span id)
     }
 }
 
-/* Implements tx:reinstate(order, event, kept), which undoes a cancellation that the command
- * `remove-event` made. A cancelled order is booked again. `kept` is the amount that the venue
- * retained as cancellation fees. Those fees and any unpaid refund are credited to the order as
- * payment. */
+/* Makes the cancelled order `id` held until `held_until_ms`, or booked if that is 0. All of its
+ * events still exist. */
+static void revive(lua_State *L, struct span id, uint64_t held_until_ms)
+{
+    const struct order *o = vm_order(L, id);
+    if (store_feature_level(vm_store(L)) < 4) {
+        vm_rejectf(L, ERR_CONFLICT, "a node runs a version that cannot undo a cancellation");
+    }
+    if (o->status != ORDER_CANCELLED || (held_until_ms == 0) != (o->booked_ms != 0)) {
+        vm_rejectf(L, ERR_CONFLICT, "order %.*s is not a cancelled %s", SPAN_ARG(id),
+                   held_until_ms == 0 ? "booking" : "hold");
+    }
+    const struct effect f = { .kind = EFFECT_ORDER_PUT,
+                              .id = id,
+                              .customer = order_customer(o),
+                              .places = o->places,
+                              .places_count = o->places_count,
+                              .code = held_until_ms != 0 ? ORDER_HELD : ORDER_BOOKED,
+                              .price = o->price,
+                              .time_ms = o->booked_ms,
+                              .first_held_ms = o->first_held_ms,
+                              .until_ms = held_until_ms,
+                              .fields = order_fields(o),
+                              .text = order_metadata(o),
+                              .version = o->policy,
+                              .unjudged = o->unjudged,
+                              .overbook = o->overbook,
+                              .late = true };
+    do_effect(L, &f);
+}
+
+/* Calls the function at `index`, during which price changes cause no payment or refund. */
+static void call_without_settling(lua_State *L, int index)
+{
+    struct policy *p = vm_of(L);
+    bool deferred = p->defers_settling;
+    lua_pushvalue(L, index);
+    p->defers_settling = true;
+    int status = lua_pcall(L, 0, 0, 0);
+    p->defers_settling = deferred;
+    if (status != LUA_OK) {
+        lua_error(L);
+    }
+}
+
+struct reinstate_options {
+    lua_Integer held_until_ms;
+    bool unpaid;
+};
+
+/* Reads the optional table of options at `index`, and replaces it with its `add_places`, or nil. */
+static struct reinstate_options read_reinstate_options(lua_State *L, int index)
+{
+    enum { OPTION_HELD_UNTIL, OPTION_UNPAID, OPTION_ADD_PLACES };
+    static const char *const names[] = { "held_until", "unpaid", "add_places", NULL };
+    struct reinstate_options options = { 0 };
+    if (lua_isnil(L, index)) {
+        return options;
+    }
+    luaL_checktype(L, index, LUA_TTABLE);
+    lua_pushnil(L);
+    for (int i; (i = vm_fields_next(L, index, names, "tx:reinstate")) >= 0; lua_pop(L, 1)) {
+        if (i == OPTION_HELD_UNTIL) {
+            options.held_until_ms = vm_check_integer(L, -1, names[i]);
+        } else if (i == OPTION_UNPAID) {
+            options.unpaid = lua_toboolean(L, -1);
+        }
+    }
+    luaL_argcheck(L, options.held_until_ms >= 0, index, "held_until is out of range");
+    lua_getfield(L, index, names[OPTION_ADD_PLACES]);
+    lua_replace(L, index);
+    return options;
+}
+
+/* Implements tx:reinstate(order, event, kept[, options]), which undoes the
+ * cancellation of an event's tickets. lua/usher/types/tx.lua describes the arguments. */
 static int do_reinstate(lua_State *L)
 {
+    enum { ORDER_ARG = 2, EVENT_ARG, KEPT_ARG, OPTIONS_ARG, ADD_PLACES = OPTIONS_ARG };
     object_check_tx(L);
+    lua_settop(L, OPTIONS_ARG);
+    const struct reinstate_options options = read_reinstate_options(L, OPTIONS_ARG);
     money_need_ledger(L);
-    const struct order *o = object_order(L, 2);
-    bool cancelled = o->status != ORDER_BOOKED;
-    lua_Integer kept = luaL_checkinteger(L, 4);
-    luaL_argcheck(L, kept >= 0 && kept <= PRICE_MAX, 4, "out of range");
-    /* Copy the order ID and the event ID to Lua strings, which stay valid if the store changes. */
+    const struct order *o = object_order(L, ORDER_ARG);
+    bool cancelled = !order_live(o) && !lua_isnil(L, EVENT_ARG);
+    lua_Integer kept = luaL_checkinteger(L, KEPT_ARG);
+    luaL_argcheck(L, kept >= -PRICE_MAX && kept <= PRICE_MAX, KEPT_ARG, "out of range");
+    /* Copy the IDs to Lua strings, which stay valid if the store changes. */
     vm_push_span(L, order_id(o));
-    vm_push_span(L, vm_check_event(L, 3)->id);
-    const struct effect f = { .kind = EFFECT_REINSTATE,
-                              .id = vm_to_span(L, -2),
-                              .id2 = vm_to_span(L, -1) };
-    if (cancelled) {
+    struct span id = vm_to_span(L, -1);
+    if (cancelled && store_order_field(vm_store(L), o, ORDER_REMOVED_PLACES).len > 0) {
+        vm_push_span(L, vm_check_event(L, EVENT_ARG)->id);
+        const struct effect f = { .kind = EFFECT_REINSTATE, .id = id, .id2 = vm_to_span(L, -1) };
         do_effect(L, &f);
+    } else if (cancelled) {
+        revive(L, id, (uint64_t)options.held_until_ms);
     }
-    money_record_sale(L, f.id, -kept); /* A negative amount waives the fees. */
-    money_withdraw_refunds(L, f.id);
+    if (!lua_isnil(L, ADD_PLACES)) {
+        call_without_settling(L, ADD_PLACES);
+    }
+    money_record_sale(L, id, -kept); /* A negative amount waives the fees. */
+    money_withdraw_refunds(L, id);
     /* Refund any overpayment. If the order is paid outside Usher, passing 0 as the previous price
      * also records the unpaid balance as paid. */
-    money_settle(L, f.id, 0);
+    money_settle(L, id, options.unpaid ? vm_order(L, id)->price : 0);
     if (cancelled) {
-        notify_hook(L, HOOK_TAKE, f.id);
-        notify_hook(L, HOOK_BOOKED, f.id);
+        notify_hook(L, HOOK_TAKE, id);
+    }
+    if (cancelled && options.held_until_ms == 0) {
+        notify_hook(L, HOOK_BOOKED, id);
     }
     return 0;
 }
@@ -490,6 +573,7 @@ static int do_reinstate(lua_State *L)
 static int tx_reinstate(lua_State *L) { return money_atomic(L, do_reinstate); }
 
 const luaL_Reg tx_ledger_methods[] = {
+    { "pin_tickets", tx_pin_tickets },
     { "reinstate", tx_reinstate },
     { "waive", tx_waive },
     { "pay", tx_pay },

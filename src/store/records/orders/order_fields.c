@@ -43,6 +43,8 @@ static const struct order_field_def definitions[ORDER_FIELDS_END] = {
         { "scanned_at", COLUMN_OPTIONAL_INT }, { "door", COLUMN_TEXT } } },
     [ORDER_PAYMENT_LOCK] = { "payment_lock", SHAPE_ROW, NOT_COPIED_BY_SPLIT, {
         { "expires_at", COLUMN_INT }, { "hold_expires_at", COLUMN_OPTIONAL_INT } } },
+    [ORDER_CANCELLED_TICKETS] = { "cancelled_tickets", SHAPE_LIST, PERSONAL | NOT_COPIED_BY_SPLIT, {
+        { "event", COLUMN_TEXT }, { "serial", COLUMN_INT }, { "tickets", COLUMN_JSON } } },
 };
 /* clang-format on */
 
