@@ -306,11 +306,14 @@ local function open_event(tx, req)
         deny { code = "CONFLICT", message = ("event '%s' belongs to a draft"):format(event.id),
             hint = ("set-production %s --status published"):format(attributes.production) }
     end
-    -- Remove the attributes `online_sale` and `production_draft` if they block online sales. Older Usher versions
-    -- ignore both attributes. On those versions, `helpers.productions` is nil.
-    local withheld = helpers.productions and (attributes.online_sale == "closed" or attributes.production_draft)
+    -- Remove the attributes that say that the event is not on sale. Older Usher versions ignore them. On those
+    -- versions, `helpers.productions` is nil.
+    local is_cancelled = attributes.cancelled == true
+    local withheld = helpers.productions
+        and (attributes.online_sale == "closed" or attributes.production_draft or is_cancelled)
     if event.status ~= "open" or withheld then
-        local text = withheld and merged(event, '{"online_sale":null,"production_draft":null}') or nil
+        local changes = '{"online_sale":null,"production_draft":null' .. (is_cancelled and ',"cancelled":null}' or "}")
+        local text = withheld and merged(event, changes) or nil
         tx:event_set(event, { open = true, attributes = text })
         audit.record(tx, "date", "opened", event.id)
     end
@@ -331,9 +334,9 @@ local function close_event(tx, req)
     return event
 end
 
---- Cancels all held and booked seats at an event, and returns the number of affected orders. An order that spans
---- several events keeps its seats at the other events.
-local function cancel_orders(tx, event)
+--- Cancels all held and booked seats at an event, and returns the number of affected orders and the preview of
+--- a dry run. An order that spans several events keeps its seats at the other events.
+local function cancel_orders(tx, event, now)
     local order_count, removal = 0, nil
     while true do
         -- Get the first page of the held and booked orders that still have seats at this event.
@@ -342,7 +345,7 @@ local function cancel_orders(tx, event)
         -- (`helpers.productions` exists) and on all other nodes (feature level 3).
         if #orders > 0 and not removal and helpers.productions and tx.feature_level >= 3 then
             -- Load the module only here. This file can also run on older Usher versions, which lack the module.
-            removal = require("engine.removed_events").begin(tx, event)
+            removal = require("engine.removed_events").begin(tx, event, now)
         end
         for _, order in ipairs(orders) do
             local seats_at_event = {}
@@ -360,40 +363,44 @@ local function cancel_orders(tx, event)
         end
         if #orders == 0 then break end
     end
-    if removal then removal.finish() end
-    return order_count
+    return order_count, removal and removal.finish()
 end
 
 --- Removes an event. If the event has more waiting customers than one transaction can delete, the event is only
 --- closed. The response then tells the client to repeat the command.
 local function remove_event(tx, req)
-    local id, cancelled = req.event.id, 0
+    local id, cancelled, preview = req.event.id, 0, nil
     if req.cancel_orders then
-        cancelled = cancel_orders(tx, req.event)
+        cancelled, preview = cancel_orders(tx, req.event, req.now)
     else
         local active = #tx:orders { event = req.event, status = "live" } -- Held or booked orders, up to LIST_MAX.
         if active > 0 then
             local at_least = active == helpers.LIST_MAX and "at least " or ""
+            local is_over = helpers.productions and (helpers.productions.ends_at(req.event) or math.huge) <= tx.now
             deny { code = "CONFLICT",
                 message = ("event '%s' has %s%d active order%s"):format(id, at_least, active,
                     active == 1 and "" or "s"),
-                hint = "use --cancel-orders to cancel them, or close-event to only stop the sale" }
+                hint = is_over and "the event is over, so keep it: cancelling its orders would refund its audience"
+                    or "use --cancel-orders to cancel and refund them, or close-event to only stop the sale" }
         end
     end
     local has_imports = helpers.productions and tx.feature_level >= 4
         and not require("engine.imports").clear(tx, req.event)
     if has_imports or not (waiting_list.clear(tx, req.event) and queue.clear(tx, req.event)) then
         if req.event.status == "open" then tx:event_set(req.event, { open = false }) end
-        return { event = id, removed = false, cancelled = cancelled, next = "remove-event " .. id }
+        return { event = id, removed = false, cancelled = cancelled, next = "remove-event " .. id, preview = preview }
     end
     local production = production_of(tx, req.event)
+    if helpers.productions and tx.feature_level >= 4 then
+        require("engine.removed_events").before_removing(tx, req.event)
+    end
     tx:event_remove(req.event)
     if production then
         helpers.productions.link(tx, production, id, nil) -- nil removes the event from the production.
         helpers.productions.save(tx, production)
     end
     audit.record(tx, "date", "removed", id) -- The audit trail calls an event a "date".
-    return { event = id, removed = true, cancelled = cancelled }
+    return { event = id, removed = true, cancelled = cancelled, preview = preview }
 end
 
 --- Implements `events`, which returns one page of events.
@@ -505,7 +512,8 @@ return {
         summary = "Open an event for sale",
         example = "open-event 1",
         description = [[Resumes the sale of a closed event, at the box office and online, or publishes an event that
-            was added with `--draft`. It has no effect on an event that is already open.]],
+            was added with `--draft`. It has no effect on an event that is already open. A cancelled event loses its
+            attribute `cancelled`, but its orders stay cancelled; `uncancel-event` would bring them back.]],
         args = { EVENT },
         errors = { NOTFOUND = "The event does not exist.", CONFLICT = "The event's production is a draft." },
         run = open_event,
@@ -539,13 +547,16 @@ return {
         example = "remove-event 1",
         description = [[Deletes an event with its waiting list and its queue. With `--cancel-orders`, an order that
             spans several events keeps its seats at the other events. If you use `--cancel-orders`, `restore-event` can
-            undo the removal for 7 days, so online payments are refunded only after those 7 days. If the event will not
-            take place, use `cancel-event` instead.
+            undo the removal for 7 days, so online payments are refunded only after those 7 days. Mails and other jobs
+            wait for 10 minutes. If the event will not take place, use `cancel-event` instead.
 
             A very long waiting list or queue takes several calls to delete. Until the last call, the event is closed
             and the response has `"removed": false`. Repeat the command until `removed` is true.]],
         args = { EVENT },
-        options = { { "cancel-orders", "bool", help = "first cancel all held and booked orders" } },
+        options = {
+            { "cancel-orders", "bool", help = "first cancel all held and booked orders" },
+            { "now", "bool", help = "with `--cancel-orders`, send the mails without waiting" },
+        },
         errors = {
             NOTFOUND = "The event does not exist.",
             CONFLICT = "The event has held or booked orders, and `--cancel-orders` is not given.",

@@ -1,10 +1,12 @@
 --- The box office's commands for unpaid reservations and for calling off an event: reserve and cancel-orders.
-local attempts = require "engine.payment_attempts"
 local audit = require "engine.audit"
+local deposits = require "engine.deposits"
+local event_orders = require "engine.event_orders"
 local helpers = require "engine.order_helpers"
 local overrides = require "engine.overrides"
 local plugins = require "engine.plugin_runner"
 local queue = require "usher.queue"
+local removed_events = require "engine.removed_events"
 local waiting_list = require "engine.waiting_list"
 
 --- Implements `reserve`, which holds seats until a fixed deadline. The policy's time limit for holds does not apply.
@@ -34,54 +36,69 @@ end
 local STEP_PERCENT = 30
 local STEP_ORDERS = 200 -- One transaction cancels at most this many orders, so that other requests need not wait long.
 
---- Cancels an order's tickets for one event. Everything that was paid for them, including fees, is recorded as a refund
---- that the customer is owed. The order's open payment attempts are closed first.
-local function cancel_order(tx, order, event)
-    for _, attempt in ipairs(attempts.list(tx, { order = order.id })) do
-        if attempt.status == "open" then attempts.close(tx, attempt, "expired") end
-    end
-    local at_event = {}
-    for _, place in ipairs(order.seats) do
-        if place.event == event then at_event[#at_event + 1] = place end
-    end
-    local places = #at_event < #order.seats and at_event or nil -- nil cancels the whole order.
-    -- `force` prevents the policy's hooks from rejecting the cancellation.
-    tx:finish(order, "cancelled", places, { refund_fees = true, owed = true, force = true })
-end
-
---- Closes the event and marks it as cancelled, unless that has been done.
-local function mark_cancelled(tx, event)
+--- Closes the event and marks it as cancelled, unless that has been done. If `waits` is true, the wait begins.
+local function mark_cancelled(tx, event, waits)
     if event.status == "open" or event.attributes.cancelled ~= true then
+        if waits then removed_events.begin_cancellation(tx, event) end
         local attributes = event.attributes_text ~= "" and event.attributes_text or nil
         tx:event_set(event, { open = false, attributes = helpers.merge_text(attributes, '{"cancelled":true}') })
         audit.record(tx, "date", "cancelled", event.id) -- "date" is the kind of audit entry that is used for events.
     end
 end
 
+--- Cancels the next batch of an event's orders and deposits, updates `response`, and returns the sum of the refunds.
+---@param removal? Removal The event's record, during the wait.
+local function cancel_batch(tx, event, removal, response)
+    local refund, first_after = 0, response.after
+    --- Calls a function of engine.event_orders for the order `id`, and returns whether it succeeded.
+    local function attempt(id, ...)
+        local done, result = tx:attempt(...)
+        if done then
+            refund = refund + result
+        else
+            table.insert(response.failed,
+                { order = id, error = tostring(type(result) == "table" and result.message or result) })
+        end
+        return done
+    end
+    local orders, more = tx:orders { event = event, status = "live", after = first_after, limit = STEP_ORDERS }
+    for _, order in ipairs(orders) do
+        -- Stop well before the transaction reaches its instruction limit or time limit. Always process at least
+        -- one order first.
+        if response.after ~= first_after and tx:used() >= STEP_PERCENT then return refund end
+        if attempt(order.id, event_orders.call_off, tx, removal, event, order) then
+            response.cancelled = response.cancelled + 1
+        end
+        response.after = order.id
+    end
+    if more then return refund end
+    for i, deposit in ipairs(deposits.of_event(tx, event)) do
+        local is_step_full = #orders + i > STEP_ORDERS or tx:used() >= STEP_PERCENT
+        if tx.dry_run then -- A dry run could not continue in another step.
+            refund = refund + deposit.amount
+        elseif is_step_full and (#orders > 0 or refund > 0) then
+            return refund
+        else
+            attempt(deposit.order, event_orders.refund_deposit, tx, removal, deposit)
+        end
+    end
+    response.done, response.after = true, nil
+    return refund
+end
+
 --- Implements `cancel-orders`, which cancels the next batch of an event's orders. The response says where to continue.
 local function cancel_orders(tx, req)
     local event = req.event
     local response = { event = event.id, cancelled = 0, failed = json.list(), done = false, after = req.after }
-    mark_cancelled(tx, event)
-    -- First delete the event's waiting list and its queue of buyers. If one call cannot delete all their entries,
-    -- return early. The next call continues the deletion.
-    if not (waiting_list.clear(tx, event) and queue.clear(tx, event)) then return response end
-    local orders, more = tx:orders { event = event, status = "live", after = req.after, limit = STEP_ORDERS }
-    for _, order in ipairs(orders) do
-        -- Stop well before the transaction reaches its instruction limit or time limit. Always process at least
-        -- one order first.
-        local made_progress = response.after ~= req.after
-        if made_progress and tx:used() >= STEP_PERCENT then return response end
-        local cancelled, problem = tx:attempt(cancel_order, tx, order, event)
-        if cancelled then
-            response.cancelled = response.cancelled + 1
-        else
-            table.insert(response.failed,
-                { order = order.id, error = tostring(type(problem) == "table" and problem.message or problem) })
-        end
-        response.after = order.id
-    end
-    if not more then response.done, response.after = true, nil end
+    mark_cancelled(tx, event, tx.feature_level >= 4 and not req.now)
+    -- First end any wait for --now, and delete the event's waiting list and its queue of buyers. If one call cannot do
+    -- all of that, the next call continues.
+    local is_ready = tx.dry_run or (not req.now or removed_events.release(tx, event.id))
+        and waiting_list.clear(tx, event) and queue.clear(tx, event)
+    local removal = removed_events.get(tx, event.id)
+    removal = removal and removal.exists and not req.now and removal or nil
+    response.restorable_until = removal and removed_events.restorable_until(removal)
+    if is_ready then response.preview = event_orders.preview(tx, event, cancel_batch(tx, event, removal, response)) end
     return response
 end
 
@@ -134,7 +151,10 @@ return {
         description = [[Closes the event and cancels up to 200 of its orders in one transaction. `cancel-event` repeats
             this command until `done` is true. See `cancel-event` for what happens to the orders.]],
         args = { EVENT },
-        options = { { "after", "string", meta = "ORDER", help = "the `after` of the previous step's response" } },
+        options = {
+            { "after", "string", meta = "ORDER", help = "the `after` of the previous step's response" },
+            { "now", "bool", help = "as for `cancel-event`" },
+        },
         errors = { NOTFOUND = "The event does not exist." },
         run = cancel_orders,
         again = function(_, req)

@@ -1,12 +1,14 @@
---- The command `restore-event`, which undoes `remove-event --cancel-orders`, and the command `removed-events`.
+--- The command `restore-event`, which undoes `cancel-event` or `remove-event --cancel-orders`, and the command
+--- `removed-events`.
 local audit = require "engine.audit"
-local code_uses = require "engine.code_uses"
+local event_orders = require "engine.event_orders"
 local helpers = require "engine.order_helpers"
 local house_seats = require "engine.house_seats"
 local removed_events = require "engine.removed_events"
 
 --- `restore-event` stops after using this percentage of the transaction's budget, and must then be called again.
 local USED_MAX = 40
+local ORDERS_MAX = 200 -- It also stops after this many orders, whose hooks can add only 1,000 jobs in one transaction.
 local LISTED_MAX = 50 -- The page size of `removed-events`. It is small because each row decodes the event's attributes.
 
 local function unless_empty(text) return text ~= "" and text or nil end
@@ -32,6 +34,14 @@ local function add_event(tx, removal)
     return event
 end
 
+--- Removes the mark of a cancelled event. The event is closed, like one that `add_event` recreates.
+local function unmark_event(tx, removal, event)
+    removal.open = removal.open or event.status == "open"
+    local attributes = helpers.merge_text(unless_empty(event.attributes_text), '{"cancelled":null}')
+    tx:event_set(event, { open = false, attributes = attributes })
+    audit.record(tx, "date", "uncancelled", event.id)
+end
+
 --- Blocks the seats that were blocked when the event was removed. If an entry of `blocked` has `release_ms`, the seat
 --- will be unblocked automatically `release_ms` milliseconds before the event starts.
 local function block_again(tx, event, blocked)
@@ -45,87 +55,41 @@ local function block_again(tx, event, blocked)
     end
 end
 
---- Deletes the refund that was added to the order when `event` was removed at the time `at`. Returns the amount of
---- non-refundable fees that was withheld from that refund.
-local function take_back_refund(tx, event, order, at)
-    local refunds = tx:order_field(order, "refunds") or {}
-    for i = #refunds, 1, -1 do -- Search from the newest refund to the oldest.
-        local refund = refunds[i]
-        -- A refund without `seats` covers the whole order.
-        if refund.at == at and (not refund.seats or refund.seats[1].event == event.id) then
-            table.remove(refunds, i)
-            tx:set_order_field(order, "refunds", refunds)
-            return refund.kept or 0
-        end
-    end
-    return 0
-end
-
---- Gives an order back the seats and standing tickets (`part.places`) that it lost when `event` was removed. This is
---- for an order that stayed active because it also has tickets for other events. The removal lowered the order's total
---- by `part.reduction`. That amount is added back, regardless of current prices.
-local function add_places(tx, event, order, part)
-    local restored_total = math.max(order.price + part.reduction, 0)
-    local places = table.move(order.seats, 1, #order.seats, 1, {})
-    for _, place in ipairs(part.places) do
-        if place.area then
-            places[#places + 1] = { event = event, type = place.type, area = place.label, count = place.count }
-        else
-            places[#places + 1] = { event = event, type = place.type, seat = place.label }
-        end
-    end
-    tx:reseat(order, places, { rules = false })
-    if order.price ~= restored_total then tx:amend(order, { price = restored_total }) end
-end
-
---- Restores the tickets and payments that an order lost when the event was removed. `part` is a record of the removal:
---- - `part.at` is the time of the removal.
---- - `part.places` is set if the order lost only some of its tickets.
---- - `part.codes` is set if the order had used promotion codes.
-local function restore_order(tx, event, order, part)
-    local withheld_fees = take_back_refund(tx, event, order, part.at)
-    if part.places then add_places(tx, event, order, part) end
-    tx:reinstate(order, event, withheld_fees)
-    if part.codes then code_uses.restore(tx, order, part.codes) end
-    -- Complimentary tickets are paid with the method "comp". Those payments were refunded when the event was removed,
-    -- so the restored order has an unpaid balance. Record a new "comp" payment for each of those refunds.
-    for _, entry in ipairs(order.balance > 0 and tx:ledger(order) or {}) do
-        if entry.kind == "refund" and entry.method == "comp" and entry.recorded_at == part.at then
-            tx:pay(order, { method = "comp", amount = math.min(entry.amount, order.balance) })
-        end
-    end
-end
-
---- Restores orders that were cancelled when the event was removed. Their IDs are in the list `part.orders`, or
+--- Restores orders that were cancelled with the event. Their IDs are in the list `part.orders`, or
 --- `part.order` is a single ID. Restored orders are counted in `result.orders`, and are listed in `result.unpaid` if
 --- money is due. Orders that cannot be restored are listed in `result.failed`.
-local function restore_orders(tx, event, part, result)
+local function restore_orders(tx, removal, event, part, result)
     for _, id in ipairs(part.orders or { part.order }) do
         local order = tx:order(id)
         local done, problem = false, "the order has been deleted"
-        if order then done, problem = tx:attempt(restore_order, tx, event, order, part) end
+        if order then done, problem = tx:attempt(event_orders.restore, tx, removal, event, order, part) end
         if not done then
             local message = type(problem) == "table" and problem.message or problem
             table.insert(result.failed, { order = id, message = message })
         else
-            result.orders = result.orders + 1
-            if order.balance > 0 then table.insert(result.unpaid, id) end
+            result.orders = result.orders + (part.deposit and 0 or 1)
+            if order.balance > 0 and order.status ~= "held" then table.insert(result.unpaid, id) end
         end
     end
 end
 
---- Implements `restore-event`, which brings back a removed event with its orders and blocked seats. If that does not
---- fit in one transaction, `next` in the response is the command that continues.
+--- Implements `restore-event`, which brings back a cancelled or removed event with its orders and blocked seats. If
+--- that does not fit in one transaction, `next` in the response is the command that continues.
 local function restore_event(tx, req)
     local removal, event = removed_events.get(tx, req.id), tx:event(req.id)
-    if not removal then
-        deny { code = "NOTFOUND", message = ("no event '%s' was removed with its orders in the last 7 days")
-            :format(req.id), hint = "an older removal needs `usher restore --until`" }
-    elseif event and not removal.restoring then
+    if not removal and event and event.attributes.cancelled == true then
+        deny { code = "NOTFOUND", message = ("the cancellation of event '%s' can no longer be undone"):format(req.id),
+            hint = "open-event puts it on sale again, without its orders" }
+    elseif not removal then
+        deny { code = "NOTFOUND", hint = "an older removal needs `usher restore --until`",
+            message = ("no event '%s' was cancelled in the last 10 minutes, or removed with its orders in the last 7 "
+                .. "days"):format(req.id) }
+    elseif event and not (removal.restoring or removal.exists) then
         deny { code = "CONFLICT", message = ("event '%s' exists"):format(req.id),
             hint = "remove it first, without --cancel-orders" }
     end
     ---@cast removal -nil
+    if event and not removal.restoring then unmark_event(tx, removal, event) end
     event = event or add_event(tx, removal)
     local result = { event = event.id, restored = false, orders = 0, failed = json.list(), unpaid = json.list() }
     repeat
@@ -139,8 +103,11 @@ local function restore_event(tx, req)
             result.restored = true
             return result
         end
-        if part.blocked then block_again(tx, event, part.blocked) else restore_orders(tx, event, part, result) end
-    until tx:used() >= USED_MAX
+        if part.at >= (removal.since or 0) then
+            if part.blocked then block_again(tx, event, part.blocked) end
+            restore_orders(tx, removal, event, part, result)
+        end
+    until tx:used() >= USED_MAX or result.orders >= ORDERS_MAX
     -- Mark the restore as unfinished. Without this flag, the next call of `restore-event` would fail because the event
     -- already exists.
     removal.restoring = true
@@ -157,7 +124,8 @@ local function list(tx, req)
         local attributes = json.decode(unless_empty(removed_events.attributes(tx, removal)) or "{}")
         local function text(name) return type(attributes[name]) == "string" and attributes[name] or nil end
         rows[i] = { event = removal.event, title = text "title", start = text "start", removed_at = removal.at,
-            restorable_until = removal.at + removed_events.WINDOW_MS }
+            restorable_until = removed_events.restorable_until(removal), cancelled = removal.cancelled,
+            production = text "production" }
     end
     return helpers.list(rows, last ~= nil, last and "removed-events --after " .. last)
 end
@@ -167,10 +135,11 @@ return {
         name = "removed-events", group = "events", kind = "transaction", access = "operator", read = "local",
         staff_role = "manager",
         since = "0.3.0", response = "(RemovedEvent|More)[]",
-        summary = "List the removed events that can be restored",
+        summary = "List the removed or cancelled events that can be restored",
         example = "removed-events",
-        description = [[Lists the events that `remove-event --cancel-orders` removed in the last 7 days, sorted by ID.
-            An event stays in the list until `restore-event` has restored all of it.]],
+        description = [[Lists the events that `remove-event --cancel-orders` removed in the last 7 days, and those
+            that `cancel-event` called off in the last 10 minutes, sorted by ID. An event stays in the list until
+            `restore-event` has restored all of it.]],
         options = { { "after", "string", meta = "EVENT", help = "continue the list after this event" } },
         run = list,
     },
@@ -184,11 +153,13 @@ return {
             settings, its blocked seats and its bookings. The bookings keep their IDs and ticket codes. Refunds for them
             that have not been paid out yet are no longer owed. Holds and the waiting list do not come back.
 
+            For an event that `cancel-event` called off, the command runs one step of `uncancel-event`.
+
             A large event takes several calls to restore, and stays closed until the last call. Repeat the command until
             `restored` is true.]],
         args = { { "id", "string", meta = "EVENT", help = "the removed event's ID" } },
         errors = {
-            NOTFOUND = "No such event was removed with its orders in the last 7 days, or its chart was removed.",
+            NOTFOUND = "`removed-events` does not list the event, or its chart was removed.",
             CONFLICT = "Another event has this ID.",
         },
         run = restore_event,

@@ -1,9 +1,9 @@
---- Remembers what `remove-event --cancel-orders` takes away, so that `restore-event` can bring it back.
+--- Remembers what `cancel-event` or `remove-event --cancel-orders` takes away, so that `restore-event` can bring it
+--- back.
 ---
---- Each removed event has one record with its settings, and further numbered records (parts) with its order IDs and
---- seats. The data is split into parts so that each record fits the size limit of a key-value entry. No record holds
---- personal data. Expired records are deleted when another event is removed.
-local code_uses = require "engine.code_uses"
+--- Each such event has one record with its settings, and further records (parts) with its order IDs and seats. The
+--- data is split into parts so that each record fits the size limit of a key-value entry. No record holds personal
+--- data. Expired records are deleted when another event is cancelled or removed.
 local helpers = require "engine.order_helpers"
 local house_seats = require "engine.house_seats"
 
@@ -12,45 +12,86 @@ local M = {}
 --- How long a removed event can be restored. Online refunds for its orders are delayed for the same time
 --- (usher/payments/refunds.lua).
 M.WINDOW_MS = 7 * 86400000
+--- How long a cancelled event can be restored, and how long a removed one can be restored without any mail.
+M.WAIT_MS = 10 * 60000
+--- Jobs are held this much longer, so that an undo at the last moment commits before they start.
+local JOBS_MARGIN_MS = 15000
 
 local RECORD, PART, ATTRIBUTES = "\1removed/", "\1removed-part/", "\1removed-attributes/"
 local PART_ITEMS = 100
 --- The deletion of expired records stops once the transaction has used this percentage of its budget.
 local CLEANUP_USED_MAX = 10
+local RELEASE_USED_MAX = 25
+--- A step stops after it has added this many jobs, to stay below the limit of 1,000 per transaction.
+M.STEP_JOBS = 500
 --- A removed event's attributes are stored in the event's record if they have at most this many bytes. Otherwise they
 --- are stored under a separate key. The limit leaves space for JSON escaping.
 local QUOTED_BYTES_MAX = 16000
 
 ---@class Removal
 ---@field event string
----@field at integer When the event was removed.
+---@field at integer When the event was removed or cancelled.
+---@field since? integer Older parts are left over from an earlier record.
+---@field cancelled? boolean The record is that of `cancel-event`.
+---@field exists? boolean The cancelled event has not been removed.
+---@field waits? boolean The jobs that the cancellation adds are held.
+---@field released? boolean The wait of a cancelled event was ended early.
 ---@field chart string
 ---@field attributes? string The attributes as JSON, unless they are long.
 ---@field ruleset string
 ---@field currency string
 ---@field open boolean
 ---@field parts integer The number of the last part.
----@field restoring? boolean The event has been added again, and parts are left.
+---@field restoring? boolean `restore-event` has begun, and parts are left.
 
 ---@class RemovalPart
 ---@field at integer
----@field orders? string[] Bookings that were cancelled.
----@field order? string A booking that lost only `places`, or that was cancelled and used `codes`.
+---@field orders? string[] Bookings that were cancelled, and need nothing but their IDs to be restored.
+---@field order? string Any other order. The fields below, except `blocked`, are about this order.
 ---@field codes? CodeUse[]
----@field places? { label: string, area?: boolean, count: integer, type?: string }[]
----@field reduction? integer The amount by which the total of `order` fell.
+---@field places? { label: string, area?: boolean, count: integer, type?: string, position?: integer }[] The tickets
+--- that the order lost, if it kept others.
+---@field reduction? integer The amount by which the order's total fell.
+---@field kept? integer The amount by which the fees that the venue keeps rose.
+---@field held_until? integer When the order would have expired, if it was a hold.
+---@field attempts? string[] The payment attempts that were open.
+---@field lock? table The order's field `payment_lock`.
+---@field cards? table<string, string> The result of gift_cards.of.
+---@field deposit? string The name of the deposit that was refunded. The order's tickets did not change.
+---@field late_payment? string A payment attempt whose money arrived during the wait.
+---@field jobs? HeldJob[]
 ---@field blocked? { seat: string, reason?: string, release_ms?: integer }[]
 
 local function part_prefix(id) return PART .. id .. "\1" end
 
---- Returns the record that was stored when the event `id` was removed, or nil if the event cannot be restored any more.
+--- Returns the key of an order's part. The parts of deposits sort after those of orders.
+local function order_key(event_id, order_id, deposit)
+    return part_prefix(event_id) .. (deposit and "p" .. order_id .. deposit or "o" .. order_id)
+end
+
+---@param removal Removal
+---@return integer
+function M.restorable_until(removal)
+    return removal.at + (removal.cancelled and not removal.restoring and M.WAIT_MS or M.WINDOW_MS)
+end
+
+--- Returns when the held jobs become due, or nil if they are not held or the wait is over.
+---@param tx Tx
+---@param removal? Removal
+---@return integer|nil
+function M.jobs_held_until(tx, removal)
+    local is_waiting = removal and removal.waits and tx.now < removal.at + M.WAIT_MS
+    return removal and is_waiting and removal.at + M.WAIT_MS + JOBS_MARGIN_MS or nil
+end
+
+--- Returns the record of the cancelled or removed event `id`, or nil if the event cannot be restored any more.
 ---@param tx Tx
 ---@param id string
 ---@return Removal|nil
 function M.get(tx, id)
     if #id > 128 then return nil end -- No event has such a long ID.
     local removal = tx:get(RECORD .. id)
-    local is_restorable = removal and removal.at + M.WINDOW_MS > tx.now
+    local is_restorable = removal and not removal.released and M.restorable_until(removal) > tx.now
     return is_restorable and removal or nil
 end
 
@@ -102,6 +143,32 @@ function M.take_part(tx, id)
     return part
 end
 
+--- Returns the part of one order, or nil.
+---@param tx Tx
+---@param removal Removal
+---@param order_id string
+---@return RemovalPart|nil
+function M.order_part(tx, removal, order_id) return tx:get(order_key(removal.event, order_id)) end
+
+--- Stores the part of one order.
+---@param tx Tx
+---@param removal Removal
+---@param part RemovalPart
+function M.put_order_part(tx, removal, part) tx:set(order_key(removal.event, part.order, part.deposit), part) end
+
+--- Adds held jobs to the stored part of an order, and returns that part.
+---@param tx Tx
+---@param removal Removal
+---@param order_id string
+---@param jobs HeldJob[]
+---@return RemovalPart
+function M.add_jobs(tx, removal, order_id, jobs)
+    local part = assert(M.order_part(tx, removal, order_id))
+    part.jobs = table.move(jobs, 1, #jobs, #(part.jobs or {}) + 1, part.jobs or {})
+    M.put_order_part(tx, removal, part)
+    return part
+end
+
 --- Timestamps and stores `part`, which is one batch of a removed event's orders or blocked seats. Increments the
 --- counter `removal.parts`, and uses the new value in the storage key.
 local function add_part(tx, removal, part)
@@ -110,8 +177,12 @@ local function add_part(tx, removal, part)
 end
 
 --- Splits a removed event's order IDs or blocked seats into batches of up to PART_ITEMS, and stores each as one part.
+--- The caller must store `removal` afterward.
+---@param tx Tx
+---@param removal Removal
 ---@param field "orders"|"blocked" The field of RemovalPart that holds the batch.
-local function add_list(tx, removal, field, items)
+---@param items any[]
+function M.add_list(tx, removal, field, items)
     for first = 1, #items, PART_ITEMS do
         local last = math.min(first + PART_ITEMS - 1, #items)
         local batch = table.move(items, first, last, 1, {})
@@ -133,61 +204,112 @@ local function blocked_seats(tx, event)
     return blocked
 end
 
---- Starts recording the removal of an event that has active orders, and returns a recorder. Call `recorder.cancel` for
---- each order, passing the order's tickets for this event. Then call `recorder.finish`. The event gets the attribute
---- `removed_until`, which tells hooks that the event can still be restored.
----@param tx Tx
----@param event Event
----@return { cancel: fun(order: Order, places: Place[]), finish: fun() }
-function M.begin(tx, event)
+--- Returns a new record with the event's settings.
+---@return Removal
+local function new_record(tx, event, waits)
     for _, key in ipairs(tx:keys(RECORD)) do -- Delete the records of removals that can no longer be undone.
         local id = key:sub(#RECORD + 1)
         if tx:used() < CLEANUP_USED_MAX and not M.get(tx, id) then M.delete(tx, id) end
     end
     local earlier = M.get(tx, event.id)
     -- Delete the record of an earlier removal of this event, unless its orders and seats are still being restored.
-    if not (earlier and earlier.restoring) then M.delete(tx, event.id) end
+    local continues = earlier and earlier.restoring
+    if not continues then M.delete(tx, event.id) end
     local removal = { event = event.id, at = tx.now, chart = event.chart, attributes = event.attributes_text,
-        ruleset = event.ruleset, currency = event.currency, open = event.status == "open",
-        parts = earlier and earlier.parts or 0 } -- `parts` counts the stored batches of orders and blocked seats.
-    local attributes_json = event.attributes_text ~= "" and event.attributes_text or nil
+        ruleset = event.ruleset, currency = event.currency, open = event.status == "open", waits = waits or nil,
+        since = not continues and tx.now or nil, parts = earlier and earlier.parts or 0 }
     -- Store long attributes under a separate key, because they might not fit into the record.
-    if attributes_json and #attributes_json > QUOTED_BYTES_MAX then
+    if #event.attributes_text > QUOTED_BYTES_MAX then
         removal.attributes = nil
-        tx:set(ATTRIBUTES .. event.id, json.decode(attributes_json))
+        tx:set(ATTRIBUTES .. event.id, json.decode(event.attributes_text))
     end
-    add_list(tx, removal, "blocked", blocked_seats(tx, event))
+    return removal
+end
+
+--- Starts the wait of an event that is about to be marked as cancelled. It needs feature level 4.
+---@param tx Tx
+---@param event Event
+function M.begin_cancellation(tx, event)
+    local removal = new_record(tx, event, true)
+    removal.cancelled, removal.exists = true, true
+    M.put(tx, removal)
+end
+
+--- Starts recording the removal of an event that has active orders. The event gets the attribute `removed_until`, which
+--- tells hooks that the event can still be restored. Policies with a copy of `remove-event` call this function too.
+---@param tx Tx
+---@param event Event
+---@param now? boolean Whether the jobs start at once.
+---@return RemovalRecorder
+function M.begin(tx, event, now)
+    local removal = new_record(tx, event, tx.feature_level >= 4 and not now)
+    M.add_list(tx, removal, "blocked", blocked_seats(tx, event))
     -- Try to add the attribute `removed_until`. If the attributes would become too large, remove the event without it.
     tx:attempt(function()
         local patch = ('{"removed_until":%d}'):format(tx.now + M.WINDOW_MS)
-        tx:event_set(event, { attributes = helpers.merge_text(attributes_json, patch) })
+        local attributes = event.attributes_text ~= "" and event.attributes_text or nil
+        tx:event_set(event, { attributes = helpers.merge_text(attributes, patch) })
     end)
+    return require("engine.event_orders").recorder(tx, event, removal) -- That module requires this one.
+end
 
-    local cancelled, recorder = {}, {}
-    function recorder.cancel(order, places)
-        local booked, price = order.status == "booked", order.price
-        local partial = #places < #order.seats -- True if the order also has tickets for other events.
-        local codes = code_uses.of(tx, order)
-        order = tx:finish(order, "cancelled", partial and places or nil)
-        if not booked then return end -- Holds are not restored.
-        if not partial then -- To restore a whole order, only its ID and its promotion or voucher codes are needed.
-            if #codes > 0 then return add_part(tx, removal, { order = order.id, codes = codes }) end
-            cancelled[#cancelled + 1] = order.id
-            return
+--- Keeps the cancellation of an event undoable although the event is about to be removed.
+---@param tx Tx
+---@param event Event
+function M.before_removing(tx, event)
+    local removal = M.get(tx, event.id)
+    if not (removal and removal.exists) then return end
+    removal.exists = nil
+    M.add_list(tx, removal, "blocked", blocked_seats(tx, event))
+    M.put(tx, removal)
+end
+
+--- Ends the wait of a cancelled event, if it has one, and lets its held jobs start. Returns false if jobs are left for
+--- another transaction.
+---@param tx Tx
+---@param id string
+---@return boolean done
+function M.release(tx, id)
+    local removal = tx:get(RECORD .. id)
+    local held_until = removal and removal.exists and M.jobs_held_until(tx, removal)
+    if not held_until then return true end
+    removal.released = true
+    M.put(tx, removal)
+    local count = 0
+    while count < M.STEP_JOBS and tx:used() < RELEASE_USED_MAX do
+        local part = M.take_part(tx, id)
+        if not part then
+            M.delete(tx, id)
+            return true
         end
-        local saved = {}
-        for i, place in ipairs(places) do
-            saved[i] = { label = place.label, area = place.area and true, count = place.count, type = place.type }
+        for _, held in ipairs(part.jobs or {}) do
+            local job = tx:job(held.queue, held.id, true)
+            if job and job.due_at == held_until then
+                tx:job_change(job.queue, "drop", job.id)
+                tx:job_add(job.queue, job.data, { attempts = job.attempts })
+                count = count + 1
+            end
         end
-        -- Store the price reduction instead of the order's old price, because the order can change again before the
-        -- event is restored.
-        add_part(tx, removal, { order = order.id, places = saved, reduction = price - order.price })
     end
-    function recorder.finish()
-        add_list(tx, removal, "orders", cancelled)
-        M.put(tx, removal)
+    return false
+end
+
+--- Calls `refund`, which records that the money of a payment attempt must go back because it cannot pay for `order`.
+--- If the order lost tickets in a cancellation that can still be undone, the refund waits with the others.
+---@param tx Tx
+---@param order Order
+---@param attempt_id string
+---@param refund fun()
+function M.refund_late_payment(tx, order, attempt_id, refund)
+    for _, removal in ipairs((M.list(tx, nil, helpers.LIST_MAX))) do
+        local held_until = M.jobs_held_until(tx, removal)
+        if held_until and M.order_part(tx, removal, order.id) then
+            local part = M.add_jobs(tx, removal, order.id, tx:hold_jobs(held_until, refund))
+            part.late_payment = attempt_id
+            return M.put_order_part(tx, removal, part)
+        end
     end
-    return recorder
+    refund()
 end
 
 return M

@@ -24,7 +24,7 @@ local PAGES = {
     { "guides/scripts", 2, manual.CINEMA },
     { "guides/season", 11 },
     { "guides/test-policy", 7 },
-    { "guides/undo-removal", 4 },
+    { "guides/undo-removal", 8 },
     { "guides/waiting-list", 6 },
     { "guides/waiting-room", 12 },
     { "guides/write-policy", 10, manual.CINEMA },

@@ -175,6 +175,18 @@ describe("restore-event", function()
         end
     end)
 
+    it("counts a voucher once for parts of a split order that belong to different customers", function()
+        local h = house()
+        local id = h:grants "book 1 ann A1 A2 A3 --code ONCE".order
+        h:grants(("give %s bob"):format(h:grants(("split %s A2"):format(id)).orders[2].order))
+        h:grants(("give %s cy"):format(h:grants(("split %s A3"):format(id)).orders[2].order))
+        h:grants "remove-event 1 --cancel-orders"
+        h:grants("restore-event 1", { orders = 3 })
+        h:refuses("book 2 dee A1 --code ONCE", { code = "CONFLICT" })
+        h:grants "remove-event 1 --cancel-orders"
+        h:grants "book 2 dee A1 --code ONCE"
+    end)
+
     it("does not restore a booking whose voucher was used again", function()
         local h = house()
         local id = h:grants "book 1 ann A1 --code ONCE".order

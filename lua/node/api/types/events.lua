@@ -55,11 +55,13 @@ object("Area", "A general admission area at one event.", {
     { "booked", "integer", "The number of booked places." },
 })
 
-object("RemovedEvent", "A removed event that can be restored.", {
+object("RemovedEvent", "A removed or cancelled event that can be restored.", {
     EVENT,
     { "title?", "string", "The event's attribute `title`." },
     { "start?", "string", "The event's attribute `start`." },
-    { "removed_at", "time", "When the event was removed." },
+    { "removed_at", "time", "When the event was removed or cancelled." },
+    { "cancelled?", "boolean", "True if `cancel-event` called the event off." },
+    { "production?", "string", "The event's attribute `production`." },
     { "restorable_until", "time", "The time until which `restore-event` can bring the event back." },
 })
 
@@ -83,7 +85,23 @@ object("EventRemoved", "The result of removing an event.", {
     { "removed", "boolean", "False if the command must be repeated to finish." },
     { "cancelled?", "integer", "The number of orders that were cancelled." },
     { "next?", "string", "The command that continues the removal." },
+    { "preview?", "CancellationPreview", "For a dry run with `--cancel-orders`, what would be refunded." },
     INDEX,
+})
+
+object("CancellationPreview", "What a dry run found out about the cancellation of an event's orders.", {
+    { "refund", "money", "The sum of the refunds." },
+    { "currency?", "string", "The event's currency." },
+    { "title?", "string", "The event's attribute `title`." },
+    { "start?", "string", "The event's attribute `start`." },
+    { "over", "boolean", "Whether the event has ended." },
+})
+
+object("CancellationUndone", "The result of undoing the cancellation of one or more events.", {
+    { "events", "string[]", "The IDs of the events." },
+    { "orders", "integer", "The number of orders that were restored." },
+    { "failed", "OrderNotRestored[]", "The orders that could not be restored." },
+    { "unpaid", "string[]", "The restored bookings with a balance." },
 })
 
 object("ChartChange", "A dry run's preview of how a change of chart would affect an event's occupied seats.", {
