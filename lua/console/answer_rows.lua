@@ -25,12 +25,13 @@ local function sorted_keys(t)
 end
 
 local CODE_TIMES, PLACE_TIMES = { from = true, to = true }, { opens = true, until_ms = true }
-local ROOM_TIMES = { now = true, opens = true }
+local ROOM_TIMES, UNDO_TIMES = { now = true, opens = true }, { restorable_until = true }
 
 -- Maps a command to the fields of its response that hold a time. Other commands may use these names for other data.
 local TIME_FIELDS = {
     webhooks = { next = true }, key = { created = true }, scripts = { loaded = true }, policy = { now = true },
-    codes = CODE_TIMES, ["set-code"] = CODE_TIMES, ["removed-events"] = { restorable_until = true },
+    codes = CODE_TIMES, ["set-code"] = CODE_TIMES, ["removed-events"] = UNDO_TIMES,
+    ["cancel-event"] = UNDO_TIMES, ["cancel-orders"] = UNDO_TIMES, ["cancel-production"] = UNDO_TIMES,
     join = PLACE_TIMES, place = PLACE_TIMES, ["waiting-room"] = ROOM_TIMES, ["set-waiting-room"] = ROOM_TIMES,
 }
 

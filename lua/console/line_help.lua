@@ -407,19 +407,26 @@ end
 
 -- The commands that an interactive user must confirm. Each entry describes the command's effect for the prompt. WHAT in
 -- the description is replaced by the command's first argument. If `option` is set, the command needs confirmation only
--- when that option is given.
+-- when that option is given. With `dry_run`, the result of a dry run is shown before the prompt.
 local DANGEROUS = {
-    ["remove-event"] = { "cancel every order of event WHAT and remove it", option = "cancel-orders" },
+    ["remove-event"] = { "cancel every order of event WHAT and remove it", option = "cancel-orders", dry_run = true },
+    ["cancel-event"] = { "call off event WHAT and refund its buyers", dry_run = true },
+    ["cancel-orders"] = { "call off event WHAT and refund its buyers", dry_run = true },
+    ["cancel-production"] = { "call off the remaining dates of WHAT and refund their buyers", dry_run = true },
     forget = { "erase the personal data of customer WHAT from all their orders" },
     ["forget-email"] = { "erase the personal data of customer WHAT from all their orders" },
-    ["remove-node"] = { "remove WHAT from the cluster" },
-    ["replace-node"] = { "permanently remove WHAT from the cluster" },
+    ["remove-node"] = { "remove WHAT from the cluster", dry_run = true },
+    ["replace-node"] = { "permanently remove WHAT from the cluster", dry_run = true },
     drain = { "move leadership and clients away from this node" },
 }
 
 -- The options whose value is skipped when looking for a dangerous command's first argument. They are listed here
 -- because the command definitions are not available when a command is run from the shell.
-local DANGEROUS_OPTIONS = { args = { { name = "timeout", option = true, type = "duration" } } }
+local DANGEROUS_OPTIONS = { args = { { name = "timeout", option = true, type = "duration" },
+    { name = "after", option = true, type = "string" } } }
+
+--- Returns the entry of DANGEROUS for a command's name as it was typed, or nil.
+local function danger_of(name) return DANGEROUS[(name or ""):lower():gsub("^usher:", "")] end
 
 --- Parses a command that might need confirmation, such as `drain`. Returns the first positional argument, and the set
 --- of option names that appear in `words`.
@@ -451,7 +458,7 @@ function M.confirm(line)
     -- Some commands define their own option --yes. For those, the console does not prompt and does not remove --yes.
     local defines_yes
     for _, argument in ipairs(definition.args) do defines_yes = defines_yes or argument.name == "yes" end
-    local danger = DANGEROUS[definition.name]
+    local danger = danger_of(definition.name)
     for i = 2, #words do
         if words[i] == "--yes" and not defines_yes then
             -- Remove the first --yes. The frontier pattern %f requires white space or the end of the line after it.
@@ -466,7 +473,7 @@ end
 --- Returns a confirmation prompt if the shell arguments `words` form a dangerous command, and otherwise nil. If `words`
 --- includes --yes, returns nil and the index of --yes as a string, so that the caller can remove that argument.
 function M.confirm_words(words)
-    local danger = DANGEROUS[words[1]:lower()]
+    local danger = danger_of(words[1])
     -- `install-plugin` needs no prompt here. The command has its own option --yes, which the caller must not remove.
     if words[1]:lower():find "install%-plugin$" then return nil end
     for i = 2, #words do
@@ -486,7 +493,7 @@ local function has_argument(words, word)
 end
 
 --- Decides how the console asks the user to confirm a command. `words` is the command line as a list. Returns:
---- - "show" if the console should first do a dry run, to show how the command would affect the quorum.
+--- - "show" if the console should first do a dry run, to show what the command would do.
 --- - "none" if the command is harmless and needs no confirmation.
 --- - nil for the usual prompt.
 function M.before_words(words)
@@ -494,7 +501,8 @@ function M.before_words(words)
     if has_argument(words, "--yes") then return nil end -- The caller skips the confirmation prompt for --yes.
     if has_argument(words, "--dry-run") then return "none" end
     if name == "drain" and dangerous_arguments(words) == "off" then return "none" end -- `drain off` is harmless.
-    return (name == "remove-node" or name == "replace-node") and "show" or nil
+    local danger = danger_of(name)
+    return danger and danger.dry_run and confirmation_prompt(danger, words) and "show" or nil
 end
 
 --- Decides how to ask for confirmation of a console line. Returns "show" if the console should first show a dry run,

@@ -1,6 +1,7 @@
 --- Formats decoded responses as a table, JSON, Lua or CSV. It runs in the client and has no side effects.
 local amounts = require "console.amounts"
 local answer_rows = require "console.answer_rows"
+local cancellation_text = require "console.cancellation_text"
 local csv = require "console.csv"
 local seat_map = require "console.seat_map"
 local width = require "console.text_width"
@@ -169,6 +170,9 @@ local function suggest_next_command(value)
         return ("explain %s, or cancel %s"):format(value.order, value.order)
     elseif value.order and first and first.event then
         return ("seats %s --full"):format(first.event)
+    elseif value.restorable_until and value.failed_count then
+        return ("to undo this before any refund or mail leaves: uncancel-%s %s")
+            :format(value.event and "event" or "production", value.event or value.production)
     elseif value.removed and value.event then
         return "events"
     elseif value.event and value.status and value.counts then
@@ -344,6 +348,8 @@ local function as_table(context, value, columns)
     if type(value) == "string" then return wrap_text(context, value) end
     if value == nil then return "nil" end
     if type(value) ~= "table" then return cell(context, "", value) end
+    local cancellation = cancellation_text(value)
+    if cancellation then return wrap_text(context, cancellation) end
     if answer_rows.is_seat_map(value) then return seats(context, value) end
     if answer_rows.is_price_list(value) and #value.prices + #value.charges == 0 then
         return wrap_text(context, "no prices: the policy has no `price` for this event, so its seats cost nothing")

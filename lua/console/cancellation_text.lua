@@ -1,0 +1,34 @@
+--- Describes for a terminal what a dry run of `cancel-event`, its siblings or `remove-event --cancel-orders` found.
+local money = require "usher.money"
+
+local function is_preview(value)
+    return type(value) == "table" and type(value.preview) == "table" and value.event and value.cancelled
+        and math.type(value.preview.refund) == "integer"
+end
+
+local function summary(orders, refund, currency)
+    return ("%d order%s, with refunds of %s%s"):format(orders, orders == 1 and "" or "s",
+        money.decimal(refund, currency), currency and " " .. currency or "")
+end
+
+local function describe(result)
+    local preview, details = result.preview, {}
+    details[#details + 1] = preview.title
+    details[#details + 1] = preview.start
+    return ("%s%s: %s%s%s"):format(result.event, details[1] and (" (%s)"):format(table.concat(details, ", ")) or "",
+        summary(result.cancelled, preview.refund, preview.currency), result.done == false and " in this step" or "",
+        preview.over and "\nThis date is over. Cancelling it refunds its audience." or "")
+end
+
+---@param value table A response.
+---@return string|nil text Nil if the response is not such a dry run.
+return function(value)
+    if is_preview(value) then return describe(value) end
+    local events = value.production and value.events
+    if type(events) ~= "table" or not is_preview(events[1]) then return nil end
+    local lines, refund = {}, 0
+    for i, result in ipairs(events) do lines[i], refund = describe(result), refund + result.preview.refund end
+    -- The dates of a production share a price list, and so a currency.
+    lines[#lines + 1] = "In total: " .. summary(value.cancelled, refund, events[1].preview.currency)
+    return table.concat(lines, "\n")
+end
