@@ -140,7 +140,9 @@ exports.keyboard = async (tools) => {
     await result("The online sale was stopped.");
     await press("button", "Change Fri, 2 Apr 2032, 20:00");
     await press("button", "Cancel this date");
-    await page.getByText("This cannot be undone.").waitFor();
+    await page.getByText(/^This affects 1 order, with refunds of £\d+\.\d\d\.$/).waitFor();
+    await page.getByText("Until then, you can undo the cancellation.").waitFor();
+    await inspect(page, "cancel-date");
     await press("button", "Cancel this date", dialog);
     await result("The cancellation affected 1 order.");
     assert.deepEqual((await dates()).map(({ sale }) => sale.state), ["closed", "scheduled", "cancelled", "scheduled"]);
@@ -149,6 +151,11 @@ exports.keyboard = async (tools) => {
     await press("button", "Cancel the remaining dates", dialog);
     await result("The cancellation affected 0 orders.");
     assert.deepEqual((await dates()).map(({ sale }) => sale.state), Array(4).fill("cancelled"));
+    await inspect(page, "cancelled-dates");
+    await press("button", "Restore all dates: Hamlet (revival)");
+    await press("button", "Restore", dialog);
+    await page.getByText("Hamlet (revival): 1 booking was restored.").waitFor();
+    assert.deepEqual((await dates()).map(({ sale }) => sale.state), ["closed", "scheduled", "scheduled", "scheduled"]);
 };
 
 /** Creates an event without a production. */

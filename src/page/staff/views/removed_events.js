@@ -1,4 +1,4 @@
-/* The start page's list of recently removed events, each with a button that restores the event and its bookings. */
+/* The list of recently cancelled or removed events, each with a button that restores the event and its bookings. */
 import { fill, h } from "../../shared/dom.js";
 import { fetchAll, runCommand } from "../data/ask.js";
 import { dateAndTime, startOf } from "../data/words.js";
@@ -7,7 +7,8 @@ import { staffUrl } from "../parts/go.js";
 import { confirmDialog, runAction } from "../parts/problem.js";
 
 /** A removed event that can still be restored.
- * @typedef {{ event: string, title?: string, start?: string, restorable_until: number }} RemovedEvent */
+ * @typedef {{ event: string, title?: string, start?: string, restorable_until: number, cancelled?: boolean,
+ *     production?: string }} RemovedEvent */
 /** The result of restoring an event. `orders` is the number of restored bookings. `failed` lists the bookings that
  * could not be restored, and `unpaid` lists the IDs of the bookings that have a balance due.
  * @typedef {{ orders: number, failed: { order: string, message: string }[], unpaid: string[] }} Outcome */
@@ -45,35 +46,56 @@ function nameOf({ event, title, start }) {
     return [title ?? event, when ? dateAndTime(when) : start].filter(Boolean).join(", ");
 }
 
-/** Creates the section of removed events. It is hidden unless it lists an event or shows the result of a restore. */
-export function removedEvents() {
+/** Creates the section of removed events. It is hidden unless it lists an event or shows the result of a restore.
+ * `load` fills it.
+ * @param {{ id: string, title: () => string, onRestored: () => Promise<void> }} [production] Lists only the cancelled
+ * dates of this production. */
+export function restorableEvents(production) {
     const list = h("div", { class: "stack" }), result = h("div", { role: "status" }), errorSlot = h("div");
-    const element = h("section", { class: "stack", hidden: true }, h("h2", null, t("removed")), result, errorSlot, list);
-    /** Returns the row for one removed event, with its Restore button. @param {RemovedEvent} removed */
-    function item(removed) {
-        const name = nameOf(removed), button = h("button", { "aria-label": `${t("restore")}: ${name}` }, t("restore"));
+    const heading = h("h2", null, t(production ? "undoable" : "removed"));
+    const element = h("section", { class: "stack", hidden: true }, heading, result, errorSlot, list);
+    /** Returns a button that restores some events.
+     * @param {RemovedEvent[]} events @param {string} name Their display name. @param {string} label */
+    function restoreButton(events, name, label) {
+        const button = h("button", { "aria-label": `${label}: ${name}` }, label);
         button.onclick = () => runAction(button, errorSlot, async () => {
             if (!await confirmDialog(t("restore-question", { name }), t("restore"), { text: t("restore-text") })) return;
             /** @type {Outcome} */
             const outcome = { orders: 0, failed: [], unpaid: [] };
             try {
-                await restore(removed.event, outcome);
+                for (const { event } of events) await restore(event, outcome);
                 fill(result, report(name, outcome));
             } catch (error) {
                 // Report the part that was done before the error, if any.
                 if (outcome.orders + outcome.failed.length > 0) fill(result, report(name, outcome));
                 throw error;
             }
-            await load();
+            await (production?.onRestored ?? load)();
         });
+        return button;
+    }
+    /** Returns the row for one removed event, with its Restore button. @param {RemovedEvent} removed */
+    function item(removed) {
+        const name = nameOf(removed);
         return h("div", { class: "apart" }, h("p", null, h("bdi", null, name), " ",
-            h("span", { class: "soft" }, t("restorable-until", { time: dateAndTime(removed.restorable_until) }))), button);
+            h("span", { class: "soft" }, t("restorable-until", { time: dateAndTime(removed.restorable_until) }))),
+        restoreButton([removed], name, t("restore")));
     }
     async function load() {
-        const events = await fetchAll("usher:removed-events");
-        fill(list, events.map(item));
+        /** @type {RemovedEvent[]} */
+        const all = await fetchAll("usher:removed-events");
+        const events = all.filter((one) => !production || one.cancelled && one.production === production.id);
+        fill(list, events.map(item), production && events.length > 1
+            && h("div", { class: "actions" }, restoreButton(events, production.title(), t("restore-all"))));
+        heading.hidden = events.length === 0;
         element.hidden = events.length === 0 && !result.hasChildNodes();
     }
-    void runAction(null, errorSlot, load);
+    return { element, load: () => runAction(null, errorSlot, load) };
+}
+
+/** Returns the start page's section of cancelled and removed events. */
+export function removedEvents() {
+    const { element, load } = restorableEvents();
+    void load();
     return element;
 }

@@ -1,6 +1,7 @@
 /* The dialog that reschedules, closes, cancels or removes one performance of a production, and the dialog that confirms
  * a cancellation. */
 import { h } from "../../../shared/dom.js";
+import { money } from "../../../shared/money.js";
 import { runCommand } from "../../data/ask.js";
 import { useWords } from "../../parts/assets.js";
 import { confirmDialog, runAction } from "../../parts/problem.js";
@@ -21,12 +22,27 @@ async function mailNote() {
     return t(plugins.some((one) => one.sends_mail) ? "cancel-mails" : "cancel-no-mails");
 }
 
+/** The response of a dry run of `cancel-event`, or with `events` that of `cancel-production`.
+ * @typedef {{ cancelled: number, restorable_until?: number, events?: DryRun[],
+ *     preview?: { refund: number, currency?: string, over: boolean } }} DryRun */
+
+/** Returns the paragraphs that say what a cancellation would do. @param {DryRun} dryRun */
+async function consequences(dryRun) {
+    const previews = (dryRun.events ?? [dryRun]).flatMap(({ preview }) => preview ?? []);
+    const amount = money(previews.reduce((sum, { refund }) => sum + refund, 0), previews[0]?.currency);
+    return h("div", { class: "stack" },
+        previews.some(({ over }) => over) && h("p", { class: "note bad" }, t("cancel-over")),
+        previews.length > 0 && h("p", null, h("strong", null, t("cancel-sum", { count: dryRun.cancelled, amount }))),
+        h("p", null, t("cancel-text"), " ", await mailNote()),
+        h("p", null, t(dryRun.restorable_until ? "cancel-wait" : "cancel-final")));
+}
+
 /** Asks the user to confirm a cancellation, and then runs `command` with the arguments `values`. Resolves to a summary
  * of the result, or to undefined if the user declines.
  * @param {string} question @param {string} confirmLabel The text of the button that confirms.
  * @param {string} command @param {Record<string, string>} values */
 export async function cancelAfterConfirmation(question, confirmLabel, command, values) {
-    const text = h("p", null, t("cancel-text"), " ", await mailNote());
+    const text = await consequences(await runCommand(command, { ...values, "dry-run": true }));
     if (!await confirmDialog(question, confirmLabel, { text, danger: true, dismiss: t("keep") })) return undefined;
     const { cancelled, failed_count: failed } = await runCommand(command, values);
     return [t("cancelled-orders", { count: cancelled }), cancelled > 0 && t("see-refunds"),

@@ -1,11 +1,13 @@
 /* The page of one production: its state, its dates, and the actions that apply to all of its dates. */
 import { fill, h } from "../../../shared/dom.js";
 import { publicPath } from "../../../shared/paths.js";
+import { can } from "../../data/access.js";
 import { runCommand } from "../../data/ask.js";
 import { formatNumber } from "../../data/words.js";
 import { useWords } from "../../parts/assets.js";
 import { navigate, staffUrl } from "../../parts/go.js";
 import { confirmDialog, runAction } from "../../parts/problem.js";
+import { restorableEvents } from "../removed_events.js";
 import { cancelAfterConfirmation, changeDate, localStartOf } from "./date_dialog.js";
 import { NEW, formatIn, formatLocal, poster, pricesOf, runOf, saleBadge, takenOf } from "./parts.js";
 
@@ -47,18 +49,27 @@ class Overview {
     #content = h("div", { class: "stack wide-gap" });
     #errorSlot = h("div");
     #result = h("p", { class: "note production-result", role: "status", tabindex: -1, hidden: true });
-    element = h("div", { class: "stack" }, this.#result, this.#errorSlot, this.#content);
+    element;
     title = "";
     #id;
+    #undoable;
 
     /** @param {string} id */
-    constructor(id) { this.#id = id; }
+    constructor(id) {
+        this.#id = id;
+        this.#undoable = restorableEvents({ id, title: () => this.title, onRestored: () => {
+            this.#result.hidden = true;
+            return this.load();
+        } });
+        this.element = h("div", { class: "stack" }, this.#result, this.#undoable.element, this.#errorSlot, this.#content);
+    }
 
     /** Loads the production and the start of its list of performances, and draws the page. */
     async load() {
         const [production, dates] = await Promise.all([runCommand("usher:production", { id: this.#id }), this.#dateList()]);
         const notes = saleNotes(production);
         this.title = production.title;
+        if (can("removed-events")) await this.#undoable.load();
         fill(this.#content, this.#head(production), notes && h("p", { class: "note" }, notes) || null, figures(production),
             h("section", { class: "stack" }, h("div", { class: "page-head" }, h("h2", null, t("dates")),
                 h("a", { class: "button", href: staffUrl("productions", this.#id, "dates") }, t("add-dates"))), dates),

@@ -15,7 +15,9 @@ export default {
     "state-sold-out": "ausverkauft",
     "state-counter-only": "nur Kasse",
 
-    "removed": "Entfernte Veranstaltungen",
+    "removed": "Abgesagte und entfernte Veranstaltungen",
+    "undoable": "Absagen, die Sie noch zurücknehmen können",
+    "restore-all": "Alle Termine wiederherstellen",
     "restore": "Wiederherstellen",
     "restorable-until": "Kann bis {time} wiederhergestellt werden.",
     "restore-question": "{name} wiederherstellen?",

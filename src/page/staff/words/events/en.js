@@ -15,7 +15,9 @@ export default {
     "state-sold-out": "sold out",
     "state-counter-only": "counter only",
 
-    "removed": "Removed events",
+    "removed": "Cancelled and removed events",
+    "undoable": "Cancellations that you can still undo",
+    "restore-all": "Restore all dates",
     "restore": "Restore",
     "restorable-until": "Can be restored until {time}.",
     "restore-question": "Restore {name}?",

@@ -15,7 +15,9 @@ export default {
     "state-sold-out": "agotado",
     "state-counter-only": "solo taquilla",
 
-    "removed": "Eventos eliminados",
+    "removed": "Eventos cancelados y eliminados",
+    "undoable": "Cancelaciones que aún puede deshacer",
+    "restore-all": "Restaurar todas las funciones",
     "restore": "Restaurar",
     "restorable-until": "Se puede restaurar hasta: {time}.",
     "restore-question": "¿Restaurar {name}?",

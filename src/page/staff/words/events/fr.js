@@ -15,7 +15,9 @@ export default {
     "state-sold-out": "complet",
     "state-counter-only": "guichet uniquement",
 
-    "removed": "Événements supprimés",
+    "removed": "Événements annulés et supprimés",
+    "undoable": "Annulations encore réversibles",
+    "restore-all": "Restaurer toutes les dates",
     "restore": "Restaurer",
     "restorable-until": "Restauration possible jusqu’au {time}.",
     "restore-question": "Restaurer {name} ?",

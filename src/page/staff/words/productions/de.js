@@ -92,8 +92,13 @@ export default {
     "cancel-date-question": "{when} absagen?",
     "cancel-run": "Restliche Termine absagen",
     "cancel-run-question": { one: "{count} Termin von {title} absagen?", other: "{count} Termine von {title} absagen?" },
-    "cancel-text": "Alle Bestellungen werden storniert, und den Käufern steht der volle "
-        + "Betrag zu. Das lässt sich nicht rückgängig machen.",
+    "cancel-text": "Alle Bestellungen werden storniert, und den Käufern steht der volle Betrag zu.",
+    "cancel-sum": { one: "Das betrifft {count} Bestellung mit Erstattungen von {amount}.",
+        other: "Das betrifft {count} Bestellungen mit Erstattungen von {amount}." },
+    "cancel-over": "Dieser Termin ist vorbei. Eine Absage erstattet seinem Publikum das Geld.",
+    "cancel-wait":
+        "Online-Erstattungen und E-Mails warten zehn Minuten. Bis dahin können Sie die Absage zurücknehmen.",
+    "cancel-final": "Das lässt sich nicht rückgängig machen.",
     "cancel-mails": "Käufer mit E-Mail-Adresse werden benachrichtigt.",
     "cancel-no-mails": "E-Mail ist nicht eingerichtet. Bitte benachrichtigen Sie die Käufer selbst.",
     "cancelled-orders": { one: "Die Absage betraf {count} Bestellung.", other: "Die Absage betraf {count} Bestellungen." },

@@ -91,6 +91,7 @@ export default {
     "action-opened": "geöffnet",
     "action-closed": "geschlossen",
     "action-cancelled": "abgesagt",
+    "action-uncancelled": "Absage zurückgenommen",
     "action-overridden": "Regeln übergangen",
     "action-forgotten": "Daten gelöscht",
     "action-revoked": "entzogen",

@@ -92,6 +92,7 @@ export default {
     "action-opened": "opened",
     "action-closed": "closed",
     "action-cancelled": "cancelled",
+    "action-uncancelled": "cancellation undone",
     "action-overridden": "rules skipped",
     "action-forgotten": "data erased",
     "action-revoked": "revoked",

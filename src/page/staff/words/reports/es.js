@@ -91,6 +91,7 @@ export default {
     "action-opened": "apertura",
     "action-closed": "cierre",
     "action-cancelled": "cancelación",
+    "action-uncancelled": "cancelación deshecha",
     "action-overridden": "reglas omitidas",
     "action-forgotten": "datos borrados",
     "action-revoked": "revocación",

@@ -91,6 +91,7 @@ export default {
     "action-opened": "ouverture",
     "action-closed": "fermeture",
     "action-cancelled": "annulation",
+    "action-uncancelled": "annulation retirée",
     "action-overridden": "règles ignorées",
     "action-forgotten": "données effacées",
     "action-revoked": "révocation",
