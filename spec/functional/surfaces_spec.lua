@@ -21,6 +21,7 @@ end
 local SUCCEEDING = {
     { "help" }, { "help", "hold" }, { "help", "orders" }, { "commands" }, { "whoami" }, { "config" },
     { "permissions" }, { "audit" },
+    { "outdated-plugins" }, { "explain-times", '["ledger","--from","2026-05-01"]' },
     { "add-chart", "hall", '[{"row":"A","seats":4}]' }, { "add-event", "2", "hall", "--attributes", '{"title":"a b"}' },
     { "charts" }, { "chart", "hall", "--form", "csv" }, { "webhooks" }, { "events" }, { "event", "1" },
     { "arrange-chart", "hall", '[["main"]]' }, { "arrangement", "hall" }, { "seat-names", "1", "A1", "A2" },
