@@ -208,8 +208,9 @@ function M.update_lock(tx, order, retry_ms)
         -- The time for another payment attempt is capped by the hold's current expiry.
         local retry_until = math.min(order.expires_at, tx.now + (retry_ms or RETRY_MS))
         -- Keep the hold until the last open attempt expires, or until `retry_until` if no attempt is open.
-        -- The hold never ends before `own_expiry`.
-        local expires_at = math.max(own_expiry, locked_until or retry_until)
+        -- The hold ends before `own_expiry` only if its event is over.
+        local expires_at = M.finished_event(tx, order) and tx.now + 1
+            or math.max(own_expiry, locked_until or retry_until)
         if expires_at ~= order.expires_at then tx:extend(order, expires_at, { rules = false }) end
     end
 end

@@ -155,6 +155,20 @@ describe("a payment provider", function()
             assert.equal(start, order_of(order).expires_at)
             start = start_play_in(3 * DAY)
             assert.equal(start, order_of(order).expires_at)
+            start_play_in(-DAY)
+            house:pass "1s"
+            assert.equal("expired", order_of(order).status)
+        end)
+
+        it("does not keep money for an event that has been removed", function()
+            install()
+            local _, payment = check_out()
+            house:pass "1h"
+            house:grants "remove-event play"
+            payment.status = "paid"
+            assert.equal(200, notify(payment))
+            assert.not_equal("paid", attempt_of(payment).status)
+            assert.truthy(attempt_of(payment).received)
         end)
 
         it("gives a buyer at the last minute time to pay, but not beyond the event's end", function()

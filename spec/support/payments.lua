@@ -16,14 +16,13 @@ function M.profile(...)
         mollie = { secrets = { key = %q } } }]]):format(table.concat(origins, ", "), M.KEY, M.SECRET, M.KEY)
 end
 
---- Installs a provider's plugin for the fake on `port`, and waits until every node runs it. `options.source` is
---- a folder to install instead of the shipped plugin, and `options.slow` allows slow methods.
+--- Installs a provider's plugin for the fake on `port`, and waits until every node runs it. `options.slow` allows
+--- slow methods.
 function M.install(c, name, port, poll, options)
-    options = options or {}
-    local words = { "plugin", "install", options.source or "usher:" .. name, "--yes", "--set", "poll=" .. poll,
-        "--set", "api=http://127.0.0.1:" .. port, options.slow and "--set", options.slow and "slow_methods=true" }
+    local slow = ("slow_methods=%s"):format(options and options.slow or false)
     process.wait_for("the cluster accepts plugins", 30, function()
-        local status, out, err = c:run(table.unpack(words, 1, options.slow and 10 or 8))
+        local status, out, err = c:run("plugin", "install", "usher:" .. name, "--yes", "--set", "poll=" .. poll,
+            "--set", "api=http://127.0.0.1:" .. port, "--set", slow)
         return status == 0, out .. err
     end)
     for i = 1, c.n do

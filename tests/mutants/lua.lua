@@ -103,6 +103,20 @@ return {
         spec = "spec/functional/payment_providers_spec.lua", case = "stripe loses nothing while the provider is down",
     },
     {
+        name = "late-money-kept", breaks = "money that arrives after the event goes back",
+        file = "lua/engine/settlement.lua",
+        from = 'if finished then reject(',
+        to = 'if false then reject(',
+        spec = "spec/policy/payment_module_spec.lua", case = "returns money that arrives after the event",
+    },
+    {
+        name = "capture-after-cancel", breaks = "a buyer who has cancelled is not charged",
+        file = "lua/usher/payments/sync.lua",
+        from = 'if is_abandoned or not would_book(',
+        to = 'if not would_book(',
+        spec = "spec/policy/payment_module_spec.lua", case = "charges no buyer who has cancelled",
+    },
+    {
         name = "guest-buys-past-event", breaks = "guests cannot buy an event that is over",
         file = "lua/engine/guests.lua",
         from = "    check_events(tx, req, command, order)\n    --",

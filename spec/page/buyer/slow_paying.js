@@ -7,7 +7,7 @@ const { chooseSeat, enterDetails, payWith } = require("./paying.js");
 exports.lapses = async (/** @type {any} */ { buyer, open, command }) => {
     const page = await buyer();
     await open(page, "/events/soon");
-    const order = await chooseSeat(page, "A1");
+    await chooseSeat(page, "A1");
     await page.getByText(/^Test mode: .* does not charge any money/).waitFor();
     assert.equal(await page.getByRole("radio", { name: "Bank transfer" }).count(), 0);
     await inspect(page, "test-mode");
@@ -16,7 +16,6 @@ exports.lapses = async (/** @type {any} */ { buyer, open, command }) => {
     await page.getByText("Your seats stay reserved until").waitFor();
 
     await command("set-event", { event: "soon", merge: { start: "2020-01-01T20:00:00Z" } });
-    await command("extend", { order, until: Date.now() + 3000 });
     await page.getByText("Your seats are no longer reserved.").waitFor();
     await inspect(page, "lapsed");
 };

@@ -18,9 +18,11 @@ const inGroups = (text) => text.replace(/\s/g, "").replace(/.{4}(?!$)/g, "$& ");
 /** @param {number} ms */
 const longTime = (ms) => new Date(ms).toLocaleString(locale(), { dateStyle: "long", timeStyle: "short" });
 
-/** Returns whether, and how long, the seats of an attempt stay reserved. @param {Attempt} attempt */
-function holdText({ held_until: until, expires_at: expiresAt }) {
-    return until === 0 ? translate("pending-lapsed") : translate("pending-held", { date: longTime(until ?? expiresAt) });
+/** Returns the paragraph that says whether, and how long, the seats stay reserved. @param {Attempt} attempt */
+function holdNote({ held_until: until, expires_at: expiresAt }) {
+    if (until === 0) return h("p", { class: "note" }, translate("pending-lapsed"));
+    return h("p", { class: "soft" }, translate("pending-held", { date: longTime(until ?? expiresAt) }), " ",
+        translate(sendsMail() ? "pending-mail" : "pending-no-mail"));
 }
 
 /** Returns the details that the buyer needs for a bank transfer.
@@ -84,8 +86,7 @@ export function createPending(attempt, isBooked, ended) {
         h("h2", { id: "pending" }, translate("pending")),
         instructions ? transferDetails(attempt, instructions)
             : h("p", null, translate(attempt.processing ? "pending-processing" : "pending-text", { price })),
-        !isBooked && h("p", { class: attempt.held_until === 0 ? "note" : "soft" }, holdText(attempt), " ",
-            translate(sendsMail() ? "pending-mail" : "pending-no-mail")), errorNote,
+        !isBooked && holdNote(attempt), errorNote,
         // The buttons: continue at the provider's page, print the transfer details, and cancel the payment.
         h("div", { class: "line no-print" },
             url && h("button", { type: "button", class: "primary",
