@@ -5,7 +5,8 @@ local money = require "usher.money"
 local M = {}
 
 --- The fields of each report's rows that are amounts of money.
-local REPORTS = { takings = { "received", "refunded", "net" }, sales = { "ticket_prices", "charges", "total" } }
+local REPORTS = { takings = { "received", "refunded", "net", "test_net" },
+    sales = { "ticket_prices", "charges", "total" } }
 
 --- Formats a field of a row in the row's currency. Returns nil if the field is not an integer.
 ---@param row table
