@@ -24,8 +24,8 @@ local M = {}
 ---@field version? string The plugin's version.
 ---@field summary? string The plugin's summary.
 ---@field settings? table Further settings of the plugin.
----@field secrets? string[] The plugin's secrets. If the first is a [test key](#cryptois_test_key), the provider is in
---- test mode.
+---@field secrets? string[] The plugin's secrets. If the first is a test key according to
+--- `crypto.is_test_key`, the provider is in test mode.
 ---@field test? boolean Whether the provider is always in test mode.
 ---@field http? boolean Whether the plugin sends requests.
 ---@field routes? table[] Further routes.

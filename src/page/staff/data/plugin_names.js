@@ -7,7 +7,7 @@ const t = useWords("catalog");
 
 /** The settings of the plugins that ship with Usher, in the order in which the forms show them. */
 const ORDER = ["venue", "reply_to", "language", "remind", "remind_before", "label", "holder", "iban", "bic", "cancel",
-    "cancel_fee", "change", "change_fee", "resale", "resale_for", "pass", "deadline", "pay_at_door"];
+    "cancel_fee", "change", "change_fee", "resale", "resale_for", "pass", "deadline", "slow_methods", "pay_at_door"];
 /** The rarely changed settings of the plugins that ship with Usher. */
 const ADVANCED = ["resend_every", "poll", "webhooks", "api", "layout", "texts"];
 
