@@ -127,6 +127,15 @@ describe("an awaited bank transfer", function()
         only("1s", "ann", "Bank details for your order: Hamlet", "30.00 EUR")
     end)
 
+    it("hears that an instalment comes back when the time is up", function()
+        house:grants(("transfer-received %s 20.00"):format(reference))
+        mails()
+        local texts = {}
+        for i, mail in ipairs(mails "8d") do texts[i] = check(mail, "ann", "Reservation expired: Hamlet").text end
+        assert.equal(2, #texts)
+        assert.matches("20.00 EUR will be refunded", table.concat(texts))
+    end)
+
     it("gets the bank details again when its date is moved", function()
         move_date()
         only("3m", "ann", "New date or time: Hamlet", "5 February", "DE02 1203")

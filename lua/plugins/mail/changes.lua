@@ -1,13 +1,13 @@
 --- Collects what one transaction does to an order, so that a single mail reports it. A cancellation, for example, can
 --- run the hook `cancel` for each ticket and the hook `refund` for each payment. This module uses these keys:
----   news/OWNER/INDEX   the Change at that log index, until its mail is sent; for a giver, OWNER is GIVER_KEY/ORDER
+---   news/OWNER/INDEX   the change at that log index, until its mail is sent; for a giver, OWNER is GIVER_KEY/ORDER
 ---   returned/ORDER     exists if the order brings back a ticket that was not resold
 local describe = require "describe"
-local queue = require "queue"
+local outbox = require "outbox"
 
 local M = {}
 
-local KEEP_MS = 366 * 24 * 3600 * 1000 -- How long a Change waits for a job that is dead or was dropped.
+local KEEP_MS = 366 * 24 * 3600 * 1000 -- How long a change waits for a job that is dead or was dropped.
 local LEFT_EVENTS_MAX = 200
 -- A provider returns each payment separately. The mail about a refund waits this long for the rest.
 local REFUND_WAIT_MS = 2 * 60 * 1000
@@ -16,8 +16,8 @@ local REFUND_WAIT_MS = 2 * 60 * 1000
 local RANKS = { refund = 1, changed = 2, resale_ended = 3, resale_sold = 4, passed = 5, cancelled = 6, expired = 6,
     resale_offered = 7, called_off = 8 }
 
----@class Change
----@field kind? string Selects the texts, such as "booked". A Change has none while it only has refunds that are due.
+---@class MailChange
+---@field kind? string Selects the texts, such as "booked". It is nil while there are only refunds that are due.
 ---@field owner string The result of describe.owner when the job was added.
 ---@field giver? string The key of the person to write to, if that person has passed the order on.
 ---@field gone? MailEvent[] The seats that the order has lost. Their event may be removed before the job runs.
@@ -36,14 +36,14 @@ local function prefix_of(order, giver)
     return giver and ("news/%s/%s/"):format(giver, order.id) or ("news/%s/"):format(describe.owner(order))
 end
 
---- Returns the key and the Change of this transaction.
----@return string key, Change change
+--- Returns the key and the change of this transaction.
+---@return string key, MailChange change
 local function current(tx, order, giver)
     local key = ("%s%012d"):format(prefix_of(order, giver), tx.index)
     return key, tx:get(key) or { owner = describe.owner(order), giver = giver, currency = order.currency }
 end
 
---- Calls `visit(key, change)` for each of the order's Changes from earlier transactions whose mail has not been sent.
+--- Calls `visit(key, change)` for each of the order's changes from earlier transactions whose mail has not been sent.
 local function each_unsent(tx, order, giver, current_key, visit)
     for _, key in ipairs(tx:keys(prefix_of(order, giver), nil, 20)) do
         if key ~= current_key then visit(key, tx:get(key)) end
@@ -51,7 +51,7 @@ local function each_unsent(tx, order, giver, current_key, visit)
 end
 
 local function save(tx, order, key, change, kind)
-    if kind and not change.kind then queue.enqueue_change(tx, order, key) end
+    if kind and not change.kind then outbox.enqueue_change(tx, order, key) end
     if kind and RANKS[kind] >= (RANKS[change.kind] or 0) then change.kind = kind end
     if change.kind ~= "refund" then change.due_at = nil end
     change.expires_at = tx.now + (change.kind and KEEP_MS or 0)
@@ -139,7 +139,7 @@ end
 ---@param order Order
 function M.mark_returned(tx, order) tx:set("returned/" .. order.id, { expires_at = tx.now + KEEP_MS }) end
 
---- Returns a job's data together with its Change. The result has no `kind` if that Change was sent or withdrawn.
+--- Returns a job's data together with its change. The result has no `kind` if that change was sent or withdrawn.
 ---@param tx Tx
 ---@param job MailJob
 ---@return MailJob

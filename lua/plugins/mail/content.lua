@@ -3,7 +3,7 @@ local changes = require "changes"
 local describe = require "describe"
 local email = require "usher.email"
 local holds = require "holds"
-local queue = require "queue"
+local outbox = require "outbox"
 
 local M = {}
 
@@ -52,7 +52,7 @@ local function applies(tx, job, order)
     if order.status ~= "booked" then return false end
     if job.kind ~= "reminder" then return true end
     -- Drop the reminder if the event's start time has changed since the reminder was queued.
-    if job.start_index ~= queue.start_index(tx, job.event) then return false end
+    if job.start_index ~= outbox.start_index(tx, job.event) then return false end
     local event, settings = tx:event(job.event), tx.plugin.settings
     if not (settings.remind and event and event.starts_at and event.starts_at > tx.now) then return false end
     local wait_ms = event.starts_at - settings.remind_before - tx.now
@@ -133,7 +133,7 @@ function M.read(tx, req)
     -- is rescheduled.
     facts.revision = order.index
     for _, event in ipairs(facts.events) do
-        facts.revision = math.max(facts.revision, queue.start_index(tx, event.id))
+        facts.revision = math.max(facts.revision, outbox.start_index(tx, event.id))
     end
     return facts
 end

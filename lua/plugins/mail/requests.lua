@@ -6,7 +6,7 @@
 local addresses = require "usher.email"
 local crypto = require "usher.crypto"
 local payers = require "payers"
-local queue = require "queue"
+local outbox = require "outbox"
 
 local M = {}
 
@@ -97,7 +97,7 @@ function M.mail_offer(tx, order)
     local request = tx:get(key)
     if not request then return end
     tx:set(key, nil)
-    queue.enqueue(tx, tx:set_contact(order, { email = request.email, language = request.language }), "offer")
+    outbox.enqueue(tx, tx:set_contact(order, { email = request.email, language = request.language }), "offer")
 end
 
 -- ---- Deleting addresses ----

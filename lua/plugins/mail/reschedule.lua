@@ -2,7 +2,7 @@
 --- orders in short transactions. Each transaction both stores the job's progress and queues the mails, so a retry never
 --- sends a mail twice.
 local describe = require "describe"
-local queue = require "queue"
+local outbox = require "outbox"
 
 local M = {}
 
@@ -28,7 +28,7 @@ local STEP_PERCENT = 30
 ---@param event Event
 ---@param previous? integer
 function M.record(tx, event, previous)
-    local key = queue.start_change_key(event.id)
+    local key = outbox.start_change_key(event.id)
     local earlier = tx:get(key)
     local change = { event = event.id, index = tx.index, changed_at = tx.now, known_before = tx.index }
     -- Set `known_start` to the start time that buyers were last told. It applies to orders from before the log index
@@ -57,7 +57,7 @@ end
 ---@param tx Tx
 ---@return { done: boolean }
 function M.step(tx, req)
-    local key, event = queue.start_change_key(req.event), tx:event(req.event)
+    local key, event = outbox.start_change_key(req.event), tx:event(req.event)
     local change = tx:get(key)
     -- Do nothing if the start time changed less than DELAY_MS ago. That change has its own job, which runs later.
     if not change or change.done or change.changed_at + DELAY_MS > tx.now then return { done = true } end
@@ -72,9 +72,9 @@ function M.step(tx, req)
             break
         elseif describe.address(order) then
             if needs_mail(order, event, change) then
-                queue.enqueue(tx, order, "rescheduled", { event = req.event })
+                outbox.enqueue(tx, order, "rescheduled", { event = req.event })
             end
-            if order.status == "booked" then queue.schedule_reminders(tx, order) end
+            if order.status == "booked" then outbox.schedule_reminders(tx, order) end
         end
         change.after = order.id -- The next batch starts after this order.
     end

@@ -3,14 +3,14 @@ local changes = require "changes"
 local describe = require "describe"
 local holds = require "holds"
 local payers = require "payers"
-local queue = require "queue"
+local outbox = require "outbox"
 
 local M = {}
 
 --- Queues a mail of this kind with the order's tickets, and schedules its reminders.
 local function send_tickets(tx, order, kind)
-    queue.enqueue(tx, order, kind)
-    queue.schedule_reminders(tx, order)
+    outbox.enqueue(tx, order, kind)
+    outbox.schedule_reminders(tx, order)
 end
 
 local function is_booked_with_address(order) return order.status == "booked" and describe.address(order) ~= nil end
@@ -36,7 +36,7 @@ end
 function M.reseat(tx, order, gone)
     if is_booked_with_address(order) then
         changes.report(tx, order, "changed", { left = gone })
-        queue.schedule_reminders(tx, order)
+        outbox.schedule_reminders(tx, order)
     elseif describe.address(order) and holds.promise(tx, order) then
         changes.report(tx, order, "changed")
     end
@@ -52,7 +52,7 @@ end
 
 --- The hook that lets the new order, `part`, get the same later mails as the order that it was split from.
 function M.split(tx, order, _, part)
-    if is_booked_with_address(part) then queue.schedule_reminders(tx, part) end
+    if is_booked_with_address(part) then outbox.schedule_reminders(tx, part) end
     if part.status == "held" and holds.promise(tx, order) then holds.keep(tx, part) end
 end
 
@@ -91,7 +91,7 @@ local BUILT_IN = {}
 
 function BUILT_IN.reserved(tx, order)
     holds.keep(tx, order)
-    queue.enqueue(tx, order, "reserved")
+    outbox.enqueue(tx, order, "reserved")
 end
 
 function BUILT_IN.extended(tx, order)
@@ -106,18 +106,18 @@ function BUILT_IN.instructions(tx, order, data)
         local part = tx:order(id)
         if part and describe.is_live(part) then holds.keep(tx, part, data.instructions, data.orders) end
     end
-    queue.enqueue(tx, order, "transfer")
+    outbox.enqueue(tx, order, "transfer")
 end
 
 function BUILT_IN.readdressed(tx, order)
     if order.status == "booked" then
         send_tickets(tx, order, "readdressed")
     elseif holds.promise(tx, order) then
-        queue.enqueue(tx, order, holds.awaits_transfer(tx, order) and "transfer" or "reserved")
+        outbox.enqueue(tx, order, holds.awaits_transfer(tx, order) and "transfer" or "reserved")
     end
 end
 
-function BUILT_IN.reissued(tx, order) queue.enqueue(tx, order, "reissued") end
+function BUILT_IN.reissued(tx, order) outbox.enqueue(tx, order, "reissued") end
 
 --- Any command can announce this, just before it gives `order` away. `data.from` is the order that it was split from.
 local function passing(tx, order, data)
@@ -177,7 +177,7 @@ function M.resend(tx, req)
         local _, is_first = tx:enqueue("cooldown", nil, { key = order.id, delay = tx.plugin.settings.resend_every })
         if not is_first then return { queued = false } end
     end
-    queue.enqueue(tx, order, "again")
+    outbox.enqueue(tx, order, "again")
     return { queued = true }
 end
 

@@ -5,10 +5,10 @@ local M = {}
 
 local ATTEMPTS = 1000 -- With this many attempts, a failing mail is retried for about a week.
 
---- A job's data. A job for a Change has only `order` and `change`, and changes.complete adds the other fields.
----@class MailJob: Change
+--- A job's data. A job for a change has only `order` and `change`, and changes.complete adds the other fields.
+---@class MailJob: MailChange
 ---@field order string
----@field change? string The key of the Change that the mail reports.
+---@field change? string The key of the MailChange that the mail reports.
 ---@field event? string For a reminder or a changed start, the event's ID.
 ---@field start_index? integer For a reminder, the result of M.start_index when the job was added.
 ---@field amount? integer The refund that is due, or for the kind "refund", the refund that was made.
@@ -39,7 +39,7 @@ function M.enqueue(tx, order, kind, details)
         { attempts = ATTEMPTS, key = not details and ("%s/%s/%d"):format(kind, order.id, tx.index) or nil })
 end
 
---- Adds the job that reports the Change which is stored under `key`.
+--- Adds the job that reports the change which is stored under `key`.
 ---@param tx Tx
 ---@param order Order
 ---@param key string
