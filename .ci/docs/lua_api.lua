@@ -75,7 +75,7 @@ local OBJECT_SECTIONS = {
     { "Questions and guests", "Question GuestDeclaration GuestForm Label" },
     { "Requests", "Ask Request User" },
     { "Transactions", "Tx OrderFilter TakeOptions ConfirmOptions RefundOptions JobOptions BestOptions BestFailure "
-        .. "JudgeOptions NearOptions StartFilter PolicyRecord" },
+        .. "JudgeOptions NearOptions StartFilter PolicyRecord HeldJob" },
     { "Events and seats", "Event Counts Section Row Seat Area" },
     { "Orders", "Order Place Ticket OrderLine Contact Refund LedgerEntry" },
     { "Other types", "SeatLike Score Date" },

@@ -114,6 +114,7 @@ local function new_tx(record)
         members[method] = methods.declared[method] and M.native.method(method) or nil
     end
     add_data_methods(members, name, tx)
+    if members.waive then require("engine.deposits").add_methods(members, name, tx) end
     function members.settings(_, event) return copy(tx:settings(event)) end
     function members.announce(_, order, notice, data)
         order = type(order) == "userdata" and tx:order(order.id)

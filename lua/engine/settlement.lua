@@ -3,6 +3,7 @@
 --- no seats.
 local attempts = require "engine.payment_attempts"
 local deny = require("engine.policy").deny
+local removed_events = require "engine.removed_events"
 
 local M = {}
 
@@ -89,9 +90,12 @@ local function owe_refund(tx, attempt, payment)
         -- `due` is the part of the payment that covers the order's unpaid balance. tx:pay already marks any excess as
         -- owed to the buyer, so only `due` needs the explicit refund below.
         local due = math.min(math.max(order.balance, 0), part.amount)
-        local _, entry = tx:pay(order, { amount = part.amount, method = payment.method, reference = payment.reference })
-        if entry.already then reject("this payment is already recorded for order %s", order.id) end
-        if due > 0 then tx:refund(order, { amount = due, payment = entry.entry, owed = true }) end
+        removed_events.refund_late_payment(tx, order, attempt.payment, function()
+            local _, entry = tx:pay(order, { amount = part.amount, method = payment.method,
+                reference = payment.reference })
+            if entry.already then reject("this payment is already recorded for order %s", order.id) end
+            if due > 0 then tx:refund(order, { amount = due, payment = entry.entry, owed = true }) end
+        end)
     end
 end
 

@@ -15,7 +15,7 @@ local LEVEL = {
         explain-times plugin-menu set-answers tickets reissue enqueue pay refund ledger
         start-payment set-payment settle expire-payment payment payments latest-payment]],
     operator = [[add-chart chart charts remove-chart add-event set-event open-event close-event remove-event block
-        restore-event removed-events
+        restore-event removed-events uncancel-event uncancel-production
         unblock orders forget get set keys waits status nodes leader is-leader health doctor latency config scripts
         forget-email erase-step restore-status
         arrange-chart arrangement set-waiting-room

@@ -165,6 +165,12 @@ describe("the examples of commands", function()
             must("set-event", "1", "--rules", "sale")
         end
     end
+    PREPARE["uncancel-event"] = function() must("cancel-event", "1") end
+    PREPARE["uncancel-production"] = function()
+        PREPARE.production()
+        must("add-dates", "hamlet", "2099-03-01 19:30")
+        must("cancel-production", "hamlet")
+    end
     PREPARE["restore-event"] = function()
         must("book", "1", "ann", "A1")
         must("remove-event", "1", "--cancel-orders")
@@ -173,7 +179,7 @@ describe("the examples of commands", function()
     -- Creates the state that an example assumes, and returns the example with real IDs and ports.
     local function prepare(name, line)
         for _, event in ipairs(must("events", "--linearizable")) do
-            must("cancel-event", event.event)
+            must("cancel-event", event.event, "--now")
             must("remove-event", event.event)
         end
         c:call(1, "remove-chart", "studio")

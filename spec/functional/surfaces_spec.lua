@@ -65,6 +65,7 @@ local NEED_MORE_STATE = [[plugin install-plugin change-plugin plugin-get plugin-
     forget-email erase-step erasures apply-erasures purge carry-over carry-step restore-status reopen-sales
     sell collect set-contact keep-house-seats release-house-seats transfer-received
     reconcile codes set-code remove-code set-answers ticket scan reserve cancel-orders latest-payment
+    uncancel-event uncancel-production
     removed-events restore-event join place waiting-room set-waiting-room draw verify-draw]]
 
 --- Requests for some of those commands. Their responses must have the same fields and types on every interface.

@@ -118,12 +118,15 @@ local function expect(model, line, response, before)
     if (name == "give" or name == "reissue") and not response.already then
         for _, code in ipairs(model.codes_of[original.order] or {}) do model.void[code] = true end
     end
-    if name == "remove-event" then model.removed[response.event] = model.valid end
-    if name == "restore-event" then -- Only the codes that were valid at the removal may become valid again.
-        for code, order in pairs(model.removed[response.event]) do
-            if before[order].status == "cancelled" then model.void[code] = nil end
-        end
-        model.removed[response.event] = nil
+    -- Only the codes that were voided with an event may become valid again, unless their order has new ones.
+    model.ended_event = (name == "remove-event" or name == "cancel-orders") and response.event
+    if model.ended_event or name == "restore-event" then model.removed[response.event] = model.ended_event end
+    for code, lost in pairs(model.lost) do
+        local is_restored = name == "restore-event" and lost.event == response.event
+        local is_replaced = (name == "give" or name == "reissue") and not response.already
+            and lost.order == original.order
+        if is_restored then model.void[code] = nil end
+        if is_restored or is_replaced then model.lost[code] = nil end
     end
     model.succeeded[name] = true
 end
@@ -173,8 +176,9 @@ local function check_tickets(model)
     for code, order in pairs(valid) do
         if model.valid[code] ~= order then model.house:grants("ticket " .. code, { order = order }) end
     end
-    for code in pairs(model.valid) do
+    for code, order in pairs(model.valid) do
         if not valid[code] then
+            model.lost[code] = model.ended_event and { event = model.ended_event, order = order } or nil
             local ticket = model.house:run("ticket " .. code)
             assert(not ticket or ticket.status ~= "booked", "an old ticket code is still valid")
             model.void[code] = true
@@ -208,7 +212,7 @@ local function run(policy, seed, succeeded)
     math.randomseed(seed)
     local model = { orders = {}, live = {}, attempts = {}, entries = 0, sold = 0, held_by_venue = 0, settled = 0,
         card_spent = 0, received = {}, unrefunded = {}, valid = {}, void = {}, codes_of = {}, succeeded = succeeded,
-        charges = {}, removed = {} }
+        charges = {}, removed = {}, lost = {} }
     model.house = test.house { rows = { "A: ............", "B gold: ............" }, areas = { FLOOR = 12 },
         events = { ["1"] = { currency = "EUR" }, ["2"] = { currency = "EUR" } }, seed = seed,
         user = { name = "desk", access = "admin" }, policy = ("return policy { %s, %s }"):format(policy, CODES) }

@@ -467,29 +467,58 @@ function Tx:event_set(event, changes) end
 ---@param event Event The event.
 function Tx:event_remove(event) end
 
---- Restores a booking that was cancelled because its event was removed. The booking's unpaid refunds are cancelled. The
---- `take` and `booked` hooks run, but cannot reject the change. The method needs feature level 3.
----@param order Order The order. If it is still booked, only its payments change.
----@param event Event The event, which has been added again with the same ID.
----@param kept integer The non-refundable fees that the cancellation kept.
-function Tx:reinstate(order, event, kept) end
+--- Restores an order that was cancelled because its event was removed or called off. The order's unpaid refunds are
+--- cancelled. The `take` and `booked` hooks run, but cannot reject the change. The method needs feature level 3, or 4
+--- if the event was not removed.
+---@param order Order The order. If it has not ended, only its payments change.
+---@param event Event|nil The event, which has been added again if it was removed. With nil, only the payments change.
+---@param kept integer By how much the cancellation raised the fees that the venue keeps.
+---@param options? { held_until?: integer, unpaid?: boolean, add_places?: function } `held_until` is the expiry time of
+--- an order that was a hold. With `unpaid`, a remaining balance does not count as paid outside Usher. `add_places` adds
+--- tickets to the order, without a payment or refund of its own.
+function Tx:reinstate(order, event, kept, options) end
 
---- Returns an order in a form that another cluster can store. This method is intended for `carry-over`.
----@param id string The order's ID.
----@return table|nil copy The copy, or nil if the order does not exist.
-function Tx:order_copy(id) end
+--- A job that `tx:hold_jobs` has held.
+---@class HeldJob
+---@field queue string The job's queue.
+---@field id string The job's ID.
+---@field entry? integer The ledger entry of an owed refund, if that entry's `refund` hook added the job.
 
---- Creates or replaces an order, without rules, hooks or ledger entries. This method is intended for `carry-over`, and
---- needs feature level 4.
----@param id string The order's ID.
----@param copy table The order, in the form that `tx:order_copy` returns.
-function Tx:order_put(id, copy) end
+--- Calls a function, and delays the jobs that it and its hooks add. The `key` of such a job matches only those of jobs
+--- that are held until the same time. This method is intended for the built-in commands.
+---@param until_ms integer No job is due before this time.
+---@param f function The function to call.
+---@param ... any Its arguments.
+---@return HeldJob[] jobs The jobs that were added, including any that `tx:attempt` has undone.
+function Tx:hold_jobs(until_ms, f, ...) end
 
---- Appends an entry to an order's ledger without running a hook. This method is intended for `carry-over`.
----@param id string The order's ID.
----@param entry table The members of a `LedgerEntry` that describe money. The tickets are taken from the order.
----@return integer entry The entry's number.
-function Tx:ledger_put(id, entry) end
+--- Stores the identities of a booking's tickets in its field `tickets`. This method is intended for the built-in
+--- commands.
+---@param order Order The order.
+function Tx:pin_tickets(order) end
+
+--- Records that the venue keeps the money for a ticket that a plugin is about to cancel, for example to resell it. The
+--- ticket's vouchers stay used. Calling off the ticket's event refunds the deposit, and calling off another event of
+--- the order does not. Only plugins that declare `waive` have the three methods for deposits, which need feature
+--- level 4.
+---@param order Order The order, which still has the ticket.
+---@param name string Identifies the deposit among those of the order, in at most 64 bytes.
+---@param event Event The ticket's event.
+---@param amount integer The refund if the event is called off.
+function Tx:deposit(order, name, event, amount) end
+
+--- Returns the state of a deposit.
+---@param order_id string The order's ID.
+---@param name string The deposit's name.
+---@return "kept"|"refunded"|"suspended"|nil status It is `"suspended"` while `restore-event` can bring the event back,
+--- and nil if there is no such deposit.
+function Tx:deposit_status(order_id, name) end
+
+--- Deletes a deposit, and frees its vouchers. No money moves.
+---@param order_id string The order's ID.
+---@param name string The deposit's name.
+---@param heir? Order An order without codes, which takes over the uses of the vouchers instead.
+function Tx:end_deposit(order_id, name, heir) end
 
 --- Deletes an order that has ended.
 ---@param order Order The order.

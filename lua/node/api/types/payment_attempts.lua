@@ -77,6 +77,8 @@ object("EventCancelled", "The result of `cancel-event`.", {
     { "cancelled", "integer", "The number of orders that this run cancelled." },
     { "failed_count", "integer", "The number of orders that could not be cancelled." },
     { "failed", "FailedCancellation[]", "The first 20 of those orders." },
+    { "restorable_until?", "time", "When the wait ends, until which `uncancel-event` can undo the cancellation." },
+    { "preview?", "CancellationPreview", "For a dry run, what would be refunded." },
 })
 
 object("CancellationStep", "The result of `cancel-orders`.", {
@@ -85,6 +87,8 @@ object("CancellationStep", "The result of `cancel-orders`.", {
     { "failed", "FailedCancellation[]", "The orders that it could not cancel." },
     { "done", "boolean", "Whether this was the last step." },
     { "after?", "string", "The `--after` of the next step." },
+    { "restorable_until?", "time", "When the wait ends, until which `uncancel-event` can undo the cancellation." },
+    { "preview?", "CancellationPreview", "For a dry run, what would be refunded." },
     declare.INDEX,
 })
 
