@@ -30,6 +30,7 @@ export default {
     "setting-texts": "Eigene Texte (JSON)",
     "setting-layout": "Eigenes Layout (HTML)",
     "setting-label": "Name im Shop",
+    "setting-slow_methods": "Langsame Zahlarten wie Lastschrift erlauben, wenn die Vorstellung mindestens 14 Tage entfernt ist",
     "setting-pay_at_door": "Zahlung an der Abendkasse erlauben",
     "setting-poll": "Zeit zwischen Prüfungen einer offenen Zahlung",
     "setting-api": "Adresse der API des Anbieters",

@@ -30,6 +30,7 @@ export default {
     "setting-texts": "Your own texts (JSON)",
     "setting-layout": "Your own layout (HTML)",
     "setting-label": "Name in the shop",
+    "setting-slow_methods": "Allow slow methods, such as bank debits, for events at least 14 days away",
     "setting-pay_at_door": "Buyers may also pay at the door",
     "setting-poll": "Time between checks of an open payment",
     "setting-api": "Address of the provider’s API",

@@ -30,6 +30,7 @@ export default {
     "setting-texts": "Sus propios textos (JSON)",
     "setting-layout": "Su propio diseño (HTML)",
     "setting-label": "Nombre en la tienda",
+    "setting-slow_methods": "Permitir métodos lentos, como la domiciliación, si faltan al menos 14 días para la función",
     "setting-pay_at_door": "Permitir también el pago en la puerta",
     "setting-poll": "Intervalo de comprobación de los pagos",
     "setting-api": "Dirección de la API del proveedor",

@@ -30,6 +30,7 @@ export default {
     "setting-texts": "Vos propres textes (JSON)",
     "setting-layout": "Votre propre mise en page (HTML)",
     "setting-label": "Nom dans la boutique",
+    "setting-slow_methods": "Autoriser les moyens lents, comme le prélèvement, si la séance a lieu dans au moins 14 jours",
     "setting-pay_at_door": "Autoriser aussi le paiement sur place",
     "setting-poll": "Intervalle de vérification des paiements",
     "setting-api": "Adresse de l’API du prestataire",
