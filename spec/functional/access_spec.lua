@@ -19,6 +19,7 @@ local LEVEL = {
         unblock orders forget get set keys waits status nodes leader is-leader health doctor latency config scripts
         forget-email erase-step restore-status
         arrange-chart arrangement set-waiting-room
+        import-booking
         sell collect set-contact customer guest-list event-totals keep-house-seats release-house-seats house-seats
         admit admissions webhooks ps kill log monitor reserve cancel-event cancel-orders reconcile search lookup-orders
         transfer-received takings sales codes set-code remove-code ticket scan jobs audit
