@@ -149,6 +149,20 @@ describe("an awaited bank transfer", function()
     end)
 end)
 
+describe("a cancelled date", function()
+    it("that is restored in time sends no mail, and a later cancellation is still reported", function()
+        local reservation, order = reserve "A1", sell "A2"
+        house:grants "cancel-orders 1"
+        assert.same({}, mails "5m")
+        house:grants "restore-event 1"
+        assert.same({}, mails "1h")
+        house:grants("cancel " .. reservation)
+        only("1s", "ann", "Reservation cancelled: Hamlet")
+        house:grants("cancel " .. order)
+        only("1s", "ann", "Tickets cancelled: Hamlet", "25.00 EUR will be refunded")
+    end)
+end)
+
 describe("a plugin's notice", function()
     it("cannot make a mail show bank details", function()
         house:install { ["plugin.lua"] = [[return plugin { name = "other", hooks = { booked = function(tx, order)
