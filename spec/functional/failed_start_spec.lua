@@ -95,7 +95,7 @@ describe("a node with everything in its profile", function()
         { "a CA file is missing", { outgoing = '{ { url = "https://localhost:$UNUSED", ca = "$DIR/none.pem" } }' },
             "none%.pem" },
         { "the path of its archive is too long", { archive = '("a"):rep(5000)' }, "archive" },
-        { "its data folder is a file", { data = '"$DIR/broken"' }, "broken" },
+        { "its data folder is a file", { data = '"$DIR/broken"', archive = '"$DIR/unused"' }, "broken" },
     } do
         it("exits if " .. case[1], function()
             write_profile(case[2])
