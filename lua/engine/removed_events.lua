@@ -216,7 +216,8 @@ local function new_record(tx, event, waits)
     local continues = earlier and earlier.restoring
     if not continues then M.delete(tx, event.id) end
     local removal = { event = event.id, at = tx.now, chart = event.chart, attributes = event.attributes_text,
-        ruleset = event.ruleset, currency = event.currency, open = event.status == "open", waits = waits or nil,
+        ruleset = event.ruleset, currency = event.currency, waits = waits or nil,
+        open = event.status == "open" or earlier and continues and earlier.open or false,
         since = not continues and tx.now or nil, parts = earlier and earlier.parts or 0 }
     -- Store long attributes under a separate key, because they might not fit into the record.
     if #event.attributes_text > QUOTED_BYTES_MAX then
