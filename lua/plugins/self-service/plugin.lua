@@ -96,7 +96,7 @@ return plugin {
     needs = { tx = { "amend", "confirm", "finish", "give", "refund", "reseat", "set_answers", "set_contact", "split",
         "take", "waive" } },
     hooks = {
-        booked = resale.booked, pay = resale.paid, reseat = resale.lost_seats, split = change_fees.split,
+        booked = resale.booked, pay = resale.paid, reseat = resale.moved, split = change_fees.split,
         cancel = function(tx, order, gone)
             change_fees.delete_if_cancelled(tx, order)
             resale.lost_seats(tx, order, gone)

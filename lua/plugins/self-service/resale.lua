@@ -25,11 +25,19 @@ local CHECK_EVERY_MS, RECHECK_MS = 3600 * 1000, 60 * 1000
 ---@field type? string
 ---@field amount integer What the seller would have been refunded for cancelling without a fee.
 ---@field price integer That amount and the non-refundable charges. A returned ticket costs this.
+---@field fees? integer The fees for changing the date that the venue has kept with the order's last ticket.
+---@field deposit? string The name of the offer's deposit. An offer from version 1.0 of the plugin has none.
 ---@field ends_at integer
 ---@field buyer? string The order that has booked the ticket and has not paid yet.
 
 local function event_prefix(event) return ("offer/%s/"):format(url.encode(event.id)) end
 local function place_prefix(event, label) return ("%s%s/"):format(event_prefix(event), url.encode(label)) end
+
+--- Returns the result of tx:deposit_status for an offer, or nil if it has no deposit.
+local function deposit_status(tx, offer) return offer.deposit and tx:deposit_status(offer.order, offer.deposit) end
+
+--- Returns whether an offer can find a buyer. It cannot once its event has been called off.
+local function is_on_sale(tx, offer) return (deposit_status(tx, offer) or "kept") == "kept" end
 
 --- Returns whether tickets for an event may be offered for resale. The event must be open and sold out, and have fewer
 --- than OFFERS_PER_EVENT_MAX offers. Each offer frees one seat. The event therefore counts as sold out if the number of
@@ -69,7 +77,7 @@ function M.describe_offers(tx, event, order)
     local ends_at
     for _, key in ipairs(M.has_offers(tx, order) and tx:keys(event_prefix(event)) or {}) do
         local offer = tx:get(key)
-        if offer.order == order.id then ends_at = math.max(ends_at or 0, offer.ends_at) end
+        if offer.order == order.id and is_on_sale(tx, offer) then ends_at = math.max(ends_at or 0, offer.ends_at) end
     end
     return ends_at and { title = words.label "resale_open",
         text = words.label({ "resale_done", "resale_outcome" }, { deadline = formats.time(ends_at, event) }) }
@@ -81,34 +89,35 @@ local function adjust_offer_count(tx, order_id, change)
     tx:set("seller/" .. order_id, count > 0 and count or nil)
 end
 
---- Deletes a resale offer, and lowers its order's count of offers.
-local function delete_offer(tx, key, offer)
+--- Deletes a resale offer, and lowers its order's count of offers. `heir` is the order in which the ticket returns.
+local function delete_offer(tx, key, offer, heir)
+    if deposit_status(tx, offer) then tx:end_deposit(offer.order, offer.deposit, heir) end
     tx:set(key, nil)
     adjust_offer_count(tx, offer.order, -1)
 end
 
 -- ---- Making an offer ----
 
---- Cancels one ticket so that it can be resold. The seller gets no refund at this point. Returns two amounts:
----   1. the amount that an ordinary cancellation would have refunded
----   2. the ticket's price, including non-refundable charges
---- Neither amount includes fees that the seller paid for changing the date.
-local function cancel_and_keep(tx, order, ticket)
+--- Cancels one ticket so that it can be resold, and fills in the amounts of its offer. The seller gets no refund at
+--- this point.
+---@param offer Offer
+local function cancel_and_keep(tx, order, ticket, offer, event)
     -- For the order's last ticket, `seats` is nil, so that `tx:finish` cancels the whole order. That would also refund
     -- any fees for changing the date, so these fees are withheld with the option `keep`.
     local seats = (#order.seats > 1 or order.seats[1].count > 1) and { ticket } or nil
     local fees = seats and 0 or change_fees.of(tx, order)
-    local paid_before, price_before, refund = order.paid, order.price - fees, 0
+    local paid_before, price_before, refund, remaining_price = order.paid, order.price - fees, 0, 0
     -- Run a trial cancellation to find the refund after all charges and discounts. `deny` raises an error, which makes
     -- `tx:attempt` roll the cancellation back.
     tx:attempt(function()
         refund = paid_before - tx:finish(order, "cancelled", seats, { keep = fees }).paid
+        remaining_price = seats and order.price or 0
         deny "undone"
     end)
+    offer.amount, offer.price, offer.fees = refund, math.max(refund, price_before - remaining_price), fees
+    if offer.deposit then tx:deposit(order, offer.deposit, event, offer.price + fees) end
     -- Cancel the ticket. The venue keeps the amount `keep`, so the seller gets no refund yet.
     tx:finish(order, "cancelled", seats, { keep = refund + fees, owed = true })
-    local remaining_price = seats and order.price or 0
-    return refund, math.max(refund, price_before - remaining_price)
 end
 
 --- Implements the command `offer-tickets`, which cancels the selected tickets and creates a resale offer for each.
@@ -127,9 +136,11 @@ function M.offer(tx, req)
         for _ = 1, place.count do
             number = number + 1
             local key = ("%s%012d"):format(place_prefix(event, label), number)
-            local refund, price = cancel_and_keep(tx, order, terms.part_of(place, 1))
-            tx:set(key, { order = order.id, event = event.id, label = label, standing = place.area ~= nil,
-                type = place.type, amount = refund, price = price, ends_at = ends_at })
+            local offer = { order = order.id, event = event.id, label = label, standing = place.area ~= nil,
+                type = place.type, amount = 0, price = 0, ends_at = ends_at,
+                deposit = tx.feature_level >= 4 and tostring(number) or nil }
+            cancel_and_keep(tx, order, terms.part_of(place, 1), offer, event)
+            tx:set(key, offer)
             tx:enqueue("check-offer", { offer = key }, { at = math.min(ends_at, tx.now + CHECK_EVERY_MS) })
         end
     end
@@ -138,36 +149,41 @@ function M.offer(tx, req)
     if order.balance > 0 then words.reject(order, "DENIED", "only_together") end
     tx:set("number", number)
     adjust_offer_count(tx, order.id, count)
+    tx:announce(order, "resale_offered", { ends_at = ends_at })
     return { ends_at = ends_at,
         message = words.label("resale_done", { deadline = formats.time(ends_at, places[#places].event) }) }
 end
 
 -- ---- Following the next buyer ----
 
---- Ends a resale offer by refunding the ticket's seller.
-local function refund_seller(tx, key, offer)
+--- Ends a resale offer by refunding `amount` to the ticket's seller, unless `cancel-event` has refunded the seller.
+---@param notice "resale_sold"|"resale_ended"
+local function refund_seller(tx, key, offer, amount, notice)
+    local is_refunded = deposit_status(tx, offer) == "refunded"
     delete_offer(tx, key, offer)
+    if is_refunded then return end
     local order = tx:order(offer.order)
     if order then
-        tx:waive(order, offer.amount) -- The venue now owes this amount to the seller as a refund.
-    elseif offer.amount > 0 then
+        tx:waive(order, amount) -- The venue now owes this amount to the seller as a refund.
+        tx:announce(order, notice)
+    elseif amount > 0 then
         -- The seller's order has been deleted, but `tx.refund` also accepts the ID of a deleted order. The call fails
         -- if staff have already refunded the money. `tx:attempt` catches that error, and the error is ignored.
-        tx:attempt(tx.refund, tx, offer.order, { amount = offer.amount, owed = true })
+        tx:attempt(tx.refund, tx, offer.order, { amount = amount, owed = true })
     end
 end
 
---- Calls `visit(key, offer)` for the resale offers that were bought by the order `buyer_order_id`. If `buyer_order_id`
---- is nil, visits the unsold offers instead. Only offers for the seats and standing areas in `places` are considered.
+--- Calls `visit(key, offer, place)` for the resale offers that were bought by the order `buyer_order_id`. If that is
+--- nil, visits the unsold offers instead. Only offers for the seats and standing areas in `places` are considered.
 local function each_offer(tx, places, buyer_order_id, visit)
     for _, place in ipairs(places) do
         local left = place.count -- A standing area can have many offers. Visit at most one for each ticket.
         for _, key in ipairs(place.event and tx:keys(place_prefix(place.event, place.label)) or {}) do
             if left == 0 then break end
             local offer = tx:get(key)
-            if offer and offer.buyer == buyer_order_id then
+            if offer and offer.buyer == buyer_order_id and (buyer_order_id or is_on_sale(tx, offer)) then
                 left = left - 1
-                visit(key, offer)
+                visit(key, offer, place)
             end
         end
     end
@@ -178,21 +194,52 @@ end
 ---@param order Order
 function M.paid(tx, order)
     if order.status ~= "booked" or order.balance > 0 then return end
-    each_offer(tx, order.seats, order.id, function(key, offer) refund_seller(tx, key, offer) end)
+    each_offer(tx, order.seats, order.id, function(key, offer)
+        refund_seller(tx, key, offer, offer.amount, "resale_sold")
+    end)
 end
 
---- The hook `booked`. For each newly booked ticket, it finds the oldest unsold resale offer for the same seat or area.
---- It records the order as the offer's buyer. If the order is already paid, the sellers are refunded.
+--- Returns whether a standing area has too little room left to take back all tickets that are on offer.
+---@param place Place
+local function lacks_room(tx, place)
+    local unsold = 0
+    for _, key in ipairs(tx:keys(place_prefix(place.event, place.label))) do
+        local offer = tx:get(key)
+        if not offer.buyer and is_on_sale(tx, offer) then unsold = unsold + 1 end
+    end
+    return unsold > place.area.capacity - place.area.booked
+end
+
+--- Records a booking as the buyer of the oldest unsold offer for each of its tickets, and refunds the sellers if it is
+--- paid. Unless `is_new` is true, the order may have had its standing tickets before they were offered. It then buys
+--- only those offers for which the area has no room left.
+local function buy_offers(tx, order, is_new)
+    if order.status ~= "booked" or not tx:keys("offer/", nil, 1)[1] then return end
+    each_offer(tx, order.seats, nil, function(key, offer, place) -- nil selects the offers that have no buyer.
+        -- `restore-event` books its orders again while the event is closed.
+        if not offer.standing or is_new and place.event.status == "open" or lacks_room(tx, place) then
+            offer.buyer = order.id
+            tx:set(key, offer)
+        end
+    end)
+    M.paid(tx, order)
+end
+
+--- The hook `booked`.
 ---@param tx Tx
 ---@param order Order
 function M.booked(tx, order)
-    -- There is nothing to do if no resale offers exist, or if this booking returns an unsold ticket to its seller.
-    if not tx:keys("offer/", nil, 1)[1] or tx:get "returning" == order.id then return end
-    each_offer(tx, order.seats, nil, function(key, offer) -- nil selects the offers that have no buyer.
-        offer.buyer = order.id
-        tx:set(key, offer)
-    end)
-    M.paid(tx, order)
+    -- A booking that returns an unsold ticket to its seller buys nothing.
+    if tx:get "returning" ~= order.id then buy_offers(tx, order, true) end
+end
+
+--- The hook `reseat`. A booking that moves to a ticket on offer, even from another date, becomes its buyer.
+---@param tx Tx
+---@param order Order
+---@param gone Place[]
+function M.moved(tx, order, gone)
+    M.lost_seats(tx, order, gone)
+    buy_offers(tx, order, false)
 end
 
 --- Handles the hooks `cancel` and `reseat`. `gone` lists the seats that were removed from `order`. If the order was
@@ -216,7 +263,6 @@ local function return_ticket(tx, key, offer, event)
     local place = { event = event, type = offer.type, count = 1,
         area = offer.standing and event:area(offer.label) or nil,
         seat = not offer.standing and event:seat(offer.label) or nil }
-    delete_offer(tx, key, offer)
     -- `rules = false` bypasses the venue's booking rules.
     local order = tx:take { customer = seller_order.customer, seats = { place }, hold = true, rules = false,
         metadata = seller_order.metadata }
@@ -226,8 +272,10 @@ local function return_ticket(tx, key, offer, event)
     tx:amend(order, { price = offer.price })
     tx:confirm(order, { rules = false, unpaid = true })
     tx:set("returning", nil)
+    delete_offer(tx, key, offer, order)
     -- The venue still has the seller's payment for this ticket. Move that money from `seller_order` to `order`.
     tx:waive(seller_order, offer.price, order)
+    tx:announce(order, "resale_returned")
 end
 
 --- Returns whether a sale of the offered ticket is in progress. That is the case if another customer has a temporary
@@ -247,10 +295,13 @@ function M.check(tx, req)
     local key = req.offer
     local offer = key:find "^offer/" and tx:get(key)
     if not offer then return { open = false } end
-    local event = tx:event(offer.event)
+    local event, status = tx:event(offer.event), deposit_status(tx, offer)
+    -- The event has been called off or removed, but may come back.
+    if status == "suspended" then return { open = true, wait_ms = event and RECHECK_MS or CHECK_EVERY_MS } end
+    local is_called_off = status == "refunded" or event and event.attributes.cancelled == true
     -- The offer can stay open only if the event exists, is not cancelled and has not started. Otherwise the seller is
     -- refunded below.
-    if event and event.attributes.cancelled ~= true and (event.starts_at or 0) > tx.now then
+    if event and not is_called_off and (event.starts_at or 0) > tx.now then
         local ends_at = math.min(offer.ends_at, terms.deadline(tx, event))
         if ends_at > tx.now then return { open = true, wait_ms = math.min(ends_at - tx.now, CHECK_EVERY_MS) } end
         -- The offer has expired. Try to return the ticket to the seller, which fails if the seat is taken.
@@ -260,7 +311,7 @@ function M.check(tx, req)
             return { open = true, wait_ms = offer.buyer and CHECK_EVERY_MS or RECHECK_MS }
         end
     end
-    refund_seller(tx, key, offer)
+    refund_seller(tx, key, offer, is_called_off and offer.price + (offer.fees or 0) or offer.amount, "resale_ended")
     return { open = false }
 end
 

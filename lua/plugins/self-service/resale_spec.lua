@@ -1,0 +1,126 @@
+--- Tests resale together with vouchers, exchanges, and events that are called off, removed or restored.
+local test = require "usher.test"
+
+local POLICY = [[return policy { price = function() return 4000 end,
+    codes = { ONCE = { kind = "voucher", percent = 50 }, PASS = { kind = "pass", uses = 1 },
+        EACH = { kind = "voucher", percent = 50, uses = 9, per_customer = 1 } },
+    charges = { { text = "Fee", price = 200, per = "ticket", refundable = false } } }]]
+
+local house
+
+--- Creates three dates that each have the given seats and standing areas.
+local function open_house(plan)
+    house = test.house { policy = POLICY, rows = { "A: ." }, events = {},
+        user = { name = "desk", access = "operator" } }
+    house:grants(("add-chart hall '%s'"):format(plan or '[{"row":"A","seats":1}]'))
+    for _, id in ipairs { "a", "b", "c" } do
+        house:grants(([[add-event %s hall --currency EUR --attributes '{"title":"Show","start":"2099-03-01T19:30Z"}']])
+            :format(id))
+    end
+    house:install(".", { resale_for = "2h" })
+end
+local STANDING = '{"rows":[],"areas":[{"name":"FLOOR","capacity":2}]}'
+
+local function book(words) return house:grants(("book %s --method card"):format(words)).order end
+local function offer(order, tickets)
+    house:grants(("offer-tickets %s %s"):format(order, tickets or "all"))
+    return order
+end
+local function owed(order) return house:grants("order " .. order).refund_owed or 0 end
+
+--- Lets all offers run out, and returns the balances of the bookings at the event "a".
+local function balances_later()
+    for _, job in ipairs(house:advance "3h") do assert.is_nil(job.error) end
+    local balances = {}
+    for i, order in ipairs(house:grants "orders --event a --status booked") do balances[i] = order.balance end
+    return balances
+end
+
+before_each(function() open_house() end)
+
+describe("the code of a ticket on offer", function()
+    for code, rejection in pairs { ONCE = "CONFLICT", PASS = "CONFLICT", EACH = "LIMIT" } do
+        it(code .. " stays used until the returned ticket is cancelled", function()
+            offer(book("a ann A1 --code " .. code))
+            house:refuses("book b ann A1 --code " .. code, { code = rejection })
+            assert.same({ 0 }, balances_later())
+            house:refuses("book b ann A1 --code " .. code, { code = rejection })
+            house:grants("cancel " .. house:grants "orders --event a --status booked"[1].order)
+            book("b ann A1 --code " .. code)
+        end)
+
+        it(code .. " is free again once the ticket is resold", function()
+            offer(book("a ann A1 --code " .. code))
+            book "a bob A1"
+            book("b ann A1 --code " .. code)
+        end)
+    end
+end)
+
+describe("a buyer who arrives by exchange", function()
+    it("has the seller refunded at once", function()
+        for _, line in ipairs { "change-date %s a", "move %s b:A1 a:A1" } do
+            open_house()
+            local seller = offer(book "a ann A1")
+            house:grants(line:format(book "b bob A1"))
+            assert.equal(4000, owed(seller))
+        end
+    end)
+
+    it("buys a standing ticket only if the move adds one", function()
+        open_house(STANDING)
+        local seller, neighbor = book "a ann FLOOR*1", book "a bob FLOOR*1 b:FLOOR*1"
+        offer(seller)
+        house:grants(("move %s b:FLOOR*1 c:FLOOR*1"):format(neighbor))
+        assert.equal(0, owed(seller))
+        house:grants(("move %s c:FLOOR*1 a:FLOOR*1"):format(neighbor))
+        assert.equal(4000, owed(seller))
+    end)
+end)
+
+describe("an offer for an event that is called off", function()
+    it("is refunded at once with its fees, and only once", function()
+        local seller = offer(book "a ann A1")
+        assert.equal(4200, house:grants "cancel-orders a --dry-run".preview.refund)
+        house:grants "cancel-orders a"
+        assert.equal(4200, owed(seller))
+        assert.same({ {}, 4200, {} }, { balances_later(), owed(seller), house:jobs() })
+    end)
+
+    it("continues if the cancellation is undone", function()
+        local seller = offer(book "a ann A1")
+        house:pass "119m"
+        house:grants "cancel-orders a"
+        house:advance "5m"
+        house:grants "restore-event a"
+        assert.same({ 0, { 0 }, 0 }, { owed(seller), balances_later(), owed(seller) })
+    end)
+
+    it("does not return or sell its ticket after the event is opened again", function()
+        local seller = offer(book "a ann A1")
+        house:grants "cancel-orders a --now"
+        house:grants "open-event a"
+        assert.same({ {}, 4200 }, { balances_later(), owed(seller) })
+        local next_seller = offer(book "a bob A1")
+        assert.same({ { 0 }, 0 }, { balances_later(), owed(next_seller) })
+    end)
+end)
+
+it("keeps the money of an offer when another date of the order is called off", function()
+    local seller = offer(book "a ann A1 b:A1", "a:A1")
+    house:grants "cancel-orders b"
+    assert.same({ 4200, { 0 }, 4200 }, { owed(seller), balances_later(), owed(seller) })
+end)
+
+it("does not treat a restored booking as the buyer of a standing ticket", function()
+    for _, line in ipairs { "remove-event a --cancel-orders", "cancel-orders a" } do
+        open_house(STANDING)
+        local seller = book "a ann FLOOR*1"
+        book "a bob FLOOR*1"
+        offer(seller)
+        house:grants(line)
+        if line:find "^remove" then house:advance "90m" end
+        house:grants "restore-event a"
+        assert.same({ 0, { 0, 0 }, 0 }, { owed(seller), balances_later(), owed(seller) })
+    end
+end)
