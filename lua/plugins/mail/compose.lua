@@ -91,7 +91,7 @@ local function event_section(translate, event, site, attachments)
     -- A missing detail is nil, so it adds no line.
     lines[#lines + 1] = event.starts_at and format_time(translate, event.starts_at, event)
     lines[#lines + 1] = event.place
-    lines[#lines + 1] = event.seats and seats_line(translate, event.seats)
+    lines[#lines + 1] = event.seats and event.seats[1] and seats_line(translate, event.seats)
     for i, ticket in ipairs(event.tickets or {}) do
         local parts = { seat_name(translate, ticket.seat) }
         -- The HTML refers to the attached QR code as "cid:ID". `id` is false once the mail has IMAGES_MAX images.

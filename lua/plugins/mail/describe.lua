@@ -74,7 +74,7 @@ end
 
 --- Groups seats and standing areas by event, and lists their names for each event. Only the first GONE_EVENTS_MAX
 --- events and GONE_SEATS_MAX names are listed. An event's list ends in "…" if some of its names are left out.
----@param places Place[]
+---@param places (Place|{ event: Event })[] An item without a label adds only its event.
 ---@param events? MailEvent[] An earlier result, which is extended.
 ---@return MailEvent[]
 function M.places(places, events)
@@ -89,7 +89,7 @@ function M.places(places, events)
             events[#events + 1] = by_id[id]
         end
         local seats = by_id[id] and by_id[id].seats
-        if seats and seats[#seats] ~= "…" then
+        if seats and seats[#seats] ~= "…" and place.label then
             seats[#seats + 1] = count + i > GONE_SEATS_MAX and "…" or describe_place(place)
         end
     end

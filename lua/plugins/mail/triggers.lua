@@ -117,6 +117,13 @@ function BUILT_IN.readdressed(tx, order)
     end
 end
 
+--- Tickets that are on offer for resale have already left the order, so the hook `cancel` does not run for them.
+function BUILT_IN.deposit_refunded(tx, order, data)
+    local event = tx:event(data.event)
+    if not (event and event.attributes.cancelled == true) then return changes.report(tx, order, "resale_ended") end
+    changes.report(tx, order, "called_off", { gone = { { event = event } } })
+end
+
 function BUILT_IN.reissued(tx, order) outbox.enqueue(tx, order, "reissued") end
 
 --- Any command can announce this, just before it gives `order` away. `data.from` is the order that it was split from.

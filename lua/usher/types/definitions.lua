@@ -93,8 +93,9 @@
 --- a change of an order that has no hook of its own.
 
 --- An announced change of an order. Built-in commands announce `reserved` and `extended` (a hold has a new deadline),
---- `passing` (the order is about to be transferred, and still has its contact details), `readdressed`, `reissued`, and
---- `instructions` (`data` has a payment attempt's `instructions` and `orders`). Plugins use `tx:announce`.
+--- `passing` (the order is about to be transferred, and still has its contact details), `readdressed`, `reissued`,
+--- `deposit_refunded` (`data` has the `event`) and `instructions` (`data` has a payment attempt's `instructions` and
+--- `orders`). Plugins use `tx:announce`.
 ---@class Notice
 ---@field name string What has happened.
 ---@field data table The details, which depend on the name.
