@@ -120,7 +120,10 @@ function M.refund_deposit(tx, removal, deposit)
     if not order then return 0 end -- The deposit's plugin refunds an order that has been deleted.
     local part = { at = tx.now, order = order.id, deposit = deposit.name }
     part.cards = unless_empty(gift_cards.of(tx, order))
-    part.jobs = hold_jobs(tx, removal, function() part.kept = -tx:waive(order, deposit.amount) end)
+    part.jobs = hold_jobs(tx, removal, function()
+        part.kept = -tx:waive(order, deposit.amount)
+        require("engine.plugin_runner").announce(tx, order, "deposit_refunded", { event = deposit.event })
+    end)
     deposits.set_refunded(tx, order.id, deposit.name, true)
     if removal then removed_events.put_order_part(tx, removal, part) end
     return -part.kept

@@ -318,6 +318,42 @@ describe("tickets that are passed on", function()
     end
 end)
 
+describe("a resale", function()
+    local order
+    before_each(function()
+        house:install "lua/plugins/self-service"
+        order = sell "A1 A2"
+        house:grants "book 1 carl A3"
+        house:grants(("offer-tickets %s all"):format(order))
+        only("1s", "ann", "Tickets offered for resale: Hamlet", "seat 1", "seat 2", "until Thursday, 8 January")
+    end)
+
+    it("is shown on the seller's order page instead of the cancellation", function()
+        local forms = house:grants("guest-forms 1 --order " .. order)
+        assert.same({ 1, "Your tickets are on offer" }, { #forms, forms[1].title.en })
+        assert.matches("until 8 January 2026", forms[1].text.en)
+        house:grants "sell 1 bob A1 A2 --method card"
+        assert.equal(0, #house:grants("guest-forms 1 --order " .. order))
+    end)
+
+    it("is one mail when it is offered, and one when it is sold", function()
+        house:grants "sell 1 bob A1 A2 --method card"
+        only("1s", "ann", "Tickets resold: order " .. order, "50.00 EUR will be refunded")
+    end)
+
+    it("of a date that is cancelled ends with one mail about the refund", function()
+        house:grants "cancel-orders 1"
+        assert.same({}, mails "5m")
+        only("3h", "ann", "Event cancelled: Hamlet", "1 February", "50.00 EUR will be refunded")
+    end)
+
+    it("that finds no buyer says why the tickets come back", function()
+        local sent = mails "8d"
+        assert.equal(2, #sent)
+        check(sent[1], "ann", "Your tickets are back: Hamlet", "Nobody has bought")
+    end)
+end)
+
 describe("the jobs of version 0.3.0", function()
     it("are still sent", function()
         local crypto, cjson = require "usher.crypto", require "cjson"
