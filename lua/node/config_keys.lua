@@ -284,8 +284,8 @@ local mail = types.record {
     { "relay", types.text("relay", "^smtps?://[%w%.%-_%[%]:]+/?[%w.-]*%f[/\0]$", "write smtp://mail.example:587"),
         required = '"smtp://mail.example:587"',
         help = "The SMTP server. `smtp://` uses STARTTLS, and `smtps://` uses TLS from the start. A path, as in "
-            .. "`smtp://mail.example:587/tickets.venue.example`, is the name with which the node greets the server. The "
-            .. "default name is the sender's domain." },
+            .. "`smtp://mail.example:587/tickets.venue.example`, is the name with which the node greets the server. "
+            .. "The default name is the sender's domain." },
     { "from", types.text("sender", "^[^@]*[^@%s]@[^@%s]+$", "write Name <tickets@venue.example>"),
         required = '"Name <tickets@venue.example>"', help = "The default sender." },
     { "user", types.string, help = "The user name for the relay." },
