@@ -75,7 +75,8 @@ for _, release in ipairs(releases) do
             restart(3, release.program)
             if current_level > release.feature_level then
                 process.wait_for("the old node logs why it cannot join", 20, function()
-                    return c.nodes[3].process:output():find("with a newer usher, as the others have it", 1, true)
+                    return c.nodes[3].process:output():find(release.feature_level < 3
+                        and "with a newer usher, as the others have it" or "upgrade this node to the version", 1, true)
                 end)
                 assert.is_nil((c:call(3, "book", "1", "ann", "A99")))
                 c:kill(3)
