@@ -56,7 +56,7 @@ describe("a plugin on a cluster", function()
     it("is checked without a cluster, and shows what it asks for", function()
         local status, out = process.run { cluster.usher, "plugin", "check", folder("one", COUNTER:format("1", "")) }
         assert.equal(0, status)
-        has(out, "run the hook booked")
+        has(out, "reject the change that caused them: booked")
         local failed, _, err = process.run { cluster.usher, "plugin", "check", folder("bad", "\nreturn plugin {") }
         assert.equal(1, failed)
         has(err, "plugin.lua:2")
@@ -66,7 +66,7 @@ describe("a plugin on a cluster", function()
         has(select(3, c:run("plugin", "install", c.dir .. "/one", "--yes")), "--set label=")
         local status, _, err = c:run("plugin", "install", c.dir .. "/one", "--set", "label=x")
         assert.equal(1, status)
-        has(err, "run the hook booked")
+        has(err, "reject the change that caused them: booked")
         folder("blocklist", "return plugin { name = 'mine' }")
         status, _, err = process.run({ require("luv").fs_realpath(cluster.usher), "plugin", "install", "blocklist",
             "--yes" }, { cwd = c.dir, env = { USHER_ADDR = c:addresses() } })
