@@ -117,6 +117,7 @@ describe("carry-over", function()
         run("set-code", "SPRING", "voucher", "--amount", "300")
         local spared, shared = book("1", "a", "A1"), book("2", "b", "A1", "A2", "--code", "SPRING")
         local basket = book("2", "c", "A3", "1:A3", "--method", "cash")
+        local reserved = run("hold", "1", "d", "A4").order
         local backup = c.dir .. "/night.usher"
         assert.equal(0, (c:run("backup", backup)))
         local part = run("split", shared, "A2").orders[2].order
@@ -125,7 +126,7 @@ describe("carry-over", function()
         run("set", "note/" .. part, '"aisle"')
 
         restored.restore(c, nil, backup)
-        local result, left_out = run("carry-over", "--mistake", "none"), { spared, basket }
+        local result, left_out = run("carry-over", "--mistake", "none"), { spared, basket, reserved }
         table.sort(left_out)
         assert.same({ {}, left_out }, { conflicts(result), result.left_out })
         assert.same({ 2, 2 }, { run("event", "1").counts.booked, #run("order", basket).seats })

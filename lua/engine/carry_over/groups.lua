@@ -211,6 +211,7 @@ end
 local function put_attempts(tx, item)
     for _, attempt in ipairs(item.attempts or {}) do
         if not (attempts.find(tx, attempt.payment) or {}).received then attempts.save(tx, attempt) end
+        if item.choice == "leave" then attempts.update_locks(tx, attempt) end
     end
 end
 

@@ -1,9 +1,9 @@
 --- Sorts the changes that the old cluster made after the restore point (src/cluster/recovery/later_changes.h), and
 --- decides which of them were the mistake. The plan keeps only the offsets of the large items.
 ---
---- A change belongs to the mistake if it is to a booking that existed at the restore point, and either was made in the
---- mistake's log entries or took tickets from an event that was called off. Money that has gone back cannot be
---- recalled, so a booking that was refunded is carried over even then.
+--- A change belongs to the mistake if it changed a booking or ended a hold that existed at the restore point, and
+--- either was made in the mistake's log entries or took tickets from an event that was called off. Money that has gone
+--- back cannot be recalled, so an order that was refunded is carried over even then.
 local crypto = require "usher.crypto"
 
 local M = {}
@@ -79,11 +79,10 @@ local function named_order(plan, name, item)
     return plan.orders[type(value) == "table" and value.order or value]
 end
 
---- Files a value of the policy or a plugin under its order, or else under `subject`.
+--- Notes a value of the policy or a plugin. A job may yet show to which order it belongs.
 local function add_owned_key(plan, item, at, subject, name)
-    local order = named_order(plan, name, item)
-    plan.key_orders[subject .. " " .. name] = order
-    table.insert((order or data_of(plan, subject)).keys, at)
+    local value = { at = at, subject = subject, order = named_order(plan, name, item) }
+    plan.values[#plan.values + 1], plan.values_by_name[subject .. " " .. name] = value, value
 end
 
 local function add_to_order(plan, _, at, id) table.insert(order_of(plan, id:sub(-ORDER_ID_BYTES)).keys, at) end
@@ -202,8 +201,9 @@ local function sort_jobs(plan)
         local data, owner = type(job.data) == "table" and job.data or {}, job.queue:match "^[^/]+"
         local subject = owner == "policy" and owner or "plugin:" .. owner
         local order = plan.orders[data.order] or plan.attempt_orders[data.payment]
-        for _, value in pairs(data) do
-            order = order or type(value) == "string" and plan.key_orders[subject .. " " .. value] or nil
+        for _, name in pairs(data) do -- A job belongs to the same order as the values that it names.
+            local value = type(name) == "string" and plan.values_by_name[subject .. " " .. name]
+            if value then order, value.order = order or value.order, value.order or order end
         end
         if not is_old[new.work] and (order or job.state ~= "dead" and job.name ~= "refund") then
             table.insert((order or data_of(plan, subject)).jobs, new.at)
@@ -216,13 +216,18 @@ end
 function M.read(line)
     local plan = { line = line, orders = {}, units = {}, called_off = {}, cards = {}, erasures = {}, always = {},
         used_codes = {}, finished_jobs = {}, data = {}, attempt_orders = {}, purchases = {},
-        key_orders = {}, new_jobs = {}, old_jobs = {} }
+        values = {}, values_by_name = {}, new_jobs = {}, old_jobs = {} }
     local at, item, next_at = 0, line(0)
     while item do
         readers[item.item](plan, item, at)
         at, item, next_at = next_at, line(next_at)
     end
     sort_jobs(plan)
+    for _, value in ipairs(plan.values) do
+        table.insert((value.order or data_of(plan, value.subject)).keys, value.at)
+    end
+    -- The rest of this plugin's data is housekeeping, or about waiting lists and start times, which stay as restored.
+    plan.data["plugin:mail"] = nil
     for _, order in pairs(plan.orders) do
         if order.unit[1] == order then table.insert(plan.units, order.unit) end
     end
@@ -290,14 +295,17 @@ end
 
 local function tickets_at(copy, events)
     local count = 0
-    for _, place in ipairs(copy.status == "booked" and copy.places or {}) do
+    for _, place in ipairs((copy.status == "booked" or copy.status == "held") and copy.places or {}) do
         if events[place.event] then count = count + place.count end
     end
     return count
 end
 
 local function is_mistake(plan, item, mistake)
-    if not (item.before and item.before.status == "booked") then return false end
+    local status = item.before and item.before.status
+    local is_ended_hold = status == "held" and item.after.booked_at == 0
+        and (item.after.status == "cancelled" or item.after.status == "released")
+    if not (status == "booked" or is_ended_hold) then return false end
     return item.index and item.index >= mistake.first and item.index <= mistake.last
         or tickets_at(item.after, plan.called_off) < tickets_at(item.before, plan.called_off)
 end

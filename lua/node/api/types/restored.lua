@@ -18,7 +18,7 @@ object("RestoreStatus", "The result of `restore-status`. Without `cluster`, ther
 
 object("CarriedOver", "The result of `carry-over`.", {
     { "carried", "integer", "The number of orders that this run has carried over." },
-    { "left_out", "string[]", "The bookings that the mistake changed, and that stay as they were restored." },
+    { "left_out", "string[]", "The orders that the mistake changed, and that stay as they were restored." },
     { "conflicts", "CarryConflict[]", "What is left to decide." },
     { "erasures", "integer", "The number of later erasures and revoked keys, all of which now apply here." },
     { "finished_jobs", "integer", "The number of jobs that this run deleted because the old cluster had run them." },
