@@ -173,7 +173,8 @@ local function hold_limit(order, started_at)
     for _, place in ipairs(order.seats) do
         local starts_at = place.event.starts_at
         if starts_at then
-            limit = math.min(limit, productions.ends_at(place.event), math.max(starts_at, started_at + CHECKOUT_MS))
+            local ends_at = productions.ends_at(place.event) or limit
+            limit = math.min(limit, ends_at, math.max(starts_at, started_at + CHECKOUT_MS))
         end
     end
     return limit
