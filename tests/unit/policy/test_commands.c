@@ -535,7 +535,7 @@ static void test_usages(void **state)
         "prices EVENT [--staff]",
         "release ORDER [SEAT...]",
         "remove-chart CHART",
-        "remove-event EVENT [--cancel-orders]",
+        "remove-event EVENT [--cancel-orders] [--now]",
         "seats EVENT [--full] [--customer CUSTOMER]",
         "set KEY [VALUE]",
         "set-order ORDER [--metadata JSON] [--merge JSON]",
