@@ -85,6 +85,19 @@ describe("webhooks", function()
             summary)
     end)
 
+    it("report the orders that come back when a cancellation is undone", function()
+        shop = start_shop()
+        c = cluster.new { n = 1, profile = profile(shop.port, 'events = { "booked", "cancelled" }') }
+        c:must(1, "add-event", "1", '[{"row":"A","seats":6}]')
+        c:must(1, "book", "1", "ann", "A1")
+        process.wait_for("feature level 4", 20, function() return c:must(1, "status").feature_level >= 4 end)
+        c:must(1, "cancel-event", "1")
+        c:must(1, "uncancel-event", "1")
+        local list = process.wait_for("three messages", 20, function() return #taken(shop) >= 3 and taken(shop) end)
+        assert.same({ 3, "booked", "cancelled", "booked" },
+            { #list, list[1].data.status, list[2].data.status, list[3].data.status })
+    end)
+
     it("can be tested with --test", function()
         shop = start_shop()
         local port = cluster.free_port()
