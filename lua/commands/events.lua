@@ -384,8 +384,8 @@ local function remove_event(tx, req)
                     or "use --cancel-orders to cancel and refund them, or close-event to only stop the sale" }
         end
     end
-    local has_imports = helpers.productions and tx.feature_level >= 4
-        and not require("engine.imports").clear(tx, req.event)
+    local can_import, imports = pcall(require, "engine.imports") -- Older versions lack the module.
+    local has_imports = can_import and not imports.clear(tx, req.event)
     if has_imports or not (waiting_list.clear(tx, req.event) and queue.clear(tx, req.event)) then
         if req.event.status == "open" then tx:event_set(req.event, { open = false }) end
         return { event = id, removed = false, cancelled = cancelled, next = "remove-event " .. id, preview = preview }

@@ -162,3 +162,15 @@ describe("guest-list and event-totals", function()
         assert.same({ page[2] }, h:grants "guest-list 1 $bob")
     end)
 end)
+
+describe("import-booking", function()
+    it("forgets a removed event's bookings, also during an upgrade", function()
+        local h = test.house { rows = { "A: .." }, feature_level = 3 }
+        local line = "import-booking 1 ann 7 A1 --price 0 --booked-at 2021-03-04T10:00Z"
+        assert.is_false(h:grants(line).already)
+        assert.is_true(h:grants(line).already)
+        h:grants "remove-event 1 --cancel-orders"
+        h:grants { "add-event", "1", '[{"row":"A","seats":2}]' }
+        assert.is_false(h:grants(line).already)
+    end)
+end)
