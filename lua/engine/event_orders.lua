@@ -9,6 +9,7 @@ local code_uses = require "engine.code_uses"
 local deny = require("engine.policy").deny
 local deposits = require "engine.deposits"
 local gift_cards = require "engine.gift_cards"
+local instalments = require "engine.instalments"
 local productions = require "engine.productions"
 local removed_events = require "engine.removed_events"
 
@@ -265,11 +266,19 @@ end
 
 --- Books a restored hold that was paid during the wait.
 local function accept_late_payment(tx, order, attempt)
-    if order.balance > 0 then return end
+    if order.balance > 0 or attempt and attempt.instalments then return end
     if order.status == "held" then tx:confirm(order, { rules = false, unpaid = true }) end
     if attempt and #attempt.parts == 1 and order.refund_owed == 0 then
         attempt.status, attempt.reason = "paid", nil
         attempts.save(tx, attempt)
+    end
+end
+
+--- Counts the bank transfers that arrived for a restored order during the wait.
+local function accept_late_transfers(tx, removal, order)
+    for _, attempt in ipairs(attempts.list(tx, { order = order.id })) do
+        local is_late = attempt.status == "returned" and attempt.closed_at >= removal.at
+        if is_late and attempt.instalments then instalments.resume(tx, attempt) end
     end
 end
 
@@ -306,6 +315,7 @@ function M.restore(tx, removal, event, order, part)
     end
     if is_waiting then drop_jobs(tx, part.jobs or {}) end
     if part.late_payment then accept_late_payment(tx, order, attempts.find(tx, part.late_payment)) end
+    if part.held_until or part.attempts then accept_late_transfers(tx, removal, order) end
 end
 
 return M

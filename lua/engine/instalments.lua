@@ -7,6 +7,7 @@ local attempts = require "engine.payment_attempts"
 local deny = require("engine.policy").deny
 local money = require "usher.money"
 local plugins = require "engine.plugin_runner"
+local removed_events = require "engine.removed_events"
 local settlement = require "engine.settlement"
 
 local M = {}
@@ -105,13 +106,24 @@ local function pay_orders(tx, attempt, payment)
     if balance_of(orders) > 0 then reject("the price changed when the orders were booked") end
 end
 
---- Records a payment for the first order, and owes all of it back.
+--- Records the newest transfer, and owes all of it back. Each order gets its share, which can still pay for it later.
 local function owe_refund(tx, attempt, payment)
-    local order = orders_of(tx, attempt)[1]
-    local due = math.min(math.max(order.balance, 0), payment.amount) -- tx:pay already owes the rest back.
-    local _, entry = tx:pay(order, payment)
-    if entry.already then reject("this payment is already recorded for order %s", order.id) end
-    if due > 0 then tx:refund(order, { amount = due, payment = entry.entry, owed = true }) end
+    local orders, left, room = orders_of(tx, attempt), payment.amount, payment.amount
+    for _, one in ipairs(attempt.instalments) do room = room - one.amount end -- Earlier transfers have filled shares.
+    for i, order in ipairs(orders) do
+        room = room + attempt.parts[i].amount
+        local amount = i == #orders and left or math.min(left, room)
+        local due = math.min(math.max(order.balance, 0), amount) -- tx:pay already owes the rest back.
+        if amount > 0 then
+            removed_events.refund_late_payment(tx, order, attempt.payment, function()
+                local _, entry = tx:pay(order,
+                    { amount = amount, method = payment.method, reference = payment.reference })
+                if entry.already then reject("this payment is already recorded for order %s", order.id) end
+                if due > 0 then tx:refund(order, { amount = due, payment = entry.entry, owed = true }) end
+            end)
+            left, room = left - amount, room - amount
+        end
+    end
 end
 
 --- Returns what the attempt's orders still cost, and what they owe back.
@@ -168,6 +180,32 @@ function M.add(tx, attempt, instalment)
     attempts.save(tx, attempt)
     attempts.update_locks(tx, attempt)
     return unrecorded or reason
+end
+
+--- Lets the transfers that were owed back because of a cancellation pay for the attempt's orders after all. It does
+--- nothing until the cancellation has been undone for all of them.
+---@param attempt Attempt
+function M.resume(tx, attempt)
+    for _, part in ipairs(attempt.parts) do
+        local order = tx:order(part.order)
+        local status = order and status_of(tx, order)
+        if status ~= "held" and status ~= "booked" then return end
+    end
+    local orders = orders_of(tx, attempt)
+    for _, order in ipairs(orders) do
+        if order.balance > 0 and order.refund_owed > 0 then tx:reinstate(order, nil, 0, { unpaid = true }) end
+    end
+    local due = balance_of(orders)
+    attempt.status, attempt.reason = due > 0 and "open" or "paid", nil
+    if due > 0 then
+        attempt.received, attempt.closed_at = nil, nil
+        request_rest(tx, attempt, due)
+    end
+    attempts.save(tx, attempt)
+    attempts.update_locks(tx, attempt)
+    for _, order in ipairs(due == 0 and orders or {}) do
+        if order.status == "held" then tx:confirm(order, { rules = false, unpaid = true }) end
+    end
 end
 
 return M

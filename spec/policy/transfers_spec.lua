@@ -212,3 +212,46 @@ describe("the account of the plugin `transfer`", function()
         end
     end)
 end)
+
+describe("a transfer whose date is called off", function()
+    it("books the order at the undo if it arrived during the wait", function()
+        local h, order, receive = awaiting()
+        receive "30"
+        h:pass "1d"
+        h:grants "cancel-orders 1"
+        local attempt = receive("50.01", { status = "returned" }).payment
+        h:grants "restore-event 1"
+        assert.same({ "booked", 8000, 0, 1 }, money(h, order))
+        h:grants("payment " .. attempt, { status = "paid" })
+    end)
+
+    it("is awaited again after the undo if only a part arrived during the wait", function()
+        local h, order, receive = awaiting()
+        h:pass "1d"
+        h:grants "cancel-orders 1"
+        local attempt = receive("30").payment
+        h:grants "restore-event 1"
+        h:pass "1d"
+        assert.same({ "held", 3000, 5000, 0 }, money(h, order))
+        h:grants("payment " .. attempt, { status = "open", data = { instructions = { amount = 5000 } } })
+        receive("50", { status = "paid", received = { amount = 8000 } })
+    end)
+
+    it("books all of its orders at the undo, and mails their tickets", function()
+        for _, dates in ipairs { { 1, 2 }, { 2, 1 }, { 1, 1 } } do
+            local h = awaiting()
+            h:install "lua/plugins/mail"
+            local orders = { hold(h, dates[1] .. " ann A3"), hold(h, dates[2] .. " ann A4") }
+            local reference = start(h, orders, 8000)
+            h:advance "1h"
+            local mails = #h:sent_mail()
+            h:grants "cancel-orders 1"
+            h:advance "9m"
+            h:grants(("transfer-received %s 80"):format(reference))
+            h:grants "restore-event 1"
+            h:advance "1h"
+            for _, order in ipairs(orders) do assert.same({ "booked", 4000, 0, 0 }, money(h, order)) end
+            assert.equal(mails + 2, #h:sent_mail())
+        end
+    end)
+end)
