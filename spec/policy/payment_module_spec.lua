@@ -143,6 +143,18 @@ describe("a payment provider", function()
         return assert(house:node_command("acme-reconcile", period)).differences
     end
 
+    it("makes a refund whose ledger entry has the number of one from before a restore", function()
+        install()
+        local order, payment = buy()
+        house:grants(("refund %s 500 --reference re_old"):format(order))
+        house:grants(("refund %s 700 --owed"):format(order))
+        local entries = house:grants("ledger " .. order)
+        payment.refunds[1] = { reference = "re_old", amount = 500, status = "made",
+            key = ("%s-%d"):format(order, entries[#entries].entry) }
+        house:run_jobs()
+        assert.same({ 2, 0 }, { #payment.refunds, order_of(order).refund_owed or 0 })
+    end)
+
     describe("with a slow method", function()
         it("holds the seats no longer than until the event starts, also after the event has moved", function()
             install()

@@ -33,9 +33,11 @@ function M.hook(provider)
         if entry.kind ~= "refund_owed" or entry.method ~= provider.name or not entry.payment_reference then return end
         -- If the order's event is being removed, the option `at` delays the job until the event cannot be restored.
         local at = removed_until(order)
-        tx:enqueue("refund", { key = ("%s-%d"):format(entry.order, entry.entry), order = entry.order,
-            payment = entry.payment, amount = entry.amount, currency = entry.currency, since = at or tx.now,
-            reference = returns.provider_reference(entry.payment_reference) },
+        -- A restored ledger uses its numbers again, so the key also has the time. Version 0.3.0 cannot read that.
+        local time = tx.feature_level >= 4 and tx.now or ""
+        tx:enqueue("refund", { key = ("%s-%s%d"):format(entry.order, time, entry.entry), order = entry.order,
+            entry = entry.entry, payment = entry.payment, amount = entry.amount, currency = entry.currency,
+            since = at or tx.now, reference = returns.provider_reference(entry.payment_reference) },
             { attempts = REFUND_ATTEMPTS, at = at })
     end
 end
@@ -71,7 +73,7 @@ end
 
 --- Returns the amount that the ledger still owes for a refund job.
 local function still_owed(ctx, owed)
-    -- The key ends with the number of the refund's ledger entry, unless the job was carried over to another ledger.
+    -- In a job of version 0.3.0, only the key has the number of the refund's ledger entry.
     local entry = owed.entry or tonumber(owed.key:match "%d+$")
     return refunds_left(assert(ctx.usher.ledger { owed.order }), owed.payment)[entry] or 0
 end
