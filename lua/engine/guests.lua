@@ -74,6 +74,26 @@ local function check_events(tx, req, command, order)
     end
 end
 
+local function tickets_by_event(order)
+    local counts = {}
+    for _, place in ipairs(order.seats) do counts[place.event] = (counts[place.event] or 0) + place.count end
+    return counts
+end
+
+-- Rejects the request if it has added tickets to a hold that outlasts their `hold_max`, such as an offer from a waiting
+-- list. `before` is the result of tickets_by_event before the command.
+local function check_growth(tx, order, before)
+    if order.status ~= "held" then return end
+    local after = tickets_by_event(order)
+    for _, place in ipairs(order.seats) do
+        local has_grown = after[place.event] > (before[place.event] or 0)
+        if has_grown and order.expires_at > tx.now + tx:settings(place.event).hold_max then
+            deny { code = "LIMIT", message = "no tickets can be added to an order that is held for this long",
+                hint = "buy the others in a separate order" }
+        end
+    end
+end
+
 --- Runs a command for a guest and returns its results. The engine calls this instead of the command's `run`.
 ---@param tx Tx
 ---@param req table
@@ -93,8 +113,10 @@ function M.run(tx, req, command, customer, share, count_records)
     -- To enforce the limit on unpaid seats per IP address, compare the guest's orders before and after the command.
     local before = share and guest_share.before(tx, req, command, customer, share)
     local changes = order and not command.read and guest_changes.before(tx, order, count_records)
+    local tickets = order and declaration.reserves and order.status == "held" and tickets_by_event(order)
     local response, message, code = command.run(tx, req) -- `message` is nil on success.
     if before and message == nil then guest_share.enforce(tx, req, command, before, response) end
+    if tickets and message == nil then check_growth(tx, order, tickets) end
     if changes and message == nil then guest_changes.enforce(tx, changes) end
     if needs_answers and message == nil then answers.require_all(tx, order) end
     return response, message, code

@@ -614,6 +614,22 @@ describe("the time of an offer", function()
     end)
 end)
 
+describe("an offer that lasts longer than a hold may", function()
+    it("lets a guest change its seats, but not add any", function()
+        local event = { attributes = { start = "2026-07-01 20:00" } }
+        local h = test.house { rows = { "A: ..." }, events = { ["1"] = event, ["2"] = event } }
+        local ann, sold = h:as { guest = "ann" }, h:grants "book 1 bob A1..A3".order
+        ann:grants "wait 1 ann 1"
+        h:grants("cancel " .. sold)
+        local offer = ann:grants "wait 1 ann 1".order
+        for _, seats in ipairs { "A1 A2", "2:A1" } do
+            ann:refuses(("set-seats %s %s"):format(offer, seats), { code = "LIMIT" })
+        end
+        ann:grants(("set-seats %s A3"):format(offer))
+        h:grants(("set-seats %s A2 A3"):format(offer))
+    end)
+end)
+
 describe("a waiting list entry", function()
     it("is reported to plugins when its customer leaves", function()
         local h = house()
