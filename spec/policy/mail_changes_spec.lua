@@ -122,6 +122,17 @@ describe("an awaited bank transfer", function()
             reference, "8 January 2026", "1 February", "2 February")
     end)
 
+    it("goes to the address that the guest corrects, and the link in the first mail stops working", function()
+        house:install { ["plugin.lua"] = [[return plugin { name = "links", needs = { tx = { "guest_key" } },
+            commands = { command { name = "link", args = { { "order", "order" } },
+                run = function(tx, req) return { key = tx:guest_key(req.order.customer) } end } } }]] }
+        local key = house:grants("link " .. orders[1]).key
+        house:as { guest = ANN }:grants(("set-order %s --metadata '%s'"):format(orders[1],
+            '{"name":"Ann","email":"right@example.org","consent":true}'))
+        assert.not_equal(key, house:grants("link " .. orders[1]).key)
+        only("1s", "right", "Bank details for your order: Hamlet", reference)
+    end)
+
     it("gets the remaining amount after an instalment", function()
         house:grants(("transfer-received %s 20.00"):format(reference))
         only("1s", "ann", "Bank details for your order: Hamlet", "30.00 EUR")

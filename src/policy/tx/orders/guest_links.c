@@ -44,13 +44,22 @@ struct span links_push_address(lua_State *L, const struct order *o)
     return vm_to_span(L, -1);
 }
 
+static bool is_being_paid(lua_State *L, const struct order *o)
+{
+    struct order_row lock;
+    return store_order_row(vm_store(L), o, ORDER_PAYMENT_LOCK, &lock) &&
+           (uint64_t)lock.number[PAYMENT_LOCK_EXPIRES_AT] > vm_of(L)->now_ms;
+}
+
 void links_check_address(lua_State *L, struct span id, struct span before)
 {
     const struct policy_user *user = vm_of(L)->user;
     const struct order *o = vm_order(L, id);
     struct span after = address_of(vm_store(L), o);
-    /* A buyer who edits the checkout form may be using a link, and must be able to finish. */
-    bool is_checkout = o->status != ORDER_BOOKED && user != NULL && user->guest != NULL;
+    /* A buyer who edits the checkout form may be using a link, and must be able to finish. Once a
+     * payment has begun, its instructions may have been mailed with a link. */
+    bool is_checkout =
+        o->status != ORDER_BOOKED && user != NULL && user->guest != NULL && !is_being_paid(L, o);
     if (before.len > 0 && !text_ieq(before, after) && !is_checkout) {
         links_revoke(L, id, after.len > 0 && order_live(o) ? "readdressed" : NULL);
     }
