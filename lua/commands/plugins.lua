@@ -264,6 +264,10 @@ local function install(tx, req)
             reject("CONFLICT", ("the shipped plugin %s needs version 0.4.0 on every node"):format(manifest.name),
                 "finish the upgrade first")
         end
+        local too_new = manifests.too_new(manifest, tx.feature_level)
+        if too_new then
+            reject("CONFLICT", ("%s needs version 0.4.0 on every node"):format(too_new), "finish the upgrade first")
+        end
         if not old and #tx:keys(RECORD) >= PLUGINS_MAX then
             reject("LIMIT", ("%d plugins are installed, which is the limit"):format(PLUGINS_MAX))
         end

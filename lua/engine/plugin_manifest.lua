@@ -122,6 +122,19 @@ local function declarations(manifest, format)
     return set
 end
 
+local SINCE_LEVEL_4 = { "the hook 'notice'", "the hook 'unwait'", "'announce' in needs.tx" }
+
+--- Returns a declaration that a node of this feature level would refuse to load, as a phrase, or nil.
+---@param manifest PluginManifest
+---@param feature_level integer
+---@return string?
+function M.too_new(manifest, feature_level)
+    local declared = declarations(manifest)
+    for _, phrase in ipairs(feature_level < 4 and SINCE_LEVEL_4 or {}) do
+        if declared[phrase] then return phrase end
+    end
+end
+
 --- Returns a message if `loaded` declares anything else than `stored`, in whatever order, and otherwise nil.
 ---@param stored PluginManifest
 ---@param loaded PluginManifest

@@ -37,5 +37,6 @@ return {
         forget = "forget",
         links = "guest_key",
         emit = "emit",
+        announce = "announce",
     },
 }

@@ -40,6 +40,7 @@ local KINDS = {
     { "mail", "send email to anyone in the venue's name" },
     { "secrets", "use these passwords or keys, if the profile has them for this plugin" },
     { "emit", "send notifications to the venue's scripts and webhooks" },
+    { "announce", "report changes of any order to other plugins, which may mail them to the buyer" },
     { "open-commands", "offer these commands to anyone, without a login" },
     { "open-routes", "answer these web requests from anyone, without a login" },
     { "commands", "add commands for users with this access level or staff role" },

@@ -110,19 +110,20 @@ local function new_tx(record)
     local tx, name = M.native.tx, record.name
     local members = {}
     for method in pairs(methods.granted) do members[method] = M.native.method(method) end
-    for _, method in ipairs(record.manifest.needs.tx) do
-        members[method] = methods.declared[method] and M.native.method(method) or nil
-    end
-    add_data_methods(members, name, tx)
-    if members.waive then require("engine.deposits").add_methods(members, name, tx) end
-    function members.settings(_, event) return copy(tx:settings(event)) end
-    function members.announce(_, order, notice, data)
+    local function announce(_, order, notice, data)
         order = type(order) == "userdata" and tx:order(order.id)
         if not order or type(notice) ~= "string" or type(data or {}) ~= "table" then
             error("tx:announce expects an order, a name and optionally a table", 2)
         end
         M.announce(tx, order, notice, data, name)
     end
+    for _, method in ipairs(record.manifest.needs.tx) do
+        members[method] = method == "announce" and announce or methods.declared[method] and M.native.method(method)
+            or nil
+    end
+    add_data_methods(members, name, tx)
+    if members.waive then require("engine.deposits").add_methods(members, name, tx) end
+    function members.settings(_, event) return copy(tx:settings(event)) end
     -- `tx.plugin` has the plugin's name and settings. Reading any other field of it raises an error.
     local function reject_plugin_field(_, key)
         error(key == "secrets" and OUTSIDE:format "a secret" or ("tx.plugin has no field '%s'"):format(key), 2)

@@ -13,7 +13,7 @@ local function open_house(feature_level)
             ["2"] = { currency = "EUR" }, ["3"] = { currency = "EUR" } },
         user = { name = "desk", access = "operator" } }
     h:install "lua/plugins/test-pay"
-    h:install "lua/plugins/mail"
+    if not feature_level then h:install "lua/plugins/mail" end -- It needs version 0.4.0 on every node.
 end
 
 --- Advances the clock, runs the jobs that are due, and returns the number of mails and the refunded sum of an order.

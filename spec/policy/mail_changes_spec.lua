@@ -175,10 +175,20 @@ describe("a cancelled date", function()
 end)
 
 describe("a plugin's notice", function()
+    it("needs a permission, because it can tell a buyer that the tickets are gone", function()
+        local order = sell "A1"
+        house:install { ["plugin.lua"] = [[return plugin { name = "other", commands = { command { name = "claim",
+            args = { { "order", "order" } }, run = function(tx, req) tx:announce(req.order, "passing") end } } }]] }
+        local _, rejection = house:run("claim " .. order)
+        assert.equal(0, #mails())
+        assert.truthy(rejection.message:find("tx:announce is not permitted", 1, true))
+    end)
+
     it("cannot make a mail show bank details", function()
-        house:install { ["plugin.lua"] = [[return plugin { name = "other", hooks = { booked = function(tx, order)
-            tx:announce(order, "instructions", { orders = { order.id }, instructions = { iban = "XX00", amount = 1 } })
-        end } }]] }
+        house:install { ["plugin.lua"] = [[return plugin { name = "other", needs = { tx = { "announce" } },
+            hooks = { booked = function(tx, order)
+                tx:announce(order, "instructions", { orders = { order.id }, instructions = { iban = "XX00" } })
+            end } }]] }
         house:grants "sell 1 ann A1 --unpaid --email ann@example.org"
         only("1s", "ann", "Your tickets: Hamlet")
     end)

@@ -211,6 +211,18 @@ describe("the summary of a plugin's permissions", function()
     end)
 end)
 
+describe("a plugin that declares what version 0.3.0 does not know", function()
+    for _, body in ipairs { "hooks = { notice = function() end }", "hooks = { unwait = function() end }",
+        "needs = { tx = { 'announce' } }" } do
+        it("is installed only after the upgrade: " .. body, function()
+            local request = { "install-plugin", json.encode { ["plugin.lua"] = source(body) }, "--yes" }
+            local _, rejection = new_house(3):run(request)
+            assert.equal("CONFLICT", rejection and rejection.code)
+            assert(new_house():run(request))
+        end)
+    end
+end)
+
 describe("an installed copy of a shipped plugin", function()
     local MAIL_OF_0_3_0 = "5536d3c157ba3f790426cc7b28d610c0f81a716e5aab9a975fd26146991ff4a7"
 

@@ -93,8 +93,8 @@ return plugin {
         resale = { "bool", default = true, help = "whether buyers can offer seats of a sold-out event" },
         resale_for = { "duration", default = "7d", help = "how long seats stay on offer; keep it below keep_ended" },
     },
-    needs = { tx = { "amend", "confirm", "finish", "give", "refund", "reseat", "set_answers", "set_contact", "split",
-        "take", "waive" } },
+    needs = { tx = { "amend", "announce", "confirm", "finish", "give", "refund", "reseat", "set_answers",
+        "set_contact", "split", "take", "waive" } },
     hooks = {
         booked = resale.booked, pay = resale.paid, reseat = resale.moved, split = change_fees.split,
         cancel = function(tx, order, gone)

@@ -149,7 +149,7 @@ function Tx:key_at(prefix, position) end
 ---@param value? any Its data, which must be encodable as JSON.
 function Tx:emit(name, value) end
 
---- Runs the `notice` hooks of all plugins. Only a plugin has this method.
+--- Runs the `notice` hooks of all plugins. Only a plugin that lists it in `needs.tx` has this method.
 ---@param order Order The order that has changed.
 ---@param name string What has happened, such as `resale_offered`.
 ---@param data? table The details.

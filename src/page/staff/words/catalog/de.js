@@ -78,6 +78,7 @@ export default {
     "may-mail": "Im Namen des Hauses E-Mails an beliebige Empfänger senden",
     "may-secrets": "Diese Passwörter oder Schlüssel nutzen, wenn die Konfiguration des Servers sie für dieses Plugin enthält",
     "may-emit": "Benachrichtigungen an die Skripte und Webhooks des Hauses senden",
+    "may-announce": "Änderungen jeder Bestellung an andere Plugins melden, die sie dem Käufer per E-Mail mitteilen können",
     "may-open-commands": "Diese Befehle allen ohne Anmeldung anbieten",
     "may-open-routes": "Diese Webanfragen von allen ohne Anmeldung beantworten",
     "may-commands": "Befehle für Benutzer mit dieser Zugriffsstufe oder Rolle hinzufügen",

@@ -78,6 +78,7 @@ export default {
     "may-mail": "Send email to anyone in the venue’s name",
     "may-secrets": "Use these passwords or keys, if the server’s configuration has them for this plugin",
     "may-emit": "Send notifications to the venue’s scripts and webhooks",
+    "may-announce": "Report changes of any order to other plugins, which may mail them to the buyer",
     "may-open-commands": "Offer these commands to anyone, without a login",
     "may-open-routes": "Answer these web requests from anyone, without a login",
     "may-commands": "Add commands for users with this access level or staff role",

@@ -78,6 +78,7 @@ export default {
     "may-mail": "Enviar correos a cualquiera en nombre del recinto",
     "may-secrets": "Usar estas contraseñas o claves, si la configuración del servidor las tiene para este plugin",
     "may-emit": "Enviar notificaciones a los scripts y webhooks del recinto",
+    "may-announce": "Comunicar cambios de cualquier pedido a otros plugins, que pueden enviarlos por correo al comprador",
     "may-open-commands": "Ofrecer estos comandos a cualquiera, sin iniciar sesión",
     "may-open-routes": "Responder a estas peticiones web de cualquiera, sin iniciar sesión",
     "may-commands": "Añadir comandos para los usuarios con este nivel de acceso o rol",

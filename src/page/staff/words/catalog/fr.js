@@ -78,6 +78,7 @@ export default {
     "may-mail": "Envoyer des e-mails à n’importe qui au nom de la salle",
     "may-secrets": "Utiliser ces mots de passe ou clés, si la configuration du serveur les prévoit pour ce plugin",
     "may-emit": "Envoyer des notifications aux scripts et aux webhooks de la salle",
+    "may-announce": "Signaler les modifications de toute commande aux autres plugins, qui peuvent les envoyer par e-mail à l’acheteur",
     "may-open-commands": "Proposer ces commandes à tous, sans connexion",
     "may-open-routes": "Répondre à ces requêtes web de quiconque, sans connexion",
     "may-commands": "Ajouter des commandes pour les utilisateurs ayant ce niveau d’accès ou ce rôle",
