@@ -247,6 +247,11 @@ describe("a guest", function()
                 left "2001:db8:1:2::1", left "2001:db8:1:3::1" })
         end)
 
+        it("learns from the response to a malformed request that it was counted", function()
+            local status, _, headers = guest().post("leave", { event = "not an ID" })
+            assert.same({ 400, "599" }, { status, (headers.ratelimit or ""):match '^"changes";r=(%d+)' })
+        end)
+
         it("opens no more streams than one address may have", function()
             local open_ones = {}
             for i = 1, 201 do

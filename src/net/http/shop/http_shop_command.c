@@ -173,6 +173,9 @@ static bool parse_request(struct http_exchange *x)
                                        args, &visit->call, &e)
                           : error_set(&e, ERR_NOMEM, "out of memory");
     if (rc != 0 || guest_check_call(&visit->call, x->user.guest, &e) != 0) {
+        if (!is_read) {
+            shop_add_limit_headers(x, QUOTA_CHANGES, QUOTA_SEATS);
+        }
         respond_problem(x, 0, &e, SPAN_EMPTY);
         return false;
     }
