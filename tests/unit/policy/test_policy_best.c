@@ -318,14 +318,21 @@ static void test_prices_of_moves_and_types(void **state)
 }
 
 /* If the first 1,000 blocks are rejected, the search stops and names the rule that rejected the
- * most. */
+ * most. The rows are short because each try scans its row: with 900 seats in a row, a debug build
+ * needs nearly all of a transaction's CPU time. */
 static void test_search_gives_up_at_limit(void **state)
 {
     (void)state;
+    char event[1900] = "add-event 1 [";
+    for (int row = 1; row <= 60; row++) {
+        size_t len = strlen(event);
+        (void)snprintf(event + len, sizeof event - len, "{'row':'R%d-','seats':30}%c", row,
+                       row < 60 ? ',' : ']');
+    }
     PLAY(
-        { "add-event 1 [{'row':'A','seats':900},{'row':'B','seats':900}]", "{}" },
+        { event, "{}" },
         { POLICY("rule { name = 'never', check = function(tx, ask) return ask.seats[1].position == "
-                 "900 end }, rule { name = 'rare', check = function() return false end }"),
+                 "30 end }, rule { name = 'rare', check = function() return false end }"),
           "" },
         { "find 1 1", "{'why':'~none of the first 1000 choices is allowed; the rule never'}" },
         { "find 1 950", "{'why':'~no 950 free seats next to each other'}" },
