@@ -2,10 +2,12 @@
 ---
 --- This module stores only which card made each payment. The payment ledger divides a payment between the parts of a
 --- split order, and chooses which payment to refund. In the keys below, ENTRY is the ID of the payment's ledger entry.
----   \1code-payment:ENTRY  { code = CODE, amount = the part that has not been refunded }
+---   \1code-payment:ENTRY  { code = CODE, amount = the part that has not been refunded, paid_out = true if a refund
+---                         did not go back to the card }
 ---   \1code-payments       a counter that gives each payment a unique reference
 local code_data = require "engine.code_data"
 local deny = require("engine.policy").deny
+local guest_changes = require "engine.guest_changes"
 local productions = require "engine.productions"
 
 local M = {}
@@ -22,6 +24,7 @@ local PAYMENT, PAYMENTS = "\1code-payment:", "\1code-payments"
 function M.pay(tx, order, name, card, most)
     local amount = math.min(order.balance, card.amount - code_data.used(tx, name), most or math.maxinteger)
     if amount <= 0 then return false end
+    if tx.user.guest then guest_changes.count_card_payment(tx, name) end
     local number = (tx:get(PAYMENTS) or 0) + 1 -- This counter makes the payment's reference unique.
     tx:set(PAYMENTS, number)
     code_data.add_used(tx, name, amount)
@@ -75,9 +78,17 @@ function M.refund(tx, order, entry)
         end
         code_data.add_used(tx, payment.code, -entry.amount)
     end
-    -- Track how much of the payment is still refundable. Delete the record once nothing is left.
-    payment.amount = payment.amount - entry.amount
-    tx:set(key, payment.amount > 0 and payment or nil)
+    M.count_refund(tx, key, payment, entry)
+end
+
+--- Lowers the refundable part of the record `payment`, and deletes the record once all has gone back to the card.
+--- Otherwise `carry-over` still needs it to know which card was debited.
+---@param key string The record's key.
+---@param payment table
+---@param entry table The refund's ledger entry.
+function M.count_refund(tx, key, payment, entry)
+    payment.amount, payment.paid_out = payment.amount - entry.amount, payment.paid_out or entry.method ~= METHOD or nil
+    tx:set(key, (payment.amount > 0 or payment.paid_out) and payment or nil)
 end
 
 --- Returns the gift cards that have paid for the order, by the number of the payment's ledger entry as a string.

@@ -5,6 +5,7 @@ local records = require "engine.guest_records"
 local M = {}
 
 local CHANGES_MAX = 25
+local CARD_PAYMENTS_MAX, DAY_MS = 200, 86400000
 local FEATURE_LEVEL = 4 -- An older leader would fail on the record when it deletes outdated ones.
 
 ---@class OrderBeforeChange
@@ -48,6 +49,22 @@ function M.enforce(tx, before)
         deny { code = "LIMIT", rule = "guest_changes", message = "this order has been changed too often",
             hint = "ask the box office to change it" }
     end
+    tx:set(key, record)
+end
+
+--- Counts a guest's payment with the gift card `code`, and rejects one too many for a day. A released hold gives the
+--- money back, so a guest could otherwise add ledger entries on ever new orders.
+---@param tx Tx
+---@param code string
+function M.count_card_payment(tx, code)
+    local key = records.card_key(code)
+    local record = tx:get(key)
+    if not record or record.expires_at <= tx.now then record = { payments = 0, expires_at = tx.now + DAY_MS } end
+    if record.payments >= CARD_PAYMENTS_MAX then
+        deny { code = "LIMIT", rule = "guest_changes", message = "this gift card has been used too often today",
+            hint = "try again tomorrow, or ask the box office" }
+    end
+    record.payments = record.payments + 1
     tx:set(key, record)
 end
 

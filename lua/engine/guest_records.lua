@@ -8,6 +8,7 @@
 ---   \1guests/NETWORK EVENT slot         where the last search for an unused timer ended; valid until `expires_at`
 ---   \1guests/NETWORK EVENT total        a cached upper bound on the seats of all claims; valid until `expires_at`
 ---   \1guests/changes ORDER              how often guests have changed an order (engine/guest_changes.lua)
+---   \1guests/card CODE                  how often guests have paid with a gift card; valid until `expires_at`
 ---   \1guests/                           the last key that M.sweep has examined
 local productions = require "engine.productions"
 
@@ -50,6 +51,11 @@ end
 ---@param order_id string
 ---@return string
 function M.changes_key(order_id) return PREFIX .. "changes " .. order_id end
+
+--- Returns the key of the record that counts the payments with a gift card.
+---@param code string
+---@return string
+function M.card_key(code) return PREFIX .. "card " .. code end
 
 --- Counts a hold toward the seat limit of a guest's IP network. The hold is an offer from the waiting list.
 ---@param tx Tx

@@ -221,6 +221,34 @@ describe("carry-over", function()
         assert.same({ "booked", 0, 500, 1 }, { order.status, order.balance, codes[1].used, codes[2].used })
     end)
 
+    it("debits a gift card whose later payment was refunded in cash", function()
+        run("set-code", "CARD-0001", "gift-card", "--amount", "5000")
+        local point = restored.last_index(c)
+        local id = book("2", "a", "A1", "--code", "CARD-0001")
+        run("refund", id, "400", "--method", "cash")
+        run("refund", id, "700")
+        assert.equal(400, run("codes")[1].used)
+        restored.restore(c, point)
+        assert.same({}, conflicts(run "carry-over"))
+        assert.equal(400, run("codes")[1].used)
+    end)
+
+    it("leaves out a cancellation whose refunds still wait, also for tickets that are offered for resale", function()
+        for _, name in ipairs { "test-pay", "self-service" } do run("plugin", "install", "usher:" .. name, "--yes") end
+        run("add-event", "3", '[{"row":"A","seats":4}]', "--currency", "EUR",
+            "--attributes", '{"start":"2099-03-01T19:30Z"}')
+        local function buy(name, ...) return book("3", name, "--method", "test-pay", "--reference", name, ...) end
+        local o = { whole = buy("a", "A1"), part = buy("b", "A2", "2:A2"), plain = buy("c", "A3", "A4") }
+        run("offer-tickets", o.whole, "all")
+        run("offer-tickets", o.part, "3:A2")
+        local point, expected = restored.last_index(c), views(o)
+        run("cancel-event", "3")
+        restored.restore(c, point)
+        assert.same({}, conflicts(run "carry-over"))
+        assert.same(expected, views(o))
+        assert.same({}, run("jobs", "list", "test-pay/refund"))
+    end)
+
     it("continues after the node is killed", function()
         local point, client = restored.last_index(c), assert(c:connect(1, 60))
         for i = 1, 600 do client:send("book", i <= 300 and "1" or "2", "buyer-" .. i, "A" .. (i - 1) % 300 + 1) end

@@ -97,6 +97,15 @@ describe("a guest's changes to one order", function()
         assert.equal("booked", ann:grants("confirm " .. order).status)
     end)
 
+    it("cannot be avoided by putting a gift card on ever new holds", function()
+        local line = "hold 1 ann A1 --code GIFTCARD01"
+        for _ = 1, 200 do ann:grants("release " .. ann:grants(line).order) end
+        ann:refuses(line, { code = "LIMIT", rule = "guest_changes" })
+        house:grants("release " .. house:grants(line).order)
+        house:pass "1d"
+        ann:grants(line, { balance = 0 })
+    end)
+
     it("do not count if they add neither", function()
         local order = ann:grants("hold 1 ann A1").order
         for i = 1, 2 * CHANGES_MAX do ann:grants(("set-seats %s A%d"):format(order, 2 + i % 2)) end

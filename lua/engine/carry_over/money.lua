@@ -64,8 +64,7 @@ local function update_card(tx, entry, number)
     local payment = entry.kind == "refund" and tx:get(key)
     if not payment then return end
     if entry.method == CARD_METHOD then code_data.add_used(tx, payment.code, -entry.amount) end
-    payment.amount = payment.amount - entry.amount
-    tx:set(key, payment.amount > 0 and payment or nil)
+    gift_cards.count_refund(tx, key, payment, entry)
 end
 
 --- Appends `entries` to the ledger, except for those that this cluster has recorded too, for example after a webhook.

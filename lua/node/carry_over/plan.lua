@@ -5,6 +5,7 @@
 --- either was made in the mistake's log entries or took tickets from an event that was called off. Money that has gone
 --- back cannot be recalled, so an order that was refunded is carried over even then.
 local crypto = require "usher.crypto"
+local versions = require "engine.carry_over.versions"
 
 local M = {}
 
@@ -31,6 +32,8 @@ local INTERNAL_METHODS = { comp = true, [CARD_METHOD] = true }
 ---@field reserved integer[] The codes that stay in use for tickets that are offered for resale.
 ---@field jobs integer[]
 ---@field attempts integer[]
+---@field deposits? { at: integer, jobs: table<string, true> } When a cancellation first refunded one of its deposits,
+--- and the IDs of the jobs that it held.
 ---@field rank integer Orders that give seats up come first, and the others in the order of their last change.
 ---@field unit PlannedOrder[] The orders that must change together with this one, including itself.
 
@@ -132,6 +135,14 @@ local KEYS = {
     { "^\1ticket%-holder:(.+)$", add_to_order },
     { "^\1deposit/(%w+)\1", add_to_order },
     { "^\1event%-deposit/[^\1]+\1(%w+)\1", add_to_order },
+    { "^\1removed%-part/([^\1]+)\1p", function(plan, item, _, event)
+        local part = plan.called_off[event] and decoded(item.after)
+        if not part then return end
+        local order = order_of(plan, part.order)
+        order.deposits = order.deposits or { at = part.at, jobs = {} }
+        order.deposits.at = math.min(order.deposits.at, part.at)
+        for _, job in ipairs(part.jobs or {}) do order.deposits.jobs[job.id] = true end
+    end },
     { "^\1guest%-key:", add_always }, -- A guest's link that was revoked stays revoked.
     { "^\1import/", function(plan, item, at)
         local order = item.after and named_order(plan, "", item)
@@ -310,6 +321,16 @@ local function is_mistake(plan, item, mistake)
         or tickets_at(item.after, plan.called_off) < tickets_at(item.before, plan.called_off)
 end
 
+--- Returns whether the order has changed only because a cancellation refunded its tickets that were on offer.
+---@param planned PlannedOrder
+local function lost_only_deposits(plan, planned, item)
+    if not (planned.deposits and item.before and versions.same(item.before, item.after)) then return false end
+    for _, entry in ipairs(M.items(plan, planned.entries)) do
+        if entry.recorded_at < planned.deposits.at then return false end
+    end
+    return true
+end
+
 --- Cancelling an order that was paid outside Usher records a refund by itself, which proves nothing.
 local function moves_money(entry, changed_at)
     local is_assumed = entry.method == "elsewhere" and entry.recorded_at == changed_at
@@ -329,13 +350,14 @@ end
 function M.choose(plan, source, unit, group, mistake)
     local changed_at, in_question = {}, {}
     for i, item in ipairs(group.orders --[[@as table[] ]]) do
-        if not is_mistake(plan, item, mistake) then return "carry" end
+        if not (is_mistake(plan, item, mistake) or lost_only_deposits(plan, unit[i], item)) then return "carry" end
         changed_at[item.order] = item.changed_at
         for _, line in ipairs(M.items(plan, unit[i].jobs)) do
             local job = line.after
             if job.name == "refund" then
                 -- A refund that is pending at the provider is watched by a new job.
-                if job.state ~= "waiting" or line.index ~= item.index then return "carry" end
+                local is_first = line.index == item.index or unit[i].deposits and unit[i].deposits.jobs[job.id]
+                if job.state ~= "waiting" or not is_first then return "carry" end
                 if job.due_at <= source.restored_at then table.insert(in_question, job.data.reference) end
             end
         end
