@@ -264,11 +264,21 @@ local function drop_jobs(tx, jobs)
     end
 end
 
---- Books a restored hold that was paid during the wait.
+--- Books a restored hold that was paid during the wait, and the other holds that the payment was for.
 local function accept_late_payment(tx, order, attempt)
     if order.balance > 0 or attempt and attempt.instalments then return end
     if order.status == "held" then tx:confirm(order, { rules = false, unpaid = true }) end
-    if attempt and #attempt.parts == 1 and order.refund_owed == 0 then
+    local is_paid = true
+    for _, part in ipairs(attempt and attempt.parts or {}) do
+        local other = tx:order(part.order)
+        local is_held = other and other.status == "held" and other.expires_at > tx.now
+        if other and is_held and other.balance > 0 and other.refund_owed >= other.balance then
+            tx:reinstate(other, nil, 0, { unpaid = true })
+            tx:confirm(other, { rules = false, unpaid = true })
+        end
+        is_paid = is_paid and other ~= nil and other.status == "booked" and other.refund_owed == 0
+    end
+    if attempt and is_paid then
         attempt.status, attempt.reason = "paid", nil
         attempts.save(tx, attempt)
     end

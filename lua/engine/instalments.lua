@@ -115,7 +115,7 @@ local function owe_refund(tx, attempt, payment)
         local amount = i == #orders and left or math.min(left, room)
         local due = math.min(math.max(order.balance, 0), amount) -- tx:pay already owes the rest back.
         if amount > 0 then
-            removed_events.refund_late_payment(tx, order, attempt.payment, function()
+            removed_events.refund_late_payment(tx, order, attempt, function()
                 local _, entry = tx:pay(order,
                     { amount = amount, method = payment.method, reference = payment.reference })
                 if entry.already then reject("this payment is already recorded for order %s", order.id) end

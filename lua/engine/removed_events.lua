@@ -296,18 +296,22 @@ function M.release(tx, id)
 end
 
 --- Calls `refund`, which records that the money of a payment attempt must go back because it cannot pay for `order`.
---- If the order lost tickets in a cancellation that can still be undone, the refund waits with the others.
+--- If any order of the attempt lost tickets in a cancellation that can still be undone, the refund waits too.
 ---@param tx Tx
 ---@param order Order
----@param attempt_id string
+---@param attempt Attempt
 ---@param refund fun()
-function M.refund_late_payment(tx, order, attempt_id, refund)
-    for _, removal in ipairs((M.list(tx, nil, helpers.LIST_MAX))) do
-        local held_until = M.jobs_held_until(tx, removal)
-        if held_until and M.order_part(tx, removal, order.id) then
-            local part = M.add_jobs(tx, removal, order.id, tx:hold_jobs(held_until, refund))
-            part.late_payment = attempt_id
-            return M.put_order_part(tx, removal, part)
+function M.refund_late_payment(tx, order, attempt, refund)
+    local removals, ids = M.list(tx, nil, helpers.LIST_MAX), { order.id }
+    for _, part in ipairs(attempt.parts) do ids[#ids + 1] = part.order end
+    for _, id in ipairs(ids) do
+        for _, removal in ipairs(removals) do
+            local held_until = M.jobs_held_until(tx, removal)
+            if held_until and M.order_part(tx, removal, id) then
+                local part = M.add_jobs(tx, removal, id, tx:hold_jobs(held_until, refund))
+                part.late_payment = attempt.payment
+                return M.put_order_part(tx, removal, part)
+            end
         end
     end
     refund()

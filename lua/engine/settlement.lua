@@ -90,7 +90,7 @@ local function owe_refund(tx, attempt, payment)
         -- `due` is the part of the payment that covers the order's unpaid balance. tx:pay already marks any excess as
         -- owed to the buyer, so only `due` needs the explicit refund below.
         local due = math.min(math.max(order.balance, 0), part.amount)
-        removed_events.refund_late_payment(tx, order, attempt.payment, function()
+        removed_events.refund_late_payment(tx, order, attempt, function()
             local _, entry = tx:pay(order, { amount = part.amount, method = payment.method,
                 reference = payment.reference })
             if entry.already then reject("this payment is already recorded for order %s", order.id) end

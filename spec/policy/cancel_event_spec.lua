@@ -307,6 +307,27 @@ describe("a payment that is under way", function()
         assert.same({ mails = 1, refunded = 0 }, left_after("1h", id))
     end)
 
+    it("waits as a whole if it also covers another date, and the undo books both", function()
+        for _, is_undone in ipairs { true, false } do
+            open_house()
+            local other, own = reserve "2:A1", reserve "A1"
+            attempt = h:grants(("start-payment %s %s --provider test-pay --ttl 1h"):format(other, own)).payment
+            h:grants "cancel-orders 1"
+            h:grants(("settle %s 2200 EUR --reference late"):format(attempt))
+            assert.same(NOTHING, left_after("9m", other))
+            if is_undone then
+                undo "1"
+                assert.same({ mails = 2, refunded = 0 }, left_after("1h", other))
+                for _, order in ipairs { other, own } do
+                    h:grants("order " .. order, { status = "booked", balance = 0 })
+                end
+                h:grants("payment " .. attempt, { status = "paid" })
+            else
+                assert.equal(1100, left_after("2m", other).refunded)
+            end
+        end
+    end)
+
     it("does not keep remove-event from cancelling the order", function()
         h:grants("remove-event 1 --cancel-orders", { removed = true, cancelled = 1 })
         assert.equal("returned", settle())
