@@ -4,6 +4,25 @@
 --- all queues.
 local helpers = require "engine.order_helpers"
 
+---@class StoredJob
+---@field queue string
+---@field id string
+---@field name string
+---@field state string
+---@field due_at? integer Absent for a dead job, which has `failed_at`.
+---@field failed_at? integer
+---@field failures integer
+---@field attempts integer
+---@field error? string
+---@field key? string Only with `with_data`.
+---@field data? any Only with `with_data`.
+
+--- The internal methods that act on any queue. src/policy/tx/tx_jobs.c describes them.
+---@class (partial) Tx
+---@field job fun(self: Tx, queue: string, id: string, with_data?: boolean): StoredJob?
+---@field job_add fun(self: Tx, queue: string, data?: any, options?: JobOptions): string, boolean
+---@field job_change fun(self: Tx, queue: string, action: string, id_or_state?: string, count?: integer)
+
 --- The maximum number of jobs that one `jobs drop` or `jobs retry` changes. Changing that many takes about 20 ms.
 local CHANGED_MAX = 20000
 local STATES = { "waiting", "failing", "dead" }

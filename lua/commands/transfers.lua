@@ -16,6 +16,9 @@ local function find_attempt(tx, req)
         "no bank transfer has this reference")
 end
 
+---@class (partial) Attempt
+---@field already? boolean Only in a response: whether the request repeats a recorded transfer.
+
 local function response_of(tx, attempt)
     attempt.due, attempt.refund_owed = instalments.totals(tx, attempt)
     return attempt

@@ -70,16 +70,19 @@ function M.add_methods(own, plugin, tx)
     -- Error level 3 points to the plugin's call of the method.
     local function check(condition, message) return condition or error(message, 3) end
     local function is_name(name) return type(name) == "string" and #name > 0 and #name <= NAME_BYTES_MAX end
-    local function order_of(order) return type(order) == "userdata" and tx:order(order.id) end
+    local function order_of(order) return type(order) == "userdata" and tx:order(order.id) or nil end
+    local function event_of(event) return type(event) == "userdata" and tx:event(event.id) or nil end
     local function find(order_id, name)
         return is_name(order_id) and is_name(name) and tx:get(key_of(order_id, plugin .. "/" .. name)) or nil
     end
 
     function own.deposit(_, order, name, event, amount)
         check(tx.feature_level >= 4, "tx:deposit cannot be used while a node runs a version before 0.4.0")
-        order, event = order_of(order), type(event) == "userdata" and tx:event(event.id)
+        order, event = order_of(order), event_of(event)
         check(order and event and is_name(name) and math.type(amount) == "integer" and amount >= 0,
             ("tx:deposit expects an order, a name of up to %d bytes, an event and an amount"):format(NAME_BYTES_MAX))
+        ---@cast order -nil
+        ---@cast event -nil
         check(not find(order.id, name), "the order already has a deposit with this name")
         local deposit = { order = order.id, name = plugin .. "/" .. name, event = event.id, amount = amount }
         write(tx, deposit, true)

@@ -144,7 +144,8 @@ end
 
 --- Cancels the orders of an event that is about to be removed.
 ---@class RemovalRecorder
----@field cancel fun(order: Order) Cancels an order's tickets for the event.
+---@field cancel fun(order: Order, places: Place[]) Cancels an order's tickets for the event. Only 0.3.0 reads `places`,
+--- which lists them, but a policy's copy of `remove-event` can run on that version.
 ---@field finish fun(): table|nil Stores the record after the last order, and returns the result of `preview`.
 
 ---@param tx Tx

@@ -35,6 +35,7 @@ local M = {}
 ---@field reference? string The provider's ID of the checkout.
 ---@field data? table What the caller stored with `set-payment`.
 ---@field received? { amount: integer, currency: string, reference: string }
+---@field instalments? Instalment[] The bank transfers that have arrived.
 ---@field reason? string Why the money did not pay for the orders.
 ---@field resolved? boolean Whether staff have dealt with an unmatched or disputed payment.
 

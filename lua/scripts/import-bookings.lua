@@ -58,7 +58,7 @@ local function has_ended(row)
     for _, name in ipairs(others) do
         local cell = not is_ignored(name) and row[name]
         local is_flag = cell and (name:find "refund" or name:find "cancel" or name:find "storn" or name:find "^void")
-        local is_no = is_flag and (not cell:find "[%a1-9]" or member_of "n,no,false,none,nein,non"(cell))
+        local is_no = cell and is_flag and (not cell:find "[%a1-9]" or member_of "n,no,false,none,nein,non"(cell))
         if cell and (script.status(cell) == "ended" or is_flag and not is_no) then
             reject("the column `%s` says `%s`; use --columns status=%s, or --ignore %s", name, cell, name, name)
         end

@@ -58,6 +58,8 @@ local function cancel_production(ctx, req)
     return total
 end
 
+local function append(list, items) table.move(items, 1, #items, #list + 1, list) end
+
 --- Undoes the cancellation of the events that `removed-events` lists with `value` in the field `field`.
 local function uncancel(ctx, field, value)
     local total = { events = json.list(), orders = 0, failed = json.list(), unpaid = json.list() }
@@ -73,9 +75,8 @@ local function uncancel(ctx, field, value)
             local step, message, code, hint = usher.call("usher:restore-event", { event })
             if not step then return nil, message, code, total.orders > 0 and RUN_AGAIN or hint end
             total.orders = total.orders + (step.orders or 0)
-            for _, name in ipairs { "failed", "unpaid" } do
-                table.move(step[name] or {}, 1, #(step[name] or {}), #total[name] + 1, total[name])
-            end
+            append(total.failed, step.failed or {})
+            append(total.unpaid, step.unpaid or {})
             if not step.restored then ctx:progress(("restored %d orders"):format(total.orders)) end
         until step.restored
     end

@@ -222,9 +222,9 @@ end
 --- start times become local dates and times.
 local function as_csv(kind, rows, columns)
     local csv, money = require "usher.csv", require "usher.money"
+    local amounts = { "test_net", table.unpack(kind.amounts) }
     for _, row in ipairs(rows) do
-        for _, name in ipairs(kind.amounts) do row[name] = money.decimal(row[name], row.currency) end
-        row.test_net = row.test_net and money.decimal(row.test_net, row.currency)
+        for _, name in ipairs(amounts) do row[name] = row[name] and money.decimal(row[name], row.currency) end
         local start = row.starts_at and date(row.starts_at, row.zone)
         row.starts_at = start and start.date .. " " .. start.time
     end

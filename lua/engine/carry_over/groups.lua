@@ -167,7 +167,7 @@ end
 ---@return table job
 function M.put_job(tx, job)
     local id = tx:job_add(job.queue, job.data, { at = job.due_at, key = job.key, attempts = job.attempts })
-    return tx:job(job.queue, id, true)
+    return (assert(tx:job(job.queue, id, true)))
 end
 
 --- Returns the number of the ledger entry that a job of usher.payments refunds, or nil for any other job.

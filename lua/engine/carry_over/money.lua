@@ -25,6 +25,10 @@ M.USES = "\1code-uses:"
 ---@field other_order? string
 ---@field card? string For a payment with a gift card, the card's code.
 
+--- An internal method. src/policy/tx/orders/tx_copy.c describes it.
+---@class (partial) Tx
+---@field ledger_put fun(self: Tx, order_id: string, entry: LaterEntry|{ kind: "sale" }): integer
+
 -- ---- The ledger ---------------------------------------------------------------------
 
 local function identity_of(entry)
@@ -80,7 +84,7 @@ function M.copy_entries(tx, entries, entries_before, follows)
         own[entry.order] = own[entry.order] or own_entries(tx, entry.order, entries_before)
     end
     for _, entry in ipairs(entries) do
-        local copy = versions.with(entry --[[@as any]], { payment = numbers[entry.payment] or entry.payment, kept = 0 })
+        local copy = versions.with(entry, { payment = numbers[entry.payment] or entry.payment, kept = 0 })
         local equal = own[entry.order][identity_of(entry)]
         if follows[entry.order] then copy.kept = entry.kept - kept_of(tx:order(entry.order)) end
         if entry.kind == "sale" then

@@ -42,10 +42,11 @@ local function sale_of(copy) return copy and M.is_live(copy) and { copy.status, 
 ---@return boolean
 function M.same_sale(a, b) return M.same(sale_of(a), sale_of(b)) end
 
---- Returns a version with other values for some members.
----@param copy OrderCopy
+--- Returns a copy of a table, such as a version, with other values for some members.
+---@generic T: table
+---@param copy T
 ---@param changes table
----@return OrderCopy
+---@return T
 function M.with(copy, changes)
     local result = {}
     for key, value in pairs(copy) do result[key] = value end

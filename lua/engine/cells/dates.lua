@@ -70,10 +70,14 @@ local function read_clock(text, is_iso)
     return ("%02d:%s%s%s"):format(hour, minute, seconds, offset)
 end
 
+---@param digits string|integer
+---@return integer
+local function integer_of(digits) return (assert(math.tointeger(tonumber(digits)))) end
+
 --- Adds a reading to `days` if that date exists. A year of two digits is in this century.
 local function add_reading(days, order, year, month, day)
     if #year ~= 2 and #year ~= 4 or #day > 2 then return end
-    local y, m, d = tonumber(year) + (#year == 2 and 2000 or 0), tonumber(month), tonumber(day)
+    local y, m, d = integer_of(year) + (#year == 2 and 2000 or 0), integer_of(month), integer_of(day)
     if m >= 1 and m <= 12 and d >= 1 and d <= calendar.month_days(y, m) then days[order] = calendar.days(y, m, d) end
 end
 
@@ -113,6 +117,7 @@ local function readings_of(text)
             if days[order] and not named:find(tostring((days[order] + 3) % 7 + 1)) then days[order] = nil end
         end
     end
+    ---@cast rest -nil
     if rest == "" then return days, "" end
     local clock = rest:match "^t(%d.*)$" or rest:match "^[ ,;@][ ,;@a-]*(%d.*)$"
     clock = clock and read_clock(clock, rest:find "^t")

@@ -112,6 +112,7 @@ local function tables_in(text, sheet)
         local choice = choices[i]
         if type(choice) == "table" then return choice.lines, choice.name end
         if choice == nil then return nil end
+        ---@cast choice string|false
         local rows, message = require("usher.csv").decode(text, { separator = choice or nil })
         return rows or false, i == 1 and message or nil
     end

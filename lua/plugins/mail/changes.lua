@@ -74,8 +74,8 @@ end
 ---@param tx Tx
 ---@param order Order
 ---@param kind string A key of RANKS.
----@param details? { gone?: Place[], left?: Place[], giver?: string, ends_at?: integer } The mail lists `gone`, and
---- removes the events of `left` from the calendar unless the order still has tickets for them.
+---@param details? { gone?: (Place|{ event: Event })[], left?: Place[], giver?: string, ends_at?: integer } The mail
+--- lists `gone`, and removes the events of `left` from the calendar unless the order still has tickets for them.
 function M.report(tx, order, kind, details)
     details = details or {}
     local key, change = current(tx, order, details.giver)

@@ -107,8 +107,9 @@ function M.tickets(tx, order, only_event_id)
     for _, ticket in ipairs(order.tickets) do
         local id = ticket.event
         local is_wanted = not only_event_id or id == only_event_id
-        if is_wanted and not by_id[id] and tx:event(id) then
-            by_id[id] = M.event(tx:event(id))
+        local new_event = is_wanted and not by_id[id] and tx:event(id)
+        if new_event then
+            by_id[id] = M.event(new_event)
             by_id[id].tickets = {}
             events[#events + 1] = by_id[id]
         end

@@ -31,6 +31,7 @@ end
 local function send(ctx, job)
     local facts = assert(usher.mail_content { json.encode(job.data) })
     if facts.later_ms then return job:repeat_after(facts.later_ms) end -- The mail is not due yet.
+    ---@type boolean?, string?, string?
     local done, problem, code = true, nil, nil
     if facts.contact then done, problem, code = deliver(facts, ctx, job) end -- Otherwise the mail no longer applies.
     if done then

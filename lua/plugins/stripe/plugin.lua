@@ -107,7 +107,8 @@ local function fetch(ctx, attempt)
     local session, message, status = send(ctx, "GET", "/v1/checkout/sessions/" .. url.encode(attempt.reference),
         { expand = { "payment_intent.latest_charge" } })
     if status == 404 then return { status = "missing" } end
-    local intent = assert(session, message).payment_intent or {}
+    assert(session, message)
+    local intent = session.payment_intent or {}
     if session.payment_status == "paid" then
         return { status = "paid", reference = intent.id, currency = session.currency:upper(),
             amount = from_stripe(session.amount_total, session.currency),
@@ -156,7 +157,7 @@ local function refund(ctx, wanted)
     local made, message, status, problem = send(ctx, "POST", "/v1/refunds", { payment_intent = wanted.reference,
         amount = to_stripe(wanted.amount, wanted.currency), metadata = { usher_refund = wanted.key } },
         wanted.idempotency_key)
-    if (status == 400 or status == 402) and not PASSING_ERRORS[problem.code or problem.type] then
+    if problem and (status == 400 or status == 402) and not PASSING_ERRORS[problem.code or problem.type] then
         return nil, message
     end
     return describe_refund(assert(made, message))

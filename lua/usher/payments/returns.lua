@@ -154,7 +154,9 @@ function M.chargebacks_of(provider, ctx, reference)
     local attempt = M.attempt_of(ctx, reference)
     local state = attempt and provider.fetch(ctx, attempt) or {}
     if state.has_chargebacks == false or state.has_returns == false then return {} end
-    if state.has_chargebacks and not (attempt.data or {}).dispute then mark_dispute(ctx, attempt, state.amount) end
+    if attempt and state.has_chargebacks and not (attempt.data or {}).dispute then
+        mark_dispute(ctx, attempt, state.amount)
+    end
     error(list, 0)
 end
 
