@@ -4,9 +4,6 @@
 #include <string.h>
 #include <strings.h>
 
-/* Splits "host:port" or "[IPv6]:port" into the strings `host` and `port`. `cap` is the size of the
- * `host` buffer. Returns the port number, or 0 if the address is invalid or the host does not
- * fit. */
 unsigned address_split(const char *address, char *host, size_t cap, char port[ADDRESS_PORT_BYTES])
 {
     const char *colon = strrchr(address, ':');
@@ -22,7 +19,7 @@ unsigned address_split(const char *address, char *host, size_t cap, char port[AD
         }
         value = value * 10 + (unsigned)(*p - '0');
     }
-    if (address[0] == '[') { /* Remove the brackets around an IPv6 host. */
+    if (address[0] == '[') {
         if (host_len < 3 || address[host_len - 1] != ']') {
             return 0;
         }
@@ -38,8 +35,7 @@ unsigned address_split(const char *address, char *host, size_t cap, char port[AD
     return value;
 }
 
-/* Returns the numeric address to try if the lookup of `host` fails, or NULL if there is none. A
- * minimal container may have no /etc/hosts to resolve "localhost". */
+/* A minimal container may have no /etc/hosts to resolve "localhost". */
 const char *address_fallback(const char *host)
 {
     return strcasecmp(host, "localhost") == 0 ? "127.0.0.1" : NULL;

@@ -12,7 +12,7 @@
 
 /* Splits `address` into NUL-terminated host and port strings, without the brackets of an IPv6 host.
  * Returns the port (1 to 65535), or 0 if the address is invalid or the host does not fit in `cap`
- * bytes. */
+ * bytes. `address` is "host:port" or "[IPv6]:port". */
 unsigned address_split(const char *address, char *host, size_t cap, char port[ADDRESS_PORT_BYTES]);
 /* Returns a numeric address to try if the lookup of `host` failed, or NULL if there is none. */
 const char *address_fallback(const char *host);

@@ -5,7 +5,6 @@
 
 static const char alphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
-/* Appends the Base64 encoding of `bytes`, with padding. */
 void base64_put(struct buf *out, struct span bytes)
 {
     const uint8_t *p = (const uint8_t *)bytes.data;
@@ -25,8 +24,6 @@ void base64_put(struct buf *out, struct span bytes)
     }
 }
 
-/* Decodes padded base64 and appends the bytes to `out`. Returns false if the text is invalid or
- * memory runs out. */
 bool base64_read(struct buf *out, struct span text)
 {
     uint8_t values[256]; /* Maps each character to its value. 64 marks an invalid character. */

@@ -8,25 +8,20 @@
 #include "base/assert.h"
 #include "base/mem.h"
 
-/* Initializes an empty buffer without allocating memory. */
 void buf_init(struct buf *b) { *b = (struct buf)BUF_INIT; }
 
-/* Frees the buffer's memory. The buffer is then empty and can be used again. */
 void buf_free(struct buf *b)
 {
     mem_free(b->data);
     buf_init(b);
 }
 
-/* Empties the buffer and clears its `failed` flag, but keeps its memory. */
 void buf_clear(struct buf *b)
 {
     b->len = 0;
     b->failed = false;
 }
 
-/* Empties the buffer for reuse. `kept` is the largest capacity to keep. A larger buffer is freed,
- * and so is one whose allocation has failed. */
 void buf_recycle(struct buf *b, size_t kept)
 {
     if (b->cap > kept || b->failed) {
@@ -36,8 +31,6 @@ void buf_recycle(struct buf *b, size_t kept)
     }
 }
 
-/* Returns a copy of the buffer without spare capacity. The copy's `failed` flag is set if b->failed
- * is set or if memory runs out. */
 struct buf buf_copy(const struct buf *b)
 {
     uint8_t *data = b->failed ? NULL : mem_alloc(b->len);
@@ -48,8 +41,6 @@ struct buf buf_copy(const struct buf *b)
     return (struct buf){ data, b->len, b->len, false };
 }
 
-/* Enlarges the buffer to fit `more` additional bytes. Returns false and sets b->failed if memory
- * runs out. */
 bool buf_grow(struct buf *b, size_t more)
 {
     if (b->failed) {
@@ -71,7 +62,6 @@ bool buf_grow(struct buf *b, size_t more)
     return true;
 }
 
-/* Appends a C string without its NUL. */
 void buf_put_str(struct buf *b, const char *s) { buf_put(b, s, strlen(s)); }
 
 void buf_vprintf(struct buf *b, const char *fmt, va_list args)
@@ -91,7 +81,6 @@ void buf_vprintf(struct buf *b, const char *fmt, va_list args)
     va_end(again);
 }
 
-/* Appends text that is formatted as by printf(). The final NUL is not counted in b->len. */
 void buf_printf(struct buf *b, const char *fmt, ...)
 {
     va_list args;
@@ -111,13 +100,10 @@ static void put_le(struct buf *b, uint64_t v, size_t n)
     }
 }
 
-/* Appends a 16-bit integer in little-endian order. */
 void buf_put_u16(struct buf *b, uint16_t v) { put_le(b, v, 2); }
 
-/* Appends a 32-bit integer in little-endian order. */
 void buf_put_u32(struct buf *b, uint32_t v) { put_le(b, v, 4); }
 
-/* Appends a 64-bit integer in little-endian order. */
 void buf_put_u64(struct buf *b, uint64_t v) { put_le(b, v, 8); }
 
 /* Writes a varint at `to`, which must have space for 10 bytes, and returns the position after
@@ -131,7 +117,6 @@ static uint8_t *write_varint(uint8_t *to, uint64_t v)
     return to + 1;
 }
 
-/* Appends a varint of any length. This is the slow path of buf_put_varint(). */
 void buf_put_varint_long(struct buf *b, uint64_t v)
 {
     /* A 64-bit value needs at most 10 bytes, at 7 bits per byte. */
@@ -140,24 +125,19 @@ void buf_put_varint_long(struct buf *b, uint64_t v)
     }
 }
 
-/* Appends a signed integer as a zigzag-encoded varint, so that small negative numbers stay
- * short. */
 void buf_put_svarint(struct buf *b, int64_t v)
 {
     buf_put_varint(b, ((uint64_t)v << 1) ^ (v < 0 ? UINT64_MAX : 0));
 }
 
-/* Appends `len` as a varint, followed by the bytes. */
 void buf_put_bytes(struct buf *b, const void *data, size_t len)
 {
     buf_put_varint(b, len);
     buf_put(b, data, len);
 }
 
-/* Appends a span's length as a varint, followed by its bytes. */
 void buf_put_span(struct buf *b, struct span s) { buf_put_bytes(b, s.data, s.len); }
 
-/* Overwrites the 4 bytes at offset `at` with `v`, in little-endian order. */
 void buf_set_u32(struct buf *b, size_t at, uint32_t v)
 {
     if (b->failed) {
@@ -169,7 +149,6 @@ void buf_set_u32(struct buf *b, size_t at, uint32_t v)
     }
 }
 
-/* Prepares `r` to decode `len` bytes. The bytes are not copied and must outlive the reader. */
 void reader_init(struct reader *r, const void *data, size_t len)
 {
     r->p = data;
@@ -177,10 +156,8 @@ void reader_init(struct reader *r, const void *data, size_t len)
     r->failed = false;
 }
 
-/* Returns the number of unread bytes. */
 size_t reader_left(const struct reader *r) { return (size_t)(r->end - r->p); }
 
-/* Consumes `len` bytes and returns a pointer to them, or NULL if too few are left. */
 const uint8_t *reader_raw(struct reader *r, size_t len)
 {
     if (r->failed || reader_left(r) < len) {
@@ -203,24 +180,18 @@ static uint64_t get_le(struct reader *r, size_t n)
     return v;
 }
 
-/* Reads one byte. At the end of the input, it sets r->failed and returns 0. */
 uint8_t reader_u8(struct reader *r)
 {
     const uint8_t *p = reader_raw(r, 1);
     return p != NULL ? *p : 0;
 }
 
-/* Reads a little-endian 16-bit integer. */
 uint16_t reader_u16(struct reader *r) { return (uint16_t)get_le(r, 2); }
 
-/* Reads a little-endian 32-bit integer. */
 uint32_t reader_u32(struct reader *r) { return (uint32_t)get_le(r, 4); }
 
-/* Reads a little-endian 64-bit integer. */
 uint64_t reader_u64(struct reader *r) { return get_le(r, 8); }
 
-/* Reads a varint of any length. This is the slow path of reader_varint(). If the varint is
- * truncated or exceeds 64 bits, it sets r->failed and returns 0. */
 uint64_t reader_varint_long(struct reader *r)
 {
     uint64_t v = 0;
@@ -238,15 +209,12 @@ uint64_t reader_varint_long(struct reader *r)
     return 0;
 }
 
-/* Reads a signed integer that is stored as a zigzag-encoded varint, in which 0, 1, 2, 3, ... stand
- * for 0, -1, 1, -2, ... */
 int64_t reader_svarint(struct reader *r)
 {
     uint64_t v = reader_varint(r);
     return (int64_t)((v >> 1) ^ (0 - (v & 1)));
 }
 
-/* Reads a varint length and that many bytes. The result points into the reader's input. */
 struct span reader_bytes(struct reader *r)
 {
     uint64_t len = reader_varint(r);
@@ -257,17 +225,13 @@ struct span reader_bytes(struct reader *r)
     return (struct span){ (const char *)reader_raw(r, (size_t)len), (size_t)len };
 }
 
-/* Returns a span that points to a C string, excluding its NUL. */
 struct span span_of(const char *s) { return (struct span){ s, strlen(s) }; }
 
-/* Returns a span that points to `len` bytes. The bytes are not copied. */
 struct span span_make(const char *data, size_t len) { return (struct span){ data, len }; }
 
-/* Returns true if both spans contain identical bytes. */
 bool span_eq(struct span a, struct span b)
 {
     return a.len == b.len && (a.len == 0 || memcmp(a.data, b.data, a.len) == 0);
 }
 
-/* Returns true if the span equals the C string. */
 bool span_is(struct span a, const char *s) { return span_eq(a, span_of(s)); }

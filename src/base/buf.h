@@ -35,14 +35,17 @@ struct span {
     }
 
 void buf_init(struct buf *b);
-void buf_free(struct buf *b);  /* Frees the memory and leaves an empty buffer. */
-void buf_clear(struct buf *b); /* Empties the buffer but keeps its memory. */
+void buf_free(struct buf *b); /* Frees the memory and leaves an empty buffer. */
+/* Empties the buffer and clears its `failed` flag, but keeps its memory. */
+void buf_clear(struct buf *b);
 /* Empties the buffer for reuse. `kept` is the largest capacity that the buffer may keep. If the
- * capacity is larger, the memory is freed. */
+ * capacity is larger or an allocation has failed, the memory is freed. */
 void buf_recycle(struct buf *b, size_t kept);
 /* Returns a copy of the buffer without spare capacity. The copy's `failed` flag is set if b->failed
  * is set or if memory runs out. */
 struct buf buf_copy(const struct buf *b);
+/* Enlarges the buffer to fit `more` additional bytes. Returns false and sets b->failed if memory
+ * runs out. */
 bool buf_grow(struct buf *b, size_t more);
 
 /* Ensures capacity for `more` additional bytes, and returns false if that fails. This function and
@@ -59,7 +62,7 @@ static inline void buf_put(struct buf *b, const void *data, size_t len)
         b->len += len;
     }
 }
-void buf_put_str(struct buf *b, const char *s);
+void buf_put_str(struct buf *b, const char *s); /* Appends a C string without its NUL. */
 /* Returns a view of the contents, which is valid until the buffer changes. */
 static inline struct span buf_span(const struct buf *b)
 {
@@ -78,6 +81,7 @@ static inline void buf_put_u8(struct buf *b, uint8_t v)
 void buf_put_u16(struct buf *b, uint16_t v);
 void buf_put_u32(struct buf *b, uint32_t v);
 void buf_put_u64(struct buf *b, uint64_t v);
+/* Appends a varint of any length. This is the slow path of buf_put_varint(). */
 void buf_put_varint_long(struct buf *b, uint64_t v);
 static inline void buf_put_varint(struct buf *b, uint64_t v)
 {
@@ -100,23 +104,28 @@ struct reader {
     bool failed;
 };
 
+/* Prepares `r` to decode `len` bytes. The bytes are not copied and must outlive the reader. */
 void reader_init(struct reader *r, const void *data, size_t len);
 uint8_t reader_u8(struct reader *r);
 uint16_t reader_u16(struct reader *r);
 uint32_t reader_u32(struct reader *r);
 uint64_t reader_u64(struct reader *r);
+/* Reads a varint of any length. This is the slow path of reader_varint(). If the varint is
+ * truncated or exceeds 64 bits, it sets r->failed and returns 0. */
 uint64_t reader_varint_long(struct reader *r);
 static inline uint64_t reader_varint(struct reader *r)
 {
     return !r->failed && r->p < r->end && *r->p < 0x80 ? *r->p++ : reader_varint_long(r);
 }
 int64_t reader_svarint(struct reader *r);
-struct span reader_bytes(struct reader *r); /* Reads a varint length, then the bytes. */
+/* Reads a varint length and that many bytes. The result points into the reader's input. */
+struct span reader_bytes(struct reader *r);
 /* Consumes `len` bytes and returns a pointer to them, or NULL if too few are left. */
 const uint8_t *reader_raw(struct reader *r, size_t len);
 size_t reader_left(const struct reader *r);
 
 struct span span_of(const char *s); /* `s` must be NUL-terminated. */
+/* Returns a span that points to `len` bytes. The bytes are not copied. */
 struct span span_make(const char *data, size_t len);
 bool span_eq(struct span a, struct span b);
 bool span_is(struct span a, const char *s);

@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-/* Returns the file with this name that is embedded in the binary, or NULL. */
 const struct embed_file *embed_find(const char *name)
 {
     for (const struct embed_file *f = embed_files; f->name != NULL; f++) {
@@ -26,8 +25,6 @@ static size_t strip_lua_folder(const char **path)
     return len;
 }
 
-/* Returns the built-in Lua file for a path in the source tree, such as "lua/hooks/mirror.lua", or
- * NULL. */
 const struct embed_file *embed_find_path(const char *path)
 {
     size_t len = strip_lua_folder(&path);
@@ -42,9 +39,6 @@ const struct embed_file *embed_find_path(const char *path)
     return NULL;
 }
 
-/* Returns the first built-in Lua file in a folder of the source tree, or NULL if there is none.
- * The names of built-in files omit the leading "lua/". Sets *name_len to the length of the folder
- * prefix in those names. For example, the `path` "lua/hooks" has the prefix "hooks/". */
 const struct embed_file *embed_find_folder(const char *path, size_t *name_len)
 {
     size_t len = strip_lua_folder(&path);
@@ -57,8 +51,6 @@ const struct embed_file *embed_find_folder(const char *path, size_t *name_len)
     return NULL;
 }
 
-/* Given the name that a built-in Lua file had in an earlier release, returns its current name.
- * Returns `name` itself if it is not the former name of a renamed file. */
 const char *embed_present_name(const char *name)
 {
     for (const struct embed_rename *r = embed_renames; r->former != NULL; r++) {
@@ -69,8 +61,6 @@ const char *embed_present_name(const char *name)
     return name;
 }
 
-/* Returns the name that a built-in Lua file had in an earlier release, or NULL if it was not
- * renamed. */
 const char *embed_former_name(const char *name)
 {
     for (const struct embed_rename *r = embed_renames; r->former != NULL; r++) {

@@ -16,7 +16,6 @@ static const struct {
 
 static bool error_known(int code) { return code > 0 && code < ERR_COUNT_; }
 
-/* Returns the name of an error code as clients see it, such as "TAKEN". */
 const char *error_wire(int code)
 {
     if (code == 0) {
@@ -25,7 +24,6 @@ const char *error_wire(int code)
     return error_known(code) ? errors[code].wire : "INTERNAL";
 }
 
-/* Returns the HTTP status for an error code: 200 for success, and 500 for an unknown code. */
 int error_http(int code)
 {
     if (code == 0) {
@@ -34,7 +32,6 @@ int error_http(int code)
     return error_known(code) ? errors[code].http : 500;
 }
 
-/* Returns a short, general description of an error code. */
 const char *error_text(int code)
 {
     if (code == 0) {
@@ -43,8 +40,6 @@ const char *error_text(int code)
     return error_known(code) ? errors[code].text : "internal error";
 }
 
-/* Converts an error name as clients see it, such as "NOTFOUND", to its code. Returns 0 for an
- * unknown name. */
 int error_from_wire(const char *wire, size_t len)
 {
     for (int code = 1; code < ERR_COUNT_; code++) {
@@ -67,7 +62,6 @@ static void replace_control_bytes(char *text)
     }
 }
 
-/* Stores a code and a formatted message in `e`, which may be NULL, and returns `code`. */
 int error_vset(struct error *e, int code, const char *fmt, va_list args)
 {
     if (e != NULL) {
@@ -101,8 +95,6 @@ void error_hint(struct error *e, const char *fmt, ...)
     replace_control_bytes(e->hint);
 }
 
-/* Prepends the formatted text and ": " to the message of `e`, which may be NULL. If the result is
- * too long, its end is cut off. */
 void error_prefix(struct error *e, const char *fmt, ...)
 {
     if (e == NULL) {
@@ -125,7 +117,6 @@ void error_prefix(struct error *e, const char *fmt, ...)
     replace_control_bytes(e->message);
 }
 
-/* Resets `e` to "no error". `e` may be NULL. */
 void error_clear(struct error *e)
 {
     if (e != NULL) {
@@ -136,8 +127,6 @@ void error_clear(struct error *e)
     }
 }
 
-/* Writes "CODE message; hint" to `out`, truncated to fit, and returns the length written. An empty
- * message is replaced by the default text for the code. An empty hint is omitted. */
 size_t error_format(const struct error *e, char *out, size_t cap)
 {
     const char *message = e->message[0] != 0 ? e->message : error_text(e->code);

@@ -75,19 +75,21 @@ int error_set(struct error *e, int code, const char *fmt, ...)
 int error_vset(struct error *e, int code, const char *fmt, va_list args) __attribute__((cold));
 /* Sets the error's hint, which tells the user what to do next. Call it after error_set(). */
 void error_hint(struct error *e, const char *fmt, ...) __attribute__((format(printf, 2, 3), cold));
-/* Prepends "prefix: " to the message, to add context. */
+/* Prepends "prefix: " to the message, to add context. `e` may be NULL. If the result is too long,
+ * its end is cut off. */
 void error_prefix(struct error *e, const char *fmt, ...)
     __attribute__((format(printf, 2, 3), cold));
-void error_clear(struct error *e);
+void error_clear(struct error *e); /* `e` may be NULL. */
 
 /* Returns a code's public name, such as "TAKEN", or "INTERNAL" for an unknown code. */
 const char *error_wire(int code);
-int error_http(int code);                          /* The HTTP status, for example 409. */
+/* Returns the HTTP status for an error code: 200 for success, and 500 for an unknown code. */
+int error_http(int code);
 const char *error_text(int code);                  /* The default message. */
 int error_from_wire(const char *wire, size_t len); /* The code for a public name, or 0. */
 
 /* Writes "CODE message; hint" to `out`, omitting an empty hint, and returns the length. The result
- * is always NUL-terminated. */
+ * is always NUL-terminated. An empty message is replaced by the default text for the code. */
 size_t error_format(const struct error *e, char *out, size_t cap);
 
 #endif

@@ -8,10 +8,8 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-/* Returns the 64-bit XXH3 hash of the data. */
 uint64_t hash64(const void *data, size_t len) { return XXH3_64bits(data, len); }
 
-/* Returns the 64-bit XXH3 hash of the data with the given seed. */
 uint64_t hash64_seed(const void *data, size_t len, uint64_t seed)
 {
     return XXH3_64bits_withSeed(data, len, seed);
@@ -24,8 +22,8 @@ static EVP_MD *sha256;
 
 static void fetch_sha256(void) { sha256 = EVP_MD_fetch(NULL, "SHA2-256", NULL); }
 
-/* Returns OpenSSL's SHA-256 implementation. The first call looks it up and caches it. If that
- * lookup failed, the function returns the slower EVP_sha256(). */
+/* The first call looks it up and caches it. If that lookup failed, the function returns the slower
+ * EVP_sha256(). */
 const struct evp_md_st *hash_sha256_algorithm(void)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
@@ -49,8 +47,8 @@ static EVP_MAC_CTX *new_hmac_context(void)
     return context;
 }
 
-/* Writes the HMAC-SHA256 of the data to `out`. Returns false if memory runs out. All calls share
- * one OpenSSL context, because creating a context takes longer than signing a short text. */
+/* All calls share one OpenSSL context, because creating a context takes longer than signing a short
+ * text. */
 bool hash_hmac_sha256(const void *key, size_t key_len, const void *data, size_t len,
                       unsigned char out[SHA256_BYTES])
 {
@@ -70,7 +68,6 @@ bool hash_hmac_sha256(const void *key, size_t key_len, const void *data, size_t 
     return ok;
 }
 
-/* Writes `len` bytes to `out` as 2 * len lowercase hex digits, without a terminating NUL. */
 void hash_put_hex(const void *data, size_t len, char *out)
 {
     static const char digits[] = "0123456789abcdef";
@@ -81,7 +78,6 @@ void hash_put_hex(const void *data, size_t len, char *out)
     }
 }
 
-/* Writes the SHA-256 of the data to `out` as 64 lowercase hex digits and a NUL. */
 void hash_sha256_hex(const void *data, size_t len, char out[SHA256_HEX_BYTES])
 {
     unsigned char digest[32];

@@ -6,7 +6,6 @@
 #include "base/hash.h"
 #include "base/text.h"
 
-/* Appends the JSON escape sequence for a quote, a backslash or a control character. */
 static void put_escape(struct buf *b, unsigned char c)
 {
     static const char hex[] = "0123456789abcdef";
@@ -39,8 +38,7 @@ static bool is_plain_word(uint64_t word)
     return ((control | above_ascii | quote | backslash) & ones * 0x80) == 0;
 }
 
-/* Returns the number of bytes at the start of `s` that are printable ASCII and need no escape. It
- * tests eight bytes at a time, and then the remaining bytes one by one. */
+/* Tests eight bytes at a time, and then the remaining bytes one by one. */
 size_t json_plain_length(struct span s)
 {
     size_t at = 0;
@@ -95,7 +93,6 @@ void json_put_string(struct buf *b, struct span s)
     buf_put_u8(b, '"');
 }
 
-/* Appends a comma, unless the buffer is empty or ends with '[', '{' or ':'. */
 void json_put_comma(struct buf *b)
 {
     if (b->len > 0 && strchr("[{:", b->data[b->len - 1]) == NULL) {
@@ -115,7 +112,6 @@ static const char digit_pairs[] = "000102030405060708091011121314151617181920212
                                   "50515253545556575859606162636465666768697071727374"
                                   "75767778798081828384858687888990919293949596979899";
 
-/* Appends an integer in decimal notation. */
 void json_put_int(struct buf *b, int64_t v)
 {
     /* The text is built backward from the end of the array. digit_pairs is "000102...99". */
@@ -143,14 +139,12 @@ void json_field_string(struct buf *b, const char *key, struct span s)
     json_put_string(b, s);
 }
 
-/* Appends an integer member to the JSON object that is being written. */
 void json_field_int(struct buf *b, const char *key, int64_t v)
 {
     json_put_key(b, key);
     json_put_int(b, v);
 }
 
-/* Appends a boolean member to the JSON object that is being written. */
 void json_field_bool(struct buf *b, const char *key, bool v)
 {
     json_put_key(b, key);

@@ -2,8 +2,6 @@
  * missing. */
 #include "base/json_find.h"
 
-/* Finds the member of a JSON object whose key equals `name`, and sets *raw to the JSON text of its
- * value. Returns false if there is no such member, or if the text up to that value is malformed. */
 bool json_find(struct span object, const char *name, struct span *raw)
 {
     struct json_scan s;
@@ -18,9 +16,6 @@ bool json_find(struct span object, const char *name, struct span *raw)
     return well_formed && found;
 }
 
-/* Finds the member of a JSON object whose key equals `name`, and copies its string value to `out`.
- * Returns false if the member is missing, is not a string, or does not fit in `cap` bytes with a
- * NUL. */
 bool json_find_string(struct span object, const char *name, char *out, size_t cap)
 {
     struct span raw;
@@ -38,8 +33,6 @@ bool json_find_string(struct span object, const char *name, char *out, size_t ca
     return fits;
 }
 
-/* Returns the value of the member of a JSON object whose key equals `name`. Returns `fallback` if
- * the member is missing or is not an integer. */
 int64_t json_find_int(struct span object, const char *name, int64_t fallback)
 {
     struct span raw;
@@ -53,8 +46,6 @@ int64_t json_find_int(struct span object, const char *name, int64_t fallback)
     return value;
 }
 
-/* Sets *raw to the JSON text of the next element of the array that `s` is scanning. Returns false
- * at the end of the array or on malformed text. */
 bool json_next_element(struct json_scan *s, struct span *raw)
 {
     const char *from = s->p;
@@ -69,7 +60,6 @@ bool json_next_element(struct json_scan *s, struct span *raw)
     return json_skip(s, token, from, raw);
 }
 
-/* Returns the JSON text of an array's last element, or an empty span if there is none. */
 struct span json_last_element(struct span list)
 {
     struct json_scan s;

@@ -6,7 +6,7 @@
 
 /* Finds the top-level member whose key equals `name`, and sets *raw to the JSON text of its value.
  * *raw is a slice of `object`, not a copy. Returns false if `object` is not a JSON object or has no
- * such member. */
+ * such member. It also returns false if the text up to that value is malformed. */
 bool json_find(struct span object, const char *name, struct span *raw);
 /* Copies a string member to `out`, unescaped and NUL-terminated. Returns false and leaves `out`
  * unchanged if the member is missing, is not a string, or needs more than `cap` bytes. */

@@ -34,7 +34,6 @@ enum state {
 
 _Static_assert(JSON_DEPTH_MAX <= 128, "struct json_scan keeps one bit for each level");
 
-/* Prepares a scanner for a JSON text, skipping any byte order mark. The text is not copied. */
 void json_scan_init(struct json_scan *s, struct span text)
 {
     memset(s, 0, sizeof *s);
@@ -45,7 +44,6 @@ void json_scan_init(struct json_scan *s, struct span text)
     s->state = WANT_VALUE;
 }
 
-/* Frees the scanner's buffer for unescaped strings. */
 void json_scan_free(struct json_scan *s) { buf_free(&s->unescaped); }
 
 static enum json_token scan_no_memory(struct json_scan *s)
@@ -80,7 +78,6 @@ static void skip_blanks(struct json_scan *s)
     }
 }
 
-/* Returns true if the innermost open container is an object rather than an array. */
 static bool in_object(const struct json_scan *s)
 {
     unsigned level = s->depth - 1;
@@ -291,7 +288,6 @@ static bool read_word(struct json_scan *s, const char *w)
     return true;
 }
 
-/* Consumes the bracket that opens an object or an array, and returns its token. */
 static enum json_token open_level(struct json_scan *s, bool object)
 {
     if (s->depth == JSON_DEPTH_MAX) {
@@ -310,7 +306,6 @@ static enum json_token open_level(struct json_scan *s, bool object)
     return object ? JSON_OBJECT : JSON_LIST;
 }
 
-/* Consumes the bracket that closes the innermost object or array, and returns its token. */
 static enum json_token close_level(struct json_scan *s)
 {
     bool object = in_object(s);
@@ -378,7 +373,6 @@ static enum json_token read_value(struct json_scan *s)
     return token;
 }
 
-/* Reads the name of an object member and the colon after it. */
 static enum json_token read_key(struct json_scan *s)
 {
     if (*s->p != '"') {
@@ -396,8 +390,6 @@ static enum json_token read_key(struct json_scan *s)
     return JSON_KEY;
 }
 
-/* Scans and returns the next token. Returns JSON_DONE after the complete value, and JSON_FAILED for
- * every call after a syntax error. */
 enum json_token json_next(struct json_scan *s)
 {
     if (s->state == BROKEN) {
@@ -437,9 +429,6 @@ enum json_token json_next(struct json_scan *s)
     return s->state == WANT_KEY || s->state == WANT_KEY_OR_END ? read_key(s) : read_value(s);
 }
 
-/* Skips the rest of the current value, and sets *raw to the value's source text. `first` is the
- * value's first token, which json_next() has just returned, and `from` is the position before that
- * token. Returns false if the value is invalid. */
 bool json_skip(struct json_scan *s, enum json_token first, const char *from, struct span *raw)
 {
     if (first == JSON_LIST || first == JSON_OBJECT) {
@@ -459,8 +448,6 @@ bool json_skip(struct json_scan *s, enum json_token first, const char *from, str
     return first != JSON_FAILED;
 }
 
-/* Returns 0 if `text` is exactly one valid JSON value without a byte order mark, and otherwise an
- * error code. */
 int json_check(struct span text, struct error *e)
 {
     struct json_scan s;

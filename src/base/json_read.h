@@ -40,8 +40,11 @@ struct json_scan {
     struct error error;
 };
 
+/* Prepares a scanner for a JSON text, skipping any byte order mark. The text is not copied. */
 void json_scan_init(struct json_scan *s, struct span text);
-void json_scan_free(struct json_scan *s);
+void json_scan_free(struct json_scan *s); /* Frees the scanner's buffer for unescaped strings. */
+/* Scans and returns the next token. Returns JSON_DONE after the complete value, and JSON_FAILED for
+ * every call after a syntax error. */
 enum json_token json_next(struct json_scan *s);
 /* Skips the rest of the current value, and sets *raw to the value's source text. `first` is the
  * value's first token, which json_next() has just returned, and `from` is the position before that

@@ -15,18 +15,14 @@ static _Atomic bool terminal_has_prompt;
 static _Atomic unsigned prompt_erase_count;
 static _Atomic bool add_journal_priority;
 
-/* Sets the lowest level of message that is logged. */
 void log_set_level(enum log_level level) { atomic_store(&log_level, (int)level); }
 
-/* Redirects log messages to the callback `cb`. NULL restores the default output. */
 void log_set_sink(log_sink_cb cb, void *arg)
 {
     log_sink = cb;
     log_sink_arg = arg;
 }
 
-/* Declares whether an interactive console shows its prompt on the terminal that stderr writes to.
- * If it does, each log line first erases the prompt's line. */
 void log_share_terminal(bool on)
 {
     atomic_store(&terminal_has_prompt, on && isatty(STDERR_FILENO) == 1);
@@ -34,8 +30,6 @@ void log_share_terminal(bool on)
 
 void log_mark_priority(bool on) { atomic_store(&add_journal_priority, on); }
 
-/* Returns how many times a log line has erased the console's prompt. The console redraws the prompt
- * when this number changes. */
 unsigned log_shared_lines(void) { return atomic_load(&prompt_erase_count); }
 
 static const char *const level_names[] = { "debug", "info", "warn", "error", "none" };
@@ -54,8 +48,6 @@ static size_t put_time(char *out, size_t cap)
     return n + (more > 0 ? (size_t)more : 0);
 }
 
-/* Logs a formatted message, unless `level` is below the current log level. Control characters
- * become spaces, so that a message is always one line. */
 void log_write(enum log_level level, const char *module, const char *fmt, ...)
 {
     if ((int)level < atomic_load(&log_level)) {
@@ -95,7 +87,6 @@ void log_write(enum log_level level, const char *module, const char *fmt, ...)
     atomic_fetch_add(&prompt_erase_count, erase_prompt);
 }
 
-/* Rate-limits a log message. Returns true at most once every `every_ms`. */
 bool log_allowed(struct log_limit *l, uint64_t now_ms, uint64_t every_ms)
 {
     if (now_ms < l->next_ms) {

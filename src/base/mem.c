@@ -22,7 +22,6 @@ static int is_test_failure(void)
     return atomic_fetch_add(&alloc_count, 1) + 1 == at;
 }
 
-/* Allocates uninitialized memory. Returns NULL only on failure, even if `bytes` is 0. */
 void *mem_alloc(size_t bytes)
 {
     void *p = is_test_failure() ? NULL : malloc(bytes != 0 ? bytes : 1);
@@ -32,7 +31,6 @@ void *mem_alloc(size_t bytes)
     return p;
 }
 
-/* Allocates zeroed memory. Returns NULL only on failure, even if `bytes` is 0. */
 void *mem_zalloc(size_t bytes)
 {
     void *p = is_test_failure() ? NULL : calloc(1, bytes != 0 ? bytes : 1);
@@ -42,7 +40,6 @@ void *mem_zalloc(size_t bytes)
     return p;
 }
 
-/* Allocates memory at an address that is a multiple of `align`. Returns NULL on failure. */
 void *mem_alloc_aligned(size_t align, size_t bytes)
 {
     void *p = is_test_failure() ? NULL : aligned_alloc(align, bytes);
@@ -52,8 +49,6 @@ void *mem_alloc_aligned(size_t align, size_t bytes)
     return p;
 }
 
-/* Resizes a block, or allocates one if `old` is NULL. On failure, it returns NULL and `old` stays
- * valid. */
 void *mem_realloc(void *old, size_t bytes)
 {
     void *p = is_test_failure() ? NULL : realloc(old, bytes != 0 ? bytes : 1);
@@ -63,7 +58,6 @@ void *mem_realloc(void *old, size_t bytes)
     return p;
 }
 
-/* Frees a block from one of the mem_ functions. `p` may be NULL. */
 void mem_free(void *p)
 {
     if (p != NULL) {
@@ -72,7 +66,6 @@ void mem_free(void *p)
     }
 }
 
-/* Returns a NUL-terminated copy of exactly `len` bytes, or NULL if memory runs out. */
 char *mem_strndup(const char *s, size_t len)
 {
     char *copy = mem_alloc(len + 1);
@@ -85,7 +78,6 @@ char *mem_strndup(const char *s, size_t len)
     return copy;
 }
 
-/* Returns `p`, the result of an allocation. Aborts the process if `p` is NULL. */
 static void *require_memory(void *p, size_t bytes)
 {
     if (p == NULL) {
@@ -95,22 +87,17 @@ static void *require_memory(void *p, size_t bytes)
     return p;
 }
 
-/* Allocates memory like mem_alloc(), but aborts the process if memory runs out. */
 void *mem_must_alloc(size_t bytes) { return require_memory(mem_alloc(bytes), bytes); }
-/* Resizes a block like mem_realloc(), but aborts the process if memory runs out. */
 void *mem_must_realloc(void *p, size_t bytes)
 {
     return require_memory(mem_realloc(p, bytes), bytes);
 }
 
-/* Copies text like mem_strndup(), but aborts the process if memory runs out. */
 char *mem_must_strndup(const char *s, size_t len)
 {
     return require_memory(mem_strndup(s, len), len + 1);
 }
 
-/* For tests: makes allocation number `fail_at` fail, counting from 1 after this call. 0 makes none
- * fail. */
 void mem_test_fail_at(uint64_t fail_at)
 {
     atomic_store(&alloc_count, 0);
@@ -119,5 +106,4 @@ void mem_test_fail_at(uint64_t fail_at)
 
 uint64_t mem_test_count(void) { return atomic_load(&alloc_count); }
 
-/* Returns the number of blocks that are currently allocated, so that tests can detect leaks. */
 int64_t mem_test_live(void) { return atomic_load(&live_blocks); }

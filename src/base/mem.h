@@ -10,12 +10,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
-void *mem_alloc(size_t bytes);                       /* `bytes` may be 0. */
-void *mem_zalloc(size_t bytes);                      /* Fills the block with zeros. */
+void *mem_alloc(size_t bytes);  /* Returns NULL only on failure, even if `bytes` is 0. */
+void *mem_zalloc(size_t bytes); /* Fills the block with zeros. */
 void *mem_alloc_aligned(size_t align, size_t bytes); /* `bytes` must be a multiple of `align`. */
-void *mem_realloc(void *p, size_t bytes);            /* `p` may be NULL. */
-void mem_free(void *p);                              /* `p` may be NULL. */
-char *mem_strndup(const char *s, size_t len);        /* Copies `len` bytes and appends a NUL. */
+/* `p` may be NULL. On failure, it returns NULL and `p` stays valid. */
+void *mem_realloc(void *p, size_t bytes);
+void mem_free(void *p);                       /* `p` may be NULL. */
+char *mem_strndup(const char *s, size_t len); /* Copies `len` bytes and appends a NUL. */
 void *mem_must_alloc(size_t bytes);
 void *mem_must_realloc(void *p, size_t bytes);
 char *mem_must_strndup(const char *s, size_t len);

@@ -39,7 +39,6 @@ static size_t utf8_decode(const unsigned char *p, size_t left, uint32_t *cp)
     return n;
 }
 
-/* Returns the longest prefix of `s` that is valid UTF-8. */
 struct span text_utf8_beginning(struct span s)
 {
     const unsigned char *p = (const unsigned char *)s.data;
@@ -56,10 +55,8 @@ struct span text_utf8_beginning(struct span s)
     return span_make(s.data, i);
 }
 
-/* Returns true if the whole span is valid UTF-8. */
 bool text_is_utf8(struct span s) { return text_utf8_beginning(s).len == s.len; }
 
-/* Appends the Unicode code point `c` as UTF-8. */
 void text_put_character(struct buf *out, uint32_t c)
 {
     if (c < 0x80) {
@@ -79,7 +76,6 @@ void text_put_character(struct buf *out, uint32_t c)
     }
 }
 
-/* Truncates `s` to at most `bytes_max` bytes without splitting a UTF-8 character. */
 struct span text_beginning(struct span s, size_t bytes_max)
 {
     if (s.len <= bytes_max) {
@@ -143,8 +139,6 @@ static bool is_name(struct span s, size_t max)
 bool text_is_id(struct span s) { return is_name(s, ID_BYTES_MAX); }
 bool text_is_label(struct span s) { return is_name(s, SEAT_LABEL_BYTES_MAX); }
 
-/* Parses a decimal integer with an optional minus sign. Returns false for other text or on
- * overflow. */
 bool text_int64(struct span s, int64_t *out)
 {
     size_t i = 0;
@@ -171,8 +165,6 @@ bool text_int64(struct span s, int64_t *out)
     return true;
 }
 
-/* Parses a duration such as "90s" or "2h" into milliseconds. A plain number means seconds. Returns
- * false if it is malformed or longer than 10 years. */
 bool text_duration_ms(struct span s, uint64_t *ms)
 {
     static const struct {
@@ -203,7 +195,6 @@ bool text_duration_ms(struct span s, uint64_t *ms)
 
 static char to_lower(char c) { return c >= 'A' && c <= 'Z' ? (char)(c + 32) : c; }
 
-/* Returns true if the texts are equal, ignoring ASCII case. */
 bool text_ieq(struct span a, struct span b)
 {
     if (a.len != b.len) {
@@ -217,8 +208,6 @@ bool text_ieq(struct span a, struct span b)
     return true;
 }
 
-/* Returns the case-insensitive edit distance between two texts, or some value above `most` if the
- * distance exceeds `most` or a text is too long. */
 unsigned text_distance(struct span a, struct span b, unsigned most)
 {
     size_t longer = a.len > b.len ? a.len : b.len, shorter = a.len > b.len ? b.len : a.len;
@@ -251,8 +240,6 @@ unsigned text_distance(struct span a, struct span b, unsigned most)
     return rows[a.len % 3][b.len];
 }
 
-/* Returns the entry of `names` that is most similar to `word`, for a "did you mean" hint. Returns
- * NULL if none is close enough. */
 const char *text_nearest(struct span word, const char *const *names)
 {
     const char *best = NULL;
@@ -274,7 +261,7 @@ int text_hex_digit(char c)
     if (c >= '0' && c <= '9') {
         return c - '0';
     }
-    c = (char)(c | 0x20); /* Convert a letter to lower case. */
+    c = (char)(c | 0x20);
     return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
@@ -292,8 +279,6 @@ static bool is_local_byte(char c)
     return is_domain_byte(c) || (c != 0 && strchr("_+'", c) != NULL);
 }
 
-/* Returns the first email address in `text`, and advances `text` past it. Returns an empty span if
- * there is none. */
 struct span text_next_address(struct span *text)
 {
     const char *end = text->data + text->len;

@@ -23,7 +23,9 @@ struct span text_beginning(struct span s, size_t bytes_max);
 /* Parses a duration such as "250ms", "90s", "15m", "2h" or "1d" into milliseconds. A plain number
  * means seconds. Returns false if the text is malformed, negative or longer than 10 years. */
 bool text_duration_ms(struct span s, uint64_t *ms);
-bool text_int64(struct span s, int64_t *out); /* Parses all of `s` as a decimal integer. */
+/* Parses a decimal integer with an optional minus sign. Returns false for other text or on
+ * overflow. */
+bool text_int64(struct span s, int64_t *out);
 /* text_distance() returns the case-insensitive edit distance (restricted Damerau-Levenshtein), for
  * "did you mean" hints. It returns some value above `most` if the distance exceeds `most`, or if a
  * text is longer than TEXT_DISTANCE_MAX bytes. */

@@ -60,7 +60,6 @@ static bool guess_utf16(const struct buf *b, struct encoding *found)
     return zeros[0] == 0 || zeros[1] == 0;
 }
 
-/* Reads one UTF-16 or UTF-32 code unit in the encoding's byte order. */
 static uint32_t read_unit(const uint8_t *p, const struct encoding *en)
 {
     uint32_t v = 0;
@@ -188,11 +187,6 @@ static int convert_wide_text(struct buf *text, const struct encoding *en, struct
     return 0;
 }
 
-/* Converts a text file's contents in place to UTF-8 without a byte order mark. UTF-16 and UTF-32
- * are detected and converted. Other encodings and binary data are not converted.
- *
- * If `legacy` is TEXT_REFUSE_LEGACY, text in another encoding is an error. Binary data is never an
- * error. `name` is the file's name for error messages. */
 int text_decode(struct buf *text, const char *name, enum text_legacy legacy, struct error *e)
 {
     struct encoding en;
@@ -211,10 +205,6 @@ int text_decode(struct buf *text, const char *name, enum text_legacy legacy, str
     return 0;
 }
 
-/* Reads the whole file `in` into `text`, converts it to UTF-8, and closes `in` unless it is stdin.
- * `in` may be the NULL result of a failed fopen(), which is reported as an error. A file larger
- * than REQUEST_BYTES_MAX is also an error. `name` is the file's name for error messages, and
- * `legacy` says whether to reject text in a legacy code page. */
 int text_read(FILE *in, const char *name, enum text_legacy legacy, struct buf *text,
               struct error *e)
 {
@@ -240,7 +230,6 @@ int text_read(FILE *in, const char *name, enum text_legacy legacy, struct buf *t
     return code != 0 ? code : text_decode(text, name, legacy, e);
 }
 
-/* Converts CR LF line endings to LF, in place. */
 void text_unix_lines(struct buf *text)
 {
     size_t n = 0;
@@ -253,7 +242,6 @@ void text_unix_lines(struct buf *text)
     text->len = n;
 }
 
-/* Returns `text` without its leading UTF-8 byte order mark, if it has one. */
 struct span text_without_mark(struct span text)
 {
     bool marked = text.len >= 3 && memcmp(text.data, "\xef\xbb\xbf", 3) == 0;

@@ -18,8 +18,8 @@ enum text_legacy {
 };
 
 /* Converts `text` in place to UTF-8 without a byte order mark. UTF-16 is detected by its byte order
- * mark or by its zero bytes. Data with control characters is treated as binary and left unchanged.
- * `name` is the file's name for error messages.
+ * mark or by its zero bytes, and UTF-32 by its byte order mark. Data with control characters is
+ * treated as binary and left unchanged. `name` is the file's name for error messages.
  *
  * Returns 0, ERR_NOMEM or ERR_BADARG. With TEXT_REFUSE_LEGACY, text in a legacy code page such as
  * Windows-1252 causes ERR_BADARG and is left unchanged. The error message then gives the position

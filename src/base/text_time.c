@@ -62,8 +62,8 @@ static int take_number(struct date_text *r, int digits, int least, int most)
     return n;
 }
 
-/* Returns the number of days from 1970-01-01 to a Gregorian date, using Howard Hinnant's algorithm.
- * The algorithm counts years from March, so that a leap day is the last day of a year. */
+/* Uses Howard Hinnant's algorithm, which counts years from March, so that a leap day is the last
+ * day of a year. */
 int64_t days_from_civil(int64_t year, int month, int day)
 {
     /* January and February count as the last months of the previous year. */
@@ -116,7 +116,6 @@ static int64_t take_seconds(struct date_text *r)
     return ms;
 }
 
-/* Parses "+03:00", "+0300" or "+03" as seconds east of UTC. Returns false for any other text. */
 bool text_utc_offset(struct span s, int32_t *offset_s)
 {
     struct date_text r = { .rest = s };
@@ -149,8 +148,6 @@ static struct span take_zone(struct date_text *r)
     return r->rest;
 }
 
-/* Parses a date with an optional time of day, followed by an optional UTC offset or zone name, such
- * as "2026-05-01T10:00+03:00" or "2026-05-01 10:00 Europe/Berlin". */
 bool text_date_parse(struct span s, struct written_date *out)
 {
     struct date_text r = { .rest = s };
@@ -175,8 +172,6 @@ bool text_date_parse(struct span s, struct written_date *out)
     return !r.failed;
 }
 
-/* Parses a date with an optional time as milliseconds since 1970. Returns false if it is malformed,
- * has a zone name or is before 1970. */
 bool text_date_ms(struct span s, int64_t *ms)
 {
     struct written_date date;
@@ -187,8 +182,6 @@ bool text_date_ms(struct span s, int64_t *ms)
     return true;
 }
 
-/* Parses a Unix timestamp into milliseconds. The number is read as seconds if it is between
- * EPOCH_SECONDS_MIN and EPOCH_SECONDS_MAX, and otherwise as milliseconds. */
 bool text_epoch_ms(struct span s, int64_t *ms)
 {
     int64_t n;

@@ -128,7 +128,6 @@ static bool encrypt_one(EVP_CIPHER_CTX *aes, const struct ticket_id *id, char *c
     return true;
 }
 
-/* Writes the printed code of each of the `count` tickets in `ids`. Returns false on failure. */
 bool ticket_encrypt(const uint8_t key[TICKET_KEY_BYTES], const struct ticket_id *ids, size_t count,
                     char (*codes)[TICKET_CODE_BYTES])
 {
@@ -141,8 +140,7 @@ bool ticket_encrypt(const uint8_t key[TICKET_KEY_BYTES], const struct ticket_id 
     return ok;
 }
 
-/* Decrypts a ticket code into its order ID and serial number. Each digit holds 5 bits. Returns
- * false if the text is not a well-formed code or memory runs out. */
+/* Each digit holds 5 bits. */
 bool ticket_decrypt(const uint8_t key[TICKET_KEY_BYTES], struct span text, struct ticket_id *out)
 {
     uint8_t digits[DIGITS];
@@ -169,7 +167,6 @@ bool ticket_code_valid(struct span text)
     return read_digits(text, digits);
 }
 
-/* Returns true if the text contains a ticket code in its printed form, with hyphens. */
 bool ticket_code_within(struct span text)
 {
     for (size_t i = 0; i + TICKET_CODE_BYTES <= text.len; i++) {

@@ -269,7 +269,6 @@ static int load_zone(struct cached_zone *zone, struct error *e)
     return 0;
 }
 
-/* Returns the cache entry that has exactly this name, or NULL if the zone is not cached. */
 static struct cached_zone *cached_zone(const char *name)
 {
     struct cached_zone *zone = cache.zones;
@@ -314,7 +313,7 @@ static int find_zone(struct span name, struct tzif *out, struct error *e)
             free(wanted.file.bytes);
             return error_set(e, ERR_NOMEM, "out of memory");
         }
-        *zone = wanted; /* Add the zone to the front of the cache's list. */
+        *zone = wanted;
         cache.zones = zone;
     } else if (recheck_is_due(&zone->file)) {
         (void)load_zone(zone, NULL); /* If reloading fails, the cached data stays in use. */
@@ -323,8 +322,6 @@ static int find_zone(struct span name, struct tzif *out, struct error *e)
     return 0;
 }
 
-/* Checks that a zone exists and can be loaded. For an unknown name, the hint in `e` suggests a
- * similar name if one is within TYPOS_MAX edits. */
 int time_zone_check(struct span name, struct error *e)
 {
     struct tzif tzif;
@@ -343,7 +340,6 @@ int time_zone_check(struct span name, struct error *e)
     return rc;
 }
 
-/* Sets *offset_s to the zone's UTC offset at the UTC time `utc_s`, or to 0 on an error. */
 int time_zone_offset(struct span name, int64_t utc_s, int32_t *offset_s, struct error *e)
 {
     struct tzif tzif;
@@ -354,8 +350,6 @@ int time_zone_offset(struct span name, int64_t utc_s, int32_t *offset_s, struct 
     return rc;
 }
 
-/* Converts a local time in the zone `name` to UTC. Sets *skipped if a clock change skips that
- * time. */
 int time_zone_utc(struct span name, int64_t local_s, int64_t *utc_s, bool *skipped, struct error *e)
 {
     struct tzif tzif;
@@ -367,8 +361,6 @@ int time_zone_utc(struct span name, int64_t local_s, int64_t *utc_s, bool *skipp
     return rc;
 }
 
-/* Parses a date and time, and converts it to UTC. A time without its own offset or zone name is
- * interpreted in `zone`, or in UTC if `zone` is empty. */
 int time_zone_parse(struct span text, struct span zone, struct parsed_time *out, struct error *e)
 {
     struct written_date date;
@@ -394,8 +386,6 @@ int time_zone_parse(struct span text, struct span zone, struct parsed_time *out,
     return rc;
 }
 
-/* Copies the tzdata version, such as "2026a", to `out`. The result is "none" if tzdata is not
- * installed, and "unknown" if no version could be read from tzdata.zi. */
 void time_zone_version(char out[TIME_ZONE_VERSION_BYTES])
 {
     (void)pthread_mutex_lock(&cache.lock);
@@ -405,7 +395,6 @@ void time_zone_version(char out[TIME_ZONE_VERSION_BYTES])
     (void)pthread_mutex_unlock(&cache.lock);
 }
 
-/* Appends a line "NAME RULE" for each known time zone, where RULE is the zone's POSIX TZ string. */
 void time_zone_put_rules(struct buf *out)
 {
     (void)pthread_mutex_lock(&cache.lock);

@@ -23,7 +23,7 @@
 
 /* Checks that a zone exists and can be loaded. For an unknown name, the hint suggests a zone. */
 int time_zone_check(struct span name, struct error *e);
-/* Sets *offset_s to the zone's UTC offset at the UTC time `utc_s`. */
+/* Sets *offset_s to the zone's UTC offset at the UTC time `utc_s`, or to 0 on an error. */
 int time_zone_offset(struct span name, int64_t utc_s, int32_t *offset_s, struct error *e);
 /* Converts a local time to UTC. See tzif_utc() for repeated and skipped times. */
 int time_zone_utc(struct span name, int64_t local_s, int64_t *utc_s, bool *skipped,

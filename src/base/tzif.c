@@ -50,7 +50,6 @@ static bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
 static bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 
-/* Consumes the next character if it is `c`, and returns whether it did. */
 static bool accept_char(struct rule_parser *r, char c)
 {
     bool found = peek(r) == c;
@@ -261,9 +260,9 @@ static bool read_footer(struct span rest, struct tzif *z)
     return z->rule.len == 0 || parse_rule(z);
 }
 
-/* Parses and validates a TZif file. Every file starts with a data block that has 4-byte times. In
- * version 2 and later, a second block with 8-byte times and a footer follow. If there is a second
- * block, it is used instead of the first. */
+/* Every file starts with a data block that has 4-byte times. In version 2 and later, a second block
+ * with 8-byte times and a footer follow. If there is a second block, it is used instead of the
+ * first. */
 bool tzif_read(struct span bytes, struct tzif *out)
 {
     struct span rest = bytes;
@@ -286,8 +285,6 @@ static int64_t clamp_time(int64_t s)
     return s > TIME_MAX_S ? TIME_MAX_S : s;
 }
 
-/* Returns the zone's UTC offset at the time `utc_s`, by a binary search of its transitions. After
- * the last transition, the zone's yearly daylight saving rule applies. */
 int32_t tzif_offset(const struct tzif *z, int64_t utc_s)
 {
     /* The search sets `passed` to the number of transitions at or before utc_s. */
@@ -309,9 +306,7 @@ int32_t tzif_offset(const struct tzif *z, int64_t utc_s)
     return type_offset(z, passed == 0 ? 0 : z->type_indices[passed - 1]);
 }
 
-/* Converts a local time to UTC by trying every offset that the zone has ever used. If the local
- * time occurs twice, it returns the earlier moment. If the clocks jump over the local time, it sets
- * *skipped to true and uses the offset from before the jump. */
+/* Tries every offset that the zone has ever used. */
 int64_t tzif_utc(const struct tzif *z, int64_t local_s, bool *skipped)
 {
     const int32_t rule_offsets[] = { z->standard_s, z->daylight_s };

@@ -35,7 +35,8 @@ struct tzif {
  * malformed. It also rejects files that count leap seconds (the zones in the "right/" directory),
  * because their times are not POSIX times. */
 bool tzif_read(struct span bytes, struct tzif *out);
-/* Returns the offset in force at a UTC time. */
+/* Returns the offset in force at a UTC time. After the last transition, the zone's yearly daylight
+ * saving rule applies. */
 int32_t tzif_offset(const struct tzif *z, int64_t utc_s);
 /* Converts a local time to UTC. A local time that occurs twice is taken as its first occurrence. If
  * the clocks skip the local time, the function sets `*skipped` and uses the offset from before the
