@@ -193,19 +193,16 @@ static void report_group(struct store *s, bool with_details,
     }
 }
 
-/* Calls `cb` for each seat change of the log entry that is about to commit. */
 void store_changes(struct store *s, void (*cb)(void *arg, const struct change *c), void *arg)
 {
     report_group(s, /* with_details= */ false, cb, arg);
 }
 
-/* Like store_changes(), but also reports orders whose details changed while their seats did not. */
 void store_order_changes(struct store *s, void (*cb)(void *arg, const struct change *c), void *arg)
 {
     report_group(s, /* with_details= */ true, cb, arg);
 }
 
-/* Calls `cb` for each event that was removed by the oldest uncommitted log entry. */
 void store_events_removed(struct store *s, void (*cb)(void *arg, const struct event *ev), void *arg)
 {
     ASSERT(store_groups_in_flight(s) > 0);

@@ -62,6 +62,7 @@ struct job {
     struct span key, error, data /* JSON text */;
 };
 
+/* Returns the name of a job state: "waiting", "failing" or "dead". */
 const char *job_state_name(enum job_state state);
 /* Returns whether `text` can be a job's name or owner: ASCII letters, digits, `_`, `-` and `.`. */
 bool job_name_valid(struct span text);
@@ -71,6 +72,7 @@ bool job_name_valid(struct span text);
  * within that entry. IDs are never reused, because log indexes are not reused even after a cluster
  * is restored from a backup. */
 void job_id_make(uint64_t due_ms, uint64_t index, uint32_t sequence, char out[JOB_ID_BYTES]);
+/* Returns true if `id` consists of exactly JOB_ID_BYTES digits of Crockford's base 32. */
 bool job_id_valid(struct span id);
 /* Returns the log index that a job ID contains. The ID must be valid. */
 uint64_t job_id_index(struct span id);
@@ -80,16 +82,18 @@ uint64_t job_id_index(struct span id);
 void jobs_each_queue(const struct store *s, struct span owner,
                      bool (*cb)(void *arg, const struct job_queue *q), void *arg);
 bool jobs_exist(const struct store *s);
+/* Returns true if a job queue is paused. The pause may apply to this queue alone, to all queues of
+ * its owner, or to all queues. */
 bool jobs_paused(const struct store *s, const struct job_queue *q);
 
 /* The functions below use only the owner and the name of the queue `q`. */
 
-/* Reads the job with this ID, or returns false if there is none. */
+/* Reads the job with this ID, in any state, or returns false if there is none. */
 bool jobs_find(const struct store *s, const struct job_queue *q, struct span id, struct job *out);
 /* Returns the ID of the waiting or failing job with this deduplication key, or an empty span. */
 struct span jobs_key_holder(const struct store *s, const struct job_queue *q, struct span key);
 /* Reads the first job that is in `state` and has an ID greater than `after`. `after` may be empty.
- * Returns false if there is none. */
+ * Returns false if there is none. Malformed entries are skipped. */
 bool jobs_next(const struct store *s, const struct job_queue *q, enum job_state state,
                struct span after, struct job *out);
 /* Like jobs_next(), but in the order in which jobs are due. `after` is the previous job, or NULL to
@@ -99,9 +103,11 @@ bool jobs_next_due(const struct store *s, const struct job_queue *q, enum job_st
 /* Returns when the queue's earliest job is due, or 0 if the queue has no waiting or failing job. */
 uint64_t jobs_first_due_ms(const struct store *s, const struct job_queue *q);
 
-/* Appends a job as a JSON object of the response type Job. */
+/* Appends a job as a JSON object of the response type Job. The job's deduplication key and data are
+ * included only if `with_data` is true. */
 void job_put_json(const struct job *job, bool with_data, struct buf *out);
-/* Appends all queues as a JSON array. Each element has the response type JobQueue. */
+/* Appends all queues as a JSON array. Each element has the response type JobQueue. `now_ms` is the
+ * current time, which is used to detect overdue jobs. */
 void jobs_put_queues_json(const struct store *s, uint64_t now_ms, struct buf *out);
 
 #endif

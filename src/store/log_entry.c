@@ -19,7 +19,6 @@
 #define HEAD_COUNT   24 /* Offset of the number of transactions. */
 #define TX_BYTES_MIN 6
 
-/* Writes the header of a log entry. entry_end() later fills in the number of transactions. */
 void entry_begin(struct buf *out, uint64_t time_ms, uint64_t digest_before, uint32_t feature_level)
 {
     ASSERT(out->len == 0);
@@ -30,7 +29,6 @@ void entry_begin(struct buf *out, uint64_t time_ms, uint64_t digest_before, uint
     buf_put_u32(out, 0); /* A placeholder for the number of transactions. */
 }
 
-/* Appends one transaction to the log entry that is being encoded. */
 void entry_add(struct buf *out, const struct entry_tx *tx)
 {
     ASSERT(tx->code >= 0);
@@ -42,13 +40,11 @@ void entry_add(struct buf *out, const struct entry_tx *tx)
     buf_put_span(out, tx->effects);
 }
 
-/* Completes a log entry by writing the number of transactions into its header. */
 void entry_end(struct buf *out, uint32_t transactions)
 {
     buf_set_u32(out, HEAD_COUNT, transactions);
 }
 
-/* Decodes a log entry's header and prepares `r` for entry_next(). Returns 0 or ERR_CORRUPT. */
 int entry_open(struct reader *r, const void *data, size_t len, struct entry_head *head,
                struct error *e)
 {
@@ -72,7 +68,6 @@ int entry_open(struct reader *r, const void *data, size_t len, struct entry_head
     return 0;
 }
 
-/* Decodes the next transaction of a log entry. The spans in `tx` point into the entry. */
 int entry_next(struct reader *r, struct entry_tx *tx, struct error *e)
 {
     uint64_t code = reader_varint(r);
@@ -192,8 +187,6 @@ static int apply_transactions(struct store *s, struct reader *r, uint32_t transa
     return rc;
 }
 
-/* Applies a committed Raft log entry, after checking that the store is in the same state as the
- * leader's store was before that entry. On error, the store is unchanged. */
 int entry_apply(struct store *s, const void *data, size_t len, uint64_t index, struct error *e)
 {
     struct reader r;

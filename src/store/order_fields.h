@@ -130,11 +130,13 @@ struct span order_ticket_row(struct span value, uint32_t ticket);
 /* Looks up the field `tag` in an order's encoded fields, or in an encoded patch for those fields.
  * Returns the field's value, or an empty span if the field is absent. */
 struct span order_fields_find(struct span fields, enum order_field tag);
-/* Returns whether the bytes are a valid encoding of an order's optional fields. If `patch` is true,
- * the bytes are an update to those fields, in which a value may be empty. */
+/* Returns whether the bytes are a valid encoding of an order's optional fields: known fields in
+ * ascending order of tags that fit in ORDER_FIELDS_BYTES_MAX. If `patch` is true, the bytes are an
+ * update to those fields, in which a value may be empty. */
 bool order_fields_valid(struct span fields, bool patch);
 /* order_row_put_json() appends one record (row) of an order field as a JSON object.
- * order_list_put_json() appends all records of a SHAPE_LIST field as a JSON array. */
+ * order_list_put_json() appends all records of a SHAPE_LIST field as a JSON array. Empty and zero
+ * columns are omitted, except for those of the type COLUMN_INT. */
 void order_row_put_json(struct buf *out, enum order_field tag, const struct order_row *row);
 void order_list_put_json(struct buf *out, enum order_field tag, struct span value);
 
@@ -144,12 +146,15 @@ void order_list_put_json(struct buf *out, enum order_field tag, struct span valu
  * the two calls. Fields must be added in ascending order of tags. */
 size_t order_field_begin(struct buf *out, enum order_field tag);
 void order_field_end(struct buf *out, size_t start);
+/* Encodes one record ("row") of the order field `tag`, such as one charge: a bit mask of the
+ * columns that are not zero or empty, followed by their values. */
 void order_row_put(struct buf *out, enum order_field tag, const struct order_row *row);
 /* Encodes a per-ticket order field (SHAPE_TICKETS) from the encoded row of each ticket, and appends
  * it to `out`. */
 void order_tickets_put(struct buf *out, const struct span *rows, uint32_t tickets);
 /* Applies the update `patch` to an order's encoded `fields`, and appends the result to `out`.
- * Neither input may point into `out`. */
+ * Neither input may point into `out`. A field in the patch replaces the old field, or deletes it if
+ * the new value is empty. */
 void order_fields_merge(struct buf *out, struct span fields, struct span patch);
 
 /* ---- Orders from before feature level 3 (order_note.c) ---- */
@@ -179,7 +184,7 @@ uint64_t store_untyped_orders(const struct store *s);
 const struct order *store_next_untyped(const struct store *s, uint32_t *cursor);
 /* Converts an order without ORDER_TYPED to typed fields and deletes its legacy JSON note, in the
  * open transaction. This requires feature level 3. Returns 0 or an error from store_do(). After an
- * error, the store is unchanged. */
+ * error, the store is unchanged. A booked order also gets a ledger entry. */
 int store_migrate_order(struct store *s, const struct order *o, struct error *e);
 /* Appends the field ORDER_CONTACT with the contact details from an order's JSON `metadata`. This
  * happens only if `customer` is the ID of a web shop guest ("guest-...") and the metadata has a

@@ -5,7 +5,6 @@
 #include "store/records/records.h"
 #include "store/undo.h"
 
-/* Creates an empty store. Returns NULL if memory runs out. */
 struct store *store_new(void)
 {
     struct store *s = mem_zalloc(sizeof *s);
@@ -58,7 +57,6 @@ static void free_orders(struct store *s)
     }
 }
 
-/* Frees the store and everything in it. No snapshot may be in progress. `s` may be NULL. */
 void store_free(struct store *s)
 {
     if (s == NULL) {
@@ -117,14 +115,10 @@ void store_free(struct store *s)
     mem_free(s);
 }
 
-/* Returns the store's clock, which is the time of the newest applied log entry. */
 uint64_t store_time_ms(const struct store *s) { return s->time_ms; }
 
-/* Returns the index of the newest log entry that has been applied to the store. */
 uint64_t store_index(const struct store *s) { return s->index; }
 
-/* Blocks or unblocks one seat without a log entry, to test the detection of divergence. The digest
- * is updated too, so the store stays internally consistent but differs from the other replicas. */
 void store_tamper(struct store *s)
 {
     for (uint32_t n = s->event_first; n != 0; n = s->events[n]->next) {
@@ -140,7 +134,6 @@ void store_tamper(struct store *s)
     }
 }
 
-/* Fills `out` with the numbers of stored objects and the store's memory use. */
 void store_stats(const struct store *s, struct store_stats *out)
 {
     memset(out, 0, sizeof *out);

@@ -48,9 +48,11 @@ struct store;
 enum seat_status { SEAT_FREE, SEAT_HELD, SEAT_BOOKED, SEAT_BLOCKED, SEAT_STATUS_COUNT };
 enum order_status { ORDER_HELD, ORDER_BOOKED, ORDER_RELEASED, ORDER_CANCELLED, ORDER_EXPIRED };
 
-const char *seat_status_name(int status);  /* Returns a name such as "free". */
-const char *order_status_name(int status); /* Returns a name such as "held". */
-int order_status_parse(struct span name);  /* Returns -1 for an unknown name. */
+/* Returns the name of a seat status, such as "free". Returns "unknown" for an invalid status. */
+const char *seat_status_name(int status);
+/* Returns the name of an order status, such as "held", or "unknown". */
+const char *order_status_name(int status);
+int order_status_parse(struct span name); /* Returns -1 for an unknown name. */
 
 /* One item of an order: a numbered seat, or `count` standing tickets in one area. */
 struct place {
@@ -161,16 +163,21 @@ struct policy_record {
 };
 
 struct store *store_new(void); /* Returns NULL if out of memory. */
+/* Frees the store and everything in it. No snapshot may be in progress. `s` may be NULL. */
 void store_free(struct store *s);
 
 /* ---- Writing ---- */
 
+/* Opens a group, which collects the changes of one log entry, and sets the store's log index and
+ * time. If `time_ms` is earlier than the store's current time, the time stays unchanged. */
 void store_group_begin(struct store *s, uint64_t time_ms, uint64_t index);
+/* Starts a transaction within the log entry that is being built or applied, with an empty list of
+ * effects. */
 void store_tx_begin(struct store *s);
 /* Applies an effect in the open transaction. Returns 0, or ERR_TAKEN, ERR_NOTFOUND, ERR_CONFLICT,
  * ERR_EXPIRED, ERR_DENIED, ERR_LIMIT, ERR_BADARG, ERR_TOOBIG or ERR_NOMEM. After an error, the
  * store is unchanged. An ERR_TAKEN message names the seat and its status, but never the other
- * customer. */
+ * customer. Must not be called between store_rewind() and store_replay(). */
 int store_do(struct store *s, const struct effect *f, struct error *e);
 /* store_tx_mark() returns a savepoint in the open transaction, and store_tx_undo_to() undoes the
  * effects after that savepoint. */
@@ -179,8 +186,9 @@ void store_tx_undo_to(struct store *s, size_t mark);
 /* Returns the encoded effects of the open transaction, which effect_decode() can read. The span is
  * valid until the next write or undo. */
 struct span store_tx_effects(const struct store *s);
+/* Ends the open transaction and keeps its changes as part of the current log entry. */
 void store_tx_end(struct store *s);
-void store_tx_undo(struct store *s);
+void store_tx_undo(struct store *s); /* Undoes all changes of the open transaction and ends it. */
 /* Finishes the log entry that is being built. Its changes stay applied but uncommitted. */
 void store_group_seal(struct store *s);
 /* Undoes the changes of the log entry that is being built. */
@@ -188,6 +196,7 @@ void store_group_cancel(struct store *s);
 /* Makes the changes of the oldest uncommitted log entry permanent. */
 void store_group_commit(struct store *s);
 void store_undo_all(struct store *s); /* Undoes the changes of all uncommitted log entries. */
+/* Returns the number of log entries that are completely applied but not yet committed. */
 unsigned store_groups_in_flight(const struct store *s);
 
 /* A change in the status of a seat or of standing tickets. store_changes() reports the changes of
@@ -227,10 +236,13 @@ uint64_t store_index(const struct store *s);   /* Index of the newest applied lo
  * transaction do not count, because the caller will undo them. */
 uint64_t store_index_shown(const struct store *s, bool undone);
 /* Blocks or unblocks one seat without writing the change to the log, so that this replica diverges
- * from the others. It is only for tests and `debug tamper`. */
+ * from the others. It is only for tests and `debug tamper`. The digest is updated too, so the store
+ * stays internally consistent but differs from the other replicas. */
 void store_tamper(struct store *s);
 
+/* Returns the event with this ID, or NULL. */
 const struct event *store_event(const struct store *s, struct span id);
+/* Returns the event with this internal number, or NULL. */
 const struct event *store_event_number(const struct store *s, uint32_t number);
 /* Returns the next event in order of creation, or NULL at the end. Pass NULL to get the first. */
 const struct event *store_event_next(const struct store *s, const struct event *after);
@@ -243,16 +255,19 @@ enum seat_status store_seat(const struct store *s, const struct event *ev, uint3
 const struct order *store_seat_order(const struct store *s, const struct event *ev, uint32_t seat);
 struct span store_seat_reason(const struct store *s, const struct event *ev,
                               uint32_t seat); /* Returns why a seat is blocked, or an empty span. */
+/* Returns the numbers of held and booked tickets in a standing area. */
 struct area_use store_area(const struct store *s, const struct event *ev, uint32_t area);
 /* Writes the status of every seat to `out`, one byte each in chart order, for seat maps and
  * searches. */
 void store_seats(const struct store *s, const struct event *ev, uint8_t *out);
 
+/* Returns the chart with this ID, or NULL. */
 const struct chart *store_chart(const struct store *s, struct span id);
 /* Calls cb with each chart ID that is greater than `after`, in bytewise order, until cb returns
  * false. `after` may be empty and need not exist. */
 void store_charts(const struct store *s, struct span after, bool (*cb)(void *arg, struct span id),
                   void *arg);
+/* Returns the current version of the order with this ID, or NULL. */
 const struct order *store_order(const struct store *s, struct span id);
 /* These functions add the memory that a lookup of `id` will read to a prefetch list
  * (base/prefetch.h). */
@@ -292,6 +307,7 @@ size_t store_holds_before(const struct store *s, uint64_t time_ms);
  * That order is the next to be deleted from the store. */
 const struct order *store_oldest_ended(const struct store *s);
 
+/* Looks up a key, and returns false if it does not exist. `*value` points into the store. */
 bool store_kv(const struct store *s, struct span key, struct span *value);
 /* Calls cb for each key that starts with `prefix` and is greater than `after`, in bytewise order,
  * until cb returns false. */
@@ -300,6 +316,7 @@ void store_keys(const struct store *s, struct span prefix, struct span after,
 /* Returns the key at `position`, counted from 0, among the keys that start with `prefix`, or an
  * empty span if there is none. The lookup takes logarithmic time. */
 struct span store_key_at(const struct store *s, struct span prefix, uint64_t position);
+/* Looks up the stored result of a user's request ID. Returns false if there is none. */
 bool store_result(const struct store *s, struct span user, struct span request, struct result *out);
 uint64_t store_results_total(const struct store *s);
 /* Returns the time of the oldest stored request result, or UINT64_MAX if there is none. */
@@ -319,6 +336,7 @@ struct span store_record(const struct store *s, struct span name);
 /* The lowest feature level at which typed order fields, the ledger, plugins and jobs may be
  * written. */
 #define LEVEL_ORDERS_AND_PLUGINS 3
+/* Returns the cluster's feature level, which is 1 if none has been stored. */
 uint32_t store_feature_level(const struct store *s);
 
 struct store_stats {
@@ -357,10 +375,11 @@ int store_snapshot_peek(const void *data, size_t len, struct store_snapshot_fact
  * the format, the checksums, the digest and all invariants. It uses no shared state, so it can run
  * on a worker thread. */
 struct store_loader;
-struct store_loader *store_load_begin(void);
+struct store_loader *store_load_begin(void); /* Returns NULL if memory runs out. */
 int store_load_feed(struct store_loader *l, const void *data, size_t len, struct error *e);
 /* Finishes loading, and sets *out to the new store. It frees the loader, even on error. */
 int store_load_end(struct store_loader *l, struct store **out, struct error *e);
+/* Frees the loader and its partly built store. `l` may be NULL. */
 void store_load_abort(struct store_loader *l);
 
 #endif

@@ -45,9 +45,6 @@ static int check_places(const struct store *s, uint32_t slot, const struct order
     return 0;
 }
 
-/* Verifies one order: that it can be found by its ID, and that its status, expiry time and tickets
- * are valid. A held order must also be in the heap s->held, and an ended order in the heap
- * s->ended, at the position that its record specifies. */
 int check_order(const struct store *s, uint32_t slot, struct error *e)
 {
     const struct order_record *r = record_at(s, slot);
@@ -128,8 +125,6 @@ static int check_customer(const struct store *s, const struct customer *c, uint6
                : fail_invariant(e, "S3", "a customer's list has the wrong tail", id);
 }
 
-/* Adds the number of tickets in `p` to use->held if the order is held, and otherwise to
- * use->booked. */
 static void count_place(struct customer_use *use, const struct order *o, const struct place *p)
 {
     *(o->status == ORDER_HELD ? &use->held : &use->booked) += p->count;
@@ -323,7 +318,6 @@ static int check_areas(const struct store *s, const struct event_object *ev, str
     return rc;
 }
 
-/* Verifies an event's invariants, for example that each taken seat belongs to a live order. */
 int check_event(const struct store *s, const struct event_object *ev, struct error *e)
 {
     uint32_t counts[SEAT_STATUS_COUNT] = { 0 };
@@ -382,8 +376,6 @@ static uint64_t sum_tree(const struct tree_node *root, int kind)
     return sum;
 }
 
-/* Recomputes the sum of the hashes of all stored objects, which the store otherwise updates
- * incrementally. */
 uint64_t digest_sum(const struct store *s)
 {
     uint64_t sum = sum_tree(s->kv, SEED_KV) + sum_tree(s->charts, SEED_CHART) +
@@ -407,9 +399,6 @@ uint64_t digest_sum(const struct store *s)
     return sum;
 }
 
-/* Computes the store's digest from `sum`, the sum of all object hashes, and from the next unused
- * order serial, event number and name ID. The store's current time is not part of the digest,
- * because entry_apply() checks the time separately. */
 uint64_t digest_of(const struct store *s, uint64_t sum)
 {
     uint64_t h = hash_mix(sum, s->next_serial);
@@ -418,8 +407,6 @@ uint64_t digest_of(const struct store *s, uint64_t sum)
 
 uint64_t store_digest(const struct store *s) { return digest_of(s, s->sum); }
 
-/* Verifies all invariants of the store (see store.h). Returns 0, ERR_CORRUPT, or ERR_NOMEM if there
- * is no memory for the temporary counts. */
 int store_check(const struct store *s, struct error *e)
 {
     uint64_t seats_in_orders = 0, seats_taken = 0;

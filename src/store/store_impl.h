@@ -102,16 +102,27 @@ enum {
     SEED_LEDGER
 };
 /* Defined in store_check.c. */
+/* Verifies one order: that it can be found by its ID, and that its status, expiry time and tickets
+ * are valid. A held order must also be in the heap s->held, and an ended order in the heap
+ * s->ended, at the position that its record specifies. */
 int check_order(const struct store *s, uint32_t slot, struct error *e);
+/* Verifies an event's invariants, for example that each taken seat belongs to a live order. */
 int check_event(const struct store *s, const struct event_object *ev, struct error *e);
 uint64_t digest_sum(const struct store *s); /* Recomputes store.sum from all objects. */
+/* Computes the store's digest from `sum`, the sum of all object hashes, and from the next unused
+ * order serial, event number and name ID. The store's current time is not part of the digest,
+ * because entry_apply() checks the time separately. */
 uint64_t digest_of(const struct store *s, uint64_t sum);
 
 /* Call these before an object changes. They write its old version to the snapshot in progress, if
  * there is one (snapshot_write.c). */
 void snapshot_before_order(struct store *s, uint32_t slot);
 void snapshot_before_event(struct store *s, struct event_object *ev);
+/* Call this function before a seat of the event is blocked or unblocked. */
 void snapshot_before_blocked_seats(struct store *s, struct event_object *ev);
+/* Call this before a key-value entry changes. `old` is the current entry and `fresh` is its
+ * replacement. Either may be NULL. The snapshot in progress writes `old` now, and will skip
+ * `fresh`. */
 void snapshot_before_kv(struct store *s, struct kv_node *old, struct kv_node *fresh);
 /* Returns the position in `results` of the oldest request result that the snapshot in progress has
  * not written yet. Returns UINT64_MAX if no snapshot needs any results. */

@@ -25,14 +25,11 @@
  * size. */
 #define EFFECTS_KEPT_BYTES (256 * 1024)
 
-/* Returns the undo records of the i-th uncommitted log entry, where 0 is the oldest. */
 struct undo_group *group_nth(const struct store *s, unsigned i)
 {
     return &s->groups[(s->groups_first + i) % s->groups_cap];
 }
 
-/* Makes room for `count` more undo records in the newest group. Returns false if memory runs
- * out. */
 bool undo_reserve(struct store *s, size_t count)
 {
     struct undo_group *g = group_newest(s);
@@ -94,9 +91,6 @@ static void apply_event(struct store *s, const struct undo *u, bool forward)
     }
 }
 
-/* Applies an undo record if `forward` is true, and otherwise reverts it. `first` is true when the
- * change is made for the first time, as opposed to a replay. The meaning of the record's fields
- * depends on its kind (see enum undo_kind). */
 void undo_apply(struct store *s, const struct undo *u, bool forward, bool first)
 {
     void *from = forward ? u->old.p : u->new.p, *to = forward ? u->new.p : u->old.p;
@@ -155,9 +149,6 @@ void undo_apply(struct store *s, const struct undo *u, bool forward, bool first)
     }
 }
 
-/* Frees the version of an object that is no longer needed. An undo record holds an old and a new
- * version. The old version is freed if `committed` is true, and the new version otherwise. Some
- * kinds of record have only one version, or own no memory. */
 void undo_discard(struct store *s, const struct undo *u, bool committed)
 {
     void *dead = committed ? u->old.p : u->new.p, *kept = committed ? u->new.p : u->old.p;
@@ -195,9 +186,8 @@ void undo_discard(struct store *s, const struct undo *u, bool committed)
     }
 }
 
-/* Lets the snapshot in progress save the object that the undo record `u` is about to change. This
- * is also called for every uncommitted change when a snapshot begins. At that moment the store is
- * rewound to its committed state, so the event that `u` refers to may not exist. */
+/* This is also called for every uncommitted change when a snapshot begins. At that moment the store
+ * is rewound to its committed state, so the event that `u` refers to may not exist. */
 void snapshot_barrier(struct store *s, const struct undo *u)
 {
     switch ((enum undo_kind)u->kind) {
@@ -235,8 +225,6 @@ void snapshot_barrier(struct store *s, const struct undo *u)
     }
 }
 
-/* Applies one change to the store, and appends the change's undo record to the newest uncommitted
- * log entry. The caller, apply_change(), has already written the record to g->records[g->len]. */
 void apply_next_record(struct store *s)
 {
     struct undo_group *g = group_newest(s);
@@ -250,8 +238,6 @@ void apply_next_record(struct store *s)
     g->len++;
 }
 
-/* Reverts and discards the undo records of the newest uncommitted log entry, newest first, until
- * only `len` records remain. */
 void undo_down_to(struct store *s, size_t len)
 {
     struct undo_group *g = group_newest(s);
@@ -280,8 +266,6 @@ static void grow_groups(struct store *s)
     s->groups_first = 0;
 }
 
-/* Opens a group, which collects the changes of one log entry, and sets the store's log index and
- * time. If `time_ms` is earlier than the store's current time, the time stays unchanged. */
 void store_group_begin(struct store *s, uint64_t time_ms, uint64_t index)
 {
     ASSERT(!s->group_open && !s->rewound);
@@ -299,8 +283,6 @@ void store_group_begin(struct store *s, uint64_t time_ms, uint64_t index)
     s->group_open = true;
 }
 
-/* Returns the index of the newest log entry that the current state depends on. If `undone` is true,
- * the open transaction is ignored because the caller will undo it. */
 uint64_t store_index_shown(const struct store *s, bool undone)
 {
     if (!s->group_open) {
@@ -313,8 +295,6 @@ uint64_t store_index_shown(const struct store *s, bool undone)
     return changes > 0 ? g->index : g->index_before;
 }
 
-/* Finishes the log entry that is being built. Its changes stay applied but uncommitted until
- * store_group_commit(). */
 void store_group_seal(struct store *s)
 {
     ASSERT(s->group_open && !s->tx_open);
@@ -332,7 +312,6 @@ static void undo_newest_group(struct store *s)
     s->groups_len--;
 }
 
-/* Undoes and discards the changes of the log entry that is being built or applied. */
 void store_group_cancel(struct store *s)
 {
     ASSERT(s->group_open && !s->rewound);
@@ -341,8 +320,6 @@ void store_group_cancel(struct store *s)
     buf_clear(&s->effects);
 }
 
-/* Makes the changes of the oldest uncommitted log entry permanent by discarding their undo
- * records. */
 void store_group_commit(struct store *s)
 {
     ASSERT(s->groups_len > (s->group_open ? 1u : 0u) && !s->rewound);
@@ -355,7 +332,6 @@ void store_group_commit(struct store *s)
     s->groups_len--;
 }
 
-/* Undoes the changes of all uncommitted log entries, newest first. */
 void store_undo_all(struct store *s)
 {
     ASSERT(!s->rewound);
@@ -366,7 +342,6 @@ void store_undo_all(struct store *s)
     buf_clear(&s->effects);
 }
 
-/* Returns the number of log entries that are completely applied but not yet committed. */
 unsigned store_groups_in_flight(const struct store *s)
 {
     return s->groups_len - (s->group_open ? 1 : 0);
@@ -374,8 +349,6 @@ unsigned store_groups_in_flight(const struct store *s)
 
 /* ---- Transactions ---- */
 
-/* Starts a transaction within the log entry that is being built or applied, with an empty list of
- * effects. */
 void store_tx_begin(struct store *s)
 {
     ASSERT(s->group_open && !s->tx_open && !s->rewound);
@@ -388,17 +361,15 @@ void store_tx_begin(struct store *s)
     buf_clear(&s->effects);
 }
 
-/* Returns a savepoint for store_tx_undo_to(). The savepoint is the current length of the open
- * transaction's encoded effects. Each undo record stores the offset of its effect in that encoding,
- * so the records made after the savepoint have an offset of at least this length. */
+/* The savepoint is the current length of the open transaction's encoded effects. Each undo record
+ * stores the offset of its effect in that encoding, so the records made after the savepoint have an
+ * offset of at least this length. */
 size_t store_tx_mark(const struct store *s)
 {
     ASSERT(s->tx_open);
     return s->effects.len;
 }
 
-/* Undoes the open transaction's latest effects, back to the offset `mark` in its encoded
- * effects. */
 void store_tx_undo_to(struct store *s, size_t mark)
 {
     ASSERT(s->tx_open && mark <= s->effects.len);
@@ -431,7 +402,6 @@ static void check_touched_objects(struct store *s)
     }
 }
 
-/* Ends the open transaction and keeps its changes as part of the current log entry. */
 void store_tx_end(struct store *s)
 {
     ASSERT(s->tx_open && !s->rewound);
@@ -441,7 +411,6 @@ void store_tx_end(struct store *s)
     s->tx_open = false;
 }
 
-/* Undoes all changes of the open transaction and ends it. */
 void store_tx_undo(struct store *s)
 {
     ASSERT(s->tx_open && !s->rewound);
@@ -452,8 +421,6 @@ void store_tx_undo(struct store *s)
 
 /* ---- Rewinding to the committed state ---- */
 
-/* Temporarily reverts all uncommitted changes, newest first, so that reads see the committed state.
- * store_replay() applies them again. */
 void store_rewind(struct store *s)
 {
     ASSERT(!s->rewound);
@@ -470,7 +437,6 @@ void store_rewind(struct store *s)
     s->rewound = true;
 }
 
-/* Reapplies the uncommitted changes that store_rewind() has temporarily undone. */
 void store_replay(struct store *s)
 {
     ASSERT(s->rewound);

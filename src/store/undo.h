@@ -57,6 +57,8 @@ struct undo_group {
     uint64_t time_before, index_before, time_ms, index;
 };
 
+/* Makes room for `count` more undo records in the newest group. Returns false if memory runs
+ * out. */
 bool undo_reserve(struct store *s, size_t count);
 /* Applies the change in an undo record if `forward` is true, and otherwise reverts the change. It
  * never allocates, so it cannot fail. `first` is true when the change is made for the first time,
@@ -65,6 +67,9 @@ void undo_apply(struct store *s, const struct undo *u, bool forward, bool first)
 /* The non-inline part of apply_change(). Applies the change in the undo record that apply_change()
  * has just stored, and then increments the number of undo records. */
 void apply_next_record(struct store *s);
+/* Frees the version of an object that is no longer needed. An undo record holds an old and a new
+ * version. The old version is freed if `committed` is true, and the new version otherwise. Some
+ * kinds of record have only one version, or own no memory. */
 void undo_discard(struct store *s, const struct undo *u, bool committed);
 /* Call this before applying the undo record `u` while a snapshot is in progress. It lets the
  * snapshot save the affected object before the object changes. */

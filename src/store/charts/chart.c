@@ -35,19 +35,14 @@
 
 uint32_t chart_seats(const struct chart *c) { return c->seats; }
 
-/* Returns the number of rows of seats. */
 uint32_t chart_rows(const struct chart *c) { return c->rows_count; }
 
-/* Returns the number of sections. */
 uint32_t chart_sections(const struct chart *c) { return c->sections_count; }
 
-/* Returns the number of categories. */
 uint32_t chart_categories(const struct chart *c) { return c->categories_count; }
 
-/* Returns the number of standing areas. */
 uint32_t chart_areas(const struct chart *c) { return c->areas_count; }
 
-/* Returns the number of tables at which guests sit. */
 uint32_t chart_tables(const struct chart *c) { return c->tables_count; }
 
 /* Returns element `i` of an encoded array of 32-bit floats. */
@@ -59,14 +54,12 @@ static float f32_at(const uint8_t *p, uint32_t i)
     return f;
 }
 
-/* Returns a seat's label. The span points into the chart. */
 struct span chart_label(const struct chart *c, uint32_t seat)
 {
     ASSERT(seat < c->seats);
     return chart_name(&c->labels, seat);
 }
 
-/* Returns the number of the row that contains a seat. */
 uint32_t chart_seat_row(const struct chart *c, uint32_t seat)
 {
     ASSERT(seat < c->seats);
@@ -89,7 +82,6 @@ uint32_t chart_seat_row(const struct chart *c, uint32_t seat)
     return low;
 }
 
-/* Returns the number of a seat's category. */
 uint32_t chart_seat_category(const struct chart *c, uint32_t seat)
 {
     ASSERT(seat < c->seats);
@@ -97,7 +89,6 @@ uint32_t chart_seat_category(const struct chart *c, uint32_t seat)
     return chart_u16(c->attrs, seat) >> CHART_FLAG_BITS;
 }
 
-/* Returns a seat's flags, such as CHART_ACCESSIBLE. */
 uint8_t chart_seat_flags(const struct chart *c, uint32_t seat)
 {
     ASSERT(seat < c->seats);
@@ -106,7 +97,6 @@ uint8_t chart_seat_flags(const struct chart *c, uint32_t seat)
 
 bool chart_has_xy(const struct chart *c) { return c->xs != NULL; }
 
-/* Fills `out` with all properties of a seat. The names in `out` point into the chart. */
 void chart_seat(const struct chart *c, uint32_t seat, struct chart_seat *out)
 {
     ASSERT(seat < c->seats);
@@ -123,7 +113,6 @@ void chart_seat(const struct chart *c, uint32_t seat, struct chart_seat *out)
     out->y = c->ys != NULL ? f32_at(c->ys, seat) : 0;
 }
 
-/* Returns a row's name, its section and the range of its seats. */
 struct chart_row chart_row(const struct chart *c, uint32_t row)
 {
     ASSERT(row < c->rows_count);
@@ -131,44 +120,37 @@ struct chart_row chart_row(const struct chart *c, uint32_t row)
     return (struct chart_row){ r->name, r->section, r->first, r->count };
 }
 
-/* Returns the name of the section with this number. */
 struct span chart_section_name(const struct chart *c, uint32_t section)
 {
     ASSERT(section < c->sections_count);
     return c->sections[section];
 }
 
-/* Returns the name of the category with this number. */
 struct span chart_category_name(const struct chart *c, uint32_t category)
 {
     ASSERT(category < c->categories_count);
     return c->categories[category];
 }
 
-/* Returns the name of the table with this number. */
 struct span chart_table_name(const struct chart *c, uint32_t table)
 {
     ASSERT(table < c->tables_count);
     return c->tables[table];
 }
 
-/* Returns the standing area with this number. */
 struct chart_area chart_area(const struct chart *c, uint32_t area)
 {
     ASSERT(area < c->areas_count);
     return c->areas[area];
 }
 
-/* Returns the chart's binary encoding, which the chart owns. */
 struct span chart_encoded(const struct chart *c)
 {
     return span_make((const char *)c->encoded, c->encoded_len);
 }
 
-/* Returns the chart's memory use in bytes. */
 uint64_t chart_bytes(const struct chart *c) { return c->bytes; }
 
-/* Frees a chart and its indexes. `c` may be NULL. */
 void chart_free(struct chart *c)
 {
     if (c == NULL) {
@@ -407,7 +389,6 @@ static int check_seats(struct chart *c, struct error *e)
     return 0;
 }
 
-/* Decodes a chart's standing areas, with their categories, capacities and names. */
 static int read_areas(struct chart *c, struct reader *r, struct error *e)
 {
     c->areas = counted_alloc(c, sizeof *c->areas * c->areas_count);
@@ -518,8 +499,6 @@ static int decode_parts(struct chart *c, struct error *e)
     return rc == 0 ? check_names(c, e) : rc;
 }
 
-/* Decodes and validates a chart. The chart keeps its own copy of `encoded`. The caller frees *out
- * with chart_free(). On error, *out is NULL. */
 int chart_decode(struct span encoded, struct chart **out, struct error *e)
 {
     *out = NULL;

@@ -49,6 +49,7 @@ uint32_t chart_sections(const struct chart *c);
 uint32_t chart_categories(const struct chart *c);
 uint32_t chart_areas(const struct chart *c);
 uint32_t chart_tables(const struct chart *c);
+/* Fills `out` with all properties of a seat. The names in `out` point into the chart. */
 void chart_seat(const struct chart *c, uint32_t seat, struct chart_seat *out);
 struct chart_row chart_row(const struct chart *c, uint32_t row);
 struct span chart_section_name(const struct chart *c, uint32_t section);
@@ -56,7 +57,7 @@ struct span chart_category_name(const struct chart *c, uint32_t category);
 struct span chart_table_name(const struct chart *c, uint32_t table);
 struct chart_area chart_area(const struct chart *c, uint32_t area);
 /* These functions return single fields of a seat. They are faster than chart_seat(), which matters
- * in searches. */
+ * in searches. A label points into the chart. */
 struct span chart_label(const struct chart *c, uint32_t seat);
 uint32_t chart_seat_row(const struct chart *c, uint32_t seat);
 uint32_t chart_seat_category(const struct chart *c, uint32_t seat);
@@ -69,12 +70,16 @@ bool chart_has_xy(const struct chart *c);
 int64_t chart_find(const struct chart *c, struct span label);
 /* Returns the first address that chart_find() will read for `label`, for prefetching, or NULL. */
 const void *chart_label_bucket(const struct chart *c, struct span label);
+/* Returns the number of the standing area with this name, or -1. If no name matches exactly, a
+ * case-insensitive match is accepted, provided that there is only one. */
 int64_t chart_find_area(const struct chart *c, struct span name);
+/* Returns the number of the category with this name, or -1. If no name matches exactly, a
+ * case-insensitive match is accepted, provided that there is only one. */
 int64_t chart_find_category(const struct chart *c, struct span name);
 /* Returns an existing label that is one edit away from `label`, for a "did you mean" hint, or an
- * empty span. */
+ * empty span if there is none, or if `label` is empty or longer than NEAREST_BYTES_MAX. */
 struct span chart_nearest(const struct chart *c, struct span label);
-uint64_t chart_bytes(const struct chart *c);
+uint64_t chart_bytes(const struct chart *c); /* Returns the chart's memory use in bytes. */
 
 /* Builds a chart for the add-chart command. Add rows section by section, and seats row by row in
  * physical order. A seat's category and row must be added before the seat. A seat's `position` is
@@ -84,8 +89,8 @@ uint64_t chart_bytes(const struct chart *c);
  * Each chart_add_*() function returns the number of the new item. On error it adds nothing, sets e
  * and returns -1 (ERR_BADARG for a duplicate or invalid name, or too many items). */
 struct chart_builder;
-struct chart_builder *chart_builder_new(void);
-void chart_builder_free(struct chart_builder *b);
+struct chart_builder *chart_builder_new(void);    /* Returns NULL if memory runs out. */
+void chart_builder_free(struct chart_builder *b); /* `b` may be NULL. */
 int64_t chart_add_section(struct chart_builder *b, struct span name, struct error *e);
 /* Adds a category, or returns the number of the existing category with this name. */
 int64_t chart_add_category(struct chart_builder *b, struct span name, struct error *e);
@@ -97,9 +102,11 @@ int64_t chart_add_area(struct chart_builder *b, const struct chart_area *area, s
 int chart_builder_encode(struct chart_builder *b, struct buf *out, struct error *e);
 
 /* Decodes a chart and validates all of it, because the bytes may come from a disk or a peer. The
- * caller frees *out with chart_free(). */
+ * caller frees *out with chart_free(). The chart keeps its own copy of `encoded`. On error, *out is
+ * NULL. */
 int chart_decode(struct span encoded, struct chart **out, struct error *e);
+/* Returns the chart's binary encoding, which the chart owns. */
 struct span chart_encoded(const struct chart *c);
-void chart_free(struct chart *c);
+void chart_free(struct chart *c); /* `c` may be NULL. */
 
 #endif

@@ -48,22 +48,19 @@ struct chart_builder {
     uint32_t seat_row; /* Row of the most recently added seat. */
 };
 
-/* Returns true if `name` is valid for a section, row, table or category: UTF-8 text of at most
- * ID_BYTES_MAX bytes, without control characters. */
 bool chart_name_is_valid(struct span name, bool may_be_empty)
 {
     if (name.len > ID_BYTES_MAX || (name.len == 0 && !may_be_empty) || !text_is_utf8(name)) {
         return false;
     }
     for (size_t i = 0; i < name.len; i++) {
-        if ((unsigned char)name.data[i] < 0x20 || name.data[i] == 0x7f) { /* Control character. */
+        if ((unsigned char)name.data[i] < 0x20 || name.data[i] == 0x7f) {
             return false;
         }
     }
     return true;
 }
 
-/* Sets `e` to an out-of-memory error, and returns -1. */
 static int64_t fail_no_memory(struct error *e)
 {
     (void)error_set(e, ERR_NOMEM, "chart: out of memory");
@@ -169,7 +166,6 @@ static void set_drop_last(struct name_set *s, struct span name)
     }
 }
 
-/* Frees a name set's buffers and hash index. */
 static void set_free(struct name_set *s)
 {
     buf_free(&s->pool);
@@ -178,10 +174,8 @@ static void set_free(struct name_set *s)
     mem_free(s->index.slots);
 }
 
-/* Creates an empty chart builder. Returns NULL if memory runs out. */
 struct chart_builder *chart_builder_new(void) { return mem_zalloc(sizeof(struct chart_builder)); }
 
-/* Frees a chart builder. `b` may be NULL. */
 void chart_builder_free(struct chart_builder *b)
 {
     if (b == NULL) {
@@ -229,23 +223,18 @@ static int64_t add_name(struct buf *list, uint32_t *count, uint32_t max, struct 
     return (*count)++;
 }
 
-/* Adds a section and returns its number. On failure, it sets `e` and returns -1. */
 int64_t chart_add_section(struct chart_builder *b, struct span name, struct error *e)
 {
     return add_name(&b->sections, &b->sections_count, SECTIONS_MAX, name,
                     /* may_be_empty= */ true, "section", e);
 }
 
-/* Adds a table at which guests sit, and returns its number. On failure, it sets `e` and returns
- * -1. */
 int64_t chart_add_table(struct chart_builder *b, struct span name, struct error *e)
 {
     return add_name(&b->tables, &b->tables_count, TABLES_MAX, name, /* may_be_empty= */ true,
                     "table", e);
 }
 
-/* Returns the number of a category, which is added if it is new. On failure, it sets `e` and
- * returns -1. */
 int64_t chart_add_category(struct chart_builder *b, struct span name, struct error *e)
 {
     struct reader r;
@@ -259,14 +248,11 @@ int64_t chart_add_category(struct chart_builder *b, struct span name, struct err
                     /* may_be_empty= */ false, "category", e);
 }
 
-/* Returns the row with this number. */
 static struct builder_row *row_at(struct chart_builder *b, uint32_t row)
 {
     return (struct builder_row *)(void *)b->rows.data + row;
 }
 
-/* Adds a row and returns its number. Rows must be added section by section. On failure, it sets `e`
- * and returns -1. */
 int64_t chart_add_row(struct chart_builder *b, struct span name, uint32_t section, struct error *e)
 {
     if (section >= b->sections_count) {
@@ -329,7 +315,6 @@ static const char *validate_seat(const struct chart_builder *b, const struct cha
     return NULL;
 }
 
-/* Appends the 32 bits of a float to a buffer. */
 static void put_f32(struct buf *b, float f)
 {
     uint32_t bits;
@@ -337,7 +322,6 @@ static void put_f32(struct buf *b, float f)
     buf_put_u32(b, bits);
 }
 
-/* Validates and adds a seat, and returns its number. On failure, it sets `e` and returns -1. */
 int64_t chart_add_seat(struct chart_builder *b, const struct chart_seat *seat, struct error *e)
 {
     const char *fault = validate_seat(b, seat);
@@ -370,8 +354,6 @@ int64_t chart_add_seat(struct chart_builder *b, const struct chart_seat *seat, s
     return b->seats++;
 }
 
-/* Validates and adds a standing area, and returns its number. On failure, it sets `e` and returns
- * -1. */
 int64_t chart_add_area(struct chart_builder *b, const struct chart_area *area, struct error *e)
 {
     if (b->areas_count >= CHART_AREAS_MAX) {
@@ -427,8 +409,7 @@ static void put_all(struct buf *out, const struct buf *in)
     out->failed |= in->failed;
 }
 
-/* Appends the encoded chart to `out`, and decodes it once to verify that every node will accept
- * it. */
+/* Decodes the chart once to verify that every node will accept it. */
 int chart_builder_encode(struct chart_builder *b, struct buf *out, struct error *e)
 {
     if (b->seats == 0 && b->areas_count == 0) {

@@ -28,7 +28,6 @@
 
 static char fold_case(char c) { return c >= 'A' && c <= 'Z' ? (char)(c + ('a' - 'A')) : c; }
 
-/* Returns the case-insensitive hash of a name. */
 uint64_t chart_hash(struct span name)
 {
     char folded[ID_BYTES_MAX];
@@ -48,9 +47,8 @@ static uint32_t first_slot(const struct chart_index *ix, uint64_t hash)
 
 static uint32_t tag_of_hash(uint64_t hash) { return (uint32_t)hash & ~INDEX_NUMBER_MASK; }
 
-/* Allocates an empty hash index that is large enough to hold `n` names while being at most 4/5
- * full. Four spare slots ensure that even a tiny index has an empty slot, at which probing stops.
- * Returns false if out of memory. */
+/* The index is at most 4/5 full. Four spare slots ensure that even a tiny index has an empty slot,
+ * at which probing stops. */
 bool chart_index_init(struct chart_index *ix, uint32_t n)
 {
     ASSERT(n < INDEX_NUMBER_MASK);
@@ -59,11 +57,6 @@ bool chart_index_init(struct chart_index *ix, uint32_t n)
     return ix->slots != NULL;
 }
 
-/* Looks up a name in a hash table. `hash` is chart_hash(name). The result has these fields:
- * - `exact`: the position of the name in `names`, or -1 if there is no exact match.
- * - `folded`: the position of a name that differs only in case, or -1.
- * - `folded_count`: how many names differ only in case.
- * The last two fields are reliable only if there is no exact match. */
 struct chart_match chart_index_find(const struct chart_index *ix, const struct chart_names *names,
                                     struct span name, uint64_t hash)
 {
@@ -93,8 +86,6 @@ struct chart_match chart_index_find(const struct chart_index *ix, const struct c
     return m;
 }
 
-/* Adds the name at position `number` of `names` to a hash index. Returns ERR_BADARG for a duplicate
- * or too many collisions. `what` describes the name in the error message. */
 int chart_index_add(struct chart_index *ix, const struct chart_names *names, uint32_t number,
                     const char *what, struct error *e)
 {
@@ -122,8 +113,6 @@ int chart_index_add(struct chart_index *ix, const struct chart_names *names, uin
     return 0;
 }
 
-/* Returns the number of the seat with this label or alias, or -1. If no label matches exactly, a
- * case-insensitive match is accepted, provided that there is only one. */
 int64_t chart_find(const struct chart *c, struct span label)
 {
     if (label.len == 0 || label.len > ID_BYTES_MAX) {
@@ -149,8 +138,6 @@ int64_t chart_find(const struct chart *c, struct span label)
     return -1;
 }
 
-/* Returns the hash table slot at which the lookup of a seat label starts, for prefetching, or
- * NULL. */
 const void *chart_label_bucket(const struct chart *c, struct span label)
 {
     if (label.len == 0 || label.len > ID_BYTES_MAX || c->by_label.size == 0) {
@@ -159,8 +146,6 @@ const void *chart_label_bucket(const struct chart *c, struct span label)
     return &c->by_label.slots[first_slot(&c->by_label, chart_hash(label))];
 }
 
-/* Returns the number of the standing area with this name, or -1. If no name matches exactly, a
- * case-insensitive match is accepted, provided that there is only one. */
 int64_t chart_find_area(const struct chart *c, struct span name)
 {
     if (name.len == 0 || name.len > ID_BYTES_MAX) {
@@ -173,8 +158,6 @@ int64_t chart_find_area(const struct chart *c, struct span name)
     return m.folded_count == 1 ? m.folded : -1;
 }
 
-/* Returns the number of the category with this name, or -1. If no name matches exactly, a
- * case-insensitive match is accepted, provided that there is only one. */
 int64_t chart_find_category(const struct chart *c, struct span name)
 {
     int64_t caseless_match = -1;
@@ -202,10 +185,7 @@ static struct span edit_text(char *out, struct span src, size_t at, size_t cut_l
     return span_make(out, src.len - cut_len + put_len);
 }
 
-/* Returns the label of a seat that is one edit away from `label`. Returns an empty span if there is
- * none, or if `label` is empty or longer than NEAREST_BYTES_MAX.
- *
- * The function looks up every possible edit of `label`. The cost of these lookups does not depend
+/* The function looks up every possible edit of `label`. The cost of these lookups does not depend
  * on the chart's size, whereas computing the distance to every label of a stadium would block the
  * event loop. */
 struct span chart_nearest(const struct chart *c, struct span label)

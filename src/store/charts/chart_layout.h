@@ -95,11 +95,17 @@ bool chart_index_init(struct chart_index *ix, uint32_t n);
  * `what` describes the name in the error message. */
 int chart_index_add(struct chart_index *ix, const struct chart_names *names, uint32_t number,
                     const char *what, struct error *e);
+/* Looks up a name in a hash table. `hash` is chart_hash(name). The result has these fields:
+ * - `exact`: the position of the name in `names`, or -1 if there is no exact match.
+ * - `folded`: the position of a name that differs only in case, or -1.
+ * - `folded_count`: how many names differ only in case.
+ * The last two fields are reliable only if there is no exact match. */
 struct chart_match chart_index_find(const struct chart_index *ix, const struct chart_names *names,
                                     struct span name, uint64_t hash);
 
-/* Returns true if `name` is valid for a section, row, table or category. The builder and the
- * decoder both use it, so they accept the same names. */
+/* Returns true if `name` is valid for a section, row, table or category: UTF-8 text of at most
+ * ID_BYTES_MAX bytes, without control characters. The builder and the decoder both use it, so they
+ * accept the same names. */
 bool chart_name_is_valid(struct span name, bool may_be_empty);
 
 #endif

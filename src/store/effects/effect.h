@@ -152,15 +152,18 @@ struct effect {
 
 struct store;
 struct prefetch;
-/* Adds the memory that an EFFECT_TAKE will access to a prefetch list. */
+/* Adds the memory that an EFFECT_TAKE will access to a prefetch list: the hash buckets of the order
+ * and the customer, and the states of the first eight seats. */
 void effect_prefetch_take(const struct store *s, const struct effect *f, struct prefetch *list);
 /* Applies an effect from the log, like store_do() but without encoding it again. After an error,
- * the caller must undo the whole transaction. */
+ * the caller must undo the whole transaction. Must not be called between store_rewind() and
+ * store_replay(). */
 int effect_replay(struct store *s, const struct effect *f, struct error *e);
+/* Appends an effect's encoding: its kind, a bit mask of its nonzero members, and those members. */
 void effect_encode(const struct effect *f, struct buf *out);
 /* Decodes one effect. Its spans point into the reader's data, and its arrays `places` and `types`
- * are stored in `scratch`, which grows as needed. Returns ERR_CORRUPT if the effect is
- * malformed. */
+ * are stored in `scratch`, which grows as needed. Returns ERR_CORRUPT if the effect is malformed,
+ * or ERR_NOMEM. */
 int effect_decode(struct reader *r, struct effect *f, struct buf *scratch, struct error *e);
 
 /* ---- Log entries: the payload of a RAFT_COMMAND (log_entry.c) ---- */
@@ -189,8 +192,10 @@ void entry_add(struct buf *out, const struct entry_tx *tx);
 /* Finishes the log entry in `out` by writing the number of transactions into its header. */
 void entry_end(struct buf *out, uint32_t transactions);
 
+/* Decodes a log entry's header and prepares `r` for entry_next(). Returns 0 or ERR_CORRUPT. */
 int entry_open(struct reader *r, const void *data, size_t len, struct entry_head *head,
                struct error *e);
+/* Decodes the next transaction of a log entry. The spans in `tx` point into the entry. */
 int entry_next(struct reader *r, struct entry_tx *tx, struct error *e);
 
 /* Applies a committed log entry to the store. The caller then calls store_changes() and

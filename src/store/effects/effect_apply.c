@@ -48,17 +48,12 @@ static const do_function functions[] = {
     [EFFECT_ORDER_PUT] = do_order_put,
 };
 
-/* Applies an effect from a committed log entry, without encoding it again. After an error, the
- * caller must undo the transaction. Must not be called between store_rewind() and
- * store_replay(). */
 int effect_replay(struct store *s, const struct effect *f, struct error *e)
 {
     ASSERT(s->tx_open && !s->rewound);
     return functions[f->kind](s, f, e);
 }
 
-/* Encodes an effect into the open transaction and applies it. If the effect is rejected, the store
- * is unchanged. Must not be called between store_rewind() and store_replay(). */
 int store_do(struct store *s, const struct effect *f, struct error *e)
 {
     ASSERT(s->tx_open && !s->rewound);

@@ -147,7 +147,6 @@ static uint64_t member_value(const struct effect *f, struct member_layout m)
     return is_64_bits ? *(const uint64_t *)at : *(const uint32_t *)at;
 }
 
-/* Encodes the seats and standing tickets of the state change `f`. */
 static void put_places(const struct effect *f, struct buf *out)
 {
     uint64_t type_format = f->types != NULL ? TYPES_TEXT : TYPES_NONE;
@@ -180,7 +179,6 @@ static void put_places(const struct effect *f, struct buf *out)
     }
 }
 
-/* Encodes the effect field that `m` describes. */
 static void put_member(const struct effect *f, struct member_layout m, struct buf *out)
 {
     const void *at = (const char *)f + m.offset;
@@ -194,7 +192,6 @@ static void put_member(const struct effect *f, struct member_layout m, struct bu
     }
 }
 
-/* Appends an effect's encoding: its kind, a bit mask of its nonzero members, and those members. */
 void effect_encode(const struct effect *f, struct buf *out)
 {
     ASSERT((size_t)f->kind < KINDS_END && members_by_kind[f->kind][0] != M_END);
@@ -303,8 +300,6 @@ static void get_member(struct reader *r, struct effect *f, struct member_layout 
     r->failed |= member_value(f, m) == 0;
 }
 
-/* Decodes one state change (effect): its kind, a bit mask of the members that are present, and
- * those members. `scratch` provides the memory for the list of seats, f->places. */
 int effect_decode(struct reader *r, struct effect *f, struct buf *scratch, struct error *e)
 {
     memset(f, 0, sizeof *f);

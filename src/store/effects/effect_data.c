@@ -6,8 +6,6 @@
 #include "base/text.h"
 #include "store/effects/effects_impl.h"
 
-/* Sets *id to the number of a ticket type or block reason, and stores the text first if it is new.
- * Empty text has the number 0. */
 int intern_name(struct store *s, struct span text, uint32_t *id, struct error *e)
 {
     *id = 0;
@@ -37,8 +35,6 @@ int intern_name(struct store *s, struct span text, uint32_t *id, struct error *e
     return 0;
 }
 
-/* Sets a key's value, or deletes the key if `value` is empty, as a change that can be undone. `old`
- * is the key's current node, or NULL. */
 int change_kv(struct store *s, struct kv_node *old, struct span key, struct span value,
               struct error *e)
 {
@@ -59,7 +55,6 @@ int change_kv(struct store *s, struct kv_node *old, struct span key, struct span
     return 0;
 }
 
-/* Applies the effect that changes a key in the key-value store, after checking the size limits. */
 int do_kv_set(struct store *s, const struct effect *f, struct error *e)
 {
     if (f->id.len == 0 || f->id.len > KV_KEY_BYTES_MAX || !text_is_utf8(f->id)) {
@@ -96,8 +91,6 @@ static void set_result_order(const struct store *s, struct result_entry *r, int 
     r->serial[i] = r->slot[i] != 0 ? (uint32_t)record_at(s, r->slot[i])->serial : 0;
 }
 
-/* Applies EFFECT_RESULT, which stores a request's outcome so that a retry gets the same
- * response. */
 int do_result(struct store *s, const struct effect *f, struct error *e)
 {
     if (f->request.len == 0 || f->request.len > ID_BYTES_MAX || f->user.len > ID_BYTES_MAX) {
@@ -134,8 +127,6 @@ int do_result(struct store *s, const struct effect *f, struct error *e)
     return 0;
 }
 
-/* Applies EFFECT_RESULT_DROP, which removes the stored request results that are older than
- * f->time_ms. It removes at most RESULTS_DROP_MAX of them, oldest first. */
 int do_result_drop(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t n = 0;
@@ -159,7 +150,6 @@ static bool is_sha256(struct span text)
     return ok;
 }
 
-/* Applies the effect that stores a new policy version. Versions must be consecutive. */
 int do_policy_put(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t newest = s->policies_len > 0 ? s->policies[s->policies_len - 1]->pub.version : 0;
@@ -189,8 +179,6 @@ int do_policy_put(struct store *s, const struct effect *f, struct error *e)
     return 0;
 }
 
-/* Applies the effect that sets the cluster record named f->id to f->text. An empty text deletes the
- * record. The records are stored in the tree s->blobs. */
 int do_record_set(struct store *s, const struct effect *f, struct error *e)
 {
     int rc = check_id(f->id, "the record's name", e);

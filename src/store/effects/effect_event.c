@@ -12,8 +12,6 @@
 
 /* ---- Charts ---- */
 
-/* Applies the effect that adds or replaces the chart f->id. f->text is the encoded chart. A chart
- * that is in use cannot be changed. */
 int do_chart_put(struct store *s, const struct effect *f, struct error *e)
 {
     int rc = check_id(f->id, "the chart's id", e);
@@ -54,7 +52,6 @@ static int find_chart(const struct store *s, struct span id, struct chart_cell *
     return 0;
 }
 
-/* Applies the effect that removes a chart. Fails if the chart is in use. */
 int do_chart_remove(struct store *s, const struct effect *f, struct error *e)
 {
     struct chart_cell *cell;
@@ -91,9 +88,6 @@ static int check_currency(struct span currency, struct error *e)
               : error_set(e, ERR_BADARG, "a currency must be three capital letters, such as EUR");
 }
 
-/* Applies the effect that creates an event. In the effect, `id` is the event's ID, `number` its
- * number, `id2` its chart's ID and `text` its attributes as JSON. Fails if the ID already exists or
- * if the number is not the next event number. */
 int do_event_put(struct store *s, const struct effect *f, struct error *e)
 {
     struct chart_cell *cell;
@@ -154,7 +148,6 @@ static int save_names_in_orders(struct store *s, const struct event_object *ev, 
     return rc;
 }
 
-/* Applies the effect that removes an event. Fails if any of its tickets are held or booked. */
 int do_event_remove(struct store *s, const struct effect *f, struct error *e)
 {
     struct event_object *ev = event_find(s, f->id);
@@ -369,8 +362,6 @@ static int change_body(struct store *s, struct event_object *ev, struct body *to
     return new_chart ? renumber_orders(s, ev, &move, e) : 0;
 }
 
-/* Applies the effect that changes the event f->id. The bits of f->set select the properties to
- * change. f->text holds the new attributes as JSON, and f->id2 the ID of the new chart. */
 int do_event_set(struct store *s, const struct effect *f, struct error *e)
 {
     struct event_object *ev = event_find(s, f->id);
@@ -441,8 +432,6 @@ static int decode_seat_mapping(struct span text, const struct chart *from, const
     return 0;
 }
 
-/* Applies EFFECT_EVENT_RECHART, which moves the event f->id to the chart f->id2. f->text holds the
- * encoded mapping from old seats to new seats. */
 int do_event_rechart(struct store *s, const struct effect *f, struct error *e)
 {
     struct event_object *ev = event_find(s, f->id);
@@ -506,7 +495,6 @@ static int change_seat(struct store *s, struct event_object *ev, uint32_t seat, 
     return mark_event_changed(s, ev, /* sold= */ false, e);
 }
 
-/* Applies the effect that blocks free seats. f->text is the reason. */
 int do_block(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t reason;
@@ -530,7 +518,6 @@ int do_block(struct store *s, const struct effect *f, struct error *e)
     return rc;
 }
 
-/* Applies the effect that frees blocked seats. Fails if a seat is not blocked. */
 int do_unblock(struct store *s, const struct effect *f, struct error *e)
 {
     int rc = f->places_count == 0 ? error_set(e, ERR_BADARG, "no seat to unblock") : 0;

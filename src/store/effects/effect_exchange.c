@@ -186,7 +186,6 @@ static int exchange_orders(struct store *s, const struct effect *f, const uint32
     return rc;
 }
 
-/* Applies an EFFECT_RESEAT that exchanges seats between the orders f->id and f->id2. */
 int do_exchange(struct store *s, const struct effect *f, struct error *e)
 {
     const uint32_t slot[2] = { order_find(s, f->id), order_find(s, f->id2) };

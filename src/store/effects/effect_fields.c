@@ -7,8 +7,6 @@
 #include "store/effects/effects_impl.h"
 #include "store/order_fields.h"
 
-/* Validates an encoded update of an order's optional fields. Returns 0, ERR_TOOBIG or
- * ERR_BADARG. */
 int check_patch(struct span patch, struct error *e)
 {
     if (patch.len > ORDER_FIELDS_BYTES_MAX) {
@@ -33,8 +31,6 @@ static struct order *patched_copy(struct store *s, const struct order *o, struct
                                   order_metadata(o), buf_span(&s->merged));
 }
 
-/* Applies `patch` to the optional fields of `draft`, an order version that is not in the store yet.
- * Returns the version to use instead of `draft`, or NULL if out of memory. */
 struct order *draft_patch(struct store *s, struct order *draft, struct span patch)
 {
     if (draft == NULL || patch.len == 0) {
@@ -59,9 +55,6 @@ static struct order *apply_built_patch(struct store *s, struct order *draft, str
     return draft;
 }
 
-/* Deletes optional fields from `draft`, an order version that is not in the store yet. A field is
- * deleted if its definition has `flag`, such as ERASED_BY_FORGET. Returns the version to use
- * instead of `draft`, or NULL if out of memory. */
 struct order *draft_erase(struct store *s, struct order *draft, unsigned flag)
 {
     struct buf patch = BUF_INIT;
@@ -182,10 +175,6 @@ static struct order *copy_ticket_rows(struct store *s, struct order *draft,
     return apply_built_patch(s, draft, &patch);
 }
 
-/* Copies the per-ticket data of the order version `from` to the matching tickets of its next
- * version, `draft`. If `draft` keeps only some of several identical tickets, it keeps the first
- * ones, or the last ones if `keeps_last` is true. Returns the version to use instead of `draft`, or
- * NULL if out of memory. */
 struct order *draft_follow_tickets(struct store *s, struct order *draft, const struct order *from,
                                    bool keeps_last)
 {
@@ -202,9 +191,6 @@ struct order *draft_follow_tickets(struct store *s, struct order *draft, const s
     return copy_ticket_rows(s, draft, from, new.partner, new.count);
 }
 
-/* Copies an order's per-ticket data from its old version `from` to its new version `draft`. If
- * dropped[i] is true, the tickets of from->places[i] are skipped. Returns the updated draft, which
- * replaces `draft`, or NULL if out of memory. */
 struct order *draft_drop_tickets(struct store *s, struct order *draft, const struct order *from,
                                  const bool *dropped)
 {
@@ -244,8 +230,6 @@ static void put_place_names(struct buf *out, const struct event *ev, uint32_t nu
     order_row_put(out, ORDER_REMOVED_PLACES, &row);
 }
 
-/* Copies the seat and area names of the event `ev` into the order in `slot`, so that the order can
- * still show them after the event is removed. */
 int save_place_names(struct store *s, uint32_t slot, const struct event *ev, struct error *e)
 {
     const struct order *o = record_at(s, slot)->v;
@@ -275,9 +259,6 @@ int save_place_names(struct store *s, uint32_t slot, const struct event *ev, str
 
 /* ---- Effects ---- */
 
-/* Implements EFFECT_ORDER_FIELDS and EFFECT_ORDER_MIGRATE. Both apply the patch f->fields to an
- * order's optional fields, and set its booking time to f->time_ms unless that is 0. Neither changes
- * the order's `changed_ms` or `index`. */
 int do_order_fields(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);

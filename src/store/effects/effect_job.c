@@ -96,7 +96,6 @@ static int change_counts(struct store *s, struct span key, struct kv_node *old,
                              SPAN_ARG(change->owner), JOB_QUEUES_MAX);
         }
     }
-    /* Keep the queue only if it still has a job in some state. */
     if (updated.counts[JOB_WAITING] != 0 || updated.counts[JOB_FAILING] != 0 ||
         updated.counts[JOB_DEAD] != 0) {
         job_queue_put(&value, &updated);
@@ -254,7 +253,6 @@ static bool take_first_key(void *arg, const struct kv *entry)
     return false;
 }
 
-/* Deletes every key that starts with `prefix`. */
 static int delete_prefix(struct store *s, struct span prefix, struct error *e)
 {
     for (;;) {
@@ -267,7 +265,6 @@ static int delete_prefix(struct store *s, struct span prefix, struct error *e)
     }
 }
 
-/* Applies EFFECT_JOB, which adds, removes, retries or fails jobs, or pauses or resumes queues. */
 int do_job(struct store *s, const struct effect *f, struct error *e)
 {
     /* `change` identifies the queue, and collects the adjustments to its job counts. */

@@ -294,8 +294,6 @@ static int record_movement(struct store *s, const struct effect *f, enum ledger_
     return rc != 0 ? rc : append_entry(s, slot, &entry, e);
 }
 
-/* Applies EFFECT_LEDGER, which records a sale, a payment, a refund or a transfer between two
- * orders. */
 int do_ledger(struct store *s, const struct effect *f, struct error *e)
 {
     int rc = ledger_check_details(s, f->method, f->text, f->time_ms, e);

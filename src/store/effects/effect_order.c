@@ -11,15 +11,11 @@
 #include "base/text.h"
 #include "store/order_fields.h"
 
-/* Sets `e` to say that the order does not exist, and returns ERR_NOTFOUND. */
 int fail_no_order(struct span id, struct error *e)
 {
     return error_set(e, ERR_NOTFOUND, "order %.*s does not exist", SPAN_ARG(id));
 }
 
-/* Records that an event was changed by the current log entry, by setting the event's `index`. If
- * `sold` is true, it also records that the event has had an order. From then on, the event's
- * currency cannot change. */
 int mark_event_changed(struct store *s, struct event_object *ev, bool sold, struct error *e)
 {
     sold |= ev->sold;
@@ -65,9 +61,6 @@ static bool seats_differ(const struct order *a, const struct order *b)
            memcmp(a->places, b->places, sizeof(struct place) * a->places_count) != 0;
 }
 
-/* Replaces the order in `slot` with the version `to`, or deletes the order if `to` is NULL. The
- * change can be undone. If the change can affect a seat's state, the function marks the events of
- * both versions as changed. The function takes ownership of `to`, even on error. */
 int change_order(struct store *s, uint32_t slot, struct order *to, struct error *e)
 {
     struct order *from = record_at(s, slot)->v;
@@ -105,7 +98,6 @@ static struct order *next_version(struct store *s, const struct order *o, struct
 
 /* ---- Checks that several effects share ---- */
 
-/* Returns ERR_BADARG unless `id` is a valid ID. `what` names the value in the message. */
 int check_id(struct span id, const char *what, struct error *e)
 {
     if (!text_is_id(id)) {
@@ -114,7 +106,6 @@ int check_id(struct span id, const char *what, struct error *e)
     return 0;
 }
 
-/* Returns ERR_TOOBIG if a JSON text exceeds the size limit. The syntax is not checked. */
 int check_json(struct span text, const char *what, struct error *e)
 {
     if (text.len > JSON_TEXT_BYTES_MAX) {
@@ -124,7 +115,6 @@ int check_json(struct span text, const char *what, struct error *e)
     return 0;
 }
 
-/* Returns ERR_BADARG if the magnitude of the price exceeds PRICE_MAX. */
 int check_price(int64_t price, struct error *e)
 {
     if (price > PRICE_MAX || price < -PRICE_MAX) {
@@ -133,7 +123,6 @@ int check_price(int64_t price, struct error *e)
     return 0;
 }
 
-/* Returns an error if `id` is not a valid ID or if an order already has it. */
 int check_new_order_id(const struct store *s, struct span id, struct error *e)
 {
     int rc = check_id(id, "the order's id", e);
@@ -143,8 +132,6 @@ int check_new_order_id(const struct store *s, struct span id, struct error *e)
     return rc;
 }
 
-/* Returns 0 if the order is booked or is an unexpired hold, and otherwise ERR_EXPIRED or
- * ERR_CONFLICT. */
 int check_live(const struct store *s, const struct order *o, struct error *e)
 {
     struct span id = order_id(o);
@@ -158,7 +145,6 @@ int check_live(const struct store *s, const struct order *o, struct error *e)
     return 0;
 }
 
-/* Returns ERR_BADARG unless a hold's expiry time is later than the store's current time. */
 int check_expiry_time(const struct store *s, uint64_t until_ms, struct error *e)
 {
     if (until_ms <= s->time_ms) {
@@ -167,8 +153,6 @@ int check_expiry_time(const struct store *s, uint64_t until_ms, struct error *e)
     return 0;
 }
 
-/* Checks that the events of the tickets in `places` exist and, if `must_be_open` is true, are open
- * for sale. The events must also use the same currency, because an order has a single total. */
 int check_events(const struct store *s, const struct place *places, uint32_t count,
                  bool must_be_open, struct error *e)
 {
@@ -198,15 +182,12 @@ int check_events(const struct store *s, const struct place *places, uint32_t cou
 
 /* ---- Resolving an effect's ticket types to name IDs ---- */
 
-/* Frees p->own, the array of seats and standing tickets that `p` owns, if any. */
 void effect_places_free(struct store *s, struct effect_places *p)
 {
     slab_free(&s->slab, p->own, sizeof *p->own * p->count);
     p->own = NULL;
 }
 
-/* Validates the seats and standing tickets of the state change `f`. Converts the names of ticket
- * types to numeric IDs. After success, the caller must call effect_places_free(). */
 int effect_places_init(struct store *s, const struct effect *f, struct effect_places *p,
                        struct error *e)
 {
@@ -258,7 +239,6 @@ static int find_held(struct store *s, struct span id, uint32_t *slot, struct err
     return rc;
 }
 
-/* Applies the effect that turns a hold into a booking. */
 int do_confirm(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot;
@@ -279,7 +259,6 @@ int do_confirm(struct store *s, const struct effect *f, struct error *e)
     return change_order(s, slot, to, e);
 }
 
-/* Applies the effect that sets a hold's expiry time. */
 int do_extend(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot;
@@ -318,9 +297,6 @@ static int check_finish(const struct order *o, int new_status, struct error *e)
     return 0;
 }
 
-/* Applies EFFECT_FINISH, which releases, cancels or expires an order. f->code is the final status.
- * If `f` lists only some of the order's tickets, only those tickets are removed, and the order
- * stays held or booked. */
 int do_finish(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);
@@ -362,8 +338,6 @@ int do_finish(struct store *s, const struct effect *f, struct error *e)
     return rc;
 }
 
-/* Applies EFFECT_RESEAT, which moves an order to other seats, or exchanges seats with the order
- * f->id2. */
 int do_reseat(struct store *s, const struct effect *f, struct error *e)
 {
     if (f->id2.len > 0) {
@@ -413,7 +387,6 @@ int do_reseat(struct store *s, const struct effect *f, struct error *e)
     return rc;
 }
 
-/* Applies EFFECT_AMEND, which changes an order's metadata, its price or both. */
 int do_amend(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);
@@ -437,7 +410,6 @@ int do_amend(struct store *s, const struct effect *f, struct error *e)
     return change_order(s, slot, to, e);
 }
 
-/* Applies the effect that deletes an order from the store. Fails if the order is held or booked. */
 int do_order_drop(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);

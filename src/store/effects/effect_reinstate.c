@@ -80,7 +80,7 @@ static int book_again(struct store *s, uint32_t slot, const struct event *ev, st
         return rc;
     }
     struct buf patch = BUF_INIT; /* The changes to the order's optional fields. */
-    struct order *to = NULL;     /* The new version of the order. */
+    struct order *to = NULL;
     put_patch(&patch, o, old_number, ev->number);
     if (!patch.failed) {
         to = order_make(s, o, order_id(o), customer_of(o), places, o->places_count,
@@ -96,8 +96,6 @@ static int book_again(struct store *s, uint32_t slot, const struct event *ev, st
     return change_order(s, slot, to, e);
 }
 
-/* Applies EFFECT_REINSTATE, which books the order f->id again after its removed event has been
- * restored. f->id2 is the ID of that event. */
 int do_reinstate(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);

@@ -5,7 +5,6 @@
 #include "store/effects/effects_impl.h"
 #include "store/order_fields.h"
 
-/* Frees the arrays into which divide_places() divided an order's tickets. */
 void parts_free(struct store *s, struct parts *p)
 {
     slab_free(&s->slab, p->kept, p->bytes);
@@ -59,8 +58,6 @@ static int take_part(const struct store *s, const struct order *o, struct parts 
     return left > 0 || want->count == 0 ? fail_not_held(s, o, want, e) : 0;
 }
 
-/* Divides an order's tickets into those that the effect lists (p->taken) and the rest (p->kept).
- * After success, the caller must call parts_free(). */
 int divide_places(struct store *s, const struct order *o, const struct effect *f, struct parts *p,
                   struct error *e)
 {
@@ -132,8 +129,6 @@ static int split_off(struct store *s, const struct order *o, uint32_t slot, cons
     return change_order(s, new_slot, new_order, e);
 }
 
-/* Applies the effect that moves some tickets of order f->id into the new order f->id2. At least one
- * ticket must remain in the original order. */
 int do_split(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);
@@ -172,8 +167,6 @@ int do_split(struct store *s, const struct effect *f, struct error *e)
 
 /* ---- Give ---- */
 
-/* Applies EFFECT_GIVE, which transfers a held or booked order to another customer. It erases the
- * order's personal fields, such as the contact details, but keeps its metadata. */
 int do_give(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);
@@ -228,8 +221,6 @@ static int anonymize_order(struct store *s, uint32_t slot, struct customer *owne
     return change_order(s, slot, copy, e);
 }
 
-/* Applies EFFECT_FORGET, which anonymizes a customer: their orders move to the new ID f->id2 and
- * lose their personal data. */
 int do_forget(struct store *s, const struct effect *f, struct error *e)
 {
     struct customer *from = customer_find(s, f->id);
@@ -257,8 +248,6 @@ int do_forget(struct store *s, const struct effect *f, struct error *e)
     return rc;
 }
 
-/* Applies EFFECT_FORGET_ORDER: erases one order's personal data, and sets the order's customer to
- * f->customer. The order can have any status. */
 int do_forget_order(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);

@@ -19,7 +19,6 @@ static void set_take_fields(const struct store *s, const struct effect *f, struc
     o->booked_ms = order_typed(o) && f->until_ms == 0 ? s->time_ms : 0;
 }
 
-/* Creates the new order of an EFFECT_TAKE with the validated tickets in `p`. */
 static int create_order(struct store *s, const struct effect *f, const struct effect_places *p,
                         struct error *e)
 {
@@ -98,8 +97,6 @@ static int confirm_late(struct store *s, const struct effect *f, struct effect_p
     return change_order(s, slot, to, e);
 }
 
-/* Adds the memory that creating an order will access to a prefetch list: the hash buckets of the
- * order and the customer, and the states of the first eight seats. */
 void effect_prefetch_take(const struct store *s, const struct effect *f, struct prefetch *list)
 {
     store_prefetch_order(s, f->id, list);
@@ -115,8 +112,8 @@ void effect_prefetch_take(const struct store *s, const struct effect *f, struct 
     }
 }
 
-/* Applies EFFECT_TAKE, which normally creates a held or booked order. If f->late is set, the effect
- * instead reserves the seats of an expired order again, and f->fields is a patch for that order. */
+/* Normally creates a held or booked order. If f->late is set, the effect instead reserves the seats
+ * of an expired order again, and f->fields is a patch for that order. */
 int do_take(struct store *s, const struct effect *f, struct error *e)
 {
     struct effect_places p;

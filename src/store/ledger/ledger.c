@@ -44,7 +44,6 @@ static uint32_t start_of(const struct ledger_page *page, uint32_t position)
  * without decoding them. */
 static uint16_t tag_of(struct span order) { return (uint16_t)hash64(order.data, order.len); }
 
-/* Frees all pages and buffers of the store's ledger. */
 void ledger_close(struct store *s)
 {
     struct ledger *l = &s->ledger;
@@ -110,12 +109,9 @@ static bool grow_page(struct store *s, struct ledger_page *page, uint32_t positi
     return true;
 }
 
-/* Copies an encoded entry into the ledger's memory, so that ledger_link() can later add the entry
- * without allocating. Returns false if out of memory. */
 bool ledger_stage(struct store *s, const struct ledger_entry *entry, struct span bytes)
 {
     ASSERT(entry->serial == s->ledger.count + 1);
-    /* Add a page if all existing pages are full. */
     if (s->ledger.count / PAGE_ENTRIES == s->ledger.pages_len && !add_page(s)) {
         return false;
     }
@@ -140,7 +136,6 @@ bool ledger_stage(struct store *s, const struct ledger_entry *entry, struct span
     return true;
 }
 
-/* Returns the encoded ledger entry with this serial number. The bytes belong to the ledger. */
 struct span ledger_bytes(const struct store *s, uint32_t serial)
 {
     const struct ledger_page *page = page_of(s, serial);
@@ -148,7 +143,6 @@ struct span ledger_bytes(const struct store *s, uint32_t serial)
     return (struct span){ page->data + start, page->end[position] - start };
 }
 
-/* Returns a ledger entry's contribution to the store's digest. */
 static uint64_t entry_hash(const struct store *s, uint32_t serial)
 {
     struct span bytes = ledger_bytes(s, serial);
@@ -166,12 +160,6 @@ static void set_owing(struct store *s, uint32_t serial, bool owing)
     *word = owing ? *word | bit : *word & ~bit;
 }
 
-/* If `present` is true, appends the entry that ledger_stage() prepared to the ledger. If `present`
- * is false, undoes that by removing the ledger's last entry.
- *
- * Each entry belongs to an order. `slot` is the order's index in s->records, or 0 if the order is
- * not in the store. `previous` is the serial number of the order's previous entry, or 0. `owing` is
- * true if the customer is still owed a refund after the entry. */
 void ledger_link(struct store *s, uint32_t slot, uint32_t previous, bool owing, bool present)
 {
     uint32_t serial = present ? ++s->ledger.count : s->ledger.count--;
@@ -191,7 +179,6 @@ void ledger_link(struct store *s, uint32_t slot, uint32_t previous, bool owing, 
 
 /* ---- Snapshots and the digest ---- */
 
-/* Appends an encoded entry from a snapshot to the ledger. */
 int ledger_load(struct store *s, struct span bytes, struct error *e)
 {
     struct ledger_entry entry;
@@ -207,7 +194,6 @@ int ledger_load(struct store *s, struct span bytes, struct error *e)
     return 0;
 }
 
-/* Makes each order of a loaded snapshot refer to its newest ledger entry. */
 void ledger_link_orders(struct store *s)
 {
     struct ledger_entry entry;
@@ -222,7 +208,6 @@ void ledger_link_orders(struct store *s)
     }
 }
 
-/* Recomputes the ledger's part of the store digest from all its entries. */
 uint64_t ledger_digest_sum(const struct store *s)
 {
     uint64_t sum = 0;
@@ -236,7 +221,6 @@ uint64_t ledger_digest_sum(const struct store *s)
 
 uint32_t ledger_count(const struct store *s) { return s->ledger.count; }
 
-/* Decodes the ledger entry with this serial number, which must exist. */
 void ledger_read(const struct store *s, uint32_t serial, struct ledger_entry *out)
 {
     ASSERT(serial >= 1 && serial <= s->ledger.count);
@@ -244,8 +228,6 @@ void ledger_read(const struct store *s, uint32_t serial, struct ledger_entry *ou
     ASSERT(valid);
 }
 
-/* Reads the first ledger entry that has a serial number greater than `after` and a time in
- * [from_ms, until_ms). Returns false if there is none. */
 bool ledger_next_in_period(const struct store *s, uint32_t after, uint64_t from_ms,
                            uint64_t until_ms, struct ledger_entry *out)
 {
@@ -264,9 +246,6 @@ bool ledger_next_in_period(const struct store *s, uint32_t after, uint64_t from_
     return false;
 }
 
-/* Finds the next order with an outstanding refund, and returns the serial number of its newest
- * ledger entry. Only serial numbers greater than `after` are considered. Returns 0 if there is
- * none. */
 uint32_t ledger_next_owing(const struct store *s, uint32_t after)
 {
     while (after < s->ledger.count) {
@@ -281,8 +260,6 @@ uint32_t ledger_next_owing(const struct store *s, uint32_t after)
     return 0;
 }
 
-/* Returns the serial number of an order's newest ledger entry, or 0 if it has none. If the order is
- * no longer in the store, the ledger is searched backward. */
 uint32_t ledger_newest(const struct store *s, struct span order)
 {
     uint32_t slot = order_find(s, order);
@@ -302,8 +279,6 @@ uint32_t ledger_newest(const struct store *s, struct span order)
     return 0;
 }
 
-/* Finds the ledger entries that were added by the oldest uncommitted Raft log entry. Returns the
- * serial number of the first of them, and sets *count to their number. */
 uint32_t ledger_committing(const struct store *s, uint32_t *count)
 {
     /* Each uncommitted Raft log entry has one group of undo records, and group 0 is the oldest.
@@ -321,15 +296,11 @@ uint32_t ledger_committing(const struct store *s, uint32_t *count)
     return first;
 }
 
-/* Returns an order's current totals of payments and refunds. */
 struct ledger_account order_account(const struct store *s, const struct order *o)
 {
     return order_account_at(s, o, s->ledger.count);
 }
 
-/* Returns an order's payment totals as of the ledger entry with the serial number `last`. If a
- * booked order has no entries, it was booked before the ledger existed, and counts as paid outside
- * Usher. */
 struct ledger_account order_account_at(const struct store *s, const struct order *o, uint32_t last)
 {
     struct ledger_entry entry;

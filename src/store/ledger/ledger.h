@@ -114,7 +114,8 @@ uint32_t ledger_committing(const struct store *s, uint32_t *count);
 uint32_t ledger_count(const struct store *s);
 /* Decodes the entry with this serial number, which must be between 1 and ledger_count(). */
 void ledger_read(const struct store *s, uint32_t serial, struct ledger_entry *out);
-/* Removes the next line from entry->lines and decodes it. Returns false if there is none. */
+/* Decodes the next sale line (the tickets of one event, category and type) of a ledger entry, and
+ * removes it from entry->lines. Returns false if no line is left or the line is malformed. */
 bool ledger_next_line(struct ledger_entry *entry, struct ledger_line *out);
 
 /* Decodes the first entry that has a serial number greater than `after` and a time in [from_ms,

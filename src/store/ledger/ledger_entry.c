@@ -17,7 +17,6 @@
 #define HEAD_KIND      0x0f
 #define HEAD_ELSEWHERE 0x10
 
-/* Returns the name of a kind of ledger entry, such as "payment". */
 const char *ledger_kind_name(enum ledger_kind kind)
 {
     static const char *const names[LEDGER_KINDS] = {
@@ -55,8 +54,8 @@ static inline uint8_t *put_text(uint8_t *to, struct span text)
     return text.len > 0 ? (uint8_t *)memcpy(to, text.data, text.len) + text.len : to;
 }
 
-/* Appends the encoding of a ledger entry: a head byte, 11 varints, 7 strings that each start with a
- * varint length, and the sale lines. */
+/* The encoding is a head byte, 11 varints, 7 strings that each start with a varint length, and the
+ * sale lines. */
 void ledger_encode(const struct ledger_entry *entry, struct buf *out)
 {
     const struct ledger_account *a = &entry->account;
@@ -93,8 +92,6 @@ void ledger_encode(const struct ledger_entry *entry, struct buf *out)
     buf_put(out, entry->lines.data, entry->lines.len);
 }
 
-/* Appends the encoding of one sale line. `event` is the event of the ledger entry. The line's own
- * event is encoded only if it differs from `event`. */
 void ledger_encode_line(const struct ledger_line *line, struct span event, struct buf *out)
 {
     size_t texts = line->event.len + line->category.len + line->type.len;
@@ -132,8 +129,6 @@ static struct span unread_bytes(const struct reader *r)
     return span_make((const char *)r->p, reader_left(r));
 }
 
-/* Decodes `bytes` as the ledger entry with this serial number. The strings are not copied, and the
- * sale lines stay encoded in out->lines. Returns false if the entry is malformed. */
 bool ledger_decode(struct span bytes, uint32_t serial, struct ledger_entry *out)
 {
     struct reader r;
@@ -174,8 +169,6 @@ bool ledger_decode(struct span bytes, uint32_t serial, struct ledger_entry *out)
     return !r.failed && (head & ~HEAD_ELSEWHERE) < LEDGER_KINDS;
 }
 
-/* Decodes the next sale line (the tickets of one event, category and type) of a ledger entry, and
- * removes it from entry->lines. Returns false if no line is left or the line is malformed. */
 bool ledger_next_line(struct ledger_entry *entry, struct ledger_line *out)
 {
     struct reader r;

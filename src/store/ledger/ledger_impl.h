@@ -24,12 +24,14 @@ void ledger_encode(const struct ledger_entry *entry, struct buf *out);
 /* Encodes one line of a sale and appends it to `out`. `event` is the event of the ledger entry. The
  * line's own event is encoded only if it differs from `event`. */
 void ledger_encode_line(const struct ledger_line *line, struct span event, struct buf *out);
-/* Decodes an entry but not its lines. Returns false if it is malformed. */
+/* Decodes `bytes` as the ledger entry with this serial number. The strings are not copied, and the
+ * sale lines stay encoded in out->lines. Returns false if the entry is malformed. */
 bool ledger_decode(struct span bytes, uint32_t serial, struct ledger_entry *out);
 
 /* ---- Storage (ledger.c) ---- */
 
 void ledger_close(struct store *s);
+/* Returns the encoded ledger entry with this serial number. The bytes belong to the ledger. */
 struct span ledger_bytes(const struct store *s, uint32_t serial);
 /* Stores `bytes`, the encoding of `entry`, after the newest entry. The new entry is not part of the
  * ledger until ledger_link() adds it. Returns false if out of memory. */
@@ -45,15 +47,18 @@ void ledger_link(struct store *s, uint32_t slot, uint32_t previous, bool owing, 
 int ledger_load(struct store *s, struct span bytes, struct error *e);
 /* Stores in each order the serial number of its newest ledger entry, after a snapshot is loaded. */
 void ledger_link_orders(struct store *s);
+/* Recomputes the ledger's part of the store digest from all its entries. */
 uint64_t ledger_digest_sum(const struct store *s);
 
 /* ---- Rules (ledger_rules.c) ---- */
 
 /* Validates an entry against the order's earlier entries, and computes entry->account except for
  * its fields `kept` and `elsewhere`. Returns ERR_BADARG or ERR_CONFLICT if the entry breaks an
- * invariant. */
+ * invariant. The caller must already have set entry->account.kept. This function does not store the
+ * entry. */
 int ledger_admit(const struct store *s, struct ledger_entry *entry, struct error *e);
-/* Verifies every ledger entry against the invariants listed in ledger.h. */
+/* Verifies every ledger entry against the invariants listed in ledger.h. Returns 0 or
+ * ERR_CORRUPT. */
 int ledger_check(const struct store *s, struct error *e);
 
 #endif

@@ -5,7 +5,6 @@
 #include "base/text.h"
 #include "store/records/records.h"
 
-/* Validates the optional payment method, reference and time of a ledger entry. */
 int ledger_check_details(const struct store *s, struct span method, struct span reference,
                          uint64_t time_ms, struct error *e)
 {
@@ -36,9 +35,6 @@ static void read_previous(const struct store *s, const struct ledger_entry *entr
     }
 }
 
-/* Returns two amounts for one payment of an order: how much still counts as paid, and how much must
- * still be refunded. `payment` is the payment's serial number in the ledger, and `newest` is the
- * serial number of the order's newest entry. */
 struct payment_share ledger_share(const struct store *s, uint32_t newest, uint32_t payment)
 {
     struct payment_share share = { 0 };
@@ -145,9 +141,6 @@ static int carry_totals(const struct store *s, struct ledger_entry *entry, struc
     return 0;
 }
 
-/* Validates a new ledger entry against its order's earlier entries, and computes the order's new
- * `paid`, `refunded` and `owed` totals in entry->account. The caller must already have set
- * entry->account.kept. This function does not store the entry. */
 int ledger_admit(const struct store *s, struct ledger_entry *entry, struct error *e)
 {
     struct ledger_account *a = &entry->account;
@@ -157,7 +150,6 @@ int ledger_admit(const struct store *s, struct ledger_entry *entry, struct error
         return error_set(e, ERR_BADARG, "the amount is out of range");
     }
     a->paid = a->refunded = a->owed = 0;
-    /* Start from the totals in the order's previous entry, if it has one. */
     int rc = entry->previous != 0 ? carry_totals(s, entry, e) : 0;
     if (rc != 0) {
         return rc;
@@ -201,7 +193,6 @@ static bool lines_are_valid(struct ledger_entry entry)
     return valid && entry.lines.len == 0;
 }
 
-/* Verifies one stored ledger entry against the invariants in ledger.h. */
 static int check_entry(const struct store *s, uint32_t serial, struct error *e)
 {
     struct ledger_entry entry, previous;
@@ -243,7 +234,6 @@ static int check_entry(const struct store *s, uint32_t serial, struct error *e)
     return 0;
 }
 
-/* Verifies every ledger entry against the invariants in ledger.h. Returns 0 or ERR_CORRUPT. */
 int ledger_check(const struct store *s, struct error *e)
 {
     int rc = 0;

@@ -30,20 +30,17 @@ static uint64_t event_hash_of(const void *arg, uint32_t n)
 
 static uint32_t *event_chain(const void *arg, uint32_t n) { return &event_at(arg, n)->chain; }
 
-/* Creates the store's hash table of events. Returns false if memory runs out. */
 bool events_init(struct store *s)
 {
     s->next_event = 1;
     return table_init(&s->event_table, &s->slab, TABLE_LOAD, event_hash_of, event_chain, s);
 }
 
-/* Returns the event with this number, or NULL if there is none. */
 struct event_object *event_at(const struct store *s, uint32_t number)
 {
     return number < s->events_cap ? s->events[number] : NULL;
 }
 
-/* Returns the store's internal object for the event with this ID, or NULL. */
 struct event_object *event_find(const struct store *s, struct span id)
 {
     struct table_search q = table_search(&s->event_table, id_hash(id));
@@ -81,14 +78,11 @@ static bool grow_event_array(struct store *s, uint32_t number)
 
 /* ---- Charts ---- */
 
-/* Returns the reference-counted holder of the chart with this ID, or NULL. */
 struct chart_cell *chart_cell_find(const struct store *s, struct span id)
 {
     return (struct chart_cell *)(void *)tree_find(s->charts, id);
 }
 
-/* Creates the reference-counted record for a chart, with one reference, but does not add it to the
- * store. On success, the record owns `chart`. Returns NULL if out of memory. */
 struct chart_cell *chart_cell_make(struct store *s, struct span id, struct chart *chart)
 {
     struct chart_cell *c = slab_alloc(&s->slab, sizeof *c + id.len);
@@ -106,8 +100,6 @@ struct chart_cell *chart_cell_make(struct store *s, struct span id, struct chart
     return c;
 }
 
-/* Adds a chart to the store if `present` is true, and otherwise removes the chart. Also updates the
- * store's checksum, s->sum. */
 void chart_cell_link(struct store *s, struct chart_cell *c, bool present)
 {
     if (present) {
@@ -121,8 +113,6 @@ void chart_cell_link(struct store *s, struct chart_cell *c, bool present)
     }
 }
 
-/* Releases a reference to a chart, and frees the chart if that was the last reference. `c` may be
- * NULL. */
 void chart_cell_unref(struct store *s, struct chart_cell *c)
 {
     if (c != NULL && --c->refs == 0) {
@@ -140,8 +130,6 @@ static size_t body_bytes(const struct body *b)
     return sizeof *b + b->attributes_len + b->ruleset_len + b->currency_len;
 }
 
-/* Allocates a version of an event's settings. The new version holds a reference to `chart`, and has
- * no seat state yet. Returns NULL if out of memory. */
 struct body *body_make(struct store *s, struct chart_cell *chart, struct span attributes,
                        struct span ruleset, struct span currency, bool open)
 {
@@ -167,8 +155,6 @@ struct body *body_make(struct store *s, struct chart_cell *chart, struct span at
     return b;
 }
 
-/* Allocates the seat and area arrays for a version of an event's settings, in one block. All seats
- * start as available. Returns false if out of memory. */
 bool body_alloc_seats(struct store *s, struct body *b)
 {
     uint32_t seats = chart_seats(b->chart->chart), areas = chart_areas(b->chart->chart);
@@ -186,8 +172,6 @@ bool body_alloc_seats(struct store *s, struct body *b)
     return true;
 }
 
-/* Frees a version of an event's settings. Its seat and area arrays are freed too, unless the
- * version `keep` (which may be NULL) shares them. */
 void body_free(struct store *s, struct body *b, const struct body *keep)
 {
     if (b == NULL) {
@@ -229,9 +213,6 @@ static uint64_t body_hash(const struct event_object *ev)
                            (uint64_t)b->currency_len << 8 | b->open);
 }
 
-/* Returns the digest contribution of the two event fields that a booking updates: the log index of
- * the event's last change, and whether the event has had an order. These fields are hashed
- * separately from the event's settings, so that the update on every booking is cheap. */
 uint64_t event_touch_hash(const struct event_object *ev)
 {
     /* Pack the log index and the flag `sold` (the event has had an order) into one word. The other
@@ -240,8 +221,6 @@ uint64_t event_touch_hash(const struct event_object *ev)
     return hash_mix(ev->pub.index * 2 + ev->sold, ev->pub.number + ((uint64_t)SEED_EVENT << 48));
 }
 
-/* Replaces the event's settings and seat state (its body) with `to`, and updates the seat counts
- * and the digest. The old body is not freed. */
 void event_swap_body(struct store *s, struct event_object *ev, struct body *to)
 {
     struct body *from = ev->body;
@@ -269,8 +248,6 @@ void event_swap_body(struct store *s, struct event_object *ev, struct body *to)
     s->events_sum += ev->hash;
 }
 
-/* Records the log index of an event's last change, and whether the event has ever had an order
- * (`sold`). Also updates s->sum, the checksum of the whole store. */
 void event_set_touch(struct store *s, struct event_object *ev, uint64_t index, bool sold)
 {
     s->sum -= event_touch_hash(ev);
@@ -281,8 +258,6 @@ void event_set_touch(struct store *s, struct event_object *ev, uint64_t index, b
 
 /* ---- Events ---- */
 
-/* Allocates an event and makes space for its number in the event array. The caller must set
- * ev->body and add the event with event_link(). Returns NULL if out of memory. */
 struct event_object *event_make(struct store *s, uint32_t number, struct span id)
 {
     struct event_object *ev;
@@ -297,8 +272,6 @@ struct event_object *event_make(struct store *s, uint32_t number, struct span id
     return ev;
 }
 
-/* Adds an event to the store if `present` is true. Otherwise removes the event, but does not free
- * it. In both cases, updates the store's digest (a hash of its contents). */
 void event_link(struct store *s, struct event_object *ev, bool present)
 {
     uint32_t n = ev->pub.number;
@@ -336,7 +309,6 @@ void event_link(struct store *s, struct event_object *ev, bool present)
     }
 }
 
-/* Frees an event, including its settings and seat states. `ev` may be NULL. */
 void event_free(struct store *s, struct event_object *ev)
 {
     if (ev == NULL) {
@@ -347,7 +319,6 @@ void event_free(struct store *s, struct event_object *ev)
     slab_free(&s->slab, ev, sizeof *ev + ev->id_len);
 }
 
-/* Returns the number of an event's held and booked tickets, including standing tickets. */
 uint64_t event_live_places(const struct event_object *ev)
 {
     uint64_t n = (uint64_t)ev->pub.counts[SEAT_HELD] + ev->pub.counts[SEAT_BOOKED];
@@ -359,14 +330,12 @@ uint64_t event_live_places(const struct event_object *ev)
 
 /* ---- Reading ---- */
 
-/* Returns the event with this ID, or NULL. */
 const struct event *store_event(const struct store *s, struct span id)
 {
     const struct event_object *ev = event_find(s, id);
     return ev != NULL ? &ev->pub : NULL;
 }
 
-/* Returns the event with this internal number, or NULL. */
 const struct event *store_event_number(const struct store *s, uint32_t number)
 {
     const struct event_object *ev = event_at(s, number);
@@ -375,8 +344,6 @@ const struct event *store_event_number(const struct store *s, uint32_t number)
 
 uint32_t store_next_event(const struct store *s) { return s->next_event; }
 
-/* Returns the event that follows the event `after` in order of creation, or the first event if
- * `after` is NULL. Returns NULL at the end. */
 const struct event *store_event_next(const struct store *s, const struct event *after)
 {
     /* A `struct event` is the first member of its `struct event_object`. */
@@ -385,13 +352,10 @@ const struct event *store_event_next(const struct store *s, const struct event *
     return n != 0 ? &s->events[n]->pub : NULL;
 }
 
-/* Returns the number of events in the store. */
 uint32_t store_event_total(const struct store *s) { return s->events_total; }
 
 uint64_t store_events_hash(const struct store *s) { return s->events_sum; }
 
-/* Returns true if the event is an unpublished draft: it is closed, and its attribute
- * `production_draft` is true. `ev` may be NULL. */
 bool event_is_draft(const struct event *ev)
 {
     struct span value;
@@ -399,14 +363,12 @@ bool event_is_draft(const struct event *ev)
            span_is(value, "true");
 }
 
-/* Returns the chart with this ID, or NULL. */
 const struct chart *store_chart(const struct store *s, struct span id)
 {
     const struct chart_cell *c = chart_cell_find(s, id);
     return c != NULL ? c->chart : NULL;
 }
 
-/* Calls `cb` for each chart ID that is greater than `after`, until `cb` returns false. */
 void store_charts(const struct store *s, struct span after, bool (*cb)(void *arg, struct span id),
                   void *arg)
 {

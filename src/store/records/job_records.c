@@ -53,8 +53,6 @@ static uint64_t read_digits(const char *text, size_t count)
     return value;
 }
 
-/* Writes a job ID to `out`, without a NUL. `due_ms` is when the job is first due, `index` is the
- * index of the log entry that adds the job, and `sequence` is unique within that entry. */
 void job_id_make(uint64_t due_ms, uint64_t index, uint32_t sequence, char out[JOB_ID_BYTES])
 {
     /* The ID has 10 base-32 digits for the time, 10 for the log index and 6 for `sequence`. Six
@@ -65,7 +63,6 @@ void job_id_make(uint64_t due_ms, uint64_t index, uint32_t sequence, char out[JO
     put_digits(out + TIME_DIGITS + 10, 6, sequence);
 }
 
-/* Returns true if `id` consists of exactly JOB_ID_BYTES digits of Crockford's base 32. */
 bool job_id_valid(struct span id)
 {
     bool valid = id.len == JOB_ID_BYTES;
@@ -77,7 +74,6 @@ bool job_id_valid(struct span id)
 
 uint64_t job_id_index(struct span id) { return read_digits(id.data + TIME_DIGITS, 10) >> 2; }
 
-/* Returns true if `text` is valid as the name of a job or of a job's owner. */
 bool job_name_valid(struct span text)
 {
     bool valid = text.len > 0 && text.len <= JOB_NAME_BYTES_MAX;
@@ -89,7 +85,6 @@ bool job_name_valid(struct span text)
     return valid;
 }
 
-/* Returns the name of a job state: "waiting", "failing" or "dead". */
 const char *job_state_name(enum job_state state)
 {
     static const char *const names[] = { "waiting", "failing", "dead" };
@@ -134,15 +129,12 @@ static struct span begin_range(struct job_key *k, struct span owner, struct span
     return append(k, (struct span){ &range_letters[range], 1 });
 }
 
-/* Builds in `k` the key under which a job is stored, and returns that key. */
 struct span job_record_key(struct job_key *k, const struct job *job)
 {
     (void)begin_range(k, job->owner, job->name, (int)job->state);
     return append(k, job->id);
 }
 
-/* Builds in `k` the store key that sorts a failing job by the time of its next attempt, and returns
- * that key. */
 struct span job_schedule_key(struct job_key *k, const struct job *job)
 {
     char time[TIME_DIGITS];
@@ -152,20 +144,17 @@ struct span job_schedule_key(struct job_key *k, const struct job *job)
     return append(k, job->id);
 }
 
-/* Builds in `k` the store key by which duplicates of a job are detected, and returns that key. */
 struct span job_deduplication_key(struct job_key *k, const struct job *job)
 {
     (void)begin_range(k, job->owner, job->name, RANGE_DEDUPLICATION);
     return append(k, job->key);
 }
 
-/* Builds in `k` the store key of the record that lists an owner's queues, and returns that key. */
 struct span job_owner_key(struct job_key *k, struct span owner)
 {
     return begin_key(k, OWNER_PREFIX, owner, SPAN_EMPTY);
 }
 
-/* Builds in `k` the store key that marks a job queue as paused, and returns that key. */
 struct span job_pause_key(struct job_key *k, struct span owner, struct span name)
 {
     return begin_key(k, PAUSE_PREFIX, owner, name);
@@ -173,7 +162,6 @@ struct span job_pause_key(struct job_key *k, struct span owner, struct span name
 
 /* ---- Values ---- */
 
-/* Appends the encoding of a job, which is the value of the job's key-value entry. */
 void job_record_put(struct buf *out, const struct job *job)
 {
     buf_put_varint(out, job->failures);
@@ -211,8 +199,8 @@ static bool read_job(const struct job_queue *q, enum job_state state, const stru
            out->data.len <= JOB_DATA_BYTES_MAX;
 }
 
-/* Appends the encoding of a job queue: its name, its number of jobs in each state, and the total
- * size in bytes of its jobs' data and deduplication keys. */
+/* The record has the queue's name, its number of jobs in each state, and the total size in bytes of
+ * its jobs' data and deduplication keys. */
 void job_queue_put(struct buf *out, const struct job_queue *q)
 {
     buf_put_span(out, q->name);
@@ -222,8 +210,6 @@ void job_queue_put(struct buf *out, const struct job_queue *q)
     buf_put_varint(out, q->bytes);
 }
 
-/* Decodes the next queue's name and counters. Returns false at the end or if the data is
- * malformed. */
 bool job_queue_read(struct reader *r, struct job_queue *q)
 {
     if (reader_left(r) == 0) {
@@ -269,8 +255,6 @@ static bool each_queue_of(struct span owner, struct span value,
     return more;
 }
 
-/* Calls `cb` for each job queue of `owner`, or of all owners if `owner` is empty, until `cb`
- * returns false. */
 void jobs_each_queue(const struct store *s, struct span owner,
                      bool (*cb)(void *arg, const struct job_queue *q), void *arg)
 {
@@ -293,15 +277,12 @@ void jobs_each_queue(const struct store *s, struct span owner,
     }
 }
 
-/* Returns true if the store contains any job queue. */
 bool jobs_exist(const struct store *s)
 {
     struct kv entry;
     return entry_after(s, span_of(OWNER_PREFIX), span_of(OWNER_PREFIX), &entry);
 }
 
-/* Returns true if a job queue is paused. The pause may apply to this queue alone, to all queues of
- * its owner, or to all queues. */
 bool jobs_paused(const struct store *s, const struct job_queue *q)
 {
     struct job_key k;
@@ -311,7 +292,6 @@ bool jobs_paused(const struct store *s, const struct job_queue *q)
            store_kv(s, job_pause_key(&k, q->owner, q->name), &value);
 }
 
-/* Reads the job with this ID if it is in `state`. */
 static bool find_in_state(const struct store *s, const struct job_queue *q, enum job_state state,
                           struct span id, struct job *out)
 {
@@ -327,7 +307,6 @@ static bool find_in_state(const struct store *s, const struct job_queue *q, enum
     return read_job(q, state, &entry, out);
 }
 
-/* Looks up a job of a queue by its ID, in any state. Returns false if there is none. */
 bool jobs_find(const struct store *s, const struct job_queue *q, struct span id, struct job *out)
 {
     return job_id_valid(id) &&
@@ -335,8 +314,6 @@ bool jobs_find(const struct store *s, const struct job_queue *q, struct span id,
             find_in_state(s, q, JOB_FAILING, id, out) || find_in_state(s, q, JOB_DEAD, id, out));
 }
 
-/* Returns the ID of the waiting or failing job in queue `q` that has this deduplication key, or an
- * empty span. */
 struct span jobs_key_holder(const struct store *s, const struct job_queue *q, struct span key)
 {
     const struct job job = { .owner = q->owner, .name = q->name, .key = key };
@@ -345,8 +322,6 @@ struct span jobs_key_holder(const struct store *s, const struct job_queue *q, st
     return store_kv(s, job_deduplication_key(&k, &job), &id) ? id : SPAN_EMPTY;
 }
 
-/* Reads the queue's first job that is in `state` and has an ID greater than `after`. Malformed
- * entries are skipped. Returns false if there is no such job. */
 bool jobs_next(const struct store *s, const struct job_queue *q, enum job_state state,
                struct span after, struct job *out)
 {
@@ -361,11 +336,7 @@ bool jobs_next(const struct store *s, const struct job_queue *q, enum job_state 
     return false;
 }
 
-/* Iterates over a queue's jobs in order of due time. `state` selects JOB_WAITING or JOB_FAILING
- * jobs. `after` is the previous job, or NULL to start. Stores the next job in `out`, or returns
- * false at the end.
- *
- * The IDs of waiting jobs already sort by due time. Failing jobs are found through extra keys that
+/* The IDs of waiting jobs already sort by due time. Failing jobs are found through extra keys that
  * contain their retry times. */
 bool jobs_next_due(const struct store *s, const struct job_queue *q, enum job_state state,
                    const struct job *after, struct job *out)
@@ -389,7 +360,6 @@ bool jobs_next_due(const struct store *s, const struct job_queue *q, enum job_st
     return false;
 }
 
-/* Returns when the queue's earliest job is due, or 0 if the queue has no waiting or failing job. */
 uint64_t jobs_first_due_ms(const struct store *s, const struct job_queue *q)
 {
     struct job job;
@@ -410,8 +380,6 @@ static void begin_object(struct buf *out, struct span owner, struct span name)
     buf_printf(out, "{\"queue\":\"%.*s/%.*s\"", SPAN_ARG(owner), SPAN_ARG(name));
 }
 
-/* Appends a job as a JSON object. The job's deduplication key and data are included only if
- * `with_data` is true. */
 void job_put_json(const struct job *job, bool with_data, struct buf *out)
 {
     bool dead = job->state == JOB_DEAD;
@@ -479,8 +447,6 @@ static bool put_queue_json(void *arg, const struct job_queue *q)
     return true;
 }
 
-/* Appends a JSON array with the status and job counts of every queue. `now_ms` is the current time,
- * which is used to detect overdue jobs. */
 void jobs_put_queues_json(const struct store *s, uint64_t now_ms, struct buf *out)
 {
     struct queue_listing l = { s, now_ms, out };

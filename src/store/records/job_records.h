@@ -16,7 +16,9 @@ struct job_key {
 struct span job_record_key(struct job_key *k, const struct job *job);
 /* Builds the key that records when a failing job is attempted again. */
 struct span job_schedule_key(struct job_key *k, const struct job *job);
+/* Builds in `k` the store key by which duplicates of a job are detected, and returns that key. */
 struct span job_deduplication_key(struct job_key *k, const struct job *job);
+/* Builds in `k` the store key of the record that lists an owner's queues, and returns that key. */
 struct span job_owner_key(struct job_key *k, struct span owner);
 /* Builds the key that marks a job queue as paused. If `name` is empty, the key pauses all queues of
  * the owner. If `owner` is empty too, the key pauses all queues. A key for several queues is a
@@ -26,7 +28,7 @@ struct span job_pause_key(struct job_key *k, struct span owner, struct span name
 void job_record_put(struct buf *out, const struct job *job);
 /* These functions encode and decode a record with the job counts of one queue. The value that is
  * stored under an owner's key is a sequence of such records. job_queue_read() returns false at the
- * end, and does not set q->owner. */
+ * end or if the data is malformed, and does not set q->owner. */
 void job_queue_put(struct buf *out, const struct job_queue *q);
 bool job_queue_read(struct reader *r, struct job_queue *q);
 

@@ -5,14 +5,11 @@
 
 #include "store/records/records.h"
 
-/* Returns the allocated size of a node, including its key and value. */
 static size_t node_bytes(const struct kv_node *n)
 {
     return sizeof *n + n->node.key.len + n->value_len;
 }
 
-/* Allocates a node with copies of a key and its value, without inserting it into the store. Returns
- * NULL if memory runs out. */
 struct kv_node *kv_make(struct store *s, struct span key, struct span value)
 {
     struct kv_node *n = slab_alloc(&s->slab, sizeof *n + key.len + value.len);
@@ -27,15 +24,12 @@ struct kv_node *kv_make(struct store *s, struct span key, struct span value)
     return n;
 }
 
-/* Returns the contribution of a key and its value to the store digest. */
 uint64_t kv_hash(const struct kv_node *n)
 {
     uint64_t h = hash64_seed(n->text, n->node.key.len + n->value_len, SEED_KV);
     return hash_mix(h, n->node.key.len);
 }
 
-/* Adds a key-value entry to the store if `present` is true, and otherwise removes the entry without
- * freeing it. Updates the store's checksum in both cases. */
 void kv_link(struct store *s, struct kv_node *n, bool present)
 {
     s->kv_newest = present ? n : NULL; /* Lookups use this pointer as a cache. */
@@ -50,8 +44,6 @@ void kv_link(struct store *s, struct kv_node *n, bool present)
     }
 }
 
-/* Replaces the entry `from` with `to`, which must have the same key, and updates the digest. `from`
- * is not freed. */
 void kv_replace(struct store *s, struct kv_node *from, struct kv_node *to)
 {
     tree_replace(&s->kv, &from->node, &to->node);
@@ -59,8 +51,6 @@ void kv_replace(struct store *s, struct kv_node *from, struct kv_node *to)
     s->kv_newest = to;
 }
 
-/* XORs eight bytes of a stored value with `mask`, in place, and updates the digest. A second call
- * reverts the change. */
 void kv_patch(struct store *s, struct kv_node *n, uint32_t offset, uint64_t mask)
 {
     char *at = n->text + n->node.key.len + offset;
@@ -73,7 +63,6 @@ void kv_patch(struct store *s, struct kv_node *n, uint32_t offset, uint64_t mask
     s->kv_newest = n;
 }
 
-/* Frees a key-value node. `n` may be NULL. */
 void kv_free(struct store *s, struct kv_node *n)
 {
     if (n != NULL) {
@@ -87,7 +76,6 @@ static struct span value_of(const struct kv_node *n)
     return span_make(n->text + n->node.key.len, n->value_len);
 }
 
-/* Returns the entry with this key, or NULL if there is none. */
 struct kv_node *kv_find(const struct store *s, struct span key)
 {
     /* Try the most recently set key first, because a value that was just set is often read next. */
@@ -97,7 +85,6 @@ struct kv_node *kv_find(const struct store *s, struct span key)
     return (struct kv_node *)(void *)tree_find(s->kv, key);
 }
 
-/* Looks up a key, and returns false if it does not exist. `*value` points into the store. */
 bool store_kv(const struct store *s, struct span key, struct span *value)
 {
     const struct kv_node *n = kv_find(s, key);
@@ -108,8 +95,6 @@ bool store_kv(const struct store *s, struct span key, struct span *value)
     return true;
 }
 
-/* Prefetches the tree nodes that are needed to look up `keys`. The keys are processed in batches of
- * at most TREE_PREFETCH_MAX. */
 void store_prefetch_keys(const struct store *s, const struct span *keys, size_t count)
 {
     for (size_t i = 0; i < count; i += TREE_PREFETCH_MAX) {
@@ -118,8 +103,6 @@ void store_prefetch_keys(const struct store *s, const struct span *keys, size_t 
     }
 }
 
-/* Calls `cb` for each key that starts with `prefix` and is greater than `after`, until `cb` returns
- * false. */
 void store_keys(const struct store *s, struct span prefix, struct span after,
                 bool (*cb)(void *arg, const struct kv *kv), void *arg)
 {
@@ -137,8 +120,6 @@ void store_keys(const struct store *s, struct span prefix, struct span after,
     }
 }
 
-/* Returns the key at `position`, counted from 0, among the keys that start with `prefix`. Returns
- * an empty span if there is none. */
 struct span store_key_at(const struct store *s, struct span prefix, uint64_t position)
 {
     const struct tree_node *n = tree_skip(s->kv, prefix, position);

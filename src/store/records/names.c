@@ -23,14 +23,12 @@ static uint32_t *name_chain(const void *arg, uint32_t n)
     return &((const struct store *)arg)->names[n]->chain;
 }
 
-/* Creates the store's hash table of interned strings. Returns false if memory runs out. */
 bool names_init(struct store *s)
 {
     s->names_len = 1; /* ID 0 means "no name". */
     return table_init(&s->name_table, &s->slab, TABLE_LOAD, name_hash_of, name_chain, s);
 }
 
-/* Returns the number of an interned string, or 0 if the text has not been interned. */
 uint32_t name_find(const struct store *s, struct span text)
 {
     struct table_search q = table_search(&s->name_table, text_hash(text));
@@ -43,8 +41,6 @@ uint32_t name_find(const struct store *s, struct span text)
     return 0;
 }
 
-/* Allocates an interned string with the next ID, and grows s->names so that name_link() can add it.
- * Returns NULL if out of memory. */
 struct name *name_make(struct store *s, struct span text)
 {
     if (s->names_len >= s->names_cap) {
@@ -69,14 +65,11 @@ struct name *name_make(struct store *s, struct span text)
     return n;
 }
 
-/* Returns the contribution of an interned string to the store digest. */
 uint64_t name_hash(const struct name *n)
 {
     return hash_mix(text_hash(span_make(n->text, n->len)), n->id);
 }
 
-/* Adds an interned name to the store and its digest if `present` is true, and otherwise removes it.
- * Only the newest name can be removed. */
 void name_link(struct store *s, struct name *n, bool present)
 {
     uint64_t hash = text_hash(span_make(n->text, n->len));
@@ -92,11 +85,8 @@ void name_link(struct store *s, struct name *n, bool present)
     }
 }
 
-/* Frees an interned string. */
 void name_free(struct store *s, struct name *n) { slab_free(&s->slab, n, sizeof *n + n->len); }
 
-/* Returns the interned string (a ticket type or block reason) with this ID, or an empty span if
- * there is none. */
 struct span store_name(const struct store *s, uint32_t id)
 {
     if (id == 0 || id >= s->names_len) {

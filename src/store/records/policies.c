@@ -5,8 +5,6 @@
 
 #include "store/records/records.h"
 
-/* Copies a policy version into a new object with one reference, without adding it to the store.
- * Returns NULL if memory runs out. */
 struct policy_object *policy_make(struct store *s, const struct policy_record *p)
 {
     size_t bytes = sizeof(struct policy_object) + p->author.len + p->sha256.len + p->bundle.len;
@@ -35,8 +33,6 @@ struct policy_object *policy_make(struct store *s, const struct policy_record *p
     return o;
 }
 
-/* Releases a reference to a policy version, and frees the version if that was the last reference.
- * `p` may be NULL. */
 void policy_unref(struct store *s, struct policy_object *p)
 {
     if (p != NULL && --p->refs == 0) {
@@ -45,8 +41,6 @@ void policy_unref(struct store *s, struct policy_object *p)
     }
 }
 
-/* Adds `p` as the newest policy version. If the oldest version must be removed to make space, pass
- * it as `evicted`. Otherwise pass NULL. */
 void policy_push(struct store *s, struct policy_object *p, struct policy_object *evicted)
 {
     if (evicted != NULL) {
@@ -60,8 +54,6 @@ void policy_push(struct store *s, struct policy_object *p, struct policy_object 
     s->sum += p->hash;
 }
 
-/* Undoes policy_push(): removes the newest policy version, `p`. If `evicted` is not NULL, it is
- * restored as the oldest version. */
 void policy_pop(struct store *s, struct policy_object *p, struct policy_object *evicted)
 {
     s->policies_len--;
@@ -74,8 +66,6 @@ void policy_pop(struct store *s, struct policy_object *p, struct policy_object *
     }
 }
 
-/* Looks up a policy by version, or the newest policy if `version` is 0. Returns false if it is not
- * stored. */
 bool store_policy(const struct store *s, uint32_t version, struct policy_record *out)
 {
     for (uint32_t i = s->policies_len; i-- > 0;) {
@@ -89,8 +79,6 @@ bool store_policy(const struct store *s, uint32_t version, struct policy_record 
 
 /* ---- Cluster records ---- */
 
-/* Allocates a cluster record with copies of its name and value, but does not add it to the store.
- * Returns NULL if out of memory. */
 struct blob_object *blob_make(struct store *s, struct span name, struct span bytes)
 {
     struct blob_object *b = slab_alloc(&s->slab, sizeof *b + name.len + bytes.len);
@@ -105,14 +93,11 @@ struct blob_object *blob_make(struct store *s, struct span name, struct span byt
     return b;
 }
 
-/* Returns the contribution of a named cluster record to the store digest. */
 uint64_t blob_hash(const struct blob_object *b)
 {
     return hash_mix(hash64_seed(b->text, b->node.key.len + b->len, SEED_RECORD), b->len);
 }
 
-/* Adds the blob `b`, a named value, to the store if `present` is true. Otherwise removes the blob
- * without freeing it. Also updates the store's checksum, s->sum. */
 void blob_link(struct store *s, struct blob_object *b, bool present)
 {
     if (present) {
@@ -126,7 +111,6 @@ void blob_link(struct store *s, struct blob_object *b, bool present)
     }
 }
 
-/* Frees a blob, which stores a named value such as the cluster's feature level. `b` may be NULL. */
 void blob_free(struct store *s, struct blob_object *b)
 {
     if (b != NULL) {
@@ -134,8 +118,6 @@ void blob_free(struct store *s, struct blob_object *b)
     }
 }
 
-/* Returns the value of a named cluster record, such as the feature level, or an empty span if the
- * record does not exist. */
 struct span store_record(const struct store *s, struct span name)
 {
     const struct blob_object *b =
@@ -143,7 +125,6 @@ struct span store_record(const struct store *s, struct span name)
     return b != NULL ? span_make(b->text + name.len, b->len) : SPAN_EMPTY;
 }
 
-/* Returns the cluster's feature level, which is 1 if none has been stored. */
 uint32_t store_feature_level(const struct store *s)
 {
     struct span bytes = store_record(s, span_of(FEATURE_RECORD));

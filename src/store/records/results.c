@@ -27,7 +27,6 @@
  * because there are many results and each is looked up only about once. */
 #define RESULT_LOAD 12
 
-/* Returns the stored request result at position `at` of the ring buffer. */
 struct result_entry *result_at(const struct store *s, uint64_t at)
 {
     const struct ring *r = &s->results;
@@ -75,13 +74,11 @@ static uint32_t *result_chain(const void *arg, uint32_t n)
     return &result_at(arg, position_of(arg, n))->chain;
 }
 
-/* Creates the store's hash table of request results. Returns false if memory runs out. */
 bool results_init(struct store *s)
 {
     return table_init(&s->result_table, &s->slab, RESULT_LOAD, result_hash_of, result_chain, s);
 }
 
-/* Frees the ring buffer of request results. */
 void results_close(struct store *s)
 {
     for (uint32_t i = 0; i < s->results.pages_cap; i++) {
@@ -112,7 +109,6 @@ static bool grow_page_array(struct store *s)
     return true;
 }
 
-/* Makes room for one more request result. Returns false if memory runs out. */
 bool results_reserve(struct store *s)
 {
     struct ring *r = &s->results;
@@ -129,7 +125,6 @@ bool results_reserve(struct store *s)
     return *at != NULL;
 }
 
-/* Hashes a user name and a request ID into the 128-bit key of the request's stored result. */
 void result_key(struct span user, struct span request, uint32_t key[4])
 {
     uint64_t a = hash_mix(hash64(user.data, user.len), hash64(request.data, request.len));
@@ -141,7 +136,6 @@ void result_key(struct span user, struct span request, uint32_t key[4])
     key[3] = (uint32_t)(b >> 32);
 }
 
-/* Returns the stored request result with this key, or NULL. */
 struct result_entry *result_find(const struct store *s, const uint32_t key[4])
 {
     /* The key is already a hash, so the table uses its first 64 bits, as in key_hash(). */
@@ -156,8 +150,6 @@ struct result_entry *result_find(const struct store *s, const uint32_t key[4])
     return NULL;
 }
 
-/* Returns the contribution of a request result to the store digest. The members `slot` and `chain`
- * are excluded, because they can differ between replicas. */
 uint64_t result_hash(const struct result_entry *r)
 {
     struct result_entry plain = *r;
@@ -166,8 +158,6 @@ uint64_t result_hash(const struct result_entry *r)
     return hash64_seed(&plain, sizeof plain, SEED_RESULT);
 }
 
-/* Returns the next entry of the ring buffer of request results, zeroed. Space for it must have been
- * reserved. The caller fills the entry in and adds it with results_link(). */
 struct result_entry *result_push(struct store *s)
 {
     struct result_entry *r = result_at(s, s->results.tail);
@@ -175,7 +165,6 @@ struct result_entry *result_push(struct store *s)
     return r;
 }
 
-/* Adds the result at ring position `at` to the hash table and the digest. */
 static void add_to_table(struct store *s, uint64_t at)
 {
     struct result_entry *r = result_at(s, at);
@@ -183,7 +172,6 @@ static void add_to_table(struct store *s, uint64_t at)
     table_insert(&s->result_table, key_hash(r), number_of(at));
 }
 
-/* Removes the result at ring position `at` from the hash table and the digest. */
 static void remove_from_table(struct store *s, uint64_t at)
 {
     struct result_entry *r = result_at(s, at);
@@ -191,8 +179,6 @@ static void remove_from_table(struct store *s, uint64_t at)
     table_remove(&s->result_table, key_hash(r), number_of(at));
 }
 
-/* If `present` is true, adds the request result that result_push() prepared to the store. Otherwise
- * removes the newest result. */
 void results_link(struct store *s, bool present)
 {
     if (present) {
@@ -202,7 +188,6 @@ void results_link(struct store *s, bool present)
     }
 }
 
-/* Removes the `count` oldest request results. */
 void results_drop(struct store *s, uint64_t count)
 {
     ASSERT(count <= results_total(s));
@@ -211,7 +196,6 @@ void results_drop(struct store *s, uint64_t count)
     }
 }
 
-/* Restores the `count` request results that results_drop() removed most recently. */
 void results_restore(struct store *s, uint64_t count)
 {
     /* The dropped results are still in the ring buffer, just before its head. */
@@ -220,8 +204,6 @@ void results_restore(struct store *s, uint64_t count)
     }
 }
 
-/* Frees the memory pages of request results that were removed from the store. A page is kept while
- * an undo or a snapshot can still need its results. */
 void results_free_dropped(struct store *s)
 {
     struct ring *r = &s->results;
@@ -238,13 +220,11 @@ void results_free_dropped(struct store *s)
     r->keep = needed_from > r->keep ? needed_from : r->keep;
 }
 
-/* Returns the time at which a request result was stored, in milliseconds. */
 uint64_t result_time(const struct result_entry *r)
 {
     return (uint64_t)r->time_high << 32 | r->time_low;
 }
 
-/* Returns the index of the log entry that stored a request result. */
 uint64_t result_index(const struct result_entry *r)
 {
     return (uint64_t)r->index_high << 32 | r->index_low;
@@ -265,7 +245,6 @@ static struct span result_order_id(const struct store *s, uint32_t slot, uint32_
     return r->v != NULL && (uint32_t)r->serial == serial ? order_id(r->v) : SPAN_EMPTY;
 }
 
-/* Looks up the stored result of a user's request ID. Returns false if there is none. */
 bool store_result(const struct store *s, struct span user, struct span request, struct result *out)
 {
     uint32_t key[4];
@@ -283,11 +262,8 @@ bool store_result(const struct store *s, struct span user, struct span request, 
     return true;
 }
 
-/* Returns the number of stored request results. */
 uint64_t store_results_total(const struct store *s) { return results_total(s); }
 
-/* Returns the time at which the oldest request result was stored, or UINT64_MAX if there is
- * none. */
 uint64_t store_oldest_result_ms(const struct store *s)
 {
     return results_total(s) == 0 ? UINT64_MAX : result_time(result_at(s, s->results.head));

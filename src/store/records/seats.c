@@ -15,14 +15,11 @@
 
 static const char *const status_names[] = { "free", "held", "booked", "blocked" };
 
-/* Returns the name of a seat status, such as "free". Returns "unknown" for an invalid status. */
 const char *seat_status_name(int status)
 {
     return status >= 0 && status < SEAT_STATUS_COUNT ? status_names[status] : "unknown";
 }
 
-/* Returns the contribution of a seat to the store digest, which is 0 for a free seat. `word` is the
- * seat's packed state. */
 uint64_t seat_hash(uint32_t event, uint32_t seat, uint32_t word)
 {
     if (word == 0) {
@@ -39,9 +36,6 @@ uint64_t seat_hash(uint32_t event, uint32_t seat, uint32_t word)
     return hash_mix((uint64_t)event << 32 | seat, state);
 }
 
-/* Sets a seat's packed state to `word`, and updates the event's counts. It also updates the two
- * sums of hashes that the store digest is based on: the event's `seat_sum` and the store's
- * `sum`. */
 void seat_set(struct store *s, struct event_object *ev, uint32_t seat, uint32_t word)
 {
     uint32_t *at = &ev->body->seats[seat];
@@ -53,8 +47,6 @@ void seat_set(struct store *s, struct event_object *ev, uint32_t seat, uint32_t 
     *at = word;
 }
 
-/* Sets `e` to say that a seat is unavailable, and returns ERR_TAKEN. `word` is the seat's packed
- * state. */
 int fail_seat_taken(const struct event_object *ev, uint32_t seat, uint32_t word, struct error *e)
 {
     struct span label = chart_label(ev->pub.chart, seat);
@@ -158,9 +150,7 @@ static void exclude_own_area_places(struct store *s, uint32_t slot, bool subtrac
     }
 }
 
-/* Checks that seats and standing tickets are available to the order in `slot`, or to a new order if
- * `slot` is 0. If `overbook` is true, standing areas may exceed their capacity. To detect
- * duplicates, the function temporarily marks each seat, and removes the marks before it
+/* To detect duplicates, the function temporarily marks each seat, and removes the marks before it
  * returns. */
 int places_check(struct store *s, uint32_t slot, const struct place *places, uint32_t count,
                  bool overbook, struct error *e)
@@ -209,8 +199,6 @@ int places_check(struct store *s, uint32_t slot, const struct place *places, uin
     return rc;
 }
 
-/* Marks a live order's seats and standing tickets as taken if `take` is true, and otherwise as
- * free. It updates the seat states and the counts by area, customer and ticket type. */
 void places_apply(struct store *s, uint32_t slot, const struct order *o, bool take)
 {
     bool booked = o->status == ORDER_BOOKED;
@@ -258,7 +246,6 @@ static const struct event_object *object_of(const struct event *ev)
     return (const struct event_object *)(const void *)ev;
 }
 
-/* Returns the status of a seat at an event. */
 enum seat_status store_seat(const struct store *s, const struct event *ev, uint32_t seat)
 {
     (void)s;
@@ -266,7 +253,6 @@ enum seat_status store_seat(const struct store *s, const struct event *ev, uint3
     return word_status(object_of(ev)->body->seats[seat]);
 }
 
-/* Returns the order that holds or has booked a seat, or NULL if the seat is free or blocked. */
 const struct order *store_seat_order(const struct store *s, const struct event *ev, uint32_t seat)
 {
     ASSERT(seat < chart_seats(ev->chart));
@@ -279,7 +265,6 @@ const struct order *store_seat_order(const struct store *s, const struct event *
     return record_at(s, word & WORD_MASK)->v;
 }
 
-/* Returns the reason why a seat is blocked, or an empty span if the seat is not blocked. */
 struct span store_seat_reason(const struct store *s, const struct event *ev, uint32_t seat)
 {
     ASSERT(seat < chart_seats(ev->chart));
@@ -287,7 +272,6 @@ struct span store_seat_reason(const struct store *s, const struct event *ev, uin
     return word_status(word) == SEAT_BLOCKED ? store_name(s, word & WORD_MASK) : SPAN_EMPTY;
 }
 
-/* Returns the numbers of held and booked tickets in a standing area. */
 struct area_use store_area(const struct store *s, const struct event *ev, uint32_t area)
 {
     (void)s;
@@ -295,7 +279,6 @@ struct area_use store_area(const struct store *s, const struct event *ev, uint32
     return object_of(ev)->body->areas[area];
 }
 
-/* Writes the status of each seat of an event to `out`, one byte per seat in chart order. */
 void store_seats(const struct store *s, const struct event *ev, uint8_t *out)
 {
     (void)s;

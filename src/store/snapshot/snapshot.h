@@ -77,6 +77,7 @@ void item_put_order(struct buf *out, const struct order *o, uint64_t serial);
 void item_put_kv(struct buf *out, const struct kv_node *n);
 void item_put_result(struct buf *out, const struct result_entry *r);
 void meta_put(struct buf *out, const struct snapshot_meta *m);
+/* Decodes what meta_put() encoded. Returns false if the data is malformed or out of range. */
 bool meta_get(struct reader *r, struct snapshot_meta *m);
 
 struct event_item {
@@ -98,9 +99,13 @@ struct order_item {
 /* Decodes an order except for its `places` array (its seats and standing tickets). To read that
  * array, call place_get() once for each entry. The number of entries is in out->places_count. */
 bool item_get_order(struct reader *r, struct order_item *out);
+/* Decodes one item (a seat or standing tickets) of an order in a snapshot. Returns false if it is
+ * malformed. */
 bool place_get(struct reader *r, struct place *p);
 bool item_get_result(struct reader *r, struct result_entry *out);
 
+/* Returns the checksum of a snapshot block, which also depends on `before`, the checksum of the
+ * previous block. */
 uint64_t snapshot_checksum(const void *data, size_t len, uint64_t before);
 
 /* ---- Loading ---- */
@@ -135,6 +140,7 @@ struct store_loader {
 int loader_link(struct store_loader *l, struct error *e);
 /* Adds the completely read chart or policy to the store. */
 int loader_add_blob(struct store_loader *l, struct error *e);
+/* Reports a damaged snapshot in `e`, and returns ERR_CORRUPT. `what` describes the damage. */
 int loader_corrupt(struct error *e, const char *what);
 
 #endif

@@ -4,14 +4,11 @@
 #include "store/order_fields.h"
 #include "store/snapshot/snapshot.h"
 
-/* Returns the checksum of a snapshot block, which also depends on `before`, the checksum of the
- * previous block. */
 uint64_t snapshot_checksum(const void *data, size_t len, uint64_t before)
 {
     return hash64_seed(data, len, before);
 }
 
-/* Encodes the store's time, log index, counters and digest for a snapshot. */
 void meta_put(struct buf *out, const struct snapshot_meta *m)
 {
     buf_put_u64(out, m->time_ms);
@@ -21,7 +18,6 @@ void meta_put(struct buf *out, const struct snapshot_meta *m)
     buf_put_u32(out, m->next_event);
 }
 
-/* Decodes what meta_put() encoded. Returns false if the data is malformed or out of range. */
 bool meta_get(struct reader *r, struct snapshot_meta *m)
 {
     m->time_ms = reader_u64(r);
@@ -33,14 +29,12 @@ bool meta_get(struct reader *r, struct snapshot_meta *m)
            m->next_serial <= SERIAL_MAX && m->next_event > 0 && m->next_event <= EVENT_NUMBER_MAX;
 }
 
-/* Appends an interned string as a snapshot item. */
 void item_put_name(struct buf *out, const struct name *n)
 {
     buf_put_u8(out, ITEM_NAME);
     buf_put_bytes(out, n->text, n->len);
 }
 
-/* Appends a named cluster record as a snapshot item. */
 void item_put_record(struct buf *out, const struct blob_object *b)
 {
     buf_put_u8(out, ITEM_RECORD);
@@ -49,7 +43,6 @@ void item_put_record(struct buf *out, const struct blob_object *b)
     buf_put_bytes(out, b->text + b->node.key.len, b->len);
 }
 
-/* Appends a key and its value as a snapshot item. */
 void item_put_kv(struct buf *out, const struct kv_node *n)
 {
     buf_put_u8(out, ITEM_KV);
@@ -64,7 +57,6 @@ void item_put_kv(struct buf *out, const struct kv_node *n)
 #define EVENT_ITEM_OPEN 1 /* The event is open for sale. */
 #define EVENT_ITEM_SOLD 2 /* The event has had an order. */
 
-/* Appends an event, without its seat states, as a snapshot item. */
 void item_put_event(struct buf *out, const struct event_object *ev)
 {
     buf_put_u8(out, ITEM_EVENT);
@@ -79,8 +71,6 @@ void item_put_event(struct buf *out, const struct event_object *ev)
     buf_put_span(out, ev->pub.currency);
 }
 
-/* Decodes an event's snapshot item whose type byte has already been read. Returns false if the item
- * is malformed. */
 bool item_get_event(struct reader *r, struct event_item *out)
 {
     uint64_t number = reader_varint(r);
@@ -98,8 +88,6 @@ bool item_get_event(struct reader *r, struct event_item *out)
            number < EVENT_NUMBER_MAX;
 }
 
-/* Appends an event's blocked seats in the range [first, end), with their reasons, as a snapshot
- * item. Appends nothing and returns false if there are none. */
 bool item_put_blocked(struct buf *out, const struct event_object *ev, uint32_t first, uint32_t end)
 {
     const uint32_t *words = ev->body->seats;
@@ -133,7 +121,6 @@ bool item_put_blocked(struct buf *out, const struct event_object *ev, uint32_t f
 #define ORDER_ITEM_EXTENDED     64
 #define ORDER_ITEM_UNUSED       128
 
-/* Appends an order as a snapshot item. */
 void item_put_order(struct buf *out, const struct order *o, uint64_t serial)
 {
     buf_put_u8(out, ITEM_ORDER);
@@ -175,8 +162,6 @@ static uint32_t get_u32(struct reader *r)
     return (uint32_t)v;
 }
 
-/* Decodes an order from a snapshot, except for its seats and standing tickets. The caller reads
- * those with place_get(). Returns false if the order is malformed. */
 bool item_get_order(struct reader *r, struct order_item *out)
 {
     *out = (struct order_item){ .serial = reader_varint(r) };
@@ -207,8 +192,6 @@ bool item_get_order(struct reader *r, struct order_item *out)
            (out->expires_ms != 0) == (out->status == ORDER_HELD);
 }
 
-/* Decodes one item (a seat or standing tickets) of an order in a snapshot. Returns false if it is
- * malformed. */
 bool place_get(struct reader *r, struct place *p)
 {
     p->event = get_u32(r);
@@ -221,9 +204,8 @@ bool place_get(struct reader *r, struct place *p)
 
 /* ---- Results ---- */
 
-/* Appends a stored request result as a snapshot item. r->key is a hash of the user and the request
- * ID, and r->args is a hash of the request's arguments. r->serial identifies up to two affected
- * orders. */
+/* r->key is a hash of the user and the request ID, and r->args is a hash of the request's
+ * arguments. r->serial identifies up to two affected orders. */
 void item_put_result(struct buf *out, const struct result_entry *r)
 {
     buf_put_u8(out, ITEM_RESULT);
@@ -239,9 +221,6 @@ void item_put_result(struct buf *out, const struct result_entry *r)
     buf_put_varint(out, r->serial[1]);
 }
 
-/* Decodes a stored request result from a snapshot. The caller has already read the item's type
- * byte. Returns false if the item is malformed. out->key is a hash of the user and the request ID.
- * out->args is a hash of the arguments. out->serial identifies up to two affected orders. */
 bool item_get_result(struct reader *r, struct result_entry *out)
 {
     memset(out, 0, sizeof *out);

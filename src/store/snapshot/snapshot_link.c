@@ -60,7 +60,6 @@ static int load_policy(struct store_loader *l, struct reader *head, struct error
     return 0;
 }
 
-/* Adds the chart or policy that has just been read from the snapshot to the store. */
 int loader_add_blob(struct store_loader *l, struct error *e)
 {
     struct reader head;
@@ -70,7 +69,6 @@ int loader_add_blob(struct store_loader *l, struct error *e)
 
 /* ---- Events ---- */
 
-/* Validates an event from the snapshot, and adds it to the store. */
 static int link_event(struct store_loader *l, const struct event_item *it, struct error *e)
 {
     struct store *s = l->store;
@@ -273,8 +271,6 @@ static void sort_orders(struct store_loader *l)
     }
 }
 
-/* Finishes loading a snapshot. It adds the buffered events, blocked seats and orders to the store,
- * and verifies the digest and all invariants. */
 int loader_link(struct store_loader *l, struct error *e)
 {
     struct store *s = l->store;

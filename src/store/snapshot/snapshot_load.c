@@ -19,13 +19,11 @@
 #define BLOCK_PREFIX_BYTES   5 /* A block's type (1 byte) and the length of its data (4 bytes). */
 #define BLOCK_CHECKSUM_BYTES 8
 
-/* Reports a damaged snapshot in `e`, and returns ERR_CORRUPT. `what` describes the damage. */
 int loader_corrupt(struct error *e, const char *what)
 {
     return error_set(e, ERR_CORRUPT, "snapshot: %s", what);
 }
 
-/* Creates a loader that builds a new store from a snapshot. Returns NULL if memory runs out. */
 struct store_loader *store_load_begin(void)
 {
     struct store_loader *l = mem_zalloc(sizeof *l);
@@ -36,7 +34,6 @@ struct store_loader *store_load_begin(void)
     return l;
 }
 
-/* Frees the loader and its partly built store. `l` may be NULL. */
 void store_load_abort(struct store_loader *l)
 {
     if (l == NULL) {
@@ -56,7 +53,6 @@ void store_load_abort(struct store_loader *l)
 
 /* ---- Items ---- */
 
-/* Decodes an interned name, and adds it to the store. */
 static int load_name(struct store_loader *l, struct reader *r, struct error *e)
 {
     struct store *s = l->store;
@@ -90,7 +86,6 @@ static int load_record(struct store_loader *l, struct reader *r, struct error *e
     return 0;
 }
 
-/* Decodes a key-value entry, and adds it to the store. */
 static int load_kv(struct store_loader *l, struct reader *r, struct error *e)
 {
     struct store *s = l->store;
@@ -107,7 +102,6 @@ static int load_kv(struct store_loader *l, struct reader *r, struct error *e)
     return 0;
 }
 
-/* Decodes a stored request result, and adds it to the store. */
 static int load_result(struct store_loader *l, struct reader *r, struct error *e)
 {
     struct store *s = l->store;
@@ -219,7 +213,6 @@ static int load_order(struct store_loader *l, struct reader *r, struct error *e)
     return stage_order(l, o, item.serial, e);
 }
 
-/* Loads each object in a BLOCK_ITEMS block. */
 static int load_items(struct store_loader *l, struct reader *r, struct error *e)
 {
     int rc = 0;
@@ -379,7 +372,6 @@ static int consume_block(struct store_loader *l, const uint8_t *p, size_t len, s
     return load_block(l, type, &block, e);
 }
 
-/* Passes the next bytes of a snapshot to the loader, which buffers any incomplete block. */
 int store_load_feed(struct store_loader *l, const void *data, size_t len, struct error *e)
 {
     buf_put(&l->input, data, len);
@@ -399,9 +391,6 @@ int store_load_feed(struct store_loader *l, const void *data, size_t len, struct
     return rc;
 }
 
-/* Finishes loading a snapshot, and sets *out to the new store. If the input was complete,
- * loader_link() adds the buffered objects to the store and verifies the result. The loader is
- * freed, even on error. */
 int store_load_end(struct store_loader *l, struct store **out, struct error *e)
 {
     int rc = l->ended && l->input.len == 0
@@ -415,8 +404,8 @@ int store_load_end(struct store_loader *l, struct store **out, struct error *e)
     return rc;
 }
 
-/* Reads a snapshot's time, index and digest for the header of a backup. Only the small META block
- * at the start is read and verified. The rest is verified when the snapshot is loaded. */
+/* Only the small META block at the start is read and verified. The rest is verified when the
+ * snapshot is loaded. */
 int store_snapshot_peek(const void *data, size_t len, struct store_snapshot_facts *out,
                         struct error *e)
 {

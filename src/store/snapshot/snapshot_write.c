@@ -147,8 +147,6 @@ static void write_order(struct snapshot *n, uint32_t slot)
     }
 }
 
-/* Writes the order in `slot` to the snapshot in progress, unless that has already been done. Call
- * it before the order changes. */
 void snapshot_before_order(struct store *s, uint32_t slot)
 {
     struct snapshot *n = s->snapshot;
@@ -158,8 +156,6 @@ void snapshot_before_order(struct store *s, uint32_t slot)
     }
 }
 
-/* Writes an event's settings to the snapshot in progress, unless that has already been done. Call
- * it before the settings change. */
 void snapshot_before_event(struct store *s, struct event_object *ev)
 {
     struct snapshot *n = s->snapshot;
@@ -188,8 +184,6 @@ static bool write_blocked(struct snapshot *n, struct event_object *ev, uint32_t 
     return end < seats;
 }
 
-/* Writes an event's blocked seats to the snapshot in progress, skipping any that are already
- * written. Call this function before a seat of the event is blocked or unblocked. */
 void snapshot_before_blocked_seats(struct store *s, struct event_object *ev)
 {
     struct snapshot *n = s->snapshot;
@@ -205,9 +199,6 @@ void snapshot_before_blocked_seats(struct store *s, struct event_object *ev)
     }
 }
 
-/* Call this before a key-value entry changes. `old` is the current entry and `fresh` is its
- * replacement. Either may be NULL. The snapshot in progress writes `old` now, and will skip
- * `fresh`. */
 void snapshot_before_kv(struct store *s, struct kv_node *old, struct kv_node *fresh)
 {
     struct snapshot *n = s->snapshot;
@@ -223,8 +214,6 @@ void snapshot_before_kv(struct store *s, struct kv_node *old, struct kv_node *fr
     }
 }
 
-/* Returns the position of the next stored request outcome that the snapshot must write. Returns
- * UINT64_MAX if no snapshot is in progress, or if all outcomes have been written. */
 uint64_t snapshot_results_keep(const struct store *s)
 {
     return s->snapshot != NULL ? s->snapshot->result : UINT64_MAX;
@@ -266,13 +255,11 @@ static void write_in_flight_objects(struct store *s)
     for (unsigned i = 0; i < s->groups_len; i++) {
         const struct undo_group *g = group_nth(s, i);
         for (size_t k = 0; k < g->len; k++) {
-            /* Write the object that this undo record refers to, unless it is already written. */
             snapshot_barrier(s, &g->records[k]);
         }
     }
 }
 
-/* Writes all cluster records (the named values in the tree store->blobs) to the snapshot. */
 static void write_records(struct snapshot *n)
 {
     for (struct tree_node *b = tree_after(n->store->blobs, SPAN_EMPTY, /* equal= */ true);
@@ -291,7 +278,6 @@ static bool start_snapshot(struct snapshot *n)
     n->epoch = ++s->snapshot_epoch;
     n->meta = (struct snapshot_meta){ s->time_ms, s->index, s->next_serial, store_digest(s),
                                       s->next_event };
-    /* Record where the scan of each kind of object starts and ends. */
     n->names_end = s->names_len;
     n->name = n->slot = n->event = 1; /* Names, order slots and events are numbered from 1. */
     n->result = s->results.head;
@@ -317,8 +303,6 @@ static bool start_snapshot(struct snapshot *n)
     return !n->failed;
 }
 
-/* Starts a snapshot of the committed state. Returns ERR_BUSY if another snapshot is being
- * written. */
 int store_snapshot_begin(struct store *s, struct snapshot **out, struct error *e)
 {
     ASSERT(!s->rewound && !s->tx_open);
@@ -330,7 +314,6 @@ int store_snapshot_begin(struct store *s, struct snapshot **out, struct error *e
         return no_memory(e);
     }
     n->store = s;
-    /* Revert the uncommitted changes while the snapshot starts, and then apply them again. */
     store_rewind(s);
     bool ok = start_snapshot(n);
     store_replay(s);
@@ -342,8 +325,6 @@ int store_snapshot_begin(struct store *s, struct snapshot **out, struct error *e
     return 0;
 }
 
-/* Frees a snapshot that was being written, whether or not it is complete, and releases the objects
- * that it kept alive. */
 void store_snapshot_end(struct snapshot *n)
 {
     struct store *s = n->store;
@@ -566,7 +547,6 @@ static void step_end(struct snapshot *n)
     n->phase++;
 }
 
-/* Does a bounded amount of work for the snapshot's current phase. */
 static void write_step(struct snapshot *n)
 {
     switch (n->phase) {
@@ -583,8 +563,6 @@ static void write_step(struct snapshot *n)
     }
 }
 
-/* Continues writing a snapshot for a bounded time, and appends the next part to `out`. That part
- * has a size of at most `bytes`. Sets *done once the whole snapshot has been returned. */
 int store_snapshot_next(struct snapshot *n, size_t bytes, struct buf *out, bool *done,
                         struct error *e)
 {

@@ -16,7 +16,6 @@ static uint32_t *link_of(const struct pool *p, uint32_t n)
     return (uint32_t *)(void *)((uint8_t *)pool_at(p, n) + p->size - sizeof(uint32_t));
 }
 
-/* Initializes an empty pool of elements of `size` bytes. Elements are numbered from 1. */
 void pool_init(struct pool *p, struct slab *memory, size_t size)
 {
     memset(p, 0, sizeof *p);
@@ -25,7 +24,6 @@ void pool_init(struct pool *p, struct slab *memory, size_t size)
     p->next = 1;
 }
 
-/* Frees all pages of the pool. */
 void pool_close(struct pool *p)
 {
     for (uint32_t i = 0; i < p->pages_len; i++) {
@@ -61,8 +59,6 @@ static bool add_page(struct pool *p)
     return true;
 }
 
-/* Adds pages until the pool has at least `count` unused elements. Returns false if out of
- * memory. */
 bool pool_reserve(struct pool *p, uint32_t count)
 {
     while (true) {
@@ -78,10 +74,9 @@ bool pool_reserve(struct pool *p, uint32_t count)
     }
 }
 
-/* Allocates a zeroed element and returns its number. Call pool_reserve() first. */
 uint32_t pool_get(struct pool *p)
 {
-    if (p->first != 0) { /* Reuse the first element of the free list. */
+    if (p->first != 0) {
         uint32_t n = p->first;
         p->first = *link_of(p, n);
         *link_of(p, n) = 0;
@@ -92,7 +87,6 @@ uint32_t pool_get(struct pool *p)
     return p->next++;
 }
 
-/* Zeroes element `n` and returns it to the pool's free list. */
 void pool_put(struct pool *p, uint32_t n)
 {
     memset(pool_at(p, n), 0, p->size);

@@ -66,9 +66,7 @@ static bool add_chunk(struct slab *m, size_t class)
     return true;
 }
 
-/* Allocates a block from the free list of its size class, or from the newest chunk if that list is
- * empty. Large blocks come from the heap, as do all blocks under AddressSanitizer (SLAB_DIRECT).
- * Returns NULL if out of memory. */
+/* Large blocks come from the heap, as do all blocks under AddressSanitizer (SLAB_DIRECT). */
 void *slab_alloc(struct slab *m, size_t bytes)
 {
     if (SLAB_DIRECT || bytes > SLAB_MAX) {
@@ -95,8 +93,6 @@ void *slab_alloc(struct slab *m, size_t bytes)
     return p;
 }
 
-/* Allocates a large, aligned block from the heap, and counts its bytes in the slab's total. Returns
- * NULL if out of memory. */
 void *slab_alloc_aligned(struct slab *m, size_t align, size_t bytes)
 {
     ASSERT(bytes > SLAB_MAX);
@@ -105,8 +101,6 @@ void *slab_alloc_aligned(struct slab *m, size_t align, size_t bytes)
     return p;
 }
 
-/* Frees a block, which may be NULL. `bytes` must be the size that it was allocated with. Large
- * blocks go back to the heap, as do all blocks under AddressSanitizer (SLAB_DIRECT). */
 void slab_free(struct slab *m, void *p, size_t bytes)
 {
     if (p == NULL) {
@@ -123,7 +117,6 @@ void slab_free(struct slab *m, void *p, size_t bytes)
     m->free[class] = p;
 }
 
-/* Frees all chunks of the allocator. */
 void slab_close(struct slab *m)
 {
     for (struct slab_chunk *c = m->chunks, *next; c != NULL; c = next) {

@@ -87,10 +87,6 @@ static bool add_page(struct table *t)
     return true;
 }
 
-/* Initializes a hash table that stores the nonzero numbers by which the caller identifies its
- * elements. The table grows when the average number of elements per bucket exceeds `load`. Given
- * `arg` and an element's number, `hash` returns the element's hash, and `next` returns the address
- * of its link to the next element in an overflow chain. Returns false if memory runs out. */
 bool table_init(struct table *t, struct slab *memory, uint32_t load,
                 uint64_t (*hash)(const void *, uint32_t), uint32_t *(*next)(const void *, uint32_t),
                 const void *arg)
@@ -104,8 +100,6 @@ bool table_init(struct table *t, struct slab *memory, uint32_t load,
     return add_page(t);
 }
 
-/* Frees the hash table's buckets, but not its elements. The table may be all zeros because it was
- * never initialized. Its `memory` is then NULL. */
 void table_close(struct table *t)
 {
     for (uint32_t i = 0; i < t->pages_len; i++) {
@@ -136,7 +130,6 @@ static uint32_t matching_slots(const struct table_bucket *b, uint32_t hash)
     return slots & ((1u << b->used) - 1);
 }
 
-/* Starts a lookup of the elements that may have this hash. table_next() returns them. */
 struct table_search table_search(const struct table *t, uint64_t hash)
 {
     const struct table_bucket *b = bucket_of(t, (uint32_t)hash);
@@ -148,7 +141,6 @@ struct table_search table_search(const struct table *t, uint64_t hash)
                                   .chained = (b->marks & mark_of((uint32_t)hash)) ? b->chain : 0 };
 }
 
-/* Returns the next candidate of a lookup, or 0 at the end. The caller must compare the keys. */
 uint32_t table_next(struct table_search *q)
 {
     if (q->slots != 0) {
@@ -165,7 +157,6 @@ uint32_t table_next(struct table_search *q)
     return n;
 }
 
-/* Adds the bucket for `hash` to the addresses to prefetch into the CPU cache. */
 void table_prefetch(const struct table *t, uint64_t hash, struct prefetch *list)
 {
     const struct table_bucket *b = bucket_of(t, (uint32_t)hash);
@@ -227,16 +218,12 @@ static bool add_bucket(struct table *t)
     return true;
 }
 
-/* Grows the table to the right size for `count` elements, as far as memory allows. Call it before
- * inserting the elements, because growing a table is cheapest while the table is empty. */
 void table_reserve(struct table *t, uint32_t count)
 {
     while (count > (uint64_t)t->buckets * t->load && add_bucket(t)) {
     }
 }
 
-/* Inserts an element into the hash table. `n` is the element's number, and must not be 0. The
- * insertion always succeeds, even if there is no memory for another bucket. */
 void table_insert(struct table *t, uint64_t hash, uint32_t n)
 {
     ASSERT(n != 0);
@@ -263,7 +250,6 @@ static void remove_chained(const struct table *t, struct table_bucket *b, uint32
     }
 }
 
-/* Removes the element number `n`, which must be in the table. */
 void table_remove(struct table *t, uint64_t hash, uint32_t n)
 {
     struct table_bucket *b = bucket_of(t, (uint32_t)hash);

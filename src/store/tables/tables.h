@@ -28,9 +28,10 @@ struct slab {
 /* Allocates a block, or returns NULL if out of memory. Small blocks come from per-size free lists
  * and have no header. */
 void *slab_alloc(struct slab *m, size_t bytes);
-/* Allocates an aligned block. `bytes` must exceed SLAB_MAX and be a multiple of `align`. */
+/* Allocates an aligned block. `bytes` must exceed SLAB_MAX and be a multiple of `align`. Returns
+ * NULL if out of memory. */
 void *slab_alloc_aligned(struct slab *m, size_t align, size_t bytes);
-/* Frees a block. `bytes` must be the size that it was allocated with. */
+/* Frees a block, which may be NULL. `bytes` must be the size that it was allocated with. */
 void slab_free(struct slab *m, void *p, size_t bytes);
 void slab_close(struct slab *m);
 
@@ -50,12 +51,14 @@ struct pool {
     struct slab *memory;
 };
 
+/* Initializes an empty pool of elements of `size` bytes. Elements are numbered from 1. */
 void pool_init(struct pool *p, struct slab *memory, size_t size);
 void pool_close(struct pool *p);
 /* Ensures that the next `count` calls of pool_get() succeed. Returns false if out of memory. */
 bool pool_reserve(struct pool *p, uint32_t count);
 /* Allocates a zeroed element and returns its number. Call pool_reserve() first. */
 uint32_t pool_get(struct pool *p);
+/* Zeroes element `n` and returns it to the pool's free list. */
 void pool_put(struct pool *p, uint32_t n);
 static inline void *pool_at(const struct pool *p, uint32_t n)
 {
@@ -91,15 +94,28 @@ struct table_search {
     uint32_t chained; /* Next element in the bucket's overflow chain, or 0. */
 };
 
+/* Initializes a hash table that stores the nonzero numbers by which the caller identifies its
+ * elements. The table grows when the average number of elements per bucket exceeds `load`. Given
+ * `arg` and an element's number, `hash` returns the element's hash, and `next` returns the address
+ * of its link to the next element in an overflow chain. Returns false if memory runs out. */
 bool table_init(struct table *t, struct slab *memory, uint32_t load,
                 uint64_t (*hash)(const void *, uint32_t), uint32_t *(*next)(const void *, uint32_t),
                 const void *arg);
+/* Frees the hash table's buckets, but not its elements. The table may be all zeros because it was
+ * never initialized. Its `memory` is then NULL. */
 void table_close(struct table *t);
+/* Starts a lookup of the elements that may have this hash. table_next() returns them. */
 struct table_search table_search(const struct table *t, uint64_t hash);
-uint32_t table_next(struct table_search *q); /* Returns the next candidate, or 0 at the end. */
+/* Returns the next candidate of a lookup, or 0 at the end. The caller must compare the keys. */
+uint32_t table_next(struct table_search *q);
+/* Grows the table to the right size for `count` elements, as far as memory allows. Call it before
+ * inserting the elements, because growing a table is cheapest while the table is empty. */
 void table_reserve(struct table *t, uint32_t count);
 void table_prefetch(const struct table *t, uint64_t hash, struct prefetch *list);
+/* Inserts an element into the hash table. `n` is the element's number, and must not be 0. The
+ * insertion always succeeds, even if there is no memory for another bucket. */
 void table_insert(struct table *t, uint64_t hash, uint32_t n);
+/* Removes the element number `n`, which must be in the table. */
 void table_remove(struct table *t, uint64_t hash, uint32_t n);
 
 /* ---- Search tree (treap) with keys in bytewise order (tree.c) ---- */
@@ -113,9 +129,11 @@ struct tree_node {
 
 /* Inserts a node, whose key must not be in the tree yet. */
 void tree_insert(struct tree_node **root, struct tree_node *n);
+/* Unlinks a node, which must be in the tree, without freeing it. */
 void tree_remove(struct tree_node **root, struct tree_node *n);
 /* Puts `to` in the place of `from`, which must be in the tree and have the same key. */
 void tree_replace(struct tree_node **root, struct tree_node *from, struct tree_node *to);
+/* Returns the node with this key, or NULL. */
 struct tree_node *tree_find(struct tree_node *root, struct span key);
 /* The maximum number of keys for tree_prefetch(), which loads the tree nodes on their search paths
  * into the CPU cache. A search in a large tree has a cache miss at each of about twenty levels.
@@ -128,6 +146,7 @@ struct tree_node *tree_after(struct tree_node *root, struct span after, bool equ
 /* Finds the first node whose key is not less than `from`, and returns the node `skip` positions
  * after it, or NULL if there is none. It takes logarithmic time. */
 struct tree_node *tree_skip(struct tree_node *root, struct span from, uint64_t skip);
+/* Compares two keys bytewise and returns a negative, zero or positive value. */
 int span_compare(struct span a, struct span b);
 
 #endif

@@ -20,9 +20,8 @@ static uint64_t load_big_endian(const char *text)
     return be64toh(word);
 }
 
-/* Compares two keys bytewise and returns a negative, zero or positive value. It compares eight
- * bytes at a time inline, because keys are short and calls to memcmp() took half the time of a
- * search. */
+/* It compares eight bytes at a time inline, because keys are short and calls to memcmp() took half
+ * the time of a search. */
 int span_compare(struct span a, struct span b)
 {
     size_t n = a.len < b.len ? a.len : b.len, at = 0;
@@ -87,10 +86,10 @@ static uint32_t recount_edge(struct tree_node *t, bool right)
     return total;
 }
 
-/* Inserts the node `n` into the search tree. Each node has a rank, which is the hash of its key,
- * and higher ranks are nearer to the root (a treap). `n` replaces the first subtree on its search
- * path whose root has a lower rank. The smaller keys of that subtree become the left child of `n`,
- * and the larger keys the right child. */
+/* Each node has a rank, which is the hash of its key, and higher ranks are nearer to the root (a
+ * treap). `n` replaces the first subtree on its search path whose root has a lower rank. The
+ * smaller keys of that subtree become the left child of `n`, and the larger keys the right
+ * child. */
 void tree_insert(struct tree_node **root, struct tree_node *n)
 {
     n->rank = (uint32_t)(hash64(n->key.data, n->key.len) >> 32);
@@ -107,7 +106,6 @@ void tree_insert(struct tree_node **root, struct tree_node *n)
         1 + recount_edge(n->left, /* right= */ true) + recount_edge(n->right, /* right= */ false);
 }
 
-/* Unlinks a node, which must be in the tree, without freeing it. */
 void tree_remove(struct tree_node **root, struct tree_node *n)
 {
     while (*root != n) {
@@ -135,7 +133,6 @@ void tree_remove(struct tree_node **root, struct tree_node *n)
     n->left = n->right = NULL;
 }
 
-/* Puts the node `to` in the place of `from`, which must be in the tree and have the same key. */
 void tree_replace(struct tree_node **root, struct tree_node *from, struct tree_node *to)
 {
     while (*root != from) {
@@ -151,7 +148,6 @@ void tree_replace(struct tree_node **root, struct tree_node *from, struct tree_n
     from->left = from->right = NULL;
 }
 
-/* Returns the node with this key, or NULL. */
 struct tree_node *tree_find(struct tree_node *root, struct span key)
 {
     while (root != NULL) {
@@ -164,8 +160,6 @@ struct tree_node *tree_find(struct tree_node *root, struct span key)
     return NULL;
 }
 
-/* Prefetches the search paths of several keys into the CPU cache. The paths are followed together,
- * so that their cache misses overlap. */
 void tree_prefetch(const struct tree_node *root, const struct span *keys, size_t count)
 {
     struct {
@@ -203,8 +197,6 @@ void tree_prefetch(const struct tree_node *root, const struct span *keys, size_t
     }
 }
 
-/* Returns the first node whose key is greater than `after`, or NULL if there is none. If `equal` is
- * true, an equal key also matches. */
 struct tree_node *tree_after(struct tree_node *root, struct span after, bool equal)
 {
     struct tree_node *best = NULL;
@@ -220,8 +212,6 @@ struct tree_node *tree_after(struct tree_node *root, struct span after, bool equ
     return best;
 }
 
-/* Finds the first key that is not less than `from`, advances by `skip` nodes, and returns the node
- * there, or NULL. */
 struct tree_node *tree_skip(struct tree_node *root, struct span from, uint64_t skip)
 {
     /* The wanted node's position in key order is `skip` plus the number of keys that are less than

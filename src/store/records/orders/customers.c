@@ -41,7 +41,6 @@ static uint64_t customer_hash_of(const void *arg, uint32_t n) { return ref_at(ar
 
 static uint32_t *customer_chain(const void *arg, uint32_t n) { return &ref_at(arg, n)->chain; }
 
-/* Creates the store's pools and hash tables for customers. Returns false if memory runs out. */
 bool customers_init(struct store *s)
 {
     pool_init(&s->pairs, &s->slab, sizeof(struct pair));
@@ -72,20 +71,16 @@ static size_t customer_bytes(size_t id_len) { return offsetof(struct customer, i
 
 static uint64_t id_hash(struct span id) { return hash64_seed(id.data, id.len, SEED_CUSTOMER); }
 
-/* Adds the hash bucket of a customer ID to the addresses to prefetch into the CPU cache. */
 void store_prefetch_customer(const struct store *s, struct span id, struct prefetch *list)
 {
     table_prefetch(&s->customer_table, id_hash(id), list);
 }
 
-/* Returns the customer with this ID, or NULL. */
 struct customer *customer_find(const struct store *s, struct span id)
 {
     return find_hashed(s, id, id_hash(id));
 }
 
-/* Finds or creates the customer with this ID, and returns a new reference to it, or NULL if out of
- * memory. */
 struct customer *customer_intern(struct store *s, struct span id)
 {
     uint64_t hash = id_hash(id);
@@ -112,8 +107,6 @@ struct customer *customer_intern(struct store *s, struct span id)
     return c;
 }
 
-/* Releases a reference to a customer. If that was the last reference, the customer is removed from
- * the store and freed. */
 void customer_unref(struct store *s, struct customer *c)
 {
     if (--c->refs > 0) {
@@ -125,8 +118,6 @@ void customer_unref(struct store *s, struct customer *c)
     slab_free(&s->slab, c, customer_bytes(c->len));
 }
 
-/* Looks up the counter of a customer's held and booked tickets for an event. Returns its index in
- * s->pairs, or 0 if there is none. */
 uint32_t pair_number(const struct store *s, uint32_t event, uint32_t customer)
 {
     struct table_search q = table_search(&s->pair_table, pair_key(event, customer));
@@ -149,10 +140,8 @@ static struct customer_use pair_use(const struct store *s, uint32_t event, uint3
     return p != NULL ? (struct customer_use){ p->held, p->booked } : (struct customer_use){ 0, 0 };
 }
 
-/* Adds the number `places`, which may be negative, to a customer's booked or held count at an
- * event. Both counts are in one element of the pool s->pairs. The element is created if it is
- * missing, so the caller must have reserved space in the pool. It is removed when both counts are
- * 0. */
+/* Both counts are in one element of the pool s->pairs. The element is created if it is missing, so
+ * the caller must have reserved space in the pool. It is removed when both counts are 0. */
 void pair_add(struct store *s, uint32_t event, uint32_t customer, bool booked, int64_t places)
 {
     uint32_t n = pair_number(s, event, customer);
@@ -172,9 +161,8 @@ void pair_add(struct store *s, uint32_t event, uint32_t customer, bool booked, i
     }
 }
 
-/* Adds `places`, a number of tickets that may be negative, to a customer's booked or held count for
- * an event. The first event for which the customer gets tickets becomes c->home. The counts for
- * that event are stored in the customer, and the counts for other events in s->pairs. */
+/* The first event for which the customer gets tickets becomes c->home. The counts for that event
+ * are stored in the customer, and the counts for other events in s->pairs. */
 void customer_add_places(struct store *s, struct customer *c, uint32_t event, bool booked,
                          int64_t places)
 {
@@ -189,7 +177,6 @@ void customer_add_places(struct store *s, struct customer *c, uint32_t event, bo
     *count = (uint32_t)((int64_t)*count + places);
 }
 
-/* Counts an event's held and booked tickets that have the ticket type `type`. */
 struct customer_use store_tickets(const struct store *s, const struct event *ev, struct span type)
 {
     uint32_t type_id = type.len > 0 ? name_find(s, type) : 0;
@@ -199,8 +186,6 @@ struct customer_use store_tickets(const struct store *s, const struct event *ev,
                         : (struct customer_use){ 0, 0 };
 }
 
-/* Counts a customer's held and booked tickets for an event. If `category` is not -1, only the
- * tickets in that category are counted. */
 struct customer_use store_customer(const struct store *s, const struct event *ev,
                                    struct span customer, int category)
 {

@@ -90,8 +90,6 @@ static void read_row(struct reader *r, const struct order_field_def *def, struct
     r->failed |= present != 0;
 }
 
-/* Decodes the first record of the encoded order field `*value`, and advances `*value` past that
- * record. Returns false if there is none. */
 bool order_row_next(enum order_field tag, struct span *value, struct order_row *row)
 {
     struct reader r = reader_of(*value);
@@ -100,8 +98,6 @@ bool order_row_next(enum order_field tag, struct span *value, struct order_row *
     return !r.failed;
 }
 
-/* Encodes one record ("row") of the order field `tag`, such as one charge: a bit mask of the
- * columns that are not zero or empty, followed by their values. */
 void order_row_put(struct buf *out, enum order_field tag, const struct order_row *row)
 {
     const struct order_column *columns = definitions[tag].columns;
@@ -122,8 +118,6 @@ void order_row_put(struct buf *out, enum order_field tag, const struct order_row
     }
 }
 
-/* Appends one record (row) of an order field as a JSON object. Empty and zero columns are omitted,
- * except for those of the type COLUMN_INT. */
 void order_row_put_json(struct buf *out, enum order_field tag, const struct order_row *row)
 {
     const struct order_column *columns = definitions[tag].columns;
@@ -141,7 +135,6 @@ void order_row_put_json(struct buf *out, enum order_field tag, const struct orde
     buf_put_u8(out, '}');
 }
 
-/* Appends the records of an order field, such as its charges, as a JSON array. */
 void order_list_put_json(struct buf *out, enum order_field tag, struct span value)
 {
     struct order_row row;
@@ -155,7 +148,6 @@ void order_list_put_json(struct buf *out, enum order_field tag, struct span valu
 
 /* ---- Fields with one record per ticket ---- */
 
-/* Returns the total number of tickets in a list of seats and standing tickets. */
 uint32_t places_tickets(const struct place *places, uint32_t count)
 {
     uint32_t tickets = 0;
@@ -165,8 +157,6 @@ uint32_t places_tickets(const struct place *places, uint32_t count)
     return tickets;
 }
 
-/* Expands a per-ticket order field into one encoded record (row) per ticket. The field stores runs:
- * a count of consecutive tickets, followed by the row that they share. */
 void order_tickets_read(struct span value, struct span *rows, uint32_t tickets)
 {
     struct reader r = reader_of(value);
@@ -182,9 +172,6 @@ void order_tickets_read(struct span value, struct span *rows, uint32_t tickets)
     }
 }
 
-/* Returns the encoded record (row) of ticket number `ticket` from a per-ticket order field, or an
- * empty span if the ticket has none. The field is run-length encoded: each run is a count of
- * consecutive tickets, followed by the row that they share. */
 struct span order_ticket_row(struct span value, uint32_t ticket)
 {
     struct reader r = reader_of(value);
@@ -198,9 +185,8 @@ struct span order_ticket_row(struct span value, uint32_t ticket)
     return SPAN_EMPTY;
 }
 
-/* Appends the data of an order's tickets to `out`, with run-length encoding. rows[i] is the data of
- * ticket i. Each run is a count of consecutive tickets, followed by the data that they share.
- * Trailing tickets without data are omitted. */
+/* Each run is a count of consecutive tickets, followed by the data that they share. Trailing
+ * tickets without data are omitted. */
 void order_tickets_put(struct buf *out, const struct span *rows, uint32_t tickets)
 {
     while (tickets > 0 && rows[tickets - 1].len == 0) {
@@ -231,8 +217,6 @@ static unsigned next_field(struct reader *r, struct span *value)
     return r->failed ? ORDER_FIELDS_END : tag;
 }
 
-/* Returns the value of the field `tag` in an order's encoded fields, or an empty span if it is
- * absent. */
 struct span order_fields_find(struct span fields, enum order_field tag)
 {
     struct reader r = reader_of(fields);
@@ -283,8 +267,6 @@ static bool is_value(const struct order_field_def *def, struct span value)
                                        : are_rows(def, value, /* many= */ def->shape == SHAPE_LIST);
 }
 
-/* Returns whether the bytes encode known order fields in ascending order of tags, and fit in
- * ORDER_FIELDS_BYTES_MAX. Empty values are allowed only if `patch` is true. */
 bool order_fields_valid(struct span fields, bool patch)
 {
     struct reader r = reader_of(fields);
@@ -300,8 +282,6 @@ bool order_fields_valid(struct span fields, bool patch)
     return !r.failed && fields.len <= ORDER_FIELDS_BYTES_MAX;
 }
 
-/* Appends an order field's tag and a placeholder for its length. Returns the offset of the value,
- * which order_field_end() needs. */
 size_t order_field_begin(struct buf *out, enum order_field tag)
 {
     buf_put_u8(out, (uint8_t)tag);
@@ -309,8 +289,8 @@ size_t order_field_begin(struct buf *out, enum order_field tag)
     return out->len;
 }
 
-/* Completes an encoded order field whose value begins at offset `start`, by writing the value's
- * length in front of it. The value's bytes are shifted if the length needs more than one byte. */
+/* Writes the value's length in front of it. The value's bytes are shifted if the length needs more
+ * than one byte. */
 void order_field_end(struct buf *out, size_t start)
 {
     /* The length is a varint with 7 bits per byte. order_field_begin() reserved one byte for it,
@@ -332,8 +312,6 @@ void order_field_end(struct buf *out, size_t start)
     }
 }
 
-/* Appends an order's encoded `fields` with the update `patch` applied. A field in the patch
- * replaces the old field, or deletes it if the new value is empty. */
 void order_fields_merge(struct buf *out, struct span fields, struct span patch)
 {
     struct reader old = reader_of(fields), new = reader_of(patch);

@@ -23,7 +23,6 @@ struct list {
     enum { LIST_OF_EVENT, LIST_OF_CUSTOMER, LIST_OF_ALL } kind;
 };
 
-/* Returns the field of an order record that links to the next order in the list `l`. */
 static uint32_t *next_link(const struct list *l, struct order_record *r)
 {
     if (l->kind == LIST_OF_ALL) {
@@ -32,7 +31,6 @@ static uint32_t *next_link(const struct list *l, struct order_record *r)
     return l->kind == LIST_OF_EVENT ? &r->event_next : &r->customer_next;
 }
 
-/* Returns the field of an order record that links to the previous order in the list `l`. */
 static uint32_t *previous_link(const struct list *l, struct order_record *r)
 {
     if (l->kind == LIST_OF_ALL) {
@@ -49,14 +47,12 @@ static struct list event_list(const struct store *s, const struct order *o)
     return (struct list){ ev ? &ev->first : NULL, ev ? &ev->last : NULL, LIST_OF_EVENT };
 }
 
-/* Returns the linked list of all orders of this order's customer. */
 static struct list customer_list(const struct order *o)
 {
     struct customer *c = customer_of(o);
     return (struct list){ &c->first, &c->last, LIST_OF_CUSTOMER };
 }
 
-/* Returns the linked list of all orders. */
 static struct list list_of_all(struct store *s)
 {
     return (struct list){ &s->order_first, &s->order_last, LIST_OF_ALL };
@@ -135,9 +131,6 @@ static bool is_first_of_extra_event(const struct order *o, uint32_t i)
     return true;
 }
 
-/* Returns the position in the sorted array ev->extra for an order with this serial number. An order
- * can span several events. It is listed in `extra` for each of those events, except the event of
- * its first ticket. */
 uint32_t extra_position(const struct store *s, const struct event_object *ev, uint64_t serial)
 {
     uint32_t low = 0, high = ev->extra_len;
@@ -177,9 +170,6 @@ static void update_extra_arrays(struct store *s, uint32_t slot, const struct ord
     }
 }
 
-/* Reserves space for the order `to` in the `extra` arrays of its events. If an order has several
- * events, each event except the first stores the order in that array. Returns false if out of
- * memory. */
 bool lists_reserve(struct store *s, const struct order *to)
 {
     for (uint32_t i = 1; i < to->places_count; i++) {
@@ -205,9 +195,6 @@ bool lists_reserve(struct store *s, const struct order *to)
 
 /* ---- Adding, removing and moving orders ---- */
 
-/* Adds an order to its event's list, its customer's list and the list of all orders. If `first` is
- * true, the order is new. Otherwise an undo or a replay is restoring the order, and the order gets
- * its old position in each list. */
 void lists_add(struct store *s, uint32_t slot, const struct order *o, bool first)
 {
     struct list by_event = event_list(s, o), by_customer = customer_list(o), all = list_of_all(s);
@@ -223,8 +210,6 @@ void lists_add(struct store *s, uint32_t slot, const struct order *o, bool first
     update_extra_arrays(s, slot, o, /* add= */ true);
 }
 
-/* Removes an order from its events' order lists, from its customer's order list, and from the list
- * of all orders. */
 void lists_remove(struct store *s, uint32_t slot, const struct order *o)
 {
     struct list by_event = event_list(s, o), by_customer = customer_list(o), all = list_of_all(s);
@@ -240,8 +225,6 @@ static uint32_t first_event(const struct order *o)
     return o->places_count > 0 ? o->places[0].event : 0;
 }
 
-/* Updates an order's position in the per-customer and per-event lists after the order has changed.
- * `from` is its old version and `to` is its new version. */
 void lists_move(struct store *s, uint32_t slot, const struct order *from, const struct order *to)
 {
     if (from->customer != to->customer) {
@@ -258,10 +241,9 @@ void lists_move(struct store *s, uint32_t slot, const struct order *from, const 
     update_extra_arrays(s, slot, to, /* add= */ true);
 }
 
-/* Repairs the linked list of an event's orders after the event's removal has been undone. While the
- * event was removed, EFFECT_REINSTATE may have moved an order to another event. Such an order has
- * lost its links, so its `event_next` is 0. This function finds the order's successor by walking
- * the list of all orders. It also rebuilds the backward links. */
+/* While the event was removed, EFFECT_REINSTATE may have moved an order to another event. Such an
+ * order has lost its links, so its `event_next` is 0. This function finds the order's successor by
+ * walking the list of all orders. It also rebuilds the backward links. */
 void lists_repair(struct store *s, struct event_object *ev)
 {
     for (uint32_t slot = ev->first; slot != ev->last;) {

@@ -26,8 +26,6 @@ static const char *const member_names[ORDER_NOTE_REST] = {
     [ORDER_CHECK_INS] = "admitted",
 };
 
-/* An unmigrated order keeps its fields in a JSON note in the key-value data. This function builds
- * the note's key in `out`. */
 struct span order_note_key(struct span order, char out[ORDER_NOTE_KEY_BYTES])
 {
     size_t prefix = sizeof ORDER_NOTE_PREFIX - 1;
@@ -47,7 +45,6 @@ struct parsed_row {
     struct buf texts[ORDER_COLUMNS_MAX];
 };
 
-/* Sets a text column of an order field's record to a copy of `text`. */
 static void set_text(struct parsed_row *p, unsigned column, struct span text)
 {
     buf_clear(&p->texts[column]);
@@ -205,9 +202,6 @@ static void read_member(struct json_scan *scan, struct parsed_note *note)
     note->rest.len = rest_len;
 }
 
-/* Converts an order's legacy JSON note to encoded fields, and returns the booking time in the note,
- * or 0. If `patch` is true, each field that the note lacks is written with an empty value. In a
- * patch, an empty value deletes the field from the order. */
 uint64_t order_note_parse(struct span json, bool patch, struct buf *out)
 {
     struct parsed_note note = { 0 };
@@ -287,8 +281,6 @@ static void put_member(struct buf *out, enum order_field tag, struct span value)
     buf_put_u8(out, tag == ORDER_CHARGES ? ']' : '}');
 }
 
-/* Appends an order's optional fields and booking time as a JSON object. The legacy storage format
- * calls this object the order's "note". Appends nothing if the object would be empty. */
 void order_note_put(struct buf *out, struct span fields, uint64_t booked_ms)
 {
     size_t start = out->len;
@@ -308,7 +300,7 @@ void order_note_put(struct buf *out, struct span fields, uint64_t booked_ms)
     if (booked_ms > 0) {
         json_field_int(out, "booked_at", (int64_t)booked_ms);
     }
-    if (out->len == start + 1) { /* Only the opening brace was written. */
+    if (out->len == start + 1) {
         out->len = start;
     } else {
         buf_put_u8(out, '}');
@@ -317,9 +309,6 @@ void order_note_put(struct buf *out, struct span fields, uint64_t booked_ms)
 
 /* ---- Guests' contact details ---- */
 
-/* Appends the field ORDER_CONTACT to `out`, with the contact details from the order's metadata.
- * Returns false and appends nothing if the customer is not a guest (a buyer without an account), or
- * if the metadata has neither a name nor an email address. */
 bool order_put_guest_contact(struct buf *out, struct span customer, struct span metadata)
 {
     /* A guest's customer ID is GUEST_PREFIX followed by GUEST_DIGITS hex digits. */
@@ -372,8 +361,6 @@ static const struct order *migrated_version(const struct store *s, const struct 
     return newest != NULL && order_typed(newest) ? newest : o;
 }
 
-/* Returns the encoded value of an order's field, or an empty span. For an order in the legacy
- * format, the value is converted from the order's JSON note or metadata. */
 struct span store_order_field(const struct store *s, const struct order *o, enum order_field tag)
 {
     /* order_typed() is false for the legacy format. If a legacy order has been migrated in the
@@ -388,8 +375,6 @@ struct span store_order_field(const struct store *s, const struct order *o, enum
     return s->converted.failed ? SPAN_EMPTY : order_fields_find(buf_span(&s->converted), tag);
 }
 
-/* Reads an order field that consists of a single record, such as the contact details. Returns false
- * if the order does not have the field. */
 bool store_order_row(const struct store *s, const struct order *o, enum order_field tag,
                      struct order_row *row)
 {
@@ -408,10 +393,9 @@ static uint64_t untyped_booked_ms(const struct order *o, uint64_t noted_ms)
     return o->status == ORDER_CANCELLED ? noted_ms : 0;
 }
 
-/* Returns when an order was booked, or 0 if it was never booked or the time is unknown. */
 uint64_t store_order_booked_ms(const struct store *s, const struct order *o)
 {
-    if (order_typed(o)) { /* The order is stored in the current format. */
+    if (order_typed(o)) {
         return o->booked_ms;
     }
     const struct order *newest = migrated_version(s, o);
@@ -425,13 +409,9 @@ uint64_t store_order_booked_ms(const struct store *s, const struct order *o)
 
 uint64_t store_untyped_orders(const struct store *s) { return s->orders_untyped; }
 
-/* Returns the next order that is still in the legacy ("untyped") format. Searches at most
- * SCAN_SLOTS_MAX slots of the order table, starting after *cursor. Returns NULL if none is
- * found. */
 const struct order *store_next_untyped(const struct store *s, uint32_t *cursor)
 {
     for (int i = 0; i < SCAN_SLOTS_MAX && s->orders_untyped > 0; i++) {
-        /* Advance to the next slot. After the last slot, wrap around to the first, slot 1. */
         *cursor = *cursor < s->records.next - 1 ? *cursor + 1 : 1;
         const struct order *o = record_at(s, *cursor)->v;
         if (o != NULL && !order_typed(o)) {
@@ -441,8 +421,6 @@ const struct order *store_next_untyped(const struct store *s, uint32_t *cursor)
     return NULL;
 }
 
-/* Converts an order from the legacy format to typed fields and deletes its JSON note. A booked
- * order also gets a ledger entry. On error, the store is unchanged. */
 int store_migrate_order(struct store *s, const struct order *o, struct error *e)
 {
     char key[ORDER_NOTE_KEY_BYTES];

@@ -12,7 +12,6 @@ struct listing {
     const struct order_record *after; /* The listing resumes after this order. May be NULL. */
 };
 
-/* Returns true if any item of the order is for the event with this number. */
 static bool is_at_event(const struct order *o, uint32_t number)
 {
     for (uint32_t i = 0; i < o->places_count; i++) {
@@ -46,7 +45,6 @@ static bool list_one(const struct listing *l, uint32_t slot)
     return skip || l->cb(l->arg, r->v);
 }
 
-/* Lists the orders of the filter's customer, resuming after the previous page. */
 static void list_by_customer(const struct listing *l)
 {
     const struct customer *c = customer_find(l->s, l->f->customer);
@@ -122,7 +120,6 @@ static void list_by_event(const struct listing *l)
     }
 }
 
-/* Lists matching orders from the list of all orders, resuming after the previous page. */
 static void list_all(const struct listing *l)
 {
     uint32_t slot = l->after != NULL ? l->after->all_next : l->s->order_first;
@@ -131,8 +128,6 @@ static void list_all(const struct listing *l)
     }
 }
 
-/* Calls `cb` for each order that matches the filter, until `cb` returns false. If f->after names an
- * order that no longer exists, nothing is listed. */
 void store_orders(const struct store *s, const struct order_filter *f,
                   bool (*cb)(void *arg, const struct order *o), void *arg)
 {

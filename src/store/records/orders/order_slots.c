@@ -5,8 +5,6 @@
 
 #include "store/records/records.h"
 
-/* Grows the bitmap of changed order slots so that it covers the next unused slot. Returns false if
- * out of memory. */
 bool changed_slots_reserve(struct store *s)
 {
     if (s->records.next / 64 < s->changed_words) {
@@ -29,8 +27,6 @@ bool changed_slots_reserve(struct store *s)
 
 uint32_t store_slot_end(const struct store *s) { return s->records.next; }
 
-/* Returns the order in a slot, and sets *serial to its creation sequence number. For a free slot,
- * it returns NULL and sets *serial to 0. */
 const struct order *store_slot_order(const struct store *s, uint32_t slot, uint64_t *serial)
 {
     const struct order *o = slot > 0 && slot < s->records.next ? record_at(s, slot)->v : NULL;
@@ -38,15 +34,12 @@ const struct order *store_slot_order(const struct store *s, uint32_t slot, uint6
     return o;
 }
 
-/* Returns the creation sequence number of the order with this ID, or 0 if it does not exist. */
 uint64_t store_order_serial(const struct store *s, struct span id)
 {
     uint32_t slot = order_find(s, id);
     return slot != 0 ? record_at(s, slot)->serial : 0;
 }
 
-/* Returns true on the first call for this store, and false afterwards. The search index uses this
- * to notice that the store was replaced, in which case it must discard what it has indexed. */
 bool store_claim_changes(struct store *s)
 {
     bool first = !s->changes_claimed;
@@ -54,8 +47,6 @@ bool store_claim_changes(struct store *s)
     return first;
 }
 
-/* Returns the first order slot at or after `from` that is marked as changed, or 0 if there is
- * none. */
 uint32_t store_next_changed_slot(const struct store *s, uint32_t from)
 {
     /* In the first word of the bitmap, ignore the bits below `from`. */
@@ -69,8 +60,6 @@ uint32_t store_next_changed_slot(const struct store *s, uint32_t from)
     return 0;
 }
 
-/* Marks an order slot as processed, so that store_next_changed_slot() skips it until its order
- * changes again. */
 void store_acknowledge_slot(struct store *s, uint32_t slot)
 {
     s->changed_slots[slot / 64] &= ~((uint64_t)1 << (slot % 64));

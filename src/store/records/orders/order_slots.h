@@ -26,6 +26,8 @@ bool store_claim_changes(struct store *s);
  * its order was created, modified or removed since store_acknowledge_slot() was last called for
  * that slot. Undoing a change also counts as a change. */
 uint32_t store_next_changed_slot(const struct store *s, uint32_t from);
+/* Marks an order slot as processed, so that store_next_changed_slot() skips it until its order
+ * changes again. */
 void store_acknowledge_slot(struct store *s, uint32_t slot);
 
 #endif

@@ -40,7 +40,6 @@ static bool entry_is_earlier(const void *context, const void *a, const void *b)
     return time_x != time_y ? time_x < time_y : record_x->serial < record_y->serial;
 }
 
-/* Stores a heap entry's new position in its order's record. */
 static void set_position(void *context, const void *item, size_t at)
 {
     const struct heap_entry *entry = item;
@@ -50,13 +49,11 @@ static void set_position(void *context, const void *item, size_t at)
 static const struct heap_rules by_time = { sizeof(struct heap_entry), entry_is_earlier,
                                            set_position };
 
-/* Makes room for one more entry in a heap of orders. Returns false if memory runs out. */
 bool heap_reserve(struct store *s, struct heap *h)
 {
     if (h->len < h->cap) {
         return true;
     }
-    /* Start with 64 entries, and then grow by one eighth. */
     uint32_t cap = h->cap == 0 ? 64 : h->cap + h->cap / 8;
     struct heap_entry *entries = slab_alloc(&s->slab, sizeof *entries * cap);
     if (entries == NULL) {
@@ -71,7 +68,6 @@ bool heap_reserve(struct store *s, struct heap *h)
     return true;
 }
 
-/* Inserts the order in `slot` into a heap that is sorted by time. Call heap_reserve() first. */
 void heap_insert(struct store *s, struct heap *h, uint32_t slot)
 {
     ASSERT(h->len < h->cap);
@@ -80,8 +76,6 @@ void heap_insert(struct store *s, struct heap *h, uint32_t slot)
     heap_put(&by_time, s, h->entries, h->len, h->len - 1, &entry);
 }
 
-/* Removes the order in `slot` from the heap. Call this before the order is replaced by a new
- * version. */
 void heap_remove(struct store *s, struct heap *h, uint32_t slot)
 {
     uint32_t at = record_at(s, slot)->pos;
@@ -95,7 +89,6 @@ void heap_remove(struct store *s, struct heap *h, uint32_t slot)
     }
 }
 
-/* Frees the entries of a heap of orders. */
 void heap_close(struct store *s, struct heap *h)
 {
     slab_free(&s->slab, h->entries, sizeof *h->entries * h->cap);

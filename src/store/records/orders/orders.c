@@ -16,13 +16,11 @@
 
 static const char *const status_names[] = { "held", "booked", "released", "cancelled", "expired" };
 
-/* Returns the name of an order status, such as "held", or "unknown". */
 const char *order_status_name(int status)
 {
     return status >= ORDER_HELD && status <= ORDER_EXPIRED ? status_names[status] : "unknown";
 }
 
-/* Returns the order status with this name, or -1. */
 int order_status_parse(struct span name)
 {
     for (int i = ORDER_HELD; i <= ORDER_EXPIRED; i++) {
@@ -44,7 +42,6 @@ static uint64_t order_hash_of(const void *arg, uint32_t n)
 
 static uint32_t *order_chain(const void *arg, uint32_t n) { return &record_at(arg, n)->chain; }
 
-/* Creates the store's pool and hash table of orders. Returns false if memory runs out. */
 bool orders_init(struct store *s)
 {
     pool_init(&s->records, &s->slab, sizeof(struct order_record));
@@ -53,13 +50,11 @@ bool orders_init(struct store *s)
 
 static uint16_t tag_of_hash(uint64_t hash) { return (uint16_t)(hash >> 48); }
 
-/* Adds the hash bucket of an order ID to the addresses to prefetch into the CPU cache. */
 void store_prefetch_order(const struct store *s, struct span id, struct prefetch *list)
 {
     table_prefetch(&s->orders, id_hash(id), list);
 }
 
-/* Returns the slot (the index in s->records) of the order with this ID, or 0 if there is none. */
 uint32_t order_find(const struct store *s, struct span id)
 {
     /* Try the most recently changed order first, because it is often looked up again. */
@@ -78,7 +73,6 @@ uint32_t order_find(const struct store *s, struct span id)
     return 0;
 }
 
-/* Returns the current version of the order with this ID, or NULL. */
 const struct order *store_order(const struct store *s, struct span id)
 {
     uint32_t slot = order_find(s, id);
@@ -92,14 +86,11 @@ static size_t version_bytes(uint32_t places, size_t text_len)
     return sizeof(struct order) + sizeof(struct place) * places + text_len;
 }
 
-/* Returns the allocated size of an order, including its `places` array, ID, metadata and fields. */
 size_t order_bytes(const struct order *o)
 {
     return version_bytes(o->places_count, (size_t)o->id_len + o->metadata_len + o->fields_len);
 }
 
-/* Like order_make_with_fields(), but also copies the optional fields from `head`, the order that
- * serves as a template. If `head` is NULL, the new order has no optional fields. */
 struct order *order_make(struct store *s, const struct order *head, struct span id,
                          struct customer *customer, const struct place *places, uint32_t count,
                          struct span metadata)
@@ -108,9 +99,6 @@ struct order *order_make(struct store *s, const struct order *head, struct span 
                                   head != NULL ? order_fields(head) : SPAN_EMPTY);
 }
 
-/* Allocates an order version with copies of the given ID, `places` array, metadata and encoded
- * fields, and takes a reference to the customer. `head` is an order that serves as a template for
- * all other members. If it is NULL, those members are zeroed. Returns NULL if out of memory. */
 struct order *order_make_with_fields(struct store *s, const struct order *head, struct span id,
                                      struct customer *customer, const struct place *places,
                                      uint32_t count, struct span metadata, struct span fields)
@@ -146,8 +134,6 @@ struct order *order_make_with_fields(struct store *s, const struct order *head, 
     return o;
 }
 
-/* Allocates the record for a new order, and gives the record the next serial number. Does not
- * advance s->next_serial. Returns the record's index in s->records, or 0 if out of memory. */
 uint32_t order_slot(struct store *s)
 {
     if (!pool_reserve(&s->records, 1) || !changed_slots_reserve(s)) {
@@ -158,7 +144,6 @@ uint32_t order_slot(struct store *s)
     return slot;
 }
 
-/* Frees one version of an order and releases its reference to the customer. `o` may be NULL. */
 void order_free(struct store *s, struct order *o)
 {
     if (o != NULL) {
@@ -167,7 +152,6 @@ void order_free(struct store *s, struct order *o)
     }
 }
 
-/* Returns the contribution of an order to the store digest. */
 uint64_t order_hash(const struct order *o, uint64_t serial)
 {
     /* Hash the bytes before the `customer` pointer. The customer's hash replaces the pointer. */
@@ -205,8 +189,6 @@ static uint32_t count_pairs(const struct order *o)
     return pairs;
 }
 
-/* Reserves the memory that order_swap() needs to replace an order with its new version, `to`. Does
- * nothing if `to` is NULL. Returns false if out of memory. */
 bool order_reserve(struct store *s, const struct order *to)
 {
     if (to == NULL) {
@@ -221,14 +203,12 @@ bool order_reserve(struct store *s, const struct order *to)
            (!order_live(to) || pool_reserve(&s->pairs, count_pairs(to))) && lists_reserve(s, to);
 }
 
-/* Returns true if two versions of an order have identical lists of seats and standing tickets. */
 static bool same_places(const struct order *a, const struct order *b)
 {
     return a->places_count == b->places_count &&
            memcmp(a->places, b->places, sizeof(struct place) * a->places_count) == 0;
 }
 
-/* Returns true if two order versions have the same status, customer and `places` array. */
 static bool same_status_customer_and_places(const struct order *a, const struct order *b)
 {
     return a->status == b->status && a->customer == b->customer && same_places(a, b);
@@ -245,12 +225,6 @@ static void count_order(struct store *s, const struct order *o, uint64_t delta)
     }
 }
 
-/* Replaces version `from` of the order in `slot` with `to`, and updates the seats, indexes and
- * digest. If `from` is NULL the order is created, and if `to` is NULL it is removed.
- *
- * `first` is true when the change is made for the first time. It is false when a change is undone
- * or applied again. If `first` is false, a created order reuses the links that it had in the order
- * lists before its removal. */
 void order_swap(struct store *s, uint32_t slot, struct order *from, struct order *to, bool first)
 {
     struct order_record *r = record_at(s, slot);
@@ -292,13 +266,10 @@ void order_swap(struct store *s, uint32_t slot, struct order *from, struct order
     if (replace && (from->customer != to->customer || !same_places(from, to))) {
         lists_move(s, slot, from, to);
     }
-    /* Subtract the old version from the store's order counts, and add the new one. */
     count_order(s, from, (uint64_t)-1);
     count_order(s, to, 1);
 }
 
-/* Replaces an order with a version that differs only in its seat numbers, after its event has
- * changed charts. The seat states are not touched. */
 void order_renumber(struct store *s, uint32_t slot, struct order *from, struct order *to)
 {
     struct order_record *r = record_at(s, slot);
@@ -310,15 +281,11 @@ void order_renumber(struct store *s, uint32_t slot, struct order *from, struct o
 
 /* ---- Held and ended orders by time ---- */
 
-/* Returns the held order that expires first, or NULL if there is none. */
 const struct order *store_next_expiry(const struct store *s)
 {
     return s->held.len > 0 ? record_at(s, s->held.entries[0].slot)->v : NULL;
 }
 
-/* Counts the holds that expire before `time_ms`. The count may include holds that expire up to a
- * second later, because the heap's keys are expiry times in units of 1024 ms (hence the shift by
- * 10). */
 size_t store_holds_before(const struct store *s, uint64_t time_ms)
 {
     size_t count = 0;
@@ -328,8 +295,6 @@ size_t store_holds_before(const struct store *s, uint64_t time_ms)
     return count;
 }
 
-/* Returns the released, cancelled or expired order that ended earliest, or NULL if there is
- * none. */
 const struct order *store_oldest_ended(const struct store *s)
 {
     return s->ended.len > 0 ? record_at(s, s->ended.entries[0].slot)->v : NULL;
