@@ -33,7 +33,7 @@ static int chunks_lock(lua_State *L)
 /* Implements globals(), which returns a shallow copy of the sandbox's globals. */
 static int chunks_globals(lua_State *L)
 {
-    enum { GLOBALS = 1, COPY = 2 }; /* Stack indices. */
+    enum { GLOBALS = 1, COPY = 2 };
     lua_settop(L, 0);
     lua_rawgeti(L, LUA_REGISTRYINDEX, sandbox_of(L)->globals);
     lua_newtable(L);
@@ -55,9 +55,8 @@ static int call_and_raise(lua_State *L)
     lua_insert(L, 1);
     lua_call(L, lua_gettop(L) - 1, 3);
     bool ok = lua_toboolean(L, 1), add_location = lua_toboolean(L, 3);
-    lua_settop(L, 2); /* Leave `value` on top of the stack. */
+    lua_settop(L, 2);
     if (!ok && add_location) {
-        /* value = location .. value */
         luaL_where(L, 1);
         lua_insert(L, 2);
         lua_concat(L, 2);
@@ -76,8 +75,6 @@ static int chunks_raising(lua_State *L)
     return 1;
 }
 
-/* Pushes a table of functions for loading Lua files. Usher's own Lua code uses these functions to
- * load policies and plugins. */
 void chunks_open(lua_State *L)
 {
     static const luaL_Reg functions[] = {

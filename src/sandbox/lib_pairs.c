@@ -25,7 +25,6 @@ static int rank_type(int type)
     }
 }
 
-/* Compares the numbers at two stack indices, and returns -1, 0 or 1. */
 static int compare_numbers(lua_State *L, int a, int b)
 {
     if (lua_compare(L, a, b, LUA_OPLT)) {
@@ -146,9 +145,6 @@ static int keys_step(lua_State *L)
     }
 }
 
-/* Implements pairs() with a deterministic order. Unless the table has a __pairs metamethod, a list
- * is iterated by index, and any other table through a sorted copy of its keys. The work is charged
- * to the sandbox's instruction budget. */
 int sandbox_pairs(lua_State *L)
 {
     luaL_checkany(L, 1);
@@ -161,7 +157,6 @@ int sandbox_pairs(lua_State *L)
     lua_settop(L, 1);
     lua_Integer n;
     bool list = is_list(L, 1, &n);
-    /* Scanning the keys costs one instruction per 8 keys. */
     sandbox_charge(L, (uint64_t)n / 8);
     if (list) {
         /* Return the iterator, the table and the initial index 0. */
@@ -181,8 +176,6 @@ int sandbox_pairs(lua_State *L)
     return 3;
 }
 
-/* Implements next(t[, key]) by scanning all keys for the smallest one after `key`. Tables,
- * functions and userdata cannot be compared, so such keys come last, in the table's own order. */
 int sandbox_next(lua_State *L)
 {
     /* Stack indices. BEST is the smallest key after KEY that has been found so far, and CURRENT is
@@ -198,7 +191,7 @@ int sandbox_next(lua_State *L)
     uint64_t keys_scanned = 0;
     lua_pushnil(L); /* CURRENT starts as nil, so lua_next() begins at the first key. */
     while (lua_next(L, TABLE)) {
-        lua_pop(L, 1); /* Discard the value. */
+        lua_pop(L, 1);
         keys_scanned++;
         bool is_object = rank_type(lua_type(L, CURRENT)) == RANK_OBJECT;
         bool follows_key;
@@ -212,7 +205,6 @@ int sandbox_next(lua_State *L)
             lua_copy(L, CURRENT, BEST);
         }
     }
-    /* Charge the script's budget one instruction per 4 keys. */
     sandbox_charge(L, keys_scanned / 4);
     if (lua_isnil(L, BEST)) {
         return 1;

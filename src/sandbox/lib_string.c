@@ -31,7 +31,6 @@ static int s_rep(lua_State *L)
         return luaL_error(L, "resulting string too large");
     }
     size_t total = (size_t)n * len + (size_t)(n - 1) * sep_len;
-    /* Charge one instruction per 8 repetitions, plus one per 64 bytes of the result. */
     sandbox_charge(L, (uint64_t)n / 8 + total / 64);
     luaL_Buffer b;
     char *p = luaL_buffinitsize(L, &b, total);
@@ -64,7 +63,6 @@ static size_t start_of(lua_Integer at, size_t len)
 static int find_plain(lua_State *L, const char *s, size_t len, size_t at, const char *p,
                       size_t plen)
 {
-    /* Charge the script's budget one instruction per 64 bytes to be searched. */
     sandbox_charge(L, (len - at) / 64);
     const char *hit = plen == 0 ? s + at : memmem(s + at, len - at, p, plen);
     if (hit == NULL) {
@@ -104,7 +102,7 @@ static int find_or_match(lua_State *L, bool find)
     struct pattern m;
     pattern_init(&m, L, s, len, p + plen);
     bool anchor = plen > 0 && *p == '^';
-    p += anchor; /* Skip the '^'. */
+    p += anchor;
     for (const char *from = s + at; from <= s + len; from++) {
         const char *end = pattern_match(&m, from, p);
         if (end != NULL) {
@@ -238,7 +236,7 @@ static int s_gsub(lua_State *L)
     bool anchor = plen > 0 && *p == '^';
     struct pattern m;
     pattern_init(&m, L, src, len, p + plen);
-    p += anchor; /* Skip the '^'. */
+    p += anchor;
     const char *s = src, *last_end = NULL;
     luaL_Buffer b;
     luaL_buffinit(L, &b);
@@ -375,8 +373,8 @@ static int s_format(lua_State *L)
     return 1;
 }
 
-/* Pushes the sandbox's `string` library. Functions that could use too much time or memory are
- * replaced by versions with limits, and the rest are Lua's own. */
+/* Functions that could use too much time or memory are replaced by versions with limits, and the
+ * rest are Lua's own. */
 void sandbox_string_lib(lua_State *L)
 {
     static const char *const unchanged[] = { "byte",    "char", "len",   "lower",

@@ -38,7 +38,6 @@ static int t_insert(lua_State *L)
     if (top == 3) { /* insert(list, position, value) */
         at = luaL_checkinteger(L, 2);
         luaL_argcheck(L, at >= 1 && at <= n + 1, 2, "position out of bounds");
-        /* Charge one instruction per 4 elements that move up. */
         sandbox_charge(L, (uint64_t)(n - at + 1) / 4);
         for (lua_Integer i = n; i >= at; i--) {
             lua_rawgeti(L, 1, i);
@@ -60,7 +59,6 @@ static int t_remove(lua_State *L)
         luaL_argcheck(L, (n == 0 && at == 0) || (at >= 1 && at <= n + 1), 2,
                       "position out of bounds");
     }
-    /* Charge one instruction per 4 elements that move down. */
     sandbox_charge(L, at < n ? (uint64_t)(n - at) / 4 : 0);
     lua_rawgeti(L, 1, at); /* The result. */
     for (lua_Integer i = at; i < n; i++) {
@@ -121,7 +119,6 @@ static int t_unpack(lua_State *L)
     lua_Integer n = list_length(L, 1);
     lua_Integer first = luaL_optinteger(L, 2, 1), last = luaL_optinteger(L, 3, n);
     uint64_t count = count_range(L, first, last, SANDBOX_UNPACK_MAX, "unpack");
-    /* Charge the script's budget one instruction per 8 elements. */
     sandbox_charge(L, count / 8);
     luaL_checkstack(L, (int)count, "too many elements to unpack");
     for (uint64_t i = 0; i < count; i++) {
@@ -130,7 +127,6 @@ static int t_unpack(lua_State *L)
     return (int)count;
 }
 
-/* Implements table.pack. */
 static int t_pack(lua_State *L)
 {
     int n = lua_gettop(L);
@@ -189,8 +185,6 @@ static void merge_halves(lua_State *L, int from, int to, lua_Integer low, lua_In
     }
 }
 
-/* Stably sorts the first `n` elements of the list on top of the stack, and leaves the sorted list
- * in its place. If `charge` is true, the work counts toward the script's instruction budget. */
 void sandbox_merge_sort(lua_State *L, lua_Integer n, sandbox_less less, bool charge)
 {
     int from = lua_gettop(L), to = from + 1;
@@ -235,7 +229,6 @@ static bool value_less(lua_State *L)
     return result;
 }
 
-/* Implements table.sort() as a merge sort, so that the result is deterministic. */
 int sandbox_sort(lua_State *L)
 {
     lua_Integer n = check_writable(L, 1);
@@ -252,7 +245,6 @@ int sandbox_sort(lua_State *L)
         lua_rawseti(L, 3, i);
     }
     sandbox_merge_sort(L, n, value_less, /*charge=*/true);
-    /* Copy the sorted values back into the caller's table, at stack index 1. */
     for (lua_Integer i = 1; i <= n; i++) {
         lua_rawgeti(L, 3, i);
         lua_rawseti(L, 1, i);
@@ -260,7 +252,6 @@ int sandbox_sort(lua_State *L)
     return 0;
 }
 
-/* Pushes the sandbox's version of the `table` library. [-0, +1] */
 void sandbox_table_lib(lua_State *L)
 {
     static const luaL_Reg functions[] = {

@@ -32,7 +32,6 @@
 #define XML_NAMES_MAX          4096
 #define XML_TAG_BYTES_MAX      (256 * 1024)
 
-/* Counts `instructions` toward the running script's budget, if `L` is a sandbox. */
 void lua_codecs_charge(lua_State *L, size_t instructions)
 {
     if (sandbox_is_sandboxed(L)) {
@@ -73,7 +72,6 @@ static int codec_text(lua_State *L)
 {
     size_t len;
     const char *bytes = luaL_checklstring(L, 1, &len);
-    /* Charge the script's budget one instruction per 16 bytes. */
     lua_codecs_charge(L, len / 16);
     struct buf text = BUF_INIT;
     struct error e;
@@ -150,7 +148,6 @@ static int codec_inflate(lua_State *L)
     lua_Integer size = luaL_checkinteger(L, 2);
     luaL_argcheck(L, len <= SANDBOX_BLOCK_BYTES_MAX, 1, "too long");
     luaL_argcheck(L, size >= 0 && size <= SANDBOX_BLOCK_BYTES_MAX, 2, "out of range");
-    /* Charge the script's budget one instruction per 64 bytes of input and output. */
     lua_codecs_charge(L, (len + (size_t)size) / 64);
     z_stream z = { .next_in = (const Bytef *)packed,
                    .avail_in = (uInt)len,
@@ -168,12 +165,10 @@ static int codec_inflate(lua_State *L)
     return 1;
 }
 
-/* Implements crc32(bytes), which returns the CRC-32 checksum of a string. */
 static int codec_crc32(lua_State *L)
 {
     size_t len;
     const char *bytes = luaL_checklstring(L, 1, &len);
-    /* Charge the script's budget one instruction per 64 bytes. */
     lua_codecs_charge(L, len / 64);
     lua_pushinteger(L, (lua_Integer)crc32_z(0, (const Bytef *)bytes, len));
     return 1;
@@ -206,7 +201,6 @@ static void xml_fail(struct xml_scanner *s, const char *why)
     (void)XML_StopParser(s->parser, XML_FALSE);
 }
 
-/* Queues an Expat start tag and its attributes as an event for Lua. */
 static void on_open(void *arg, const XML_Char *name, const XML_Char **attributes)
 {
     struct xml_scanner *s = arg;
@@ -223,7 +217,6 @@ static void on_open(void *arg, const XML_Char *name, const XML_Char **attributes
     }
 }
 
-/* Queues an Expat end tag as an event for Lua. */
 static void on_close(void *arg, const XML_Char *name)
 {
     struct xml_scanner *s = arg;
@@ -232,7 +225,6 @@ static void on_close(void *arg, const XML_Char *name)
     buf_put_span(&s->events, span_of(name));
 }
 
-/* Queues Expat character data as an event for Lua. */
 static void on_text(void *arg, const XML_Char *text, int len)
 {
     struct xml_scanner *s = arg;
@@ -256,7 +248,6 @@ static void xml_stop(struct xml_scanner *s)
     s->parser = NULL;
 }
 
-/* The __gc metamethod of a struct xml_scanner. */
 static int xml_gc(lua_State *L)
 {
     struct xml_scanner *s = lua_touserdata(L, 1);
@@ -317,7 +308,6 @@ static void push_name(lua_State *L, struct xml_scanner *s)
     lua_rawset(L, lua_upvalueindex(UP_NAMES));
 }
 
-/* Pushes the next string from the scanner's queued events. */
 static void push_text(lua_State *L, struct xml_scanner *s)
 {
     struct span text = reader_bytes(&s->unread);
@@ -333,7 +323,6 @@ static int xml_next(lua_State *L)
     while (reader_left(&s->unread) == 0 && s->parser != NULL && s->failure == NULL) {
         struct span document;
         document.data = lua_tolstring(L, lua_upvalueindex(UP_DOCUMENT), &document.len);
-        /* Charge the script's budget one instruction per 16 bytes. */
         lua_codecs_charge(L, XML_CHUNK_BYTES / 16);
         xml_feed(s, document);
     }
@@ -421,7 +410,6 @@ static int codec_distance(lua_State *L)
     a.data = luaL_checklstring(L, 1, &a.len);
     b.data = luaL_checklstring(L, 2, &b.len);
     if (a.len <= TEXT_DISTANCE_MAX && b.len <= TEXT_DISTANCE_MAX) {
-        /* Charge the script's budget one instruction per 16 pairs of bytes compared. */
         lua_codecs_charge(L, a.len * b.len / 16 + 1);
     }
     lua_pushinteger(L, text_distance(a, b, TEXT_DISTANCE_MAX));
@@ -430,7 +418,6 @@ static int codec_distance(lua_State *L)
 
 /* ---- The module ---- */
 
-/* Pushes the table of the `codecs` library. */
 void lua_codecs_open(lua_State *L)
 {
     static const luaL_Reg functions[] = {

@@ -43,7 +43,6 @@ static struct span check_bytes(lua_State *L, int index)
     return bytes;
 }
 
-/* Implements hash(algorithm, data). */
 static int crypto_hash(lua_State *L)
 {
     unsigned char out[EVP_MAX_MD_SIZE];
@@ -57,7 +56,6 @@ static int crypto_hash(lua_State *L)
     return 1;
 }
 
-/* Implements hmac(algorithm, key, data). */
 static int crypto_hmac(lua_State *L)
 {
     unsigned char out[EVP_MAX_MD_SIZE];
@@ -78,7 +76,6 @@ static int crypto_hex(lua_State *L)
     size_t len;
     const char *bytes = luaL_checklstring(L, 1, &len);
     luaL_Buffer out;
-    /* Charge the script's budget 10 instructions, plus one per 4 bytes. */
     lua_codecs_charge(L, 10 + len / 4);
     hash_put_hex(bytes, len, luaL_buffinitsize(L, &out, 2 * len));
     luaL_pushresultsize(&out, 2 * len);

@@ -48,7 +48,6 @@ static void push_list_mark(lua_State *L)
     lua_rawsetp(L, LUA_REGISTRYINDEX, &list_key);
 }
 
-/* Marks the table on top of the stack as a JSON list, by setting its metatable. */
 void lua_json_mark_list(lua_State *L)
 {
     push_list_mark(L);
@@ -269,7 +268,6 @@ struct member {
     int value;       /* The stack index of the value, or 0 if it must be looked up. */
 };
 
-/* Compares two object members bytewise by key, for qsort(). */
 static int compare_members(const void *a, const void *b)
 {
     struct span x = ((const struct member *)a)->key, y = ((const struct member *)b)->key;
@@ -499,8 +497,6 @@ static void encode_root(lua_State *L, int index, struct buf *out, lua_json_other
     }
 }
 
-/* Appends the value at `index` to `out` as JSON. `other` is a callback that encodes userdata, or
- * NULL. Raises an error if the value cannot be encoded. */
 void lua_json_encode(lua_State *L, int index, struct buf *out, lua_json_other_cb other)
 {
     encode_root(L, index, out, other, NULL);
@@ -508,7 +504,6 @@ void lua_json_encode(lua_State *L, int index, struct buf *out, lua_json_other_cb
 
 /* ---- Decoding ------------------------------------------------------------ */
 
-/* The __gc metamethod of a userdata that holds a JSON scanner. */
 static int scan_gc(lua_State *L)
 {
     json_scan_free(lua_touserdata(L, 1));
@@ -647,7 +642,6 @@ static bool decode_text(lua_State *L, struct span text, bool nulls)
     return ok;
 }
 
-/* Decodes JSON text and pushes the value, or raises an error if the text is invalid. */
 void lua_json_decode(lua_State *L, struct span text)
 {
     if (!decode_text(L, text, false)) {
@@ -673,7 +667,6 @@ static int l_decode(lua_State *L)
     return 3;
 }
 
-/* The __gc metamethod of a userdata that holds a struct buf. */
 static int buf_gc(lua_State *L)
 {
     buf_free(lua_touserdata(L, 1));
@@ -690,7 +683,6 @@ static lua_Integer integer_field(lua_State *L, int index, const char *name, lua_
     return value > 0 ? value : 0;
 }
 
-/* Returns whether a field of the table at `index` is the string `text`. */
 static bool field_is(lua_State *L, int index, const char *name, const char *text)
 {
     bool same =
@@ -770,8 +762,6 @@ static int l_is_list(lua_State *L)
     return 1;
 }
 
-/* Pushes the `json` library. `other` is the callback with which json.encode encodes userdata, or
- * NULL. */
 int lua_json_open(lua_State *L, lua_json_other_cb other)
 {
     static const luaL_Reg functions[] = {

@@ -25,7 +25,8 @@ typedef bool (*lua_json_other_cb)(lua_State *L, int index, struct buf *out);
  * userdata, and may be NULL. MAY_RAISE. */
 int lua_json_open(lua_State *L, lua_json_other_cb other);
 /* Appends the value at `index` to `out` as JSON. The caller frees `out`, even after an error. If a
- * value cannot be encoded, raises an error that gives its path. MAY_RAISE */
+ * value cannot be encoded, raises an error that gives its path. `other` is a callback that encodes
+ * userdata, or NULL. MAY_RAISE */
 void lua_json_encode(lua_State *L, int index, struct buf *out, lua_json_other_cb other);
 /* Decodes JSON text and pushes the value. Invalid text raises the error "JSON: ... at line N,
  * column M". [-0, +1] MAY_RAISE */

@@ -35,7 +35,6 @@ static void charge_step(struct pattern *m)
     }
 }
 
-/* Prepares to match a Lua pattern, which ends at `pat_end`, against the text `src`. */
 void pattern_init(struct pattern *m, lua_State *L, const char *src, size_t src_len,
                   const char *pat_end)
 {
@@ -247,7 +246,6 @@ static const char *back_reference(struct pattern *m, const char *s, int digit)
         luaL_error(m->L, "invalid capture index %%%d", i + 1);
     }
     size_t len = (size_t)m->capture[i].len;
-    /* Charge the script's budget one instruction per 64 bytes compared. */
     sandbox_charge(m->L, len / 64);
     if ((size_t)(m->src_end - s) >= len && memcmp(m->capture[i].start, s, len) == 0) {
         return s + len;
@@ -363,7 +361,6 @@ static const char *match(struct pattern *m, const char *s, const char *p)
     return result;
 }
 
-/* Clears the captures and matches `pat` at `s`. Returns the end of the match, or NULL. */
 const char *pattern_match(struct pattern *m, const char *s, const char *pat)
 {
     ASSERT(s != NULL);
@@ -372,8 +369,6 @@ const char *pattern_match(struct pattern *m, const char *s, const char *pat)
     return match(m, s, pat);
 }
 
-/* Pushes capture `i` of the match from `s` to `e`. If the pattern has no captures, capture 0 is the
- * whole match. */
 void pattern_push(struct pattern *m, int i, const char *s, const char *e)
 {
     if (i >= m->level) {
@@ -394,8 +389,6 @@ void pattern_push(struct pattern *m, int i, const char *s, const char *e)
     }
 }
 
-/* Pushes all captures of a match and returns their number. If there are none and `s` is not NULL,
- * pushes the whole match, from `s` to `e`. */
 int pattern_push_all(struct pattern *m, const char *s, const char *e)
 {
     int n = m->level == 0 && s != NULL ? 1 : m->level;

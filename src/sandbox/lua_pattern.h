@@ -21,6 +21,7 @@ struct pattern {
     } capture[PATTERN_CAPTURES_MAX];
 };
 
+/* Prepares to match a Lua pattern, which ends at `pat_end`, against the text `src`. */
 void pattern_init(struct pattern *m, lua_State *L, const char *src, size_t src_len,
                   const char *pat_end);
 /* Resets the captures and matches `pat` at `s`. Returns the end of the match, or NULL. MAY_RAISE */

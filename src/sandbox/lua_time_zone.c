@@ -125,7 +125,6 @@ static int zone_rules(lua_State *L)
     return failed ? luaL_error(L, "out of memory") : 1;
 }
 
-/* Pushes the table of the time zone library. `venue_zone` may be NULL. */
 void lua_time_zone_open(lua_State *L, const char *venue_zone)
 {
     static const luaL_Reg functions[] = { { "check", zone_check }, { "offset", zone_offset },

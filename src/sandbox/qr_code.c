@@ -41,8 +41,6 @@ static void put_row(struct buf *out, const unsigned char *row, int width, int y)
     }
 }
 
-/* Appends an SVG image of the QR code for `text`. Returns false if the text is too long or memory
- * runs out. */
 bool qr_svg_put(struct buf *out, struct span text)
 {
     QRcode *code = encode(text);
@@ -108,8 +106,6 @@ static void put_scanlines(struct buf *out, const QRcode *code, int side, int sca
     }
 }
 
-/* Appends a PNG image of the QR code for `text`, in which each of the code's square dots is `scale`
- * pixels wide. Returns false on failure. */
 bool qr_png_put(struct buf *out, struct span text, int scale)
 {
     QRcode *code = encode(text);

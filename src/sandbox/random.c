@@ -44,7 +44,6 @@ static inline void rotate_rows(lanes x[4], bool back)
     x[3] = back ? left3 : right3;
 }
 
-/* Generates the next block of the ChaCha key stream. */
 static void next_block(struct random *r)
 {
     /* The input has 4 constant words ("expand 32-byte k"), the key, the counter and a nonce of
@@ -70,7 +69,6 @@ static void next_block(struct random *r)
     r->used = 0;
 }
 
-/* Initializes the generator from a 128-bit seed. Equal seeds produce equal sequences. */
 void random_init(struct random *r, const uint64_t seed[2])
 {
     memset(r, 0, sizeof(*r));
@@ -83,7 +81,6 @@ void random_init(struct random *r, const uint64_t seed[2])
     r->used = 16; /* Mark the block as used up, so that the first call generates one. */
 }
 
-/* Returns the next 64 pseudorandom bits. */
 uint64_t random_u64(struct random *r)
 {
     if (r->used + 2 > 16) { /* Two of the block's 16 words are needed. */
@@ -94,12 +91,11 @@ uint64_t random_u64(struct random *r)
     return low | high << 32;
 }
 
-/* Generates a random order ID in Crockford's base 32, with 5 bits per character. */
 void random_order_id(struct random *r, char out[ORDER_ID_BYTES])
 {
     static const char digits[] = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
     uint64_t bits = random_u64(r);
-    if (r->used == 16) { /* All 16 words of the block are used up. */
+    if (r->used == 16) {
         next_block(r);
     }
     uint32_t extra_word = r->block[r->used++];

@@ -14,6 +14,7 @@ struct random {
 
 #define ORDER_ID_BYTES 13
 
+/* Initializes the generator from a 128-bit seed. Equal seeds produce equal sequences. */
 void random_init(struct random *r, const uint64_t seed[2]);
 uint64_t random_u64(struct random *r);
 /* Writes 65 random bits as 13 digits of Crockford's base 32, which omits I, L, O and U. It adds no

@@ -22,10 +22,8 @@
 #include "base/mem.h"
 #include "base/text.h"
 
-/* Returns true if the Lua state belongs to a sandbox. */
 bool sandbox_is_sandboxed(lua_State *L) { return lua_getallocf(L, NULL) == sandbox_alloc; }
 
-/* Returns the sandbox that `L` belongs to. sandbox_open() has stored the pointer in the state. */
 struct sandbox *sandbox_of(lua_State *L)
 {
     struct sandbox *sb;
@@ -93,7 +91,6 @@ static bool over_budget(struct sandbox *sb)
         sb->cpu_now_ns = cpu_ns();
         sb->cpu_start_ns = sb->cpu_start_ns != 0 ? sb->cpu_start_ns : sb->cpu_now_ns;
     }
-    /* Compare the instructions with their limit, and the CPU time (ns) with its limit (ms). */
     sb->over =
         sb->spent > sb->budget || sb->cpu_now_ns - sb->cpu_start_ns > cpu_ms_max(sb) * 1000000u;
     return sb->over;
@@ -116,10 +113,9 @@ static void arm_hook(struct sandbox *sb, lua_State *L, int quantum)
     lua_sethook(L, budget_hook, LUA_MASKCOUNT | debugger_events, quantum);
 }
 
-/* Reinstalls the budget hook if the wanted interval between checks (sb->quantum) is shorter than
- * the installed one. It never lengthens the interval: installing a hook restarts its countdown, so
- * a script could postpone the hook forever by allocating and freeing long strings. The allocator
- * may call this function, because Lua allows setting a hook at any time. */
+/* It never lengthens the interval: installing a hook restarts its countdown, so a script could
+ * postpone the hook forever by allocating and freeing long strings. The allocator may call this
+ * function, because Lua allows setting a hook at any time. */
 void sandbox_shorten_interval(struct sandbox *sb)
 {
     if (sb->running != NULL && sb->quantum < sb->quantum_armed) {
@@ -127,7 +123,6 @@ void sandbox_shorten_interval(struct sandbox *sb)
     }
 }
 
-/* Makes the budget hook run at the next instruction of the running script. */
 void sandbox_check_soon(struct sandbox *sb)
 {
     if (sb->running != NULL) {
@@ -135,7 +130,6 @@ void sandbox_check_soon(struct sandbox *sb)
     }
 }
 
-/* Writes "FILE:LINE" of the innermost running Lua function to `where`, or "" if there is none. */
 void sandbox_where(lua_State *L, char where[SANDBOX_WHERE_BYTES])
 {
     lua_Debug at;
@@ -220,8 +214,6 @@ static void budget_hook(lua_State *L, lua_Debug *ar)
     luaL_error(L, "over budget");
 }
 
-/* Starts a run of the coroutine `co` with a budget of `budget` instructions, and installs the hook
- * that enforces it. */
 void sandbox_arm(struct sandbox *sb, lua_State *co, uint64_t budget)
 {
     sb->spent = sb->spent_at_check = 0;
@@ -235,15 +227,12 @@ void sandbox_arm(struct sandbox *sb, lua_State *co, uint64_t budget)
     arm_hook(sb, co, next_interval(sb));
 }
 
-/* Removes the budget hook from the coroutine after its run. */
 void sandbox_disarm(lua_State *co)
 {
     sandbox_of(co)->running = NULL;
     lua_sethook(co, NULL, 0, 0);
 }
 
-/* Counts work done in C as `n` instructions of the running script's budget, and raises a Lua error
- * if the budget is exhausted. */
 void sandbox_charge(lua_State *L, uint64_t n)
 {
     struct sandbox *sb = sandbox_of(L);
@@ -259,8 +248,6 @@ void sandbox_charge(lua_State *L, uint64_t n)
     }
 }
 
-/* Returns the percentage of its budget that the running script has used: of its CPU time or of its
- * instructions, whichever is higher. The result is at most 100. */
 unsigned sandbox_used(const struct sandbox *sb)
 {
     uint64_t ns = sb->cpu_start_ns != 0 ? sb->cpu_now_ns - sb->cpu_start_ns : 0;
@@ -272,8 +259,6 @@ unsigned sandbox_used(const struct sandbox *sb)
     return percent < 100 ? (unsigned)percent : 100;
 }
 
-/* Like lua_pcall(), but the call also fails once the script has used `percent` of its budget. The
- * rest of the budget is left for the caller. */
 int sandbox_pcall(lua_State *L, int args, unsigned percent)
 {
     struct sandbox *sb = sandbox_of(L);
@@ -297,8 +282,6 @@ int sandbox_pcall(lua_State *L, int args, unsigned percent)
 
 /* ---- Base functions -------------------------------------------------------- */
 
-/* Converts a value to a string like Lua's tostring, but without memory addresses. Pushes the string
- * and returns it. */
 const char *sandbox_tostring(lua_State *L, int index, size_t *len)
 {
     index = lua_absindex(L, index);
@@ -342,7 +325,6 @@ static int reject_write(lua_State *L)
     return luaL_error(L, "this table is read-only");
 }
 
-/* Returns true if the value at `index` is a table that the sandbox has made read-only. */
 bool sandbox_is_locked(lua_State *L, int index)
 {
     if (luaL_getmetafield(L, index, "__newindex") == LUA_TNIL) {
@@ -399,7 +381,6 @@ static int locked_table_pairs(lua_State *L)
     return sandbox_pairs(L);
 }
 
-/* Replaces the table on top of the stack with a read-only view of it. */
 void sandbox_lock(lua_State *L)
 {
     lua_newtable(L);          /* Stack: table, view. */
@@ -418,8 +399,7 @@ void sandbox_lock(lua_State *L)
 
 /* ---- math ------------------------------------------------------------------- */
 
-/* Implements math.random(), math.random(n) and math.random(m, n). Rejection sampling keeps the
- * distribution uniform. */
+/* Rejection sampling keeps the distribution uniform. */
 int sandbox_random(lua_State *L)
 {
     struct sandbox *sb = sandbox_of(L);
@@ -490,13 +470,13 @@ static void open_math(lua_State *L)
         "fmod", "huge", "log",  "max",  "maxinteger", "min",  "mininteger", "modf", "pi",
         "rad",  "sin",  "sqrt", "tan",  "tointeger",  "type", "ult",        NULL
     };
-    lua_newtable(L); /* The new library. */
+    lua_newtable(L);
     luaL_requiref(L, LUA_MATHLIBNAME, luaopen_math, 0);
     copy_allowed(L, allowed); /* Fills the new library from Lua's own, and pops Lua's own. */
     lua_pushcfunction(L, sandbox_random);
-    lua_setfield(L, -2, "random"); /* library.random = sandbox_random */
-    sandbox_lock(L);               /* Replaces the library with a read-only view. */
-    lua_setfield(L, -2, "math");   /* Stores the view in the caller's table. */
+    lua_setfield(L, -2, "random");
+    sandbox_lock(L);
+    lua_setfield(L, -2, "math");
 }
 
 /* Adds a read-only `utf8` library to the table on top of the stack. */
@@ -530,7 +510,7 @@ static void lock_strings(lua_State *L)
 static int open_protected(lua_State *L)
 {
     struct sandbox *sb = sandbox_of(L);
-    lua_newtable(L); /* The new table of globals. */
+    lua_newtable(L);
     open_base(L);
     open_math(L);
     open_utf8(L);
@@ -604,7 +584,6 @@ static int reject_undefined_global(lua_State *L)
     return luaL_error(L, "there is no global '%s'", name);
 }
 
-/* Makes reading an undefined global raise an error. */
 void sandbox_strict(lua_State *L)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, sandbox_of(L)->globals);
@@ -615,7 +594,6 @@ void sandbox_strict(lua_State *L)
     lua_pop(L, 1);
 }
 
-/* Aborts the process after a Lua error outside a protected call. */
 static int on_panic(lua_State *L)
 {
     const char *text = lua_tostring(L, -1);
@@ -623,8 +601,6 @@ static int on_panic(lua_State *L)
     return 0;
 }
 
-/* Creates the Lua state and its globals, with a limit of `memory_max` bytes. Returns 0 or
- * ERR_NOMEM. */
 int sandbox_open(struct sandbox *sb, size_t memory_max, struct error *e)
 {
     memset(sb, 0, sizeof(*sb));
@@ -638,7 +614,6 @@ int sandbox_open(struct sandbox *sb, size_t memory_max, struct error *e)
         sb->pool = NULL;
         return error_set(e, ERR_NOMEM, "out of memory for a Lua state");
     }
-    /* Store the pointer `sb` in the Lua state, where sandbox_of() finds it. */
     memcpy(lua_getextraspace(sb->L), &sb, sizeof(sb));
     lua_atpanic(sb->L, on_panic);
     lua_pushcfunction(sb->L, open_protected);
@@ -650,7 +625,6 @@ int sandbox_open(struct sandbox *sb, size_t memory_max, struct error *e)
     return 0;
 }
 
-/* Closes the sandbox's Lua state and frees its memory pool. Calling it twice is safe. */
 void sandbox_close(struct sandbox *sb)
 {
     if (sb->L != NULL) {
@@ -692,8 +666,6 @@ static int compile_protected(lua_State *L)
     return 1;
 }
 
-/* Compiles Lua source text with its own read-only globals, and pushes the function. On failure,
- * pushes nothing and returns ERR_BADARG. */
 int sandbox_compile(lua_State *L, struct span text, const char *name, struct error *e)
 {
     struct compile c = { .text = text, .name = name, .located = false };
@@ -711,8 +683,6 @@ int sandbox_compile(lua_State *L, struct span text, const char *name, struct err
     return 0;
 }
 
-/* Pops a value and sets it as the global `name` for one compiled chunk, which is at stack index
- * `function`. Other chunks do not see it. */
 void sandbox_chunk_global(lua_State *L, int function, const char *name)
 {
     if (lua_getupvalue(L, function, 1) == NULL) {
@@ -727,7 +697,6 @@ void sandbox_chunk_global(lua_State *L, int function, const char *name)
     lua_pop(L, 1);
 }
 
-/* Pops a value and sets it as the global `name` for all chunks. */
 void sandbox_set_global(lua_State *L, const char *name)
 {
     struct sandbox *sb = sandbox_of(L);

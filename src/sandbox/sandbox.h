@@ -90,8 +90,10 @@ struct sandbox {
     int env_meta; /* A registry reference to the metatable of every chunk's _ENV. */
 };
 
-/* Creates the Lua state and its globals. Returns 0 or ERR_NOMEM. */
+/* Creates the Lua state and its globals, with a limit of `memory_max` bytes. Returns 0 or
+ * ERR_NOMEM. */
 int sandbox_open(struct sandbox *sb, size_t memory_max, struct error *e);
+/* Closes the sandbox's Lua state and frees its memory pool. Calling it twice is safe. */
 void sandbox_close(struct sandbox *sb);
 /* Returns the sandbox that the Lua thread belongs to. */
 struct sandbox *sandbox_of(lua_State *L);
@@ -116,7 +118,7 @@ void sandbox_check_soon(struct sandbox *sb);
  * MAY_RAISE */
 void sandbox_charge(lua_State *L, uint64_t n);
 /* Returns how much of its budget the current run has used, in percent. This is the higher of the
- * percentages for instructions and for CPU time. */
+ * percentages for instructions and for CPU time. The result is at most 100. */
 unsigned sandbox_used(const struct sandbox *sb);
 /* Like lua_pcall(L, args, LUA_MULTRET, 0), but with the running script's instruction and CPU time
  * limits lowered to `percent` percent. What the script used before this call counts too. If the
@@ -137,27 +139,34 @@ void sandbox_set_global(lua_State *L, const char *name);
 void sandbox_lock(lua_State *L);
 /* Returns true if the value is a read-only view or a chunk's _ENV. [-0, +0] */
 bool sandbox_is_locked(lua_State *L, int index);
-/* Converts any value to a string like tostring, but without memory addresses. [-0, +1] MAY_RAISE */
+/* Converts any value to a string like tostring, but without memory addresses. Pushes the string and
+ * returns it. [-0, +1] MAY_RAISE */
 const char *sandbox_tostring(lua_State *L, int index, size_t *len);
 
 /* Each of these pushes the sandbox's version of a library (lib_string.c, lib_table.c). [-0, +1] */
 void sandbox_string_lib(lua_State *L);
 void sandbox_table_lib(lua_State *L);
 int sandbox_random(lua_State *L); /* Implements math.random. */
-int sandbox_sort(lua_State *L);   /* Implements table.sort. */
+/* Implements table.sort() as a merge sort, so that the result is deterministic. */
+int sandbox_sort(lua_State *L);
 /* Compares the two values on top of the Lua stack. Returns true if the one at index -2 is less than
  * the one at index -1. [-0, +0] MAY_RAISE */
 typedef bool (*sandbox_less)(lua_State *L);
 /* Sorts the first `n` elements of the list on top of the stack, stably. If `charge` is set, each
  * pass costs `n` instructions. [-1, +1] MAY_RAISE */
 void sandbox_merge_sort(lua_State *L, lua_Integer n, sandbox_less less, bool charge);
+/* Implements pairs() with a deterministic order. Unless the table has a __pairs metamethod, a list
+ * is iterated by index, and any other table through a sorted copy of its keys. The work is charged
+ * to the sandbox's instruction budget. */
 int sandbox_pairs(lua_State *L);
+/* Implements next(t[, key]) by scanning all keys for the smallest one after `key`. Tables,
+ * functions and userdata cannot be compared, so such keys come last, in the table's own order. */
 int sandbox_next(lua_State *L);
 
 /* sandbox_alloc() is the Lua allocator, which enforces `memory_max`. It takes small blocks from a
  * pool, which the other two functions create and free. See sandbox_memory.c. */
 struct sandbox_pool *sandbox_pool_new(void);
-void sandbox_pool_free(struct sandbox_pool *pool);
+void sandbox_pool_free(struct sandbox_pool *pool); /* `pool` may be NULL. */
 void *sandbox_alloc(void *sandbox, void *ptr, size_t osize, size_t nsize);
 
 #endif

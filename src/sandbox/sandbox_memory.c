@@ -39,7 +39,6 @@ struct sandbox_pool {
 
 struct sandbox_pool *sandbox_pool_new(void) { return mem_zalloc(sizeof(struct sandbox_pool)); }
 
-/* Frees a sandbox's memory pool and all its chunks. `pool` may be NULL. */
 void sandbox_pool_free(struct sandbox_pool *pool)
 {
     if (pool == NULL) {
@@ -85,7 +84,6 @@ static void *small_alloc(struct sandbox_pool *pool, size_t bytes)
     return block;
 }
 
-/* Puts a block back on the free list of its size class. */
 static void small_free(struct sandbox_pool *pool, void *block, size_t bytes)
 {
     size_t class = class_of(bytes);
@@ -222,8 +220,8 @@ static void *alloc_any(struct sandbox *sb, void *ptr, size_t osize, size_t nsize
     return block;
 }
 
-/* The lua_Alloc function. It handles the two common cases directly: taking a small block from a
- * free list, and freeing a small block. */
+/* Handles the two common cases directly: taking a small block from a free list, and freeing a small
+ * block. */
 void *sandbox_alloc(void *arg, void *ptr, size_t osize, size_t nsize)
 {
     struct sandbox *sb = arg;

@@ -14,8 +14,6 @@ enum { SECRET_NAME = 1, SECRET_BYTES };
 
 bool secret_is(lua_State *L, int index) { return luaL_testudata(L, index, SECRET_TYPE) != NULL; }
 
-/* Returns the bytes of the Lua argument at `index`, which must be a string or a secret (a value
- * that hides its bytes from Lua code). */
 struct span secret_or_string(lua_State *L, int index)
 {
     struct span bytes;
@@ -70,16 +68,12 @@ static void make_secret(lua_State *L)
     lua_setiuservalue(L, -2, SECRET_BYTES);
 }
 
-/* Replaces the string on top of the stack with a secret that has the same name as the secret at
- * index `origin`. */
 void secret_derive(lua_State *L, int origin)
 {
     lua_getiuservalue(L, origin, SECRET_NAME);
     make_secret(L);
 }
 
-/* Pushes a secret: a Lua value that holds `bytes` but prints as "[secret NAME]". It also registers
- * the bytes for secret_redact(), unless they are shorter than REDACT_BYTES_MIN. */
 void secret_push(lua_State *L, const char *name, struct span bytes)
 {
     lua_pushlstring(L, bytes.data, bytes.len);
@@ -137,8 +131,7 @@ static size_t redact_length(lua_State *L, int text, size_t len)
     return next_len;
 }
 
-/* Replaces each known secret in the string on top of the stack with "[secret NAME]". Longer secrets
- * are replaced first, because one secret may contain another. */
+/* Longer secrets are replaced first, because one secret may contain another. */
 void secret_redact(lua_State *L)
 {
     int text = lua_gettop(L);

@@ -12,7 +12,8 @@
 
 #include "base/buf.h"
 
-/* Pushes a secret with a copy of `bytes`. tostring() shows it as "[secret NAME]". [-0, +1]
+/* Pushes a secret with a copy of `bytes`. tostring() shows it as "[secret NAME]". It also registers
+ * the bytes for secret_redact(), unless they are shorter than REDACT_BYTES_MIN. [-0, +1]
  * MAY_RAISE */
 void secret_push(lua_State *L, const char *name, struct span bytes);
 /* Returns whether the value at `index` is a secret. */
