@@ -33,8 +33,7 @@ static struct stage_times read_clocks(void)
 
 static uint64_t saturating_sub(uint64_t a, uint64_t b) { return a > b ? a - b : 0; }
 
-/* Ends the current profiler stage and enters the stage `to`. The time spent in the ended stage is
- * added to that stage's total. Returns the ended stage. */
+/* The time spent in the ended stage is added to that stage's total. */
 enum stage stage_switch(enum stage to)
 {
     struct stage_clock *c = &stage_clock;
@@ -49,7 +48,6 @@ enum stage stage_switch(enum stage to)
     return before;
 }
 
-/* Tells the profiler that `count` requests waited a total of `ns` nanoseconds in the phase `w`. */
 void stage_waited(enum wait w, uint64_t ns, uint64_t count)
 {
     if (stages_measured) {
@@ -73,8 +71,6 @@ static struct stage_times measure_overhead(void)
     return least;
 }
 
-/* Copies the results collected since the last call to *out, and clears them. Then requests a new
- * measurement that ends `ms` milliseconds from now. */
 void stages_measure(uint64_t ms, struct stage_report *out)
 {
     struct stage_clock *c = &stage_clock;
@@ -99,8 +95,6 @@ static void begin_measurement(struct stage_clock *c, uint64_t slept_ns)
     stages_measured = true;
 }
 
-/* Updates the profiler once per event loop iteration, and starts or ends a requested measurement.
- * `slept_ns` is the loop's total idle time so far. */
 void stages_turn(uint64_t slept_ns)
 {
     struct stage_clock *c = &stage_clock;

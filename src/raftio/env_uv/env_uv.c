@@ -127,7 +127,6 @@ static void defer(struct env *env, struct env_defer *d)
     QUEUE_PUSH(&u->deferred[d->late], d, next);
 }
 
-/* Cancels a deferred call if it is still scheduled. */
 static void undefer(struct env *env, struct env_defer *d)
 {
     struct env_uv *u = (struct env_uv *)env;
@@ -182,7 +181,6 @@ static void on_prepare(uv_prepare_t *h)
     env_uv_awake_before_sleep(h->data);
 }
 
-/* Runs the queued work right after the event loop has delivered I/O events. */
 static void on_check(uv_check_t *h)
 {
     /* Switch the profiler to STAGE_READ. This ends STAGE_POLL if the loop was busy-polling. */
@@ -240,7 +238,6 @@ static void free_memory(struct env_uv *u)
     }
 }
 
-/* Creates the production env, which provides timers, files, sockets and jobs on a libuv loop. */
 int env_uv_new(uv_loop_t *loop, struct env **out, struct error *e)
 {
     struct env_uv *u = mem_zalloc(sizeof *u);
@@ -278,8 +275,6 @@ int env_uv_new(uv_loop_t *loop, struct env **out, struct error *e)
     return 0;
 }
 
-/* Counts one of the I/O environment's libuv handles as closed, and frees the I/O environment after
- * the last one. */
 void env_uv_handle_closed(uv_handle_t *h)
 {
     struct env_uv *u = h->data;
@@ -307,8 +302,6 @@ bool env_uv_finish_work(struct env *env, uint64_t timeout_ms)
     return !has_work(u);
 }
 
-/* Closes the env's libuv handles. The memory is freed later, when the event loop has finished
- * closing them. `env` may be NULL. */
 void env_uv_free(struct env *env)
 {
     if (env == NULL) {

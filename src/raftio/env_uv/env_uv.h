@@ -19,7 +19,7 @@ bool env_uv_finish_work(struct env *env, uint64_t timeout_ms);
 /* Frees the I/O environment. All of its timers, jobs, files, connection attempts and streams must
  * be finished first. Afterwards, call uv_run(loop, UV_RUN_DEFAULT) before uv_loop_close(). libuv
  * closes handles only while the loop runs, and the memory is not freed until the last handle has
- * closed. */
+ * closed. `env` may be NULL. */
 void env_uv_free(struct env *env);
 /* Wraps an accepted socket in a stream, which then owns fd. On error the caller still owns fd. */
 int env_uv_adopt(struct env *env, int fd, struct env_stream **out, struct error *e);

@@ -26,8 +26,6 @@
 #define PAUSE_FACTOR 200
 #define PAUSE_NS_MAX (UINT64_C(1000) * 1000 * 1000)
 
-/* Sets up busy polling for the event loop. Polling is disabled if USHER_POLL is 0 or there is only
- * one CPU. */
 void env_uv_awake_open(struct env_uv *u)
 {
     const char *wanted = getenv("USHER_POLL");
@@ -40,7 +38,6 @@ void env_uv_awake_open(struct env_uv *u)
     uv_unref((uv_handle_t *)&u->awake.idle);
 }
 
-/* Closes the idle handle that keeps the event loop from sleeping. */
 void env_uv_awake_close(struct env_uv *u)
 {
     /* Stop busy polling first. Otherwise, the current event loop iteration would restart the idle
@@ -49,8 +46,6 @@ void env_uv_awake_close(struct env_uv *u)
     uv_close((uv_handle_t *)&u->awake.idle, env_uv_handle_closed);
 }
 
-/* Makes the event loop poll instead of sleeping until the monotonic time `until_ns`. Does nothing
- * if polling is suspended until at least that time, or has already been requested for longer. */
 void env_uv_stay_awake(struct env *env, uint64_t until_ns)
 {
     struct env_uv_awake *a = &((struct env_uv *)env)->awake;
@@ -59,8 +54,6 @@ void env_uv_stay_awake(struct env *env, uint64_t until_ns)
     }
 }
 
-/* Suspends busy polling for a while if a sched_yield() from `from_ns` to `to_ns` was slow, which
- * shows that other threads need the CPU. */
 void env_uv_awake_record_yield(struct env_uv_awake *a, uint64_t from_ns, uint64_t to_ns)
 {
     if (to_ns - from_ns > CONTENDED_NS) {
@@ -74,8 +67,6 @@ void env_uv_awake_record_yield(struct env_uv_awake *a, uint64_t from_ns, uint64_
  * active. */
 static void on_idle(uv_idle_t *idle) { (void)idle; }
 
-/* Starts or stops busy polling just before the event loop would sleep. While polling, it yields the
- * CPU to other threads. */
 void env_uv_awake_before_sleep(struct env_uv *u)
 {
     struct env_uv_awake *a = &u->awake;

@@ -65,7 +65,6 @@ static void start_measuring(struct env_uv_background *b)
     b->load_permille = BUSY_PERMILLE;
 }
 
-/* Runs a background job on its own thread, at a low priority. */
 static void *run_background_thread(void *arg)
 {
     struct env_job *job = arg;
@@ -76,8 +75,6 @@ static void *run_background_thread(void *arg)
     return NULL;
 }
 
-/* Runs a job on a new low-priority thread and waits for it. If no thread can be created, the job
- * runs on the calling thread. */
 void env_uv_background_run(struct env_job *job)
 {
     struct env_uv_background throttle;
@@ -107,25 +104,19 @@ static uint64_t interpolate(uint64_t idle_value, uint64_t busy_value, uint64_t l
     return (idle_value * (range - above_idle) + busy_value * above_idle) / range;
 }
 
-/* Returns how long a background job works between pauses: from 0.4 ms on an idle node down to 0.1
- * ms on a busy one. */
 uint64_t env_uv_background_burst_ns(uint64_t load_permille)
 {
     return interpolate(400000, 100000, load_permille);
 }
 
-/* Returns how long a background job sleeps in each pause: from 0.4 ms on an idle node up to 1.6 ms
- * on a busy one. `load_permille` is the CPU use of the other threads, in thousandths of a core. */
 uint64_t env_uv_background_sleep_ns(uint64_t load_permille)
 {
     return interpolate(400000, 1600000, load_permille);
 }
 
-/* Makes a background job sleep briefly if it has worked long enough. The busier the node is, the
- * longer it sleeps. */
 void env_uv_rest(struct env *env, struct env_job *job)
 {
-    struct env_uv_background *b = job->naps; /* The state that controls the job's pauses. */
+    struct env_uv_background *b = job->naps;
     uint64_t now = clock_ns(CLOCK_MONOTONIC);
     (void)env;
     if (now - b->woke_at_ns >= env_uv_background_burst_ns(b->load_permille)) {

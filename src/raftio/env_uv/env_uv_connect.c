@@ -205,8 +205,6 @@ static void lookup_done(uv_getaddrinfo_t *req, int rc, struct addrinfo *res)
     connect_next(c);
 }
 
-/* Resolves `address` and opens a TCP connection to it. `cb` runs later from the event loop, even on
- * failure. */
 void env_uv_connect(struct env *env, const char *address, env_connect_cb cb, void *arg)
 {
     struct env_uv *u = (struct env_uv *)env;

@@ -33,8 +33,6 @@
  * high. */
 #define ZERO_BYTES ((size_t)64 * 1024)
 
-/* Maps the errno value `err` to an ERR_* code and returns that code. Also stores the code in `e`,
- * with the message "cannot <what> <path>: <reason>". */
 int env_uv_sys_error(struct error *e, const char *what, const char *path, int err)
 {
     int code = ERR_IO;
@@ -68,8 +66,6 @@ static int open_retry(const char *path, int flags)
     return fd;
 }
 
-/* Opens a file. `flags` combines ENV_READ, ENV_WRITE, ENV_CREATE, ENV_EXCLUSIVE, ENV_TRUNCATE and
- * ENV_DIRECT. */
 int env_uv_file_open(struct env *env, const char *path, int flags, struct env_file **out,
                      struct error *e)
 {
@@ -104,7 +100,7 @@ int env_uv_file_open(struct env *env, const char *path, int flags, struct env_fi
     return 0;
 }
 
-/* Closes a file without syncing it, and frees `f`, which may be NULL. */
+/* Does not sync the file. `f` may be NULL. */
 void env_uv_file_close(struct env_file *f)
 {
     if (f != NULL) {
@@ -118,7 +114,6 @@ void env_uv_file_close(struct env_file *f)
     }
 }
 
-/* Reads `len` bytes at offset `at`. `*got` is less than `len` only at the end of the file. */
 int env_uv_file_read(struct env_file *f, uint64_t at, void *out, size_t len, size_t *got,
                      struct error *e)
 {
@@ -143,7 +138,6 @@ int env_uv_file_read(struct env_file *f, uint64_t at, void *out, size_t len, siz
     return 0;
 }
 
-/* Writes all `len` bytes at offset `at`, without syncing them. */
 int env_uv_file_write(struct env_file *f, uint64_t at, const void *data, size_t len,
                       struct error *e)
 {
@@ -161,7 +155,6 @@ int env_uv_file_write(struct env_file *f, uint64_t at, const void *data, size_t 
     return 0;
 }
 
-/* Makes the file's data durable with fdatasync(). */
 int env_uv_file_sync(struct env_file *f, struct error *e)
 {
     int rc;
@@ -179,7 +172,6 @@ int env_uv_file_sync(struct env_file *f, struct error *e)
     return 0;
 }
 
-/* Stores the size of the file in `*bytes`. */
 int env_uv_file_size(struct env_file *f, uint64_t *bytes, struct error *e)
 {
     struct stat st;
@@ -190,7 +182,6 @@ int env_uv_file_size(struct env_file *f, uint64_t *bytes, struct error *e)
     return 0;
 }
 
-/* Sets the size of the file to `bytes`. */
 int env_uv_file_truncate(struct env_file *f, uint64_t bytes, struct error *e)
 {
     int rc;
@@ -228,7 +219,6 @@ static int write_zeros(struct env_file *f, uint64_t at, const void *zeros, size_
     return rc;
 }
 
-/* Reserves `bytes` of disk space for the file and fills that space with zeros. */
 int env_uv_file_allocate(struct env_file *f, uint64_t bytes, struct error *e)
 {
     /* Reserve the space first, so that a full disk is detected before anything is written. On a
@@ -254,7 +244,6 @@ int env_uv_file_allocate(struct env_file *f, uint64_t bytes, struct error *e)
     return rc;
 }
 
-/* Locks the file exclusively without waiting. Returns ERR_CONFLICT if it is already locked. */
 int env_uv_file_lock(struct env_file *f, struct error *e)
 {
     int rc;
@@ -270,21 +259,19 @@ int env_uv_file_lock(struct env_file *f, struct error *e)
     return env_uv_sys_error(e, "lock", f->path, errno);
 }
 
-/* Renames a file or directory. The caller must sync the directory to make the new name durable. */
+/* The caller must sync the directory to make the new name durable. */
 int env_uv_rename(struct env *env, const char *from, const char *to, struct error *e)
 {
     (void)env;
     return rename(from, to) == 0 ? 0 : env_uv_sys_error(e, "rename to", to, errno);
 }
 
-/* Removes a file or an empty directory. */
 int env_uv_remove(struct env *env, const char *path, struct error *e)
 {
     (void)env;
     return remove(path) == 0 ? 0 : env_uv_sys_error(e, "remove", path, errno);
 }
 
-/* Syncs a directory, which makes the creation, renaming and removal of its files durable. */
 int env_uv_sync_dir(struct env *env, const char *path, struct error *e)
 {
     (void)env;
@@ -332,7 +319,6 @@ static int make_one_dir(struct env *env, char *path, size_t len, struct error *e
     return rc;
 }
 
-/* Creates a directory and any missing parent directories. */
 int env_uv_make_dir(struct env *env, const char *path, struct error *e)
 {
     size_t len = strlen(path);
@@ -354,7 +340,7 @@ int env_uv_make_dir(struct env *env, const char *path, struct error *e)
     return rc;
 }
 
-/* Calls `cb` with the name of each entry of a directory, except "." and "..". */
+/* Skips "." and "..". */
 int env_uv_list_dir(struct env *env, const char *path, env_names_cb cb, void *arg, struct error *e)
 {
     (void)env;
@@ -378,7 +364,6 @@ int env_uv_list_dir(struct env *env, const char *path, env_names_cb cb, void *ar
     return err == 0 ? 0 : env_uv_sys_error(e, "list directory", path, err);
 }
 
-/* Stores in `*bytes` the disk space that is available on the file system of `path`. */
 int env_uv_free_bytes(struct env *env, const char *path, uint64_t *bytes, struct error *e)
 {
     (void)env;

@@ -117,11 +117,18 @@ struct env_stream {
 
 /* ---- Jobs (env_uv_job.c) ---- */
 int env_uv_jobs_open(struct env_uv *u); /* Returns 0 or a libuv error code. */
+/* Stops and joins the thread for urgent jobs, if it was started. No job may be pending. */
 void env_uv_jobs_close(struct env_uv *u);
+/* Queues a job to run off the event loop. env_uv_jobs_start() starts it at the end of the
+ * iteration. */
 void env_uv_job(struct env *env, struct env_job *job);
+/* Starts all queued jobs. A write job uses asynchronous I/O if possible, and a worker thread
+ * otherwise. */
 void env_uv_jobs_start(struct env_uv *u);
-/* Calls the job's done() callback. */
+/* Stops counting the job as pending, and calls its done() callback. Runs on the event loop. */
 void env_uv_job_finish(struct env_uv *u, struct env_job *job);
+/* Runs a job on the dedicated thread if the job is urgent and that thread is available. Otherwise
+ * runs the job in the thread pool. */
 void env_uv_job_run_on_worker(struct env_uv *u, struct env_job *job);
 /* Callback that libuv calls when it has closed one of the handles counted in env_uv.handles. It
  * frees the env once the last handle is closed. */
@@ -140,27 +147,37 @@ struct env_uv_background {
     /* Average CPU use of the other threads of the process, in thousandths of a core. */
     uint64_t load_permille;
 };
-/* Runs the job on a low-priority thread and blocks until it is finished. */
+/* Runs the job on a low-priority thread and blocks until it is finished. If no thread can be
+ * created, the job runs on the calling thread. */
 void env_uv_background_run(struct env_job *job);
-/* Returns how long a background job may work before it sleeps, in nanoseconds. */
+/* Returns how long a background job works between pauses: from 0.4 ms on an idle node down to 0.1
+ * ms on a busy one. */
 uint64_t env_uv_background_burst_ns(uint64_t load_permille);
+/* Returns how long a background job sleeps in each pause: from 0.4 ms on an idle node up to 1.6 ms
+ * on a busy one. `load_permille` is the CPU use of the other threads, in thousandths of a core. */
 uint64_t env_uv_background_sleep_ns(uint64_t load_permille);
 void env_uv_rest(struct env *env, struct env_job *job);
 
 /* ---- Busy polling (env_uv_awake.c) ---- */
+/* Sets up busy polling for the event loop. Polling is disabled if USHER_POLL is 0 or there is only
+ * one CPU. */
 void env_uv_awake_open(struct env_uv *u);
 void env_uv_awake_close(struct env_uv *u);
+/* Makes the event loop poll instead of sleeping until the monotonic time `until_ns`. Does nothing
+ * if polling is suspended until at least that time, or has already been requested for longer. */
 void env_uv_stay_awake(struct env *env, uint64_t until_ns);
-/* Starts or stops busy polling. It is called just before the event loop would sleep. */
+/* Starts or stops busy polling. It is called just before the event loop would sleep. While polling,
+ * it yields the CPU to other threads. */
 void env_uv_awake_before_sleep(struct env_uv *u);
 /* Records that a sched_yield() lasted from from_ns to to_ns. Suspends busy polling if the call was
  * slow, because other threads then need the CPU. */
 void env_uv_awake_record_yield(struct env_uv_awake *a, uint64_t from_ns, uint64_t to_ns);
 
 /* ---- Asynchronous writes (env_uv_write.c) ---- */
-/* Submits job->write to the kernel. Returns false if that is not possible, in which case a worker
- * must run the job. */
+/* Submits job->write to the kernel as an asynchronous, durable write. Returns false if that is not
+ * possible, in which case a worker thread must run the job. */
 bool env_uv_write_start(struct env_uv *u, struct env_job *job);
+/* Releases the kernel's asynchronous I/O context, if one was set up. No write may be pending. */
 void env_uv_write_close(struct env_uv *u);
 
 /* ---- Outgoing connections (env_uv_connect.c) ---- */
@@ -175,12 +192,14 @@ void env_uv_stream_close_with(struct env_stream *s, int status);
 void env_uv_stream_start(struct env_stream *s, const struct env_stream_events *events, void *arg);
 void env_uv_stream_close(struct env_stream *s);
 /* Reads from several of the streams in the `readable` queue, which must not be empty. The streams'
- * callbacks may call any env function. */
+ * callbacks may call any env function. If the first queued stream has data that was buffered while
+ * it was paused, only that data is delivered. */
 void env_uv_receive(struct env_uv *u);
 void env_uv_stream_pause(struct env_stream *s, bool paused);
+/* Returns true if any stream has output to send at the end of this event loop iteration. */
 bool env_uv_is_dirty(const struct env_uv *u);
 /* Sends the queued output of several streams at once. It may call their `drained` callbacks, which
- * may call any env function. */
+ * may call any env function. Connections to other nodes are flushed before those of clients. */
 void env_uv_flush(struct env_uv *u);
 void env_uv_stream_write(struct env_stream *s, struct buf *b);
 size_t env_uv_stream_queued(struct env_stream *s);

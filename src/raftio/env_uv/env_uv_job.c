@@ -41,7 +41,6 @@ struct pool_work {
 _Static_assert(sizeof(struct pool_work) <= sizeof((struct env_job *)0)->impl,
                "env_job.impl holds a pool_work");
 
-/* Stops counting the job as pending, and calls its done() callback. Runs on the event loop. */
 void env_uv_job_finish(struct env_uv *u, struct env_job *job)
 {
     ASSERT(u->jobs_pending > 0);
@@ -51,7 +50,6 @@ void env_uv_job_finish(struct env_uv *u, struct env_job *job)
 
 /* ---- libuv's thread pool ---- */
 
-/* Runs a job on a thread of libuv's pool. */
 static void pool_run(uv_work_t *work)
 {
     struct env_job *job = work->data;
@@ -62,7 +60,6 @@ static void pool_run(uv_work_t *work)
     }
 }
 
-/* Completes a job on the event loop after libuv's pool has run it. */
 static void pool_done(uv_work_t *work, int status)
 {
     ASSERT(status == 0); /* Jobs are never canceled. */
@@ -71,7 +68,6 @@ static void pool_done(uv_work_t *work, int status)
     env_uv_job_finish(u, job);
 }
 
-/* Queues a job in libuv's thread pool. */
 static void pool_start(struct env_uv *u, struct env_job *job)
 {
     struct pool_work *work = (struct pool_work *)(void *)job->impl;
@@ -107,7 +103,6 @@ static void *run_urgent_thread(void *arg)
     }
 }
 
-/* Wakes the thread for urgent jobs through its eventfd. */
 static void wake_thread(struct env_uv *u)
 {
     uint64_t one = 1;
@@ -158,8 +153,6 @@ static bool thread_ready(struct env_uv *u)
     return u->thread_state == THREAD_RUNNING && !u->thread_busy;
 }
 
-/* Sets up the handle through which the thread for urgent jobs wakes the event loop. Returns 0 or a
- * libuv error code. */
 int env_uv_jobs_open(struct env_uv *u)
 {
     atomic_init(&u->todo, NULL);
@@ -173,7 +166,6 @@ int env_uv_jobs_open(struct env_uv *u)
     return rc;
 }
 
-/* Stops and joins the thread for urgent jobs, if it was started. No job may be pending. */
 void env_uv_jobs_close(struct env_uv *u)
 {
     ASSERT(u->jobs_pending == 0);
@@ -187,8 +179,6 @@ void env_uv_jobs_close(struct env_uv *u)
 
 /* ---- The job queue ---- */
 
-/* Queues a job to run off the event loop. env_uv_jobs_start() starts it at the end of the
- * iteration. */
 void env_uv_job(struct env *env, struct env_job *job)
 {
     struct env_uv *u = (struct env_uv *)env;
@@ -200,8 +190,6 @@ void env_uv_job(struct env *env, struct env_job *job)
     u->jobs_pending++;
 }
 
-/* Runs a job on the dedicated thread if the job is urgent and that thread is available. Otherwise
- * runs the job in the thread pool. */
 void env_uv_job_run_on_worker(struct env_uv *u, struct env_job *job)
 {
     if (job->urgent && thread_ready(u)) {
@@ -214,8 +202,6 @@ void env_uv_job_run_on_worker(struct env_uv *u, struct env_job *job)
     }
 }
 
-/* Starts all queued jobs. A write job uses asynchronous I/O if possible, and a worker thread
- * otherwise. */
 void env_uv_jobs_start(struct env_uv *u)
 {
     while (u->jobs.first != NULL) {
@@ -229,7 +215,6 @@ void env_uv_jobs_start(struct env_uv *u)
 
 /* ---- Waiting for all jobs to finish ---- */
 
-/* Calls `cb` once, at the end of the first event loop iteration that leaves no job outstanding. */
 void env_uv_when_idle(struct env *env, void (*cb)(void *arg), void *arg)
 {
     struct env_uv *u = (struct env_uv *)env;
@@ -239,7 +224,6 @@ void env_uv_when_idle(struct env *env, void (*cb)(void *arg), void *arg)
     uv_ref((uv_handle_t *)&u->prepare); /* Makes even an idle loop run one more iteration. */
 }
 
-/* Calls the callback from env_uv_when_idle() if no job is pending. The callback runs only once. */
 void env_uv_notify_if_idle(struct env_uv *u)
 {
     void (*cb)(void *arg) = u->idle;

@@ -49,8 +49,7 @@ static void cancel_read(struct env_stream *s)
     buf_free(&s->buffered);
 }
 
-/* Pauses or resumes the delivery of input. After resuming, buffered input is delivered from the
- * event loop. */
+/* After resuming, buffered input is delivered from the event loop. */
 void env_uv_stream_pause(struct env_stream *s, bool paused)
 {
     s->paused = paused;
@@ -115,7 +114,6 @@ static void read_remaining(struct env_stream *s, struct socket_call call)
     }
 }
 
-/* Delivers the data that was buffered while the stream was paused. */
 static void deliver_buffered(struct env_stream *s)
 {
     struct buf buffered = s->buffered;
@@ -124,7 +122,6 @@ static void deliver_buffered(struct env_stream *s)
     buf_free(&buffered);
 }
 
-/* Removes and returns the first stream in the queue of streams to read. */
 static struct env_stream *next_readable(struct env_uv *u)
 {
     struct env_stream *s = u->readable.first;
@@ -134,8 +131,6 @@ static struct env_stream *next_readable(struct env_uv *u)
     return s;
 }
 
-/* Reads from a batch of readable streams and delivers their data. If the first queued stream has
- * data that was buffered while it was paused, only that data is delivered. */
 void env_uv_receive(struct env_uv *u)
 {
     struct env_stream *streams[SOCKET_CALLS_MAX];
@@ -214,7 +209,6 @@ static void schedule_send(struct env_stream *s)
     }
 }
 
-/* Removes a stream from the queue of streams that have output to send. */
 static void remove_dirty(struct env_stream *s)
 {
     if (s->is_dirty) {
@@ -230,8 +224,7 @@ static void cancel_send(struct env_stream *s)
     drop_sent_bytes(s, s->queued); /* Frees everything as if it had been sent. */
 }
 
-/* Queues the bytes of `b` for sending and takes over its memory. The bytes are discarded if the
- * stream is closing or stream_finish() has been called. */
+/* The bytes are discarded if the stream is closing or stream_finish() has been called. */
 void env_uv_stream_write(struct env_stream *s, struct buf *b)
 {
     if (b->len == 0 || s->closing || s->finishing) {
@@ -246,7 +239,6 @@ void env_uv_stream_write(struct env_stream *s, struct buf *b)
     schedule_send(s);
 }
 
-/* Returns the number of bytes that are queued but not yet sent. */
 size_t env_uv_stream_queued(struct env_stream *s) { return s->queued; }
 
 /* ---- Sending (these functions run no callbacks) ---- */
@@ -275,8 +267,6 @@ static int send_queue(struct env_stream *s)
     return 0;
 }
 
-/* Sends as much of a stream's queued output as the socket accepts now, instead of at the end of the
- * event loop iteration. */
 void env_uv_stream_push(struct env_stream *s)
 {
     if (s->is_dirty) {
@@ -295,7 +285,6 @@ static void shutdown_if_drained(struct env_stream *s)
     }
 }
 
-/* Shuts down the sending side once all queued data has been sent. */
 void env_uv_stream_finish(struct env_stream *s)
 {
     if (!s->closing && !s->finishing) {
@@ -351,15 +340,12 @@ static void send_all(struct env_uv *u, struct env_stream **streams, size_t count
 
 /* ---- Flushing at the end of an iteration ---- */
 
-/* Returns true if any stream has output to send at the end of this event loop iteration. */
 bool env_uv_is_dirty(const struct env_uv *u)
 {
     /* One queue holds the outgoing connections, and the other the accepted ones. */
     return u->dirty[true].first != NULL || u->dirty[false].first != NULL;
 }
 
-/* Sends the queued output of a batch of streams, and calls `drained` for those that have none left.
- * Connections to other nodes are flushed before those of clients. */
 void env_uv_flush(struct env_uv *u)
 {
     struct env_stream *streams[SOCKET_CALLS_MAX];
@@ -403,8 +389,6 @@ int env_uv_stream_new(struct env_uv *u, int fd, struct env_stream **out)
     return 0;
 }
 
-/* Wraps the accepted socket `fd` in a stream, which then owns it. After an error, the caller still
- * owns it. */
 int env_uv_adopt(struct env *env, int fd, struct env_stream **out, struct error *e)
 {
     int rc = env_uv_stream_new((struct env_uv *)env, fd, out);
@@ -450,7 +434,6 @@ static void update_poll(struct env_stream *s)
     }
 }
 
-/* Starts reading from the stream and reporting to the callbacks in `events`. */
 void env_uv_stream_start(struct env_stream *s, const struct env_stream_events *events, void *arg)
 {
     ASSERT(!s->started && !s->closing);

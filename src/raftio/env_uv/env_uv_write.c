@@ -163,8 +163,6 @@ static bool can_submit(struct env_uv *u, const struct env_write *w)
            ensure_aio_context(u) && uv_hrtime() >= u->writes_paused_until_ns;
 }
 
-/* Submits job->write to the kernel as an asynchronous, durable write. Returns false if that is not
- * possible, in which case a worker thread must run the job. */
 bool env_uv_write_start(struct env_uv *u, struct env_job *job)
 {
     struct env_write *w = job->write;
@@ -197,7 +195,6 @@ bool env_uv_write_start(struct env_uv *u, struct env_job *job)
     return true;
 }
 
-/* Releases the kernel's asynchronous I/O context, if one was set up. No write may be pending. */
 void env_uv_write_close(struct env_uv *u)
 {
     ASSERT(u->writes_pending == 0);

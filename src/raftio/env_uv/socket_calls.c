@@ -24,8 +24,6 @@ struct socket_ring {
     struct io_uring uring;
 };
 
-/* Allocates the state for batching socket calls with io_uring. If the environment variable
- * USHER_IO_URING is 0, io_uring is never used. Returns NULL if memory runs out. */
 struct socket_ring *socket_ring_new(void)
 {
     struct socket_ring *r = mem_zalloc(sizeof *r);
@@ -45,7 +43,6 @@ static void close_ring(struct socket_ring *r)
     r->state = RING_NONE;
 }
 
-/* Closes the io_uring instance, if any, and frees `r`, which may be NULL. */
 void socket_ring_free(struct socket_ring *r)
 {
     if (r != NULL) {

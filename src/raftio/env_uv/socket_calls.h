@@ -21,7 +21,10 @@ struct socket_call {
 
 struct socket_ring;
 
-struct socket_ring *socket_ring_new(void); /* Returns NULL if out of memory. */
+/* Allocates the state for batching socket calls with io_uring. If the environment variable
+ * USHER_IO_URING is 0, io_uring is never used. Returns NULL if memory runs out. */
+struct socket_ring *socket_ring_new(void);
+/* Closes the io_uring instance, if any, and frees `r`, which may be NULL. */
 void socket_ring_free(struct socket_ring *r);
 /* Makes up to SOCKET_CALLS_MAX non-blocking calls, each on a different socket. Every call has its
  * `result` set when this function returns. */

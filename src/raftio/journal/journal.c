@@ -50,7 +50,6 @@ static void pump_later(struct journal *j) { j->env->ops->defer(j->env, &j->pump)
 
 /* ---- Fatal errors ---- */
 
-/* Marks the journal as failed and calls its `fatal` callback. Only the first call has an effect. */
 void journal_fail(struct journal *j, const struct error *e)
 {
     if (j->failed != 0) {
@@ -66,9 +65,6 @@ void journal_fail(struct journal *j, const struct error *e)
 
 /* ---- Tracking the size of the log ---- */
 
-/* Adds `bytes`, the size of the record for entry `index`, to the size of the log. Each time the log
- * has grown by SAMPLE_BYTES, this function also stores a sample: the index and the total bytes
- * before that entry. Compaction uses the samples to estimate how many bytes it has removed. */
 void journal_track_entry_size(struct journal *j, uint64_t index, size_t bytes)
 {
     uint64_t bytes_before = j->bytes_total;
@@ -140,7 +136,6 @@ static void complete_ops(struct op *op, int status)
     }
 }
 
-/* Empties the queue of waiting operations, and calls their callbacks with the error `status`. */
 void journal_fail_queued(struct journal *j, int status)
 {
     struct op *op = j->waiting.first;
@@ -182,7 +177,6 @@ static int write_op(struct journal *j, const struct op *op, struct error *e)
     return 0;
 }
 
-/* Adds the records of all operations in the current batch to the log writer. */
 static int write_ops(struct journal *j, struct error *e)
 {
     int rc = 0;
@@ -367,7 +361,7 @@ static struct env_job direct_job(struct journal *j)
 static void start_write(struct journal *j, bool direct)
 {
     j->write.running = true;
-    j->write_ns = j->env->ops->mono_ns(j->env); /* The start time of this write. */
+    j->write_ns = j->env->ops->mono_ns(j->env);
     j->write.job =
         direct ? direct_job(j)
                : (struct env_job){ .run = write_run, .done = write_done, .arg = j, .urgent = true };
@@ -379,8 +373,6 @@ static void start_write(struct journal *j, bool direct)
     }
 }
 
-/* Starts writing the next batch of queued operations, unless a write is running. If the journal
- * has had a fatal error, the queued operations fail with that error instead. */
 void journal_pump(struct journal *j)
 {
     bool direct;
@@ -425,8 +417,6 @@ static struct op *add_op(struct journal *j, enum op_kind kind, size_t entries, j
     return op;
 }
 
-/* Queues a write of `n` log entries, the first of which has the log index `index`. The array is
- * copied, but the data that the entries point to must stay valid until `cb` is called. */
 void journal_append(struct journal *j, uint64_t index, const struct journal_entry *entries,
                     size_t n, journal_cb cb, void *arg)
 {
@@ -445,7 +435,6 @@ void journal_append(struct journal *j, uint64_t index, const struct journal_entr
     j->next_index += n;
 }
 
-/* Queues a record that removes the log entries from `index` on, if there are any. */
 void journal_truncate(struct journal *j, uint64_t index)
 {
     ASSERT(index > 0);
@@ -459,7 +448,6 @@ void journal_truncate(struct journal *j, uint64_t index)
     j->next_index = index;
 }
 
-/* Queues a record that discards the whole log, which then continues at index + 1. */
 void journal_restart(struct journal *j, uint64_t index, journal_cb cb, void *arg)
 {
     struct op *op = add_op(j, OP_RESTART, /*entries=*/0, cb, arg);
@@ -472,15 +460,12 @@ void journal_restart(struct journal *j, uint64_t index, journal_cb cb, void *arg
     j->compact_index = index;
 }
 
-/* Queues an operation that continues the log in a new segment file. */
 void journal_new_segment(struct journal *j, journal_cb cb, void *arg)
 {
     j->spare_wanted = true;
     (void)add_op(j, OP_NEW_SEGMENT, /*entries=*/0, cb, arg);
 }
 
-/* Marks the entries below `index` as no longer needed, and deletes the segments that contain only
- * such entries. */
 void journal_compact(struct journal *j, uint64_t index)
 {
     if (index > j->next_index) {
@@ -500,7 +485,6 @@ static void check_vote(const struct journal *j, uint64_t term, uint64_t vote)
     ASSERT(term > j->term || (term == j->term && (j->vote == 0 || j->vote == vote)));
 }
 
-/* Queues a write of the Raft term and vote. `cb` is called when the write has finished. */
 void journal_set_vote(struct journal *j, uint64_t term, uint64_t vote, journal_cb cb, void *arg)
 {
     check_vote(j, term, vote);
@@ -509,7 +493,6 @@ void journal_set_vote(struct journal *j, uint64_t term, uint64_t vote, journal_c
     op->vote = j->vote = vote;
 }
 
-/* Writes the Raft term and vote synchronously. No other write may be running or queued. */
 int journal_set_vote_now(struct journal *j, uint64_t term, uint64_t vote, struct error *e)
 {
     ASSERT(!j->write.running && j->waiting.first == NULL);
@@ -522,7 +505,6 @@ int journal_set_vote_now(struct journal *j, uint64_t term, uint64_t vote, struct
     return rc;
 }
 
-/* Writes the node's identity to disk synchronously, and on success updates the copy in memory. */
 int journal_set_identity(struct journal *j, const struct journal_identity *id, struct error *e)
 {
     int rc = identity_write(j->env, j->dir, id, e);
@@ -545,7 +527,6 @@ static void on_deferred_pump(void *arg)
     journal_continue_close(j);
 }
 
-/* Finishes opening the journal: measures the free disk space and starts the periodic timer. */
 int journal_start(struct journal *j, struct error *e)
 {
     j->pump = (struct env_defer){ .cb = on_deferred_pump, .arg = j };
@@ -554,7 +535,7 @@ int journal_start(struct journal *j, struct error *e)
     if (rc != 0) {
         return rc;
     }
-    j->spare_ready = j->log.spare != NULL; /* Whether the next segment already exists. */
+    j->spare_ready = j->log.spare != NULL;
     j->free_bytes = free_bytes;
     j->low_space = journal_space_is_low(j, free_bytes);
     j->timer = j->env->ops->timer_new(j->env, journal_on_timer, j);
@@ -562,7 +543,6 @@ int journal_start(struct journal *j, struct error *e)
     return 0;
 }
 
-/* Closes the journal's files and frees all of its memory. */
 void journal_destroy(struct journal *j)
 {
     log_close(&j->log);
@@ -589,8 +569,6 @@ static bool is_idle(const struct journal *j)
            !j->removal.running && !j->purge.running && !j->tick.running && j->snapshots == 0;
 }
 
-/* Performs the next step of closing the journal, if journal_close() has been called. Once no work
- * is left, it frees the journal and calls the close callback. */
 void journal_continue_close(struct journal *j)
 {
     if (!j->closing) {
@@ -627,7 +605,6 @@ static void on_deferred_close(void *arg)
     on_deferred_pump(j);
 }
 
-/* Starts closing the journal. `cb` is called once the queued operations have finished. */
 void journal_close(struct journal *j, void (*cb)(void *arg), void *arg)
 {
     ASSERT(!j->closing);

@@ -85,11 +85,12 @@ struct journal_options {
     void *arg;
 };
 
-/* Opens the data directory, creating it if necessary. This call blocks, so use it only at startup.
- * Returns ERR_CONFLICT if a running node has locked the directory, or ERR_CORRUPT with the file,
- * the offset and a hint if it is damaged. */
+/* Opens the data directory, creating it if necessary, and returns the stored state in `rec`. This
+ * call blocks, so use it only at startup. Returns ERR_CONFLICT if a running node has locked the
+ * directory, or ERR_CORRUPT with the file, the offset and a hint if it is damaged. */
 int journal_open(struct env *env, const char *dir, const struct journal_options *o,
                  struct journal **out, struct journal_recovery *rec, struct error *e);
+/* Frees the log entries that journal_open() loaded into `rec`. */
 void journal_release_recovery(struct journal *j, struct journal_recovery *rec);
 /* Finishes the queued operations, frees the journal and calls cb. Operations that cannot be written
  * fail with ERR_NOSPACE (disk full) or ERR_BUSY (no file descriptors). All snapshot writers must
@@ -103,9 +104,10 @@ typedef void (*journal_cb)(void *arg, int status);
  * journal_set_vote_now() block, and are meant for startup. */
 int journal_set_identity(struct journal *j, const struct journal_identity *id, struct error *e);
 void journal_set_vote(struct journal *j, uint64_t term, uint64_t vote, journal_cb cb, void *arg);
+/* No other write may be running or queued. */
 int journal_set_vote_now(struct journal *j, uint64_t term, uint64_t vote, struct error *e);
-/* Appends entries[0..n) to the log. `index` must be the index after the last entry. The entries'
- * data must stay valid until cb is called. */
+/* Appends entries[0..n) to the log. `index` must be the index after the last entry. The array is
+ * copied, but the entries' data must stay valid until cb is called. */
 void journal_append(struct journal *j, uint64_t index, const struct journal_entry *entries,
                     size_t n, journal_cb cb, void *arg);
 /* Removes the entries from `index` on, and does nothing if there are none. The truncation is
@@ -152,16 +154,17 @@ struct journal_snapshot_writer;
 struct journal_snapshot_writer *journal_snapshot_create(struct journal *j, uint64_t index,
                                                         uint64_t term, struct span meta);
 /* Queues a chunk, taking over b's memory and leaving b empty. Calls cb when the chunk has been
- * written. The caller can use this callback for flow control. */
+ * written or has failed. The caller can use this callback for flow control. */
 void journal_snapshot_write(struct journal_snapshot_writer *w, struct buf *b, journal_cb cb,
                             void *arg);
 /* Syncs the snapshot file, gives it its final name, calls cb and frees w. It also deletes old
  * snapshots, except for the two newest and those that journal_keep_snapshots() protects. */
 void journal_snapshot_finish(struct journal_snapshot_writer *w, journal_cb cb, void *arg);
 /* Protects the `count` snapshots in `ids` from being deleted by snapshot writers that are created
- * after this call. Each call replaces the list from the previous call. */
+ * after this call. Each call replaces the list from the previous call. Only the first
+ * JOURNAL_OLDER_SNAPSHOTS entries are used. */
 void journal_keep_snapshots(struct journal *j, const struct snapshot_id *ids, size_t count);
-/* Deletes the partial file and frees w. */
+/* Cancels the snapshot. A background job deletes the partial file, and the writer is then freed. */
 void journal_snapshot_abandon(struct journal_snapshot_writer *w);
 
 /* A reader for a snapshot file, used to restore the snapshot or send it to a peer. Its functions
@@ -172,9 +175,10 @@ struct journal_snapshot_reader;
 int journal_snapshot_open(struct journal *j, uint64_t index, uint64_t term,
                           struct journal_snapshot_reader **out, struct buf *meta, uint64_t *bytes,
                           struct error *e);
+/* Reads the next `len` bytes of a snapshot's data. `*got` is less than `len` only at the end. */
 int journal_snapshot_read(struct journal_snapshot_reader *r, void *out, size_t len, size_t *got,
-                          struct error *e); /* Sets *got to 0 at the end of the payload. */
-void journal_snapshot_close(struct journal_snapshot_reader *r);
+                          struct error *e);
+void journal_snapshot_close(struct journal_snapshot_reader *r); /* `r` may be NULL. */
 
 /* Callback that provides the next part of a snapshot's payload. It sets *len to 0 at the end. */
 typedef int (*journal_import_next)(void *arg, const uint8_t **data, size_t *len, struct error *e);

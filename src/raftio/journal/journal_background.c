@@ -69,8 +69,6 @@ static void removal_done(struct env_job *job)
     journal_continue_close(j);
 }
 
-/* Starts a job that deletes the log segments whose entries have all been compacted. Does nothing if
- * a write or another deletion is running, or if the journal has failed. */
 void journal_remove_old_segments(struct journal *j)
 {
     struct log_writer *w = &j->log;
@@ -145,10 +143,6 @@ static void spare_done(struct env_job *job)
     journal_continue_close(j);
 }
 
-/* Starts creating the next log segment (the spare) in the background, unless a large enough spare
- * exists. The spare's size is at least `bytes`, and at least the configured segment size. In four
- * cases, the function only records the size for a later call: a spare is being created, a failed
- * attempt is waiting for its retry, a log write is running, or the journal has failed. */
 void journal_request_spare(struct journal *j, uint64_t bytes)
 {
     struct log_writer *w = &j->log;
@@ -189,8 +183,6 @@ static void tick_run(struct env_job *job)
         j->tick_writes_mark ? slots_write_mark(&j->slots, j->tick_mark, &j->tick.error) : 0;
 }
 
-/* Returns true if `free_bytes` is less than the configured reserve. If the next log segment has not
- * been allocated yet, the limit is higher by the size of that segment. */
 bool journal_space_is_low(const struct journal *j, uint64_t free_bytes)
 {
     bool has_spare = j->spare_ready || j->spare.running;
@@ -230,8 +222,6 @@ static void tick_done(struct env_job *job)
     journal_continue_close(j);
 }
 
-/* Starts the periodic job that measures the free disk space and records how far the log has been
- * synced. */
 void journal_start_tick(struct journal *j)
 {
     /* `log.durable` is the position up to which the log has been synced. Save it in the file named
@@ -246,5 +236,4 @@ void journal_start_tick(struct journal *j)
     j->env->ops->job(j->env, &j->tick.job);
 }
 
-/* Starts the journal's periodic background work. `arg` is the journal. */
 void journal_on_timer(void *arg) { journal_start_tick(arg); }

@@ -39,7 +39,6 @@ static const char snapshot_magic[8] = "USHRSNP";
 static const char trailer_magic[8] = "USHREND";
 static const char slot_magic[2][8] = { [SLOT_VOTE] = "USHRVOT", [SLOT_MARK] = "USHRMRK" };
 
-/* Stores a 32-bit integer in little-endian order. */
 static void put32(uint8_t *p, uint32_t v)
 {
     for (int i = 0; i < 4; i++) {
@@ -47,7 +46,6 @@ static void put32(uint8_t *p, uint32_t v)
     }
 }
 
-/* Stores a 64-bit integer in little-endian order. */
 static void put64(uint8_t *p, uint64_t v)
 {
     for (int i = 0; i < 8; i++) {
@@ -55,19 +53,16 @@ static void put64(uint8_t *p, uint64_t v)
     }
 }
 
-/* Loads a little-endian 32-bit integer. */
 static uint32_t get32(const uint8_t *p)
 {
     return (uint32_t)p[0] | (uint32_t)p[1] << 8 | (uint32_t)p[2] << 16 | (uint32_t)p[3] << 24;
 }
 
-/* Loads a little-endian 64-bit integer. */
 static uint64_t get64(const uint8_t *p)
 {
     return (uint64_t)get32(p) | (uint64_t)get32(p + 4) << 32;
 }
 
-/* Returns true if all `len` bytes are zero. */
 bool bytes_are_zero(const uint8_t *p, size_t len)
 {
     /* If the first byte is zero and every byte equals the next one, all bytes are zero. Checking
@@ -116,7 +111,6 @@ static enum format_status fixed_record_check(const uint8_t *p, size_t have, size
 
 /* ---- Segments ---- */
 
-/* Encodes the header of a log segment file. */
 void segment_header_encode(uint8_t out[SEGMENT_HEADER_BYTES], uint64_t node_id,
                            const struct segment_header *h)
 {
@@ -127,7 +121,6 @@ void segment_header_encode(uint8_t out[SEGMENT_HEADER_BYTES], uint64_t node_id,
     fixed_record_end(out, SEGMENT_HEADER_BYTES);
 }
 
-/* Decodes the header of a log segment file. Returns FORMAT_FOREIGN if another node wrote it. */
 enum format_status segment_header_decode(const uint8_t *p, size_t len, uint64_t node_id,
                                          struct segment_header *out)
 {
@@ -140,7 +133,7 @@ enum format_status segment_header_decode(const uint8_t *p, size_t len, uint64_t 
     return get64(p + SEGMENT_NODE_AT) == node_id ? FORMAT_OK : FORMAT_FOREIGN;
 }
 
-/* Appends a log record to `out`. The fields are at these byte offsets:
+/* The fields are at these byte offsets:
  * - 0: checksum of the rest
  * - 8: payload length
  * - 12: record kind, 13: entry type, 14: magic number
@@ -171,8 +164,6 @@ void record_encode(struct buf *out, uint64_t node_id, uint64_t position, const s
     out->len += size;
 }
 
-/* Decodes the log record at `p` and verifies its checksum. record_encode() shows the layout. On
- * FORMAT_OK, *size is the size of the whole record. */
 enum format_status record_decode(const uint8_t *p, size_t len, uint64_t node_id, uint64_t position,
                                  struct log_record *out, size_t *size)
 {
@@ -208,7 +199,6 @@ enum format_status record_decode(const uint8_t *p, size_t len, uint64_t node_id,
 
 /* ---- Slots ---- */
 
-/* Encodes a slot, which is the small fixed-size record in a vote file or in the file `mark`. */
 void slot_encode(uint8_t out[SLOT_BYTES], enum slot_kind kind, uint64_t node_id,
                  const struct file_slot *s)
 {
@@ -222,8 +212,6 @@ void slot_encode(uint8_t out[SLOT_BYTES], enum slot_kind kind, uint64_t node_id,
     fixed_record_end(out, SLOT_BYTES);
 }
 
-/* Decodes the record of a vote file or of the file `mark`. Returns FORMAT_FOREIGN if another node
- * wrote it. */
 enum format_status slot_decode(const uint8_t *p, size_t len, enum slot_kind kind, uint64_t node_id,
                                struct file_slot *out)
 {
@@ -241,7 +229,6 @@ enum format_status slot_decode(const uint8_t *p, size_t len, enum slot_kind kind
 
 /* ---- Identity ---- */
 
-/* Encodes the identity file: the node ID, the cluster ID and the node's address. */
 void identity_encode(uint8_t out[IDENTITY_BYTES], const struct journal_identity *id)
 {
     fixed_record_begin(out, IDENTITY_BYTES, identity_magic);
@@ -251,7 +238,6 @@ void identity_encode(uint8_t out[IDENTITY_BYTES], const struct journal_identity 
     fixed_record_end(out, IDENTITY_BYTES);
 }
 
-/* Decodes the identity file. A blank file counts as damaged. */
 enum format_status identity_decode(const uint8_t *p, size_t len, struct journal_identity *out)
 {
     enum format_status s = fixed_record_check(p, len, IDENTITY_BYTES, identity_magic);
@@ -265,7 +251,6 @@ enum format_status identity_decode(const uint8_t *p, size_t len, struct journal_
 
 /* ---- Snapshots ---- */
 
-/* Appends a snapshot file's header, followed by the h->meta_len bytes of `meta`. */
 void snapshot_header_encode(struct buf *out, const struct snapshot_header *h, const void *meta)
 {
     uint8_t p[SNAPSHOT_HEADER_BYTES];
@@ -279,7 +264,6 @@ void snapshot_header_encode(struct buf *out, const struct snapshot_header *h, co
     buf_put(out, meta, h->meta_len);
 }
 
-/* Decodes a snapshot file's header. A header of zeros counts as damaged. */
 enum format_status snapshot_header_decode(const uint8_t *p, size_t len, struct snapshot_header *out)
 {
     enum format_status s = fixed_record_check(p, len, SNAPSHOT_HEADER_BYTES, snapshot_magic);
@@ -292,7 +276,6 @@ enum format_status snapshot_header_decode(const uint8_t *p, size_t len, struct s
     return s == FORMAT_BLANK ? FORMAT_BAD : s;
 }
 
-/* Returns true if the snapshot's metadata matches the checksum in its header. */
 bool snapshot_meta_ok(const uint8_t header[SNAPSHOT_HEADER_BYTES], const uint8_t *meta, size_t len)
 {
     return get64(header + META_SUM_AT) == hash64(meta, len);
@@ -305,14 +288,12 @@ static uint64_t block_seed(const struct snapshot_header *h, uint64_t number)
     return hash_mix(hash_mix(h->index, h->term), number);
 }
 
-/* Returns the checksum of block `number` of a snapshot. */
 static uint64_t block_sum(const struct snapshot_header *h, uint64_t number, const void *data,
                           size_t len)
 {
     return hash64_seed(data, len, hash_mix(block_seed(h, number), len));
 }
 
-/* Encodes the header of a snapshot's data block, with the block's length and checksum. */
 void snapshot_block_encode(uint8_t out[SNAPSHOT_BLOCK_HEADER], const struct snapshot_header *h,
                            uint64_t number, const void *data, size_t len)
 {
@@ -321,14 +302,12 @@ void snapshot_block_encode(uint8_t out[SNAPSHOT_BLOCK_HEADER], const struct snap
     put64(out + BLOCK_SUM_AT, block_sum(h, number, data, len));
 }
 
-/* Returns the payload length in a snapshot block's header, or 0 if the header is invalid. */
 size_t snapshot_block_len(const uint8_t p[SNAPSHOT_BLOCK_HEADER])
 {
     size_t len = get32(p + BLOCK_LEN_AT);
     return get32(p) == BLOCK_MAGIC && len <= SNAPSHOT_BLOCK_MAX ? len : 0;
 }
 
-/* Returns true if a snapshot's data block matches the checksum in its block header `p`. */
 bool snapshot_block_ok(const uint8_t p[SNAPSHOT_BLOCK_HEADER], const struct snapshot_header *h,
                        uint64_t number, const void *data, size_t len)
 {
@@ -344,7 +323,6 @@ static uint64_t trailer_sum(const uint8_t *p, const struct snapshot_header *h)
     return hash64_seed(p, SNAPSHOT_TRAILER_BYTES - 8, block_seed(h, UINT64_MAX));
 }
 
-/* Encodes a snapshot file's trailer, which holds the numbers of bytes and blocks. */
 void snapshot_trailer_encode(uint8_t out[SNAPSHOT_TRAILER_BYTES], const struct snapshot_header *h,
                              const struct snapshot_trailer *t)
 {
@@ -354,7 +332,6 @@ void snapshot_trailer_encode(uint8_t out[SNAPSHOT_TRAILER_BYTES], const struct s
     put64(out + TRAILER_SUM_AT, trailer_sum(out, h));
 }
 
-/* Decodes a snapshot file's trailer. Returns FORMAT_BAD if its size, magic or checksum is wrong. */
 enum format_status snapshot_trailer_decode(const uint8_t *p, size_t len,
                                            const struct snapshot_header *h,
                                            struct snapshot_trailer *out)

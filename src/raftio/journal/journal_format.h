@@ -59,6 +59,7 @@ struct segment_header {
 };
 void segment_header_encode(uint8_t out[SEGMENT_HEADER_BYTES], uint64_t node_id,
                            const struct segment_header *h);
+/* Decodes the header of a log segment file. Returns FORMAT_FOREIGN if another node wrote it. */
 enum format_status segment_header_decode(const uint8_t *p, size_t len, uint64_t node_id,
                                          struct segment_header *out);
 
@@ -103,12 +104,15 @@ struct file_slot {
 };
 void slot_encode(uint8_t out[SLOT_BYTES], enum slot_kind kind, uint64_t node_id,
                  const struct file_slot *s);
+/* Decodes the record of a vote file or of the file `mark`. Returns FORMAT_FOREIGN if another node
+ * wrote it. */
 enum format_status slot_decode(const uint8_t *p, size_t len, enum slot_kind kind, uint64_t node_id,
                                struct file_slot *out);
 
 /* ---- Identity ---- */
 
 void identity_encode(uint8_t out[IDENTITY_BYTES], const struct journal_identity *id);
+/* Decodes the identity file. A blank file counts as damaged. */
 enum format_status identity_decode(const uint8_t *p, size_t len, struct journal_identity *out);
 
 /* ---- Snapshots ---- */
@@ -121,16 +125,20 @@ struct snapshot_header {
     uint64_t index, term;
     uint32_t meta_len;
 };
+/* Appends a snapshot file's header, followed by the h->meta_len bytes of `meta`. */
 void snapshot_header_encode(struct buf *out, const struct snapshot_header *h, const void *meta);
-/* Decodes the header at p. Use snapshot_meta_ok() to verify the metadata that follows it. */
+/* Decodes the header at p. Use snapshot_meta_ok() to verify the metadata that follows it. A header
+ * of zeros counts as damaged. */
 enum format_status snapshot_header_decode(const uint8_t *p, size_t len,
                                           struct snapshot_header *out);
+/* Returns true if the snapshot's metadata matches the checksum in its header. */
 bool snapshot_meta_ok(const uint8_t header[SNAPSHOT_HEADER_BYTES], const uint8_t *meta, size_t len);
 
 void snapshot_block_encode(uint8_t out[SNAPSHOT_BLOCK_HEADER], const struct snapshot_header *h,
                            uint64_t number, const void *data, size_t len);
 /* Returns the payload length in a block header, or 0 if p is not a valid block header. */
 size_t snapshot_block_len(const uint8_t p[SNAPSHOT_BLOCK_HEADER]);
+/* Returns true if a snapshot's data block matches the checksum in its block header `p`. */
 bool snapshot_block_ok(const uint8_t p[SNAPSHOT_BLOCK_HEADER], const struct snapshot_header *h,
                        uint64_t number, const void *data, size_t len);
 
@@ -139,6 +147,7 @@ struct snapshot_trailer {
 };
 void snapshot_trailer_encode(uint8_t out[SNAPSHOT_TRAILER_BYTES], const struct snapshot_header *h,
                              const struct snapshot_trailer *t);
+/* Decodes a snapshot file's trailer. Returns FORMAT_BAD if its size, magic or checksum is wrong. */
 enum format_status snapshot_trailer_decode(const uint8_t *p, size_t len,
                                            const struct snapshot_header *h,
                                            struct snapshot_trailer *out);

@@ -28,7 +28,9 @@
 
 /* Returns "dir/name" as a new string that the caller frees, or NULL if out of memory. */
 char *journal_path(const char *dir, const char *name);
+/* Returns the path of a log segment, which the caller frees, or NULL if memory runs out. */
 char *journal_segment_path(const char *dir, uint64_t number);
+/* Returns true if `name` is "log-" followed by 16 hexadecimal digits, and stores their value. */
 bool segment_parse_name(const char *name, uint64_t *number);
 /* Fills e with the message "PATH at offset N: ..." and a hint on how to recover. Returns
  * ERR_CORRUPT. */
@@ -80,7 +82,8 @@ struct log_writer {
 };
 
 /* Returns how many bytes of records fit after `offset` in a segment of the given capacity. The
- * result excludes the space for the record that marks the end of the segment (RECORD_SEAL). */
+ * result excludes the space for the record that marks the end of the segment (RECORD_SEAL). If
+ * `offset` is 0, space is reserved for the segment header. */
 uint64_t log_space_left(uint64_t capacity, uint64_t offset);
 /* Buffers a record at the end of the log. If it does not fit, the writer ends the current segment
  * and switches to the preallocated next one (the spare). The caller must ensure that a large enough
@@ -95,18 +98,22 @@ int log_flush(struct log_writer *w, struct error *e);
  * request to write the buffered records. The caller submits the request, and calls log_written() if
  * it succeeds. The buffered records must be in one segment and must not exceed LOG_DIRECT_BYTES. */
 int log_prepare(struct log_writer *w, struct env_write *out, struct error *e);
+/* Updates the log writer after its buffered records have reached the disk. The bytes of the last,
+ * partial block stay in memory, because the next write rewrites that block. */
 void log_written(struct log_writer *w);
 /* Returns true if `bytes` bytes of records can be written without a worker thread, by using
- * log_prepare() and log_written(). */
+ * log_prepare() and log_written(). The batch must be small, and must fit into the current
+ * segment. */
 bool log_is_direct(const struct log_writer *w, uint64_t bytes);
 /* Initializes the write buffer. Only whole disk blocks are written, so the buffer starts with the
  * existing bytes of the block that contains w->offset. They are copied from `segment`, the verified
  * content of the current segment. `segment` is not used if w->offset is 0. */
 int log_open_range(struct log_writer *w, const uint8_t *segment, struct error *e);
+/* Adds a segment to the writer's list in memory. Returns false if memory runs out. */
 bool log_add_segment(struct log_writer *w, uint64_t number, uint64_t first_index);
 void log_close(struct log_writer *w);
 /* Creates segment `number`, fills it with zeros, and syncs the file and the directory. This call
- * blocks. */
+ * blocks. On success, *out is the open file. */
 int segment_create(struct env *env, const char *dir, uint64_t number, uint64_t bytes,
                    struct env_file **out, struct error *e);
 
@@ -137,7 +144,7 @@ struct replay_segment {
 };
 
 /* Applies the records of segment s to the log in r. The entries point into s->data. Returns 0,
- * ERR_CORRUPT or ERR_NOMEM. */
+ * ERR_CORRUPT or ERR_NOMEM. Sets s->end to the offset after the last valid record. */
 int replay_segment(struct replay *r, struct replay_segment *s, struct error *e);
 
 /* ---- Opening (journal_open.c, journal_load.c) ---- */
@@ -168,12 +175,15 @@ struct opening {
 };
 
 /* Lists the data directory. Stores in `o` the segment numbers, the names of the unfinished *.part
- * files, whether the identity file exists, and which snapshot is the newest. */
+ * files, whether the identity file exists, and which snapshot is the newest. The numbers of the log
+ * segments (o->numbers) are sorted in ascending order. */
 int opening_list(struct opening *o);
 /* Verifies the newest snapshot, and returns ERR_CORRUPT if entries are missing between the snapshot
  * and the log. Sets *restart if the whole log must be discarded, because it ends before the
  * snapshot's last entry or has a different term for that entry. */
 int opening_check_snapshot(struct opening *o, bool *restart);
+/* Opens the data directory's lock file with `flags` and locks it. Returns ERR_CONFLICT if a running
+ * node holds the lock. */
 int opening_lock(struct opening *o, int flags);
 /* Adds a snapshot file to the results of journal_inspect(), or returns false if out of memory.
  * inspect_add_other() adds the name of an unrecognized file. */
@@ -181,7 +191,9 @@ bool inspect_add_snapshot(struct opening *o, uint64_t index, uint64_t term);
 void inspect_add_other(struct opening *o, const char *name);
 /* Reads all segments and finds the end of the log, without modifying any file. */
 int load_segments(struct opening *o);
-/* Makes the end of the log durable, zeroes any torn write after it, and prepares the log writer. */
+/* Makes the end of the log durable, zeroes any torn write after it, and prepares the log writer. It
+ * also deletes leftover files, and opens the preallocated next segment (the spare) if there is
+ * one. */
 int load_writer(struct opening *o);
 
 /* ---- The vote, mark and identity files (journal_vote.c) ---- */
@@ -196,19 +208,26 @@ struct slots {
     int vote_stale;
 };
 
+/* Creates the two vote files and the file `mark` in a new data directory. The file `mark` records
+ * how far the log has been synced. All stored values start at zero. */
 int slots_create(struct slots *s, const char *dir, struct error *e);
 /* Opens and reads the two vote files and the file `mark`, which records how far the log has been
  * synced. If one vote file is damaged or outdated, it is repaired from the other. */
 int slots_open(struct slots *s, const char *dir, struct error *e);
 /* Like slots_open(), but opens the files read-only and repairs nothing. */
 int slots_read(struct slots *s, const char *dir, struct error *e);
+/* Writes and syncs the Raft term and vote to both vote files, one after the other. */
 int slots_write_vote(struct slots *s, uint64_t term, uint64_t vote, struct error *e);
+/* Records in the `mark` file that the log has been synced up to `position`. The file's two slots
+ * are written alternately. */
 int slots_write_mark(struct slots *s, uint64_t position, struct error *e);
 void slots_close(struct slots *s);
 
+/* Replaces the identity file atomically, by writing, syncing and renaming a temporary file. */
 int identity_write(struct env *env, const char *dir, const struct journal_identity *id,
                    struct error *e);
-/* Reads the identity file. Returns ERR_NOTFOUND if it does not exist. */
+/* Reads the node's identity file. Returns ERR_NOTFOUND if the file does not exist, and ERR_CORRUPT
+ * if it is damaged or has an unsupported format version. */
 int identity_read(struct env *env, const char *dir, struct journal_identity *out, struct error *e);
 /* Reads a whole file into memory. The caller frees *data with mem_free(). */
 int journal_read_file(struct env *env, const char *path, uint8_t **data, size_t *len,
@@ -219,6 +238,7 @@ int journal_read_file(struct env *env, const char *path, uint8_t **data, size_t 
 /* Returns "dir/snapshot-INDEX-TERM" as a new string that the caller frees, or NULL if out of
  * memory. */
 char *snapshot_path(const char *dir, uint64_t index, uint64_t term);
+/* Parses a file name of the form snapshot-INDEX-TERM. Returns false for any other name. */
 bool snapshot_parse_name(const char *name, uint64_t *index, uint64_t *term);
 /* Opens a snapshot file and verifies its header, metadata and trailer. Sets *bytes to the payload's
  * length. */
@@ -344,10 +364,14 @@ void journal_fail(struct journal *j, const struct error *e);
 /* Continues closing the journal if journal_close() has been called. Call it whenever a job
  * finishes. It may free the journal. */
 void journal_continue_close(struct journal *j);
-/* Starts the next write job if operations are queued and no write job is running. */
+/* Starts the next write job if operations are queued and no write job is running. If the journal
+ * has had a fatal error, the queued operations fail with that error instead. */
 void journal_pump(struct journal *j);
 /* Fails all queued operations with `status`, without writing them. */
 void journal_fail_queued(struct journal *j, int status);
+/* Adds `bytes`, the size of the record for entry `index`, to the size of the log. Each time the log
+ * has grown by SAMPLE_BYTES, this function also stores a sample: the index and the total bytes
+ * before that entry. Compaction uses the samples to estimate how many bytes it has removed. */
 void journal_track_entry_size(struct journal *j, uint64_t index, size_t bytes);
 /* Completes opening: sets up the queue, measures the free space and starts the tick timer. */
 int journal_start(struct journal *j, struct error *e);
@@ -358,12 +382,19 @@ void journal_destroy(struct journal *j);
 
 #define JOURNAL_TICK_MS 1000
 
-/* Starts deleting the log segments that contain only entries below compact_index. */
+/* Starts deleting the log segments that contain only entries below compact_index. Does nothing if a
+ * write or another deletion is running, or if the journal has failed. */
 void journal_remove_old_segments(struct journal *j);
-/* Requests the creation of the next log segment, with a size of at least `bytes`. Until the new
- * segment is ready, batch_limit() holds back any records that do not fit in the current segment. */
+/* Requests the creation of the next log segment, with a size of at least `bytes` and at least the
+ * configured segment size. Until the new segment is ready, batch_limit() holds back any records
+ * that do not fit in the current segment. In four cases, the function only records the size for a
+ * later call: a spare is being created, a failed attempt is waiting for its retry, a log write is
+ * running, or the journal has failed. */
 void journal_request_spare(struct journal *j, uint64_t bytes);
+/* Starts the periodic job that measures the free disk space and records how far the log has been
+ * synced. */
 void journal_start_tick(struct journal *j);
+/* Starts the journal's periodic background work. `arg` is the journal. */
 void journal_on_timer(void *arg);
 /* Returns true if the disk is nearly full, which means that free_bytes is less than
  * options.reserve_bytes. If the next log segment has not been created yet, the limit is higher by

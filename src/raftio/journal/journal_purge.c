@@ -70,8 +70,6 @@ static void purge_done(struct env_job *job)
     journal_continue_close(j);
 }
 
-/* Starts a job that deletes the snapshots whose log index is less than `snapshot_index`, and the
- * log segments before the one that journal_new_segment() last started. */
 void journal_purge(struct journal *j, uint64_t snapshot_index, journal_cb cb, void *arg)
 {
     ASSERT(!j->closing && !j->purge.running);

@@ -31,7 +31,6 @@
 /* The write buffer is freed after a batch that has grown it beyond this size. */
 #define RANGE_KEEP_BYTES ((size_t)4 * 1024 * 1024)
 
-/* Returns "dir/name", which the caller frees, or NULL if memory runs out. */
 char *journal_path(const char *dir, const char *name)
 {
     size_t len = strlen(dir) + strlen(name) + 2; /* Includes the slash and the NUL. */
@@ -42,7 +41,6 @@ char *journal_path(const char *dir, const char *name)
     return path;
 }
 
-/* Returns the path of a log segment, which the caller frees, or NULL if memory runs out. */
 char *journal_segment_path(const char *dir, uint64_t number)
 {
     char name[JOURNAL_NAME_BYTES];
@@ -50,8 +48,6 @@ char *journal_segment_path(const char *dir, uint64_t number)
     return journal_path(dir, name);
 }
 
-/* Creates the file for log segment `number`, preallocates `bytes` bytes, and syncs the file and its
- * directory. On success, *out is the open file. */
 int segment_create(struct env *env, const char *dir, uint64_t number, uint64_t bytes,
                    struct env_file **out, struct error *e)
 {
@@ -84,16 +80,12 @@ done:
     return rc;
 }
 
-/* Returns how many bytes of records fit into a log segment of size `capacity` after `offset`. If
- * `offset` is 0, space is reserved for the segment header. Space is always reserved for the seal
- * record, which ends the segment and has no payload. */
 uint64_t log_space_left(uint64_t capacity, uint64_t offset)
 {
     uint64_t used = (offset == 0 ? SEGMENT_HEADER_BYTES : offset) + record_bytes(0);
     return capacity > used ? capacity - used : 0;
 }
 
-/* Adds a segment to the writer's list in memory. Returns false if memory runs out. */
 bool log_add_segment(struct log_writer *w, uint64_t number, uint64_t first_index)
 {
     if (w->segments_count == w->segments_cap) {
@@ -132,9 +124,6 @@ static uint64_t range_end(const struct log_writer *w)
     return w->offset > w->capacity ? w->offset : w->capacity;
 }
 
-/* Allocates the log writer's buffers. `segment` is the content of the current segment file. If the
- * log ends in the middle of a block, the used part of that block is copied into w->range,
- * because the next write must rewrite the whole block. */
 int log_open_range(struct log_writer *w, const uint8_t *segment, struct error *e)
 {
     /* The number of used bytes in the log's last block. */
@@ -149,8 +138,6 @@ int log_open_range(struct log_writer *w, const uint8_t *segment, struct error *e
     return w->direct == NULL || w->range.failed ? no_memory(e) : 0;
 }
 
-/* Returns true if a batch of `bytes` bytes can be written directly, without a worker thread. The
- * batch must be small, and must fit into the current segment. */
 bool log_is_direct(const struct log_writer *w, uint64_t bytes)
 {
     /* The last condition checks that the write still ends inside the file after a segment header
@@ -160,8 +147,6 @@ bool log_is_direct(const struct log_writer *w, uint64_t bytes)
            round_up_to_block(w->offset + SEGMENT_HEADER_BYTES + bytes) <= w->capacity;
 }
 
-/* Fills *out with the parameters for writing the buffered log records, as whole blocks in aligned
- * memory. The caller performs that write, and then calls log_written(). */
 int log_prepare(struct log_writer *w, struct env_write *out, struct error *e)
 {
     if (w->range.failed) {
@@ -178,8 +163,6 @@ int log_prepare(struct log_writer *w, struct env_write *out, struct error *e)
     return 0;
 }
 
-/* Updates the log writer after its buffered records have reached the disk. The bytes of the last,
- * partial block stay in memory, because the next write rewrites that block. */
 void log_written(struct log_writer *w)
 {
     uint8_t last[ENV_BLOCK_BYTES];
@@ -196,12 +179,11 @@ void log_written(struct log_writer *w)
     w->durable = position_make(w->number, w->offset);
 }
 
-/* Writes the buffered log records, padded with zeros to whole blocks, and syncs the file. */
 int log_flush(struct log_writer *w, struct error *e)
 {
     static const uint8_t zeros[ENV_BLOCK_BYTES];
     if (w->offset == w->range_at) {
-        return 0; /* Nothing is buffered. */
+        return 0;
     }
     /* w->range is the write buffer. range_begin() and range_end() are the block-aligned file
      * offsets at which the write starts and ends. */
@@ -270,8 +252,6 @@ static int switch_to_spare(struct log_writer *w, struct error *e)
     return 0;
 }
 
-/* Switches the log writer to an empty segment, and adds that segment's header to the write
- * buffer. */
 int log_new_segment(struct log_writer *w, struct error *e)
 {
     /* If nothing has been written to the current segment yet, there is no need to switch. */
@@ -279,8 +259,6 @@ int log_new_segment(struct log_writer *w, struct error *e)
     return rc != 0 ? rc : begin_segment(w, e);
 }
 
-/* Buffers a record at the end of the log. If the record does not fit into the current segment, the
- * writer first switches to the preallocated next one (the spare). */
 int log_put(struct log_writer *w, const struct log_record *r, struct error *e)
 {
     int rc = 0;
@@ -310,7 +288,6 @@ int log_put(struct log_writer *w, const struct log_record *r, struct error *e)
     return 0;
 }
 
-/* Closes the log writer's files and frees its memory. */
 void log_close(struct log_writer *w)
 {
     if (w->file != NULL) {

@@ -31,7 +31,6 @@
     "the node cannot run safely with damaged files: restore them, or rebuild it from the others: " \
     "usher node --id N --rebuild"
 
-/* Sets `e` to an error about damage at `offset` in the file `path`. Returns ERR_CORRUPT. */
 int journal_corrupt(struct error *e, const char *path, uint64_t offset, const char *fmt, ...)
 {
     va_list args;
@@ -43,7 +42,6 @@ int journal_corrupt(struct error *e, const char *path, uint64_t offset, const ch
     return ERR_CORRUPT;
 }
 
-/* Adds a hint to `e` that tells the operator how to recover from a disk read error. */
 void journal_hint_disk(struct error *e)
 {
     error_hint(
@@ -91,7 +89,6 @@ static int write_slot(struct slots *s, struct env_file *f, uint64_t at, enum slo
     return rc != 0 ? rc : s->env->ops->file_sync(f, e);
 }
 
-/* Writes and syncs the Raft term and vote to both vote files, one after the other. */
 int slots_write_vote(struct slots *s, uint64_t term, uint64_t vote, struct error *e)
 {
     /* In a vote record, `a` holds the term and `b` holds the ID of the node voted for. */
@@ -106,8 +103,6 @@ int slots_write_vote(struct slots *s, uint64_t term, uint64_t vote, struct error
     return rc;
 }
 
-/* Records in the `mark` file that the log has been synced up to `position`. The file's two slots
- * are written alternately. */
 int slots_write_mark(struct slots *s, uint64_t position, struct error *e)
 {
     /* `a` is a general-purpose field. Here it stores how far the log has been synced. */
@@ -120,8 +115,6 @@ int slots_write_mark(struct slots *s, uint64_t position, struct error *e)
     return rc;
 }
 
-/* Creates the two vote files and the file `mark` in a new data directory. The file `mark` records
- * how far the log has been synced. All stored values start at zero. */
 int slots_create(struct slots *s, const char *dir, struct error *e)
 {
     int rc = open_slot_files(s, dir, ENV_READ | ENV_WRITE | ENV_CREATE | ENV_TRUNCATE, e);
@@ -203,7 +196,6 @@ static int read_vote(struct slots *s, const char *dir, struct error *e)
     return 0;
 }
 
-/* Overwrites a damaged or outdated vote file with the current vote. */
 static int repair_vote(struct slots *s, const char *dir, struct error *e)
 {
     int stale = s->vote_stale; /* Which of the two vote files to repair: 0, 1, or -1 for none. */
@@ -247,8 +239,6 @@ static int read_mark(struct slots *s, const char *dir, struct error *e)
     return 0;
 }
 
-/* Reads the vote files and the file named "mark", which records how far the log has been synced.
- * The files are not changed. */
 int slots_read(struct slots *s, const char *dir, struct error *e)
 {
     int rc = open_slot_files(s, dir, ENV_READ, e);
@@ -258,8 +248,6 @@ int slots_read(struct slots *s, const char *dir, struct error *e)
     return rc != 0 ? rc : read_mark(s, dir, e);
 }
 
-/* Opens and reads the vote files and the `mark` file, and repairs a damaged or outdated vote
- * file. */
 int slots_open(struct slots *s, const char *dir, struct error *e)
 {
     int rc = open_slot_files(s, dir, ENV_READ | ENV_WRITE, e);
@@ -281,7 +269,6 @@ static void close_file(struct slots *s, struct env_file **f)
     }
 }
 
-/* Closes both vote files and the file `mark`. */
 void slots_close(struct slots *s)
 {
     close_file(s, &s->vote[0]);
@@ -291,7 +278,6 @@ void slots_close(struct slots *s)
 
 /* ---- Identity ---- */
 
-/* Replaces the identity file atomically, by writing, syncing and renaming a temporary file. */
 int identity_write(struct env *env, const char *dir, const struct journal_identity *id,
                    struct error *e)
 {
@@ -322,7 +308,6 @@ int identity_write(struct env *env, const char *dir, const struct journal_identi
     return rc;
 }
 
-/* Reads the whole file `path` into memory. The caller frees *data with mem_free(). */
 int journal_read_file(struct env *env, const char *path, uint8_t **data, size_t *len,
                       struct error *e)
 {
@@ -351,8 +336,6 @@ int journal_read_file(struct env *env, const char *path, uint8_t **data, size_t 
     return 0;
 }
 
-/* Reads the node's identity file. Returns ERR_NOTFOUND if the file does not exist, and ERR_CORRUPT
- * if it is damaged or has an unsupported format version. */
 int identity_read(struct env *env, const char *dir, struct journal_identity *out, struct error *e)
 {
     char *path = journal_path(dir, "identity");

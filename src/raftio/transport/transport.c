@@ -106,7 +106,6 @@ static bool may_log(struct transport *t, const char *text)
     return true;
 }
 
-/* Writes a description of the peer to `out`, for use in a log line. */
 static void describe_peer(const struct peer_conn *c, char *out, size_t cap)
 {
     const struct link *l = c->link;
@@ -301,7 +300,6 @@ static void on_connected(void *arg, int status, struct env_stream *stream)
     conn_start(c);
 }
 
-/* Starts connecting to a link's address. */
 static void link_dial(void *arg)
 {
     struct link *l = arg;
@@ -420,7 +418,6 @@ static void on_tick(void *arg)
 
 /* ---- Public functions ---- */
 
-/* Creates the transport, which manages this node's connections to its peers. */
 int transport_new(struct env *env, const struct transport_options *o, struct transport **out,
                   struct error *e)
 {
@@ -457,9 +454,6 @@ int transport_new(struct env *env, const struct transport_options *o, struct tra
     return 0;
 }
 
-/* Derives a key from each of the two cluster secrets. If `second` is empty, both keys come from
- * `first`. Established connections then switch to the new keys, or are closed if the peer's secret
- * is no longer accepted. */
 int transport_set_secrets(struct transport *t, struct span first, struct span second,
                           struct error *e)
 {
@@ -476,7 +470,6 @@ int transport_set_secrets(struct transport *t, struct span first, struct span se
     return 0;
 }
 
-/* Returns a nonzero fingerprint of a cluster secret, or 0 if libcrypto fails. */
 uint64_t transport_secret_id(struct span secret)
 {
     uint8_t key[KEY_BYTES], id[KEY_BYTES];
@@ -499,8 +492,6 @@ static void link_remove(struct link *l)
     link_free_if_unused(l);
 }
 
-/* Closes all links and connections. Later, from the event loop, the transport is freed and `cb` is
- * called. */
 void transport_close(struct transport *t, void (*cb)(void *arg), void *arg)
 {
     ASSERT(!t->closing);
@@ -518,8 +509,6 @@ void transport_close(struct transport *t, void (*cb)(void *arg), void *arg)
     finish_closing(t);
 }
 
-/* Creates a link to `address`. The link connects from the event loop and reconnects automatically.
- * Does nothing if the link already exists or the transport is closing. */
 void transport_connect(struct transport *t, const char *address)
 {
     ASSERT(strlen(address) <= ADDRESS_BYTES_MAX);
@@ -538,7 +527,6 @@ void transport_connect(struct transport *t, const char *address)
     t->env->ops->timer_start(l->retry, 0);
 }
 
-/* Removes the link to the peer at `address`, if there is one. */
 void transport_disconnect(struct transport *t, const char *address)
 {
     struct link *l = link_find(t, address);
@@ -547,22 +535,18 @@ void transport_disconnect(struct transport *t, const char *address)
     }
 }
 
-/* Returns true if a connection to the peer at `address` is established. */
 bool transport_is_up(const struct transport *t, const char *address)
 {
     const struct link *l = link_find(t, address);
     return l != NULL && l->up;
 }
 
-/* Returns the number of bytes waiting to be sent to `address`, or 0 if there is no connection. */
 size_t transport_queued(const struct transport *t, const char *address)
 {
     const struct link *l = link_find(t, address);
     return l != NULL && l->conn != NULL ? t->env->ops->stream_queued(l->conn->stream) : 0;
 }
 
-/* Queues a frame for `address` and takes over the memory of `b`. Returns false if the frame is
- * dropped, because the link is down, the frame is too large or the queue is full. */
 bool transport_send(struct transport *t, const char *address, enum transport_channel ch,
                     struct buf *b)
 {
@@ -575,7 +559,6 @@ bool transport_send(struct transport *t, const char *address, enum transport_cha
     return conn_send(l->conn, ch, b);
 }
 
-/* Sends the frames queued for `address` now, instead of at the end of the event loop iteration. */
 void transport_push(struct transport *t, const char *address)
 {
     const struct link *l = link_find(t, address);
@@ -584,9 +567,6 @@ void transport_push(struct transport *t, const char *address)
     }
 }
 
-/* Starts the handshake on an incoming peer connection. If too many handshakes are in progress, the
- * connection with the oldest one is closed. If the transport is closing, `stream` is closed
- * instead. */
 void transport_accept(struct transport *t, struct env_stream *stream)
 {
     if (t->closing) {

@@ -77,32 +77,36 @@ struct transport_options {
 int transport_new(struct env *env, const struct transport_options *o, struct transport **out,
                   struct error *e);
 /* Replaces the two cluster secrets, and closes the connections of peers that authenticated with
- * neither of the new ones. Returns 0, or ERR_INTERNAL without changing anything if libcrypto
- * fails. */
+ * neither of the new ones. Returns 0, or ERR_INTERNAL without changing anything if libcrypto fails.
+ * If `second` is empty, both keys come from `first`. */
 int transport_set_secrets(struct transport *t, struct span first, struct span second,
                           struct error *e);
-/* Returns a fingerprint of the secret, or 0 if libcrypto fails. Authenticated peers compare
+/* Returns a nonzero fingerprint of the secret, or 0 if libcrypto fails. Authenticated peers compare
  * fingerprints to check that they have the same secret. Never show a fingerprint to clients,
  * because they could use it to brute-force the secret offline. */
 uint64_t transport_secret_id(struct span secret);
-/* Closes all links and connections, frees the transport and then calls cb. */
+/* Closes all links and connections. Later, from the event loop, the transport is freed and `cb` is
+ * called. */
 void transport_close(struct transport *t, void (*cb)(void *arg), void *arg);
 
 /* transport_connect() opens a link to `address`, and reconnects automatically whenever the
- * connection is lost. transport_disconnect() closes the link. Both functions are idempotent. */
+ * connection is lost. transport_disconnect() closes the link. Both functions are idempotent.
+ * transport_connect() does nothing if the transport is closing. */
 void transport_connect(struct transport *t, const char *address);
 void transport_disconnect(struct transport *t, const char *address);
 bool transport_is_up(const struct transport *t, const char *address);
 /* Queues a frame, taking over b's memory and leaving b empty. Drops the frame and returns false if
- * the link is down or has more than 64 MiB queued. */
+ * the frame is too large, or if the link is down or has more than 64 MiB queued. */
 bool transport_send(struct transport *t, const char *address, enum transport_channel ch,
                     struct buf *b);
 /* Sends the frames queued for `address` immediately, instead of at the end of the event loop
  * iteration. */
 void transport_push(struct transport *t, const char *address);
-/* Returns the number of bytes queued for `address`. */
+/* Returns the number of bytes waiting to be sent to `address`, or 0 if there is no connection. */
 size_t transport_queued(const struct transport *t, const char *address);
-/* Takes over an accepted connection whose first bytes, still unread, are TRANSPORT_MAGIC. */
+/* Takes over an accepted connection whose first bytes, still unread, are TRANSPORT_MAGIC. If too
+ * many handshakes are in progress, the connection with the oldest one is closed. If the transport
+ * is closing, `stream` is closed instead. */
 void transport_accept(struct transport *t, struct env_stream *stream);
 
 #endif

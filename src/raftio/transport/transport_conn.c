@@ -64,7 +64,6 @@ static const unsigned allowed[] = {
     [CONN_CLOSED] = 0,
 };
 
-/* Returns the name of a connection state. */
 const char *conn_state_name(enum conn_state s)
 {
     static const char *const names[] = {
@@ -75,13 +74,11 @@ const char *conn_state_name(enum conn_state s)
     return names[s];
 }
 
-/* Returns the monotonic time in milliseconds. */
 uint64_t conn_now_ms(const struct peer_conn *c)
 {
     return c->shared->env->ops->mono_ms(c->shared->env);
 }
 
-/* Changes the connection's state and records the time. Asserts that the transition is allowed. */
 void conn_set_state(struct peer_conn *c, enum conn_state to)
 {
     /* allowed[state] has one bit for each state that may follow. */
@@ -90,7 +87,6 @@ void conn_set_state(struct peer_conn *c, enum conn_state to)
     c->state_since_ms = conn_now_ms(c);
 }
 
-/* Returns true if the connection is closed or is about to be closed. */
 bool conn_is_closing(const struct peer_conn *c)
 {
     return c->state == CONN_LINGER || c->state == CONN_CLOSED;
@@ -106,8 +102,6 @@ void conn_close(struct peer_conn *c)
     }
 }
 
-/* Closes the connection and reports why through the `down` hook, unless it is already closing.
- * `from_peer` is true if the peer sent the reason. */
 void conn_end(struct peer_conn *c, enum conn_fault fault, bool from_peer, const struct error *why)
 {
     if (!conn_is_closing(c)) {
@@ -130,14 +124,11 @@ __attribute__((format(printf, 4, 5))) void conn_fail(struct peer_conn *c, enum c
     conn_end(c, fault, /*from_peer=*/false, &e);
 }
 
-/* Fails the connection with ERR_NOMEM. */
 void conn_out_of_memory(struct peer_conn *c)
 {
     conn_fail(c, FAULT_LOST, ERR_NOMEM, "out of memory for the connection");
 }
 
-/* Reports a rejected connection as down, but keeps it open until the peer closes it or LINGER_MS
- * pass, so that the peer can read the reason. */
 void conn_linger(struct peer_conn *c, enum conn_fault fault, const struct error *why)
 {
     if (!conn_is_closing(c)) {
@@ -149,8 +140,6 @@ void conn_linger(struct peer_conn *c, enum conn_fault fault, const struct error 
 
 /* ---- Sending ---- */
 
-/* Sends the bytes of `b` unchanged and takes over its memory. If b->failed is set, the buffer is
- * incomplete, and the connection is closed with an error instead. */
 void conn_write(struct peer_conn *c, struct buf *b)
 {
     if (b->failed) {
@@ -162,7 +151,6 @@ void conn_write(struct peer_conn *c, struct buf *b)
     c->shared->env->ops->stream_write(c->stream, b);
 }
 
-/* Fails the connection after an error in libcrypto. */
 void conn_crypto_failed(struct peer_conn *c)
 {
     conn_fail(c, FAULT_LOST, ERR_INTERNAL, "libcrypto failed (out of memory?)");
@@ -203,8 +191,6 @@ static void send_frame(struct peer_conn *c, uint8_t channel, struct buf *b)
     }
 }
 
-/* Queues a data frame and takes over the memory of `b`. Returns false if the connection is not
- * established, the frame is too large, or memory runs out. */
 bool conn_send(struct peer_conn *c, enum transport_channel ch, struct buf *b)
 {
     if (c->state != CONN_UP || b->failed || b->len > FRAME_BYTES_MAX) {
@@ -217,7 +203,6 @@ bool conn_send(struct peer_conn *c, enum transport_channel ch, struct buf *b)
     return c->state == CONN_UP; /* A failed send closes the connection. */
 }
 
-/* Sends a control frame. If `why` is not NULL, the frame includes that error. */
 void conn_send_control(struct peer_conn *c, enum control_type type, const struct error *why)
 {
     struct buf b = BUF_INIT;
@@ -230,8 +215,6 @@ void conn_send_control(struct peer_conn *c, enum control_type type, const struct
     send_frame(c, CHANNEL_CONTROL, &b);
 }
 
-/* Sends a control frame after this node's cluster secret has changed. `proof` shows the peer that
- * this node knows the new secret. */
 void conn_send_proof(struct peer_conn *c, const uint8_t proof[PROOF_BYTES])
 {
     struct buf b = BUF_INIT;
@@ -240,7 +223,6 @@ void conn_send_proof(struct peer_conn *c, const uint8_t proof[PROOF_BYTES])
     send_frame(c, CHANNEL_CONTROL, &b);
 }
 
-/* Sends the peer the reason for rejecting it, and waits for the peer to close the connection. */
 void conn_reject(struct peer_conn *c, const struct error *why)
 {
     if (!conn_is_closing(c)) {
@@ -249,7 +231,6 @@ void conn_reject(struct peer_conn *c, const struct error *why)
     }
 }
 
-/* Marks the connection as established after the handshake, and calls the `up` hook. */
 void conn_set_up(struct peer_conn *c)
 {
     conn_set_state(c, CONN_UP);
@@ -488,7 +469,6 @@ static bool frame_is_overdue(const struct peer_conn *c, uint64_t now)
            (ms >= LINK_FRAME_MS || c->in.len < ms * LINK_PACE_BYTES_PER_S / 1000);
 }
 
-/* Closes the connection if it has timed out, and sends a keep-alive if one is due. */
 void conn_tick(struct peer_conn *c, uint64_t now)
 {
     switch (c->state) {
@@ -525,8 +505,6 @@ void conn_tick(struct peer_conn *c, uint64_t now)
 
 static const struct env_stream_events stream_events = { .data = on_data, .closed = on_closed };
 
-/* Creates a connection that owns `stream`. `dialer` is true if this node opened the stream. If
- * memory runs out, it closes the stream and returns NULL. */
 struct peer_conn *conn_new(const struct conn_shared *shared, const struct conn_hooks *hooks,
                            void *arg, struct env_stream *stream, bool dialer)
 {
@@ -546,8 +524,6 @@ struct peer_conn *conn_new(const struct conn_shared *shared, const struct conn_h
     return c;
 }
 
-/* Starts reading from the stream. If this node opened the connection, also sends the first
- * handshake message. */
 void conn_start(struct peer_conn *c)
 {
     c->shared->env->ops->stream_start(c->stream, &stream_events, c);

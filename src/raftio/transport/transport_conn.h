@@ -120,7 +120,8 @@ struct peer_conn {
     struct peer_conn *prev, *next; /* Links in the transport's list of connections. */
 };
 
-/* Creates a connection that owns `stream`. If out of memory, closes the stream and returns NULL. */
+/* Creates a connection that owns `stream`. `dialer` is true if this node opened the stream. If
+ * memory runs out, it closes the stream and returns NULL. */
 struct peer_conn *conn_new(const struct conn_shared *shared, const struct conn_hooks *hooks,
                            void *arg, struct env_stream *stream, bool dialer);
 /* Starts reading the stream. If this node opened the connection, it also sends the first handshake
@@ -145,34 +146,48 @@ const char *conn_state_name(enum conn_state s);
 enum control_type { CONTROL_KEEP = 1, CONTROL_WELCOME, CONTROL_REFUSE, CONTROL_PROOF };
 
 uint64_t conn_now_ms(const struct peer_conn *c);
+/* Changes the connection's state and records the time. Asserts that the transition is allowed. */
 void conn_set_state(struct peer_conn *c, enum conn_state to);
+/* Returns true if the connection is closed or is about to be closed. */
 bool conn_is_closing(const struct peer_conn *c);
+/* Closes the connection and reports why through the `down` hook, unless it is already closing.
+ * `from_peer` is true if the peer sent the reason. */
 void conn_end(struct peer_conn *c, enum conn_fault fault, bool from_peer, const struct error *why);
 void conn_fail(struct peer_conn *c, enum conn_fault fault, int code, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
-void conn_out_of_memory(struct peer_conn *c);
+void conn_out_of_memory(struct peer_conn *c); /* Fails the connection with ERR_NOMEM. */
 void conn_crypto_failed(struct peer_conn *c);
 /* Calls the `down` hook after a rejection has been sent, and waits for the peer to close the
- * connection. Closing it ourselves could send a TCP reset that discards the rejection. */
+ * connection, for at most LINGER_MS. Closing it ourselves could send a TCP reset that discards the
+ * rejection. */
 void conn_linger(struct peer_conn *c, enum conn_fault fault, const struct error *why);
+/* Sends the bytes of `b` unchanged and takes over its memory. If b->failed is set, the buffer is
+ * incomplete, and the connection is closed with an error instead. */
 void conn_write(struct peer_conn *c, struct buf *b);
+/* Sends a control frame. If `why` is not NULL, the frame includes that error. */
 void conn_send_control(struct peer_conn *c, enum control_type type, const struct error *why);
+/* Sends a control frame after this node's cluster secret has changed. `proof` shows the peer that
+ * this node knows the new secret. */
 void conn_send_proof(struct peer_conn *c, const uint8_t proof[PROOF_BYTES]);
+/* Marks the connection as established after the handshake, and calls the `up` hook. */
 void conn_set_up(struct peer_conn *c);
 
 /* ---- The handshake (transport_handshake.c) ---- */
 
+/* Starts the handshake on an outgoing connection by sending the HELLO message. A copy is kept in
+ * c->hello, because the message is an input to the HMACs with which both nodes prove that they know
+ * the cluster secret. */
 void handshake_greet(struct peer_conn *c);
 /* Updates an established connection after this node's two cluster secrets have changed. Closes the
  * connection if the peer uses neither of them. Otherwise, if this node now authenticates itself
- * with a different secret and the peer supports switching, sends the peer a proof of that
- * secret. */
+ * with a different secret and the peer supports switching, sends the peer a proof of that secret. A
+ * node accepts up to two secrets, and authenticates itself with the first. */
 void handshake_renew(struct peer_conn *c);
 /* Handles the proof that a peer sends on an established connection when it switches to a new
  * cluster secret. */
 void handshake_on_new_proof(struct peer_conn *c, const uint8_t proof[PROOF_BYTES]);
 /* Buffers input until one handshake message is complete, and then handles that message. Returns the
- * number of bytes consumed. */
+ * number of bytes consumed. Invalid input ends the connection. */
 size_t handshake_feed(struct peer_conn *c, const uint8_t *bytes, size_t len);
 
 #endif

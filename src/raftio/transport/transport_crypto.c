@@ -50,7 +50,6 @@ static bool hmac_final(EVP_MAC_CTX *ctx, uint8_t out[32])
     return EVP_MAC_final(ctx, out, &len, 32) == 1 && len == 32;
 }
 
-/* Computes the HMAC of `label` followed by the `n` parts. Returns false if libcrypto fails. */
 bool crypto_derive(const uint8_t key[KEY_BYTES], const char *label, const struct span *parts,
                    size_t n, uint8_t out[KEY_BYTES])
 {
@@ -66,8 +65,6 @@ bool crypto_derive(const uint8_t key[KEY_BYTES], const char *label, const struct
     return ok;
 }
 
-/* Derives `key` from the cluster secret. All connection keys are later derived from this key.
- * Returns false if libcrypto fails. */
 bool crypto_base_key(struct span secret, uint8_t key[KEY_BYTES])
 {
     /* This is the extract step of HKDF (RFC 5869, section 2.2): the secret is the HMAC's message,
@@ -76,18 +73,15 @@ bool crypto_base_key(struct span secret, uint8_t key[KEY_BYTES])
     return crypto_derive(salt, "cluster secret", &secret, 1, key);
 }
 
-/* Compares two byte strings in constant time, and returns true if they are equal. */
 bool crypto_equal(const void *a, const void *b, size_t len)
 {
     return CRYPTO_memcmp(a, b, len) == 0;
 }
 
-/* Erases a secret from memory in a way that the compiler cannot optimize away. */
 void crypto_wipe(void *p, size_t len) { OPENSSL_cleanse(p, len); }
 
 /* ---- Key agreement (X25519, RFC 7748) ---- */
 
-/* Writes the X25519 public key for `private_key` to `out`. Returns false if libcrypto fails. */
 bool crypto_public_key(const uint8_t private_key[KEY_BYTES], uint8_t out[KEY_BYTES])
 {
     size_t len = KEY_BYTES;
@@ -97,8 +91,6 @@ bool crypto_public_key(const uint8_t private_key[KEY_BYTES], uint8_t out[KEY_BYT
     return ok;
 }
 
-/* Writes the X25519 shared secret of the two keys to `out`. Returns false if libcrypto fails or the
- * peer's key is invalid. */
 bool crypto_shared_secret(const uint8_t private_key[KEY_BYTES],
                           const uint8_t peer_public_key[KEY_BYTES], uint8_t out[KEY_BYTES])
 {
@@ -118,8 +110,7 @@ bool crypto_shared_secret(const uint8_t private_key[KEY_BYTES],
 
 /* ---- Frames ---- */
 
-/* Creates the AES-256-GCM state for one direction of a connection, or returns NULL on failure.
- * begin_frame() later sets the nonce and chooses between encrypting and decrypting. */
+/* begin_frame() later sets the nonce and chooses between encrypting and decrypting. */
 struct frame_cipher *frame_cipher_new(const uint8_t key[KEY_BYTES], enum frame_cipher_mode mode)
 {
     struct frame_cipher *s = mem_zalloc(sizeof *s);
@@ -138,7 +129,6 @@ struct frame_cipher *frame_cipher_new(const uint8_t key[KEY_BYTES], enum frame_c
     return s;
 }
 
-/* Frees a cipher and its OpenSSL context. `s` may be NULL. */
 void frame_cipher_free(struct frame_cipher *s)
 {
     if (s != NULL) {
@@ -154,7 +144,6 @@ static bool begin_frame(struct frame_cipher *s, bool encrypting, struct span hea
     uint8_t nonce[GCM_NONCE_BYTES] = { 0 };
     uint64_t number = s->count++;
     int len;
-    /* Store the number in the first 8 bytes, in little-endian order. */
     for (unsigned i = 0; i < 8; i++) {
         nonce[i] = (uint8_t)(number >> (8 * i));
     }
@@ -171,9 +160,6 @@ static bool cipher_update(struct frame_cipher *s, uint8_t *to, const uint8_t *te
     return len == 0 || EVP_CipherUpdate(s->ctx, to, &done, text, (int)len) == 1;
 }
 
-/* Writes the next outgoing frame to `out`: the `len` bytes of `text`, followed by a MAC. The text
- * is encrypted if the mode is CIPHER_ENCRYPT, and copied otherwise. The MAC covers both `head` and
- * the text, but `head` is not written. Returns false if libcrypto fails. */
 bool frame_cipher_seal(struct frame_cipher *s, struct span head, const uint8_t *text, size_t len,
                        uint8_t *out)
 {
@@ -189,9 +175,6 @@ bool frame_cipher_seal(struct frame_cipher *s, struct span head, const uint8_t *
            EVP_CIPHER_CTX_ctrl(s->ctx, EVP_CTRL_AEAD_GET_TAG, MAC_BYTES, out + len) == 1;
 }
 
-/* Verifies the next incoming frame, which is `len` bytes at `sealed` followed by a MAC. The MAC
- * also covers `head`. If the frame is encrypted, it is decrypted into the buffer `plaintext`.
- * Returns a pointer to the readable text, or NULL if the MAC is wrong or libcrypto fails. */
 const uint8_t *frame_cipher_open(struct frame_cipher *s, struct span head, const uint8_t *sealed,
                                  size_t len, uint8_t *plaintext)
 {

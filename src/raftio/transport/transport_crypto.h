@@ -24,10 +24,11 @@ bool crypto_base_key(struct span secret, uint8_t key[KEY_BYTES]);
 bool crypto_derive(const uint8_t key[KEY_BYTES], const char *label, const struct span *parts,
                    size_t n, uint8_t out[KEY_BYTES]);
 bool crypto_equal(const void *a, const void *b, size_t len); /* Compares in constant time. */
+/* Erases a secret from memory in a way that the compiler cannot optimize away. */
 void crypto_wipe(void *p, size_t len);
 
 /* Computes the X25519 public key for the private key `private_key`, which can be any 32 random
- * bytes. */
+ * bytes. Returns false if libcrypto fails. */
 bool crypto_public_key(const uint8_t private_key[KEY_BYTES], uint8_t out[KEY_BYTES]);
 /* Computes the X25519 shared secret from our private key and the peer's public key. Returns false
  * if libcrypto fails or the public key is invalid. */
@@ -46,9 +47,9 @@ enum frame_cipher_mode {
     CIPHER_ENCRYPT,
 };
 
-/* Creates the cipher state for one direction of a connection. Returns NULL on failure. */
+/* Creates the AES-256-GCM state for one direction of a connection. Returns NULL on failure. */
 struct frame_cipher *frame_cipher_new(const uint8_t key[KEY_BYTES], enum frame_cipher_mode mode);
-void frame_cipher_free(struct frame_cipher *s);
+void frame_cipher_free(struct frame_cipher *s); /* `s` may be NULL. */
 /* Encrypts and authenticates the next frame. `out` receives the encrypted `text` followed by its
  * MAC, which takes len + MAC_BYTES bytes (at most INT_MAX). In the mode CIPHER_AUTH_ONLY, the text
  * is copied unencrypted. `out` may be the same as `text`. `head` is authenticated but not written.
@@ -58,7 +59,7 @@ bool frame_cipher_seal(struct frame_cipher *s, struct span head, const uint8_t *
 /* Verifies the next frame, which consists of len bytes at `sealed` followed by the MAC, and returns
  * its plaintext. An encrypted frame is decrypted into `plaintext` (len bytes, which may be the same
  * as `sealed`). Returns NULL if verification or libcrypto fails, and the connection must then be
- * closed. */
+ * closed. The MAC also covers `head`. */
 const uint8_t *frame_cipher_open(struct frame_cipher *s, struct span head, const uint8_t *sealed,
                                  size_t len, uint8_t *plaintext);
 

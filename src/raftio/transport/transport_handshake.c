@@ -16,7 +16,6 @@
 
 enum message_type { MESSAGE_HELLO = 1, MESSAGE_ANSWER, MESSAGE_PROOF, MESSAGE_REJECT };
 
-/* Appends the header of a handshake message whose body has `len` bytes. */
 static void put_head(struct buf *b, enum message_type type, size_t len)
 {
     buf_put_u8(b, PROTOCOL_VERSION);
@@ -182,7 +181,6 @@ static bool create_ciphers(struct peer_conn *c)
     return c->cipher_out != NULL && c->cipher_in != NULL;
 }
 
-/* Closes the connection because the peer sent an invalid or unexpected handshake message. */
 static void fail_malformed(struct peer_conn *c)
 {
     conn_fail(c, FAULT_PROTOCOL, ERR_CORRUPT, "malformed handshake (state %s)",
@@ -191,9 +189,6 @@ static void fail_malformed(struct peer_conn *c)
 
 /* ---- Handshake messages ---- */
 
-/* Starts the handshake on an outgoing connection by sending the HELLO message. A copy is kept in
- * c->hello, because the message is an input to the HMACs with which both nodes prove that they know
- * the cluster secret. */
 void handshake_greet(struct peer_conn *c)
 {
     uint8_t identity[GREETING_BYTES_MAX];
@@ -394,8 +389,6 @@ static void handle_message(struct peer_conn *c, uint8_t type, const uint8_t *bod
     }
 }
 
-/* Buffers received bytes until one handshake message is complete, and then handles that message.
- * Returns the number of bytes consumed. Invalid input ends the connection. */
 size_t handshake_feed(struct peer_conn *c, const uint8_t *bytes, size_t len)
 {
     /* On the side that accepted the connection, the first message starts with magic bytes. All
@@ -442,7 +435,6 @@ size_t handshake_feed(struct peer_conn *c, const uint8_t *bytes, size_t len)
         if (used == len) {
             return used;
         }
-        /* Buffer more input, until the buffer has `want` bytes or the input runs out. */
         size_t n = want - c->handshake_in_len;
         n = n < len - used ? n : len - used;
         memcpy(c->handshake_in + c->handshake_in_len, bytes + used, n);
@@ -466,10 +458,6 @@ static const char *new_proof_label(bool of_dialer)
     return of_dialer ? "dialer's new proof" : "acceptor's new proof";
 }
 
-/* Updates an established connection after this node's cluster secrets have changed. A node accepts
- * up to two secrets, and authenticates itself with the first. Closes the connection if the peer
- * uses neither secret. Otherwise, if the first secret has changed and the peer supports switching,
- * sends the peer a proof of the new secret. */
 void handshake_renew(struct peer_conn *c)
 {
     const struct conn_shared *s = c->shared;
@@ -490,7 +478,6 @@ void handshake_renew(struct peer_conn *c)
     }
 }
 
-/* Records the cluster secret that a peer has switched to, as shown by its `proof`. */
 void handshake_on_new_proof(struct peer_conn *c, const uint8_t proof[PROOF_BYTES])
 {
     /* Ignore the proof if it matches none of this node's secrets. The connection stays

@@ -16,7 +16,6 @@
 #include "base/mem.h"
 #include "raftio/journal/journal_impl.h"
 
-/* Adds the error `e` to the inspection's list of damage, unless that list is full. */
 void journal_inspection_damaged(struct journal_inspection *inspection, const struct error *e)
 {
     if (inspection->damage_count < INSPECT_DAMAGE_MAX) {
@@ -55,8 +54,6 @@ bool inspect_add_snapshot(struct opening *o, uint64_t index, uint64_t term)
     return true;
 }
 
-/* Adds a file name to the list of unexpected files in the data directory, unless Usher uses that
- * name. */
 void inspect_add_other(struct opening *o, const char *name)
 {
     /* The fixed file names that Usher uses in a data directory (see
@@ -73,11 +70,9 @@ void inspect_add_other(struct opening *o, const char *name)
     buf_put(&o->inspection->others, name, strlen(name) + 1);
 }
 
-/* Orders snapshots by index and then by term, for qsort(). */
 static int compare_snapshots(const void *a, const void *b)
 {
     const struct inspected_snapshot *x = a, *y = b;
-    /* (a > b) - (a < b) is 1, 0 or -1. */
     return x->index != y->index ? (x->index > y->index) - (x->index < y->index)
                                 : (x->term > y->term) - (x->term < y->term);
 }
@@ -107,7 +102,6 @@ static int read_snapshot(struct journal_inspection *inspection, struct inspected
     return note_damage(inspection, rc, e);
 }
 
-/* Opens a snapshot that an inspection of a data directory has found, for reading. */
 int journal_inspect_snapshot(struct journal_inspection *inspection,
                              const struct inspected_snapshot *s,
                              struct journal_snapshot_reader **out, struct buf *meta,
@@ -203,7 +197,6 @@ static int inspect_files(struct opening *o, struct journal_inspection *inspectio
     return rc;
 }
 
-/* Checks the data directory `dir` without changing it, and stores the findings in `out`. */
 int journal_inspect(struct env *env, const char *dir, struct journal_inspection *out,
                     struct error *e)
 {
@@ -228,7 +221,6 @@ int journal_inspect(struct env *env, const char *dir, struct journal_inspection 
     return rc;
 }
 
-/* Frees everything that journal_inspect() allocated, and zeroes `inspection`. */
 void journal_inspection_free(struct journal_inspection *inspection)
 {
     if (inspection->j != NULL) {

@@ -38,17 +38,17 @@ struct journal_inspection {
     struct journal *j;
 };
 
-/* Inspects the data directory `dir`. Damage is recorded in out->damage and is not an error. Returns
- * ERR_CONFLICT if a running node has locked the directory, ERR_NOTFOUND if it is not a data
- * directory, ERR_IO if it cannot be listed, ERR_NOPERM or ERR_NOMEM. Always call
+/* Inspects the data directory `dir` without changing it. Damage is recorded in out->damage and is
+ * not an error. Returns ERR_CONFLICT if a running node has locked the directory, ERR_NOTFOUND if it
+ * is not a data directory, ERR_IO if it cannot be listed, ERR_NOPERM or ERR_NOMEM. Always call
  * journal_inspection_free() afterward. */
 int journal_inspect(struct env *env, const char *dir, struct journal_inspection *out,
                     struct error *e);
 void journal_inspection_free(struct journal_inspection *inspection);
 /* Returns true if the read error `rc` means that a file is damaged. */
 bool journal_inspection_is_damage(int rc);
-/* Adds the error `e` to the inspection's list of damage. Callers use this for their own further
- * checks, such as loading the state. */
+/* Adds the error `e` to the inspection's list of damage, unless that list is full. Callers use this
+ * for their own further checks, such as loading the state. */
 void journal_inspection_damaged(struct journal_inspection *inspection, const struct error *e);
 /* Opens one of the inspected snapshots for reading, like journal_snapshot_open(). */
 int journal_inspect_snapshot(struct journal_inspection *inspection,

@@ -141,8 +141,6 @@ static int find_end(struct opening *o, const struct replay_segment *s, size_t la
     return 0;
 }
 
-/* Reads and verifies the log segments at startup, and finds the end of the log. It modifies no
- * file. */
 int load_segments(struct opening *o)
 {
     struct journal *j = o->j;
@@ -225,7 +223,6 @@ static int write_blocks(struct opening *o, struct env_file *f, uint64_t from, ui
     return rc;
 }
 
-/* Overwrites the bytes of a file from offset `from` up to `to` with zeros. */
 static int zero_range(struct env *env, struct env_file *f, uint64_t from, uint64_t to,
                       struct error *e)
 {
@@ -327,9 +324,6 @@ static void remove_leftovers(struct opening *o)
     }
 }
 
-/* Prepares the log writer at startup. It syncs the end of the log, zeroes any incomplete write
- * after it, deletes leftover files, and opens the preallocated next segment (the spare) if there is
- * one. */
 int load_writer(struct opening *o)
 {
     struct journal *j = o->j;

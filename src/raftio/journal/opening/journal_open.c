@@ -31,7 +31,6 @@
 
 /* ---- Listing and locking the directory ---- */
 
-/* Returns true if `name` is "log-" followed by 16 hexadecimal digits, and stores their value. */
 bool segment_parse_name(const char *name, uint64_t *number)
 {
     /* %n stores the number of characters read in `end`. A valid name has 4 ("log-") + 16. */
@@ -91,7 +90,6 @@ static void classify_file(void *arg, const char *name)
         if (r->snapshots_count < JOURNAL_SNAPSHOTS_LISTED) {
             r->snapshots[r->snapshots_count++] = (struct snapshot_id){ number, term };
         }
-        /* Remember the newest snapshot. */
         if (number > r->snapshot_index ||
             (number == r->snapshot_index && term > r->snapshot_term)) {
             r->snapshot_index = number;
@@ -111,8 +109,6 @@ static int compare_numbers(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* Lists the data directory that is being opened, and records its files in `o`. The numbers of the
- * log segments (o->numbers) are sorted in ascending order. */
 int opening_list(struct opening *o)
 {
     struct journal *j = o->j;
@@ -126,8 +122,6 @@ int opening_list(struct opening *o)
     return rc;
 }
 
-/* Opens the data directory's lock file with `flags` and locks it. Returns ERR_CONFLICT if a running
- * node holds the lock. */
 int opening_lock(struct opening *o, int flags)
 {
     struct journal *j = o->j;
@@ -203,7 +197,6 @@ static int create_files(struct opening *o)
     if (rc != 0) {
         return rc;
     }
-    /* Choose a random, nonzero node ID. */
     while (j->identity.node_id == 0) {
         j->env->ops->random(j->env, &j->identity.node_id, sizeof j->identity.node_id);
     }
@@ -236,9 +229,6 @@ static int create_files(struct opening *o)
 
 /* ---- Matching the log with the snapshot ---- */
 
-/* Checks that the newest snapshot is valid, and that there is no gap between the snapshot's last
- * entry and the log's first entry. Sets *restart if the log must be discarded. That is the case if
- * the log does not reach the snapshot's last index, or has a different term at that index. */
 int opening_check_snapshot(struct opening *o, bool *restart)
 {
     const struct journal_recovery *rec = o->rec;
@@ -360,7 +350,6 @@ static void fill_recovery(struct opening *o)
     }
 }
 
-/* Opens or creates the data directory `dir`, and returns the stored state in `rec`. */
 int journal_open(struct env *env, const char *dir, const struct journal_options *options,
                  struct journal **out, struct journal_recovery *rec, struct error *e)
 {
@@ -403,7 +392,6 @@ int journal_open(struct env *env, const char *dir, const struct journal_options 
     return rc;
 }
 
-/* Frees the log entries that journal_open() loaded into `rec`. */
 void journal_release_recovery(struct journal *j, struct journal_recovery *rec)
 {
     for (size_t i = 0; i < j->recovery_count; i++) {

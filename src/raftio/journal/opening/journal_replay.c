@@ -164,8 +164,6 @@ static int check_tail(const struct replay *r, struct replay_segment *s, struct e
 /* Offsets of the fields in a segment's header, for error messages. */
 enum { VERSION_OFFSET = 8, NODE_ID_OFFSET = 16, NUMBER_OFFSET = 24, FIRST_INDEX_OFFSET = 32 };
 
-/* Verifies the records of the log segment `s` and applies them to the log in `r`. Sets s->end to
- * the offset after the last valid record. */
 int replay_segment(struct replay *r, struct replay_segment *s, struct error *e)
 {
     struct segment_header h;

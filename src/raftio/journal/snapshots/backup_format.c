@@ -27,7 +27,6 @@
 
 /* ---- Header ---- */
 
-/* Encodes the header of a backup file, including its checksum. */
 void backup_head_encode(uint8_t out[BACKUP_HEADER_BYTES], const struct backup_head *h)
 {
     /* The fields always fit in `out`, so the buffer never allocates and cannot fail. */
@@ -47,7 +46,6 @@ void backup_head_encode(uint8_t out[BACKUP_HEADER_BYTES], const struct backup_he
     buf_put_u32(&b, 0); /* Unused. */
     buf_put(&b, h->address, strnlen(h->address, sizeof h->address - 1));
     uint64_t sum = hash64(out, CHECKSUM_AT);
-    /* Store the checksum in little-endian order. */
     for (size_t i = 0; i < 8; i++) {
         out[CHECKSUM_AT + i] = (uint8_t)(sum >> (8 * i));
     }
@@ -91,7 +89,6 @@ static struct snapshot_header snapshot_header_for(const struct backup_head *h)
     return (struct snapshot_header){ .index = h->index, .term = h->term };
 }
 
-/* Appends `data` to `out` as checksummed blocks, and adds them to the totals in `t`. */
 void backup_put_blocks(struct buf *out, const struct backup_head *h, struct snapshot_trailer *t,
                        const void *data, size_t len)
 {
@@ -108,7 +105,6 @@ void backup_put_blocks(struct buf *out, const struct backup_head *h, struct snap
     }
 }
 
-/* Appends the trailer of a backup file, which has the format of a snapshot's trailer. */
 void backup_put_trailer(struct buf *out, const struct backup_head *h,
                         const struct snapshot_trailer *t)
 {
@@ -133,7 +129,6 @@ struct backup_reader {
     size_t block_len, block_used;
 };
 
-/* Closes the backup file and frees the reader. `r` may be NULL. */
 void backup_close(struct backup_reader *r)
 {
     if (r != NULL) {
@@ -230,8 +225,6 @@ static int read_header_and_trailer(struct backup_reader *r, uint64_t size, struc
     return rc;
 }
 
-/* Opens a backup file for reading, validates its header and trailer, and fills `head`. If
- * `contents` is not NULL, those bytes are read instead of the file. */
 int backup_open(struct env *env, const char *path, const struct span *contents,
                 struct backup_reader **out, struct backup_head *head, struct error *e)
 {
@@ -292,7 +285,6 @@ static int next_block(struct backup_reader *r, struct error *e)
     return rc;
 }
 
-/* Reads up to `len` bytes of the backup's payload. Sets *got to 0 at the end. */
 int backup_read(struct backup_reader *r, void *out, size_t len, size_t *got, struct error *e)
 {
     size_t done = 0;

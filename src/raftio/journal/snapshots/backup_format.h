@@ -37,8 +37,9 @@ void backup_put_trailer(struct buf *out, const struct backup_head *h,
 
 /* Reads a backup file. These calls block. Errors name the file and the offset. */
 struct backup_reader;
-/* Opens the backup file at `path` and reads its header into *head. If `contents` is not NULL, the
- * backup is read from that memory instead, which must stay valid until the reader is closed. */
+/* Opens the backup file at `path`, validates its header and trailer, and reads the header into
+ * *head. If `contents` is not NULL, the backup is read from that memory instead, which must stay
+ * valid until the reader is closed. */
 int backup_open(struct env *env, const char *path, const struct span *contents,
                 struct backup_reader **out, struct backup_head *head, struct error *e);
 /* Reads the next part of the payload. Sets *got to 0 at the end, once the whole file has been

@@ -17,7 +17,6 @@ struct import {
     struct buf out;
 };
 
-/* Appends the buffered bytes to the file, and empties the buffer. */
 static int write_out(struct import *import, struct error *e)
 {
     int rc = import->out.failed
@@ -29,7 +28,6 @@ static int write_out(struct import *import, struct error *e)
     return rc;
 }
 
-/* Writes snapshot data to the file as blocks with checksums. */
 static int put_blocks(struct import *import, const uint8_t *data, size_t len, struct error *e)
 {
     int rc = 0;
@@ -72,9 +70,6 @@ static int write_all(struct import *import, struct span meta, journal_import_nex
     return rc != 0 ? rc : import->env->ops->file_sync(import->file, e);
 }
 
-/* Durably writes a complete snapshot file, whose data comes from repeated calls to `next`. The data
- * goes to the temporary file import.part, which is renamed on success and deleted on failure. This
- * function blocks. */
 int journal_import_snapshot(struct journal *j, uint64_t index, uint64_t term, struct span meta,
                             journal_import_next next, void *arg, struct error *e)
 {

@@ -63,7 +63,6 @@ struct journal_snapshot_writer {
 
 /* ---- Functions that run on the worker ---- */
 
-/* Appends `len` bytes to the snapshot file. */
 static int write_at_end(struct journal_snapshot_writer *w, const void *data, size_t len,
                         struct error *e)
 {
@@ -72,7 +71,6 @@ static int write_at_end(struct journal_snapshot_writer *w, const void *data, siz
     return rc;
 }
 
-/* Appends the buffered bytes to the snapshot file, and empties the buffer. */
 static int write_out(struct journal_snapshot_writer *w, struct error *e)
 {
     int rc = w->out.failed ? error_set(e, ERR_NOMEM, "out of memory while writing a snapshot")
@@ -81,7 +79,6 @@ static int write_out(struct journal_snapshot_writer *w, struct error *e)
     return rc;
 }
 
-/* Creates the temporary snapshot file, and writes its header. */
 static int begin_file(struct journal_snapshot_writer *w, struct error *e)
 {
     int rc = w->j->env->ops->file_open(w->j->env, w->part, ENV_WRITE | ENV_CREATE | ENV_TRUNCATE,
@@ -94,7 +91,6 @@ static int begin_file(struct journal_snapshot_writer *w, struct error *e)
     return write_out(w, e);
 }
 
-/* Writes one chunk of snapshot data as blocks with checksums. */
 static int put_chunk(struct journal_snapshot_writer *w, const struct buf *data, struct error *e)
 {
     int rc = 0;
@@ -190,7 +186,6 @@ static int finish_file(struct journal_snapshot_writer *w, struct error *e)
     return rc;
 }
 
-/* Closes and deletes the temporary snapshot file. */
 static void discard_file(struct journal_snapshot_writer *w)
 {
     if (w->file != NULL) {
@@ -317,7 +312,6 @@ static void writer_done(struct env_job *job)
     }
 }
 
-/* Creates a writer for the snapshot at `index` and `term`. Returns NULL if memory runs out. */
 struct journal_snapshot_writer *journal_snapshot_create(struct journal *j, uint64_t index,
                                                         uint64_t term, struct span meta)
 {
@@ -351,8 +345,6 @@ struct journal_snapshot_writer *journal_snapshot_create(struct journal *j, uint6
     return w;
 }
 
-/* Queues a chunk of snapshot data, taking over b's memory and leaving b empty. `cb` is called when
- * the chunk has been written or has failed. */
 void journal_snapshot_write(struct journal_snapshot_writer *w, struct buf *b, journal_cb cb,
                             void *arg)
 {
@@ -364,8 +356,6 @@ void journal_snapshot_write(struct journal_snapshot_writer *w, struct buf *b, jo
     writer_pump(w);
 }
 
-/* Requests that the snapshot file be completed after all queued chunks have been written. `cb` is
- * then called with the result, and the writer is freed. */
 void journal_snapshot_finish(struct journal_snapshot_writer *w, journal_cb cb, void *arg)
 {
     ASSERT(!w->finishing && !w->abandoned);
@@ -375,8 +365,6 @@ void journal_snapshot_finish(struct journal_snapshot_writer *w, journal_cb cb, v
     writer_pump(w);
 }
 
-/* Protects the `count` snapshots in `ids` from deletion. This list replaces the one from the
- * previous call. Only the first JOURNAL_OLDER_SNAPSHOTS entries are used. */
 void journal_keep_snapshots(struct journal *j, const struct snapshot_id *ids, size_t count)
 {
     for (size_t i = 0; i < JOURNAL_OLDER_SNAPSHOTS; i++) {
@@ -384,7 +372,6 @@ void journal_keep_snapshots(struct journal *j, const struct snapshot_id *ids, si
     }
 }
 
-/* Cancels the snapshot. A background job deletes the partial file, and the writer is then freed. */
 void journal_snapshot_abandon(struct journal_snapshot_writer *w)
 {
     ASSERT(!w->finishing && !w->abandoned);

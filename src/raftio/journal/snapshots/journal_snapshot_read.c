@@ -10,7 +10,6 @@
 #include "base/mem.h"
 #include "raftio/journal/journal_impl.h"
 
-/* Parses a file name of the form snapshot-INDEX-TERM. Returns false for any other name. */
 bool snapshot_parse_name(const char *name, uint64_t *index, uint64_t *term)
 {
     /* %n sets `end` to the number of characters read. A valid name consists of "snapshot-" (9
@@ -41,7 +40,6 @@ struct journal_snapshot_reader {
     size_t block_len, block_used;
 };
 
-/* Closes the snapshot file and frees the reader. `r` may be NULL. */
 void journal_snapshot_close(struct journal_snapshot_reader *r)
 {
     if (r != NULL) {
@@ -149,8 +147,6 @@ static int reader_open(struct env *env, const char *dir, uint64_t index, uint64_
     return 0;
 }
 
-/* Opens a snapshot file, reads its metadata into `meta`, and sets *bytes to the payload's
- * length. */
 int snapshot_open(struct env *env, const char *dir, uint64_t index, uint64_t term,
                   struct journal_snapshot_reader **out, struct buf *meta, uint64_t *bytes,
                   struct error *e)
@@ -162,8 +158,6 @@ int snapshot_open(struct env *env, const char *dir, uint64_t index, uint64_t ter
     return rc;
 }
 
-/* Opens the journal's snapshot at `index` and `term` for reading. Stores its metadata in `meta` and
- * the length of its payload in *bytes. */
 int journal_snapshot_open(struct journal *j, uint64_t index, uint64_t term,
                           struct journal_snapshot_reader **out, struct buf *meta, uint64_t *bytes,
                           struct error *e)
@@ -171,7 +165,6 @@ int journal_snapshot_open(struct journal *j, uint64_t index, uint64_t term,
     return snapshot_open(j->env, j->dir, index, term, out, meta, bytes, e);
 }
 
-/* Verifies a snapshot file's header, metadata and trailer, but not its data blocks. */
 int snapshot_check(struct env *env, const char *dir, uint64_t index, uint64_t term, struct error *e)
 {
     struct journal_snapshot_reader *r = NULL;
@@ -212,7 +205,6 @@ static int next_block(struct journal_snapshot_reader *r, struct error *e)
     return 0;
 }
 
-/* Reads the next `len` bytes of a snapshot's data. `*got` is less than `len` only at the end. */
 int journal_snapshot_read(struct journal_snapshot_reader *r, void *out, size_t len, size_t *got,
                           struct error *e)
 {
