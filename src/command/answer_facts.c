@@ -6,8 +6,6 @@
 
 #include "base/json.h"
 
-/* Records in `facts` the length of the `,"index":N}` that ends a JSON response of `json_len` bytes.
- * Records nothing if the index is the response's only member. */
 void facts_put_index_member(struct buf *facts, size_t json_len, uint64_t index)
 {
     /* Compute the length of `,"index":N}`. Start with a one-digit N, and add one byte for each
@@ -22,9 +20,6 @@ void facts_put_index_member(struct buf *facts, size_t json_len, uint64_t index)
     }
 }
 
-/* Decodes the "facts" of a response: tagged values, such as the order's ID and expiry time, that
- * accompany the response so that the servers need not parse its JSON. If the bytes are malformed,
- * returns the values that were decoded up to that point. */
 struct answer_facts facts_read(struct span encoded)
 {
     struct answer_facts f = { 0 };
@@ -69,7 +64,6 @@ static const struct {
     [OFFER_POSSIBLE] = { "possible", "possible: " },
 };
 
-/* Returns the name of the JSON member in which an error lists suggested seats of this kind. */
 const char *offer_field_name(enum offer_kind kind) { return offers[kind].field; }
 
 /* Returns the position just after the first occurrence of `prefix` in `hint`, or NULL. The match
@@ -86,9 +80,6 @@ static const char *find_after_prefix(struct span hint, const char *prefix)
     return NULL;
 }
 
-/* Extracts the suggested seats from an error hint such as "possible: G2". Appends them to `fields`
- * as a JSON key and array. `kind` selects the prefix to look for, such as "possible: ". Returns
- * false if the hint lacks that prefix. */
 bool offer_put_from_hint(struct buf *fields, enum offer_kind kind, struct span hint)
 {
     const char *p = find_after_prefix(hint, offers[kind].form);
@@ -98,7 +89,6 @@ bool offer_put_from_hint(struct buf *fields, enum offer_kind kind, struct span h
     const char *end = hint.data + hint.len;
     json_put_key(fields, offers[kind].field);
     buf_put_u8(fields, '[');
-    /* Read space-separated seat labels up to a semicolon or the end of the text. */
     while (p < end && *p != ';') {
         const char *word = p;
         while (p < end && *p != ';' && *p != ' ') {

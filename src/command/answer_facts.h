@@ -79,6 +79,7 @@ struct answer_facts facts_read(struct span encoded);
 /* An error can suggest other seats in its fields `free_nearby` and `possible`. To set these fields,
  * a policy or script gives the error a hint such as "free nearby: C3 C4" or "possible: G2". */
 enum offer_kind { OFFER_FREE_NEARBY, OFFER_POSSIBLE, OFFER_KINDS };
+/* Returns the name of the JSON member in which an error lists suggested seats of this kind. */
 const char *offer_field_name(enum offer_kind kind);
 /* Extracts the suggested seats from an error hint such as "possible: G2". `kind` selects the prefix
  * to look for. Appends the seats to `fields` as a JSON member that holds an array. Returns false if

@@ -41,14 +41,11 @@ static int name_index(const char *const *names, struct span name)
     return -1;
 }
 
-/* Returns the name of an argument type (an ARG_ constant), or "?" if the type is unknown. */
 const char *arg_type_name(int type)
 {
     /* ARG_ONE_OF is the last value of enum arg_type. */
     return type >= 0 && type <= ARG_ONE_OF ? type_names[type] : "?";
 }
-/* Returns the default help text for an argument type, or NULL. Help, prompts and tab completion use
- * it if an argument has no help of its own. */
 const char *arg_type_help(int type)
 {
     switch (type) {
@@ -68,27 +65,21 @@ const char *arg_type_help(int type)
     }
 }
 
-/* Returns the argument type (an ARG_ constant) with this name, or -1. */
 int arg_type_parse(struct span name) { return name_index(type_names, name); }
-/* Returns the name of an access level (an ACCESS_ constant), or "?" if the level is unknown. */
 const char *access_name(int level)
 {
     return level >= 0 && level <= ACCESS_ADMIN ? level_names[level] : "?";
 }
 
-/* Returns the access level (an ACCESS_ constant) with this name, or -1. */
 int access_parse(struct span name) { return name_index(level_names, name); }
 
-/* Returns the name of a staff role, which must be valid. */
 const char *staff_role_name(int role) { return staff_role_names[role - STAFF_DOOR]; }
-/* Returns the STAFF_ constant for the name of a staff role, or -1 if the name is unknown. */
 int staff_role_parse(struct span name)
 {
     int index = name_index(staff_role_names, name);
     return index < 0 ? -1 : STAFF_DOOR + index;
 }
 
-/* Returns true if `name` is an option that all commands share, so that no command may define it. */
 bool command_option_reserved(struct span name)
 {
     for (size_t i = 0; i < sizeof reserved / sizeof reserved[0]; i++) {
@@ -110,8 +101,6 @@ static void free_list(char **list)
     mem_free(list);
 }
 
-/* Frees the part of a command definition that describes its use by shop guests. `guest` may be
- * NULL. */
 static void free_guest(struct guest_def *guest)
 {
     if (guest != NULL) {
@@ -126,8 +115,6 @@ static void free_guest(struct guest_def *guest)
     }
 }
 
-/* Releases one reference to the definition, and frees the definition if that was the last
- * reference. `def` may be NULL. */
 void command_def_free(struct command_def *def)
 {
     if (def == NULL) {
@@ -181,7 +168,6 @@ static bool name_ok(const char *name)
     return true;
 }
 
-/* Checks that an argument's default, if it has one, is a valid value of its type. */
 static int check_default(const struct arg_def *a, struct error *e)
 {
     if (a->dflt == NULL) {
@@ -195,7 +181,6 @@ static int check_default(const struct arg_def *a, struct error *e)
     return rc;
 }
 
-/* Validates the names, order, choices and defaults of a command's arguments. */
 static int check_args(const struct command_def *def, struct error *e)
 {
     bool seen_option = false;
@@ -240,7 +225,6 @@ static int check_args(const struct command_def *def, struct error *e)
     return 0;
 }
 
-/* Validates a command's name, aliases and arguments. Returns 0 or ERR_BADARG. */
 int command_def_check(const struct command_def *def, struct error *e)
 {
     int rc = 0;
@@ -266,8 +250,6 @@ int command_def_check(const struct command_def *def, struct error *e)
 
 static int name_char(char c) { return c == '_' ? '-' : c; }
 
-/* Returns whether anonymous shop visitors (guests) may set the argument called `name`. When names
- * are compared, '-' and '_' count as the same character. */
 bool guest_may_pass(const struct guest_def *guest, struct span name)
 {
     for (char **allowed = guest->args; *allowed != NULL; allowed++) {
@@ -283,15 +265,12 @@ bool guest_may_pass(const struct guest_def *guest, struct span name)
     return false;
 }
 
-/* Returns true if a policy's copy of a built-in command inherits the original's `guest` declaration
- * (struct guest_def). `since` is the Usher version that introduced the command. Versions before
- * 0.3.0 had no `guest` declarations, so copies from those versions lack one. */
+/* Versions before 0.3.0 had no `guest` declarations. */
 bool guest_declaration_is_inherited(const char *since)
 {
     return strcmp(since, "0.1.0") == 0 || strcmp(since, "0.2.0") == 0;
 }
 
-/* Returns true if the argument has this name. `name` may be NULL. */
 static bool is_named(const struct arg_def *arg, const char *name)
 {
     return name != NULL && strcmp(arg->name, name) == 0;
@@ -348,10 +327,7 @@ static int check_guest_size(const struct call *c, const struct arg_def *arg, str
                                      arg->name, most, arg->type == ARG_SEAT ? " per seat" : "");
 }
 
-/* Checks that an anonymous shop visitor (a guest) may make the call `c`. `customer` is the guest's
- * customer ID, or "" to accept any.
- *
- * The check must use the parsed call and not the raw words. If a guest omits a positional argument,
+/* The check must use the parsed call and not the raw words. If a guest omits a positional argument,
  * the later values shift into other arguments, which guests might not be allowed to set. */
 int guest_check_call(const struct call *c, const char *customer, struct error *e)
 {
@@ -383,7 +359,6 @@ int guest_check_call(const struct call *c, const char *customer, struct error *e
 
 /* ---- Usage and JSON ------------------------------------------------------ */
 
-/* Appends the first `len` bytes of `name` in upper case. */
 static void put_upper(struct buf *out, const char *name, size_t len)
 {
     for (size_t i = 0; i < len; i++) {
@@ -419,7 +394,6 @@ static void put_meta(struct buf *out, const struct arg_def *a)
     }
 }
 
-/* Appends a command's usage line, such as "hold EVENT CUSTOMER SEAT... [--ttl DURATION]". */
 void command_usage(const struct command_def *def, struct buf *out)
 {
     buf_put_str(out, def->name);
@@ -459,7 +433,6 @@ static void put_list(struct buf *out, const char *key, char **list)
     buf_put_u8(out, ']');
 }
 
-/* Appends the JSON object that describes one argument of a command. */
 static void put_arg(struct buf *out, const struct arg_def *a)
 {
     json_put_comma(out);
@@ -492,8 +465,6 @@ static void put_arg(struct buf *out, const struct arg_def *a)
     buf_put_u8(out, '}');
 }
 
-/* Appends the JSON members that summarize a command: its names, access level, usage and
- * arguments. */
 static void put_brief_fields(struct buf *out, const struct command_def *def)
 {
     struct buf usage = BUF_INIT;
@@ -518,7 +489,6 @@ static void put_brief_fields(struct buf *out, const struct command_def *def)
     buf_free(&usage);
 }
 
-/* Appends a JSON summary of a command: its names, access level, usage and arguments. */
 void command_brief_json(const struct command_def *def, struct buf *out)
 {
     buf_put_u8(out, '{');
@@ -534,7 +504,6 @@ static void put_optional(struct buf *out, const char *key, const char *text)
     }
 }
 
-/* Appends the JSON member "errors", which maps the command's error codes to their descriptions. */
 static void put_errors(struct buf *out, const struct command_def *def)
 {
     json_put_key(out, "errors");
@@ -560,7 +529,6 @@ static void put_guest(struct buf *out, const struct guest_def *guest)
     buf_put_u8(out, '}');
 }
 
-/* Appends a command's whole definition as a JSON object. */
 void command_json(const struct command_def *def, struct buf *out)
 {
     buf_put_u8(out, '{');

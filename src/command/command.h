@@ -31,11 +31,15 @@ enum arg_type {
     ARG_FILE,
     ARG_ONE_OF,
 };
+/* Returns the name of an argument type (an ARG_ constant), or "?" if the type is unknown. */
 const char *arg_type_name(int type);
-const char *arg_type_help(int type);  /* Returns the default help for a type, or NULL. */
+/* Returns the default help text for an argument type, or NULL. Help, prompts and tab completion use
+ * it if an argument has no help of its own. */
+const char *arg_type_help(int type);
 int arg_type_parse(struct span name); /* Returns -1 for an unknown name. */
 
 enum access_level { ACCESS_PUBLIC, ACCESS_CLIENT, ACCESS_OPERATOR, ACCESS_ADMIN };
+/* Returns the name of an access level (an ACCESS_ constant), or "?" if the level is unknown. */
 const char *access_name(int level);
 int access_parse(struct span name); /* Returns -1 for an unknown name. */
 
@@ -154,7 +158,8 @@ const struct command_def *registry_owner(const struct registry *r, struct span n
 /* Returns a counter that increases whenever the definitions change. */
 uint64_t registry_changes(const struct registry *r);
 /* Returns the command name or alias that is most similar to `name`, for a "did you mean" hint, or
- * NULL. */
+ * NULL. Similarity is the number of typos: characters that are added, missing, replaced or swapped.
+ * Ties are broken alphabetically. */
 const char *registry_nearest(const struct registry *r, struct span name);
 /* registry_count() returns the number of visible commands, and registry_at() returns the i-th of
  * them, sorted by name. */
@@ -264,6 +269,7 @@ struct seat_word {
     struct span type; /* The ticket type, or empty. */
     struct span data; /* The JSON text of the seat's "data" member, or empty. */
 };
+/* Parses a seat argument, which is either plain text or a JSON object. `e` may be NULL. */
 int seat_word_parse(struct span text, struct buf *scratch, struct seat_word *out, struct error *e);
 
 #endif

@@ -138,7 +138,6 @@ static int enum_member(lua_State *L, int t, const char *name, int (*parse)(struc
     return value;
 }
 
-/* Returns the read consistency level that `s` names, or -1. */
 static int consistency_parse(struct span s)
 {
     if (span_is(s, "local")) {
@@ -147,7 +146,6 @@ static int consistency_parse(struct span s)
     return span_is(s, "linearizable") ? READ_LINEARIZABLE : -1;
 }
 
-/* Returns the command kind that `s` names, or -1. */
 static int kind_parse(struct span s)
 {
     if (span_is(s, "transaction")) {
@@ -236,7 +234,6 @@ static void read_arg(lua_State *L, int t, lua_Integer type_at, struct arg_def *a
 static void read_args(lua_State *L, int list, struct command_def *def, bool options)
 {
     static const char *const none[] = { NULL };
-    /* Allow only integer keys. */
     check_keys(L, list, none, LUA_MAXINTEGER, options ? "options: " : "args: ");
     lua_Integer n = (lua_Integer)lua_rawlen(L, list);
     for (lua_Integer i = 1; i <= n; i++) {
@@ -494,10 +491,10 @@ static void read_guest(lua_State *L, int t, struct command_def *def)
         return; /* Not reached. */
     }
     if (lua_getfield(L, t, "args") == LUA_TNIL) {
-        lua_newtable(L); /* A missing `args` field defaults to an empty list. */
+        lua_newtable(L);
     }
     text_list(L, lua_gettop(L), &guest->args, "guest.args");
-    lua_settop(L, t); /* Pop everything above the table at index `t`. */
+    lua_settop(L, t);
     read_guest_route(L, t, def);
     guest->customer = text_member(L, t, "customer");
     guest->order = text_member(L, t, "order");
@@ -702,8 +699,6 @@ static int read_protected(lua_State *L)
     return 0;
 }
 
-/* Converts the Lua command table at stack index `index` into a validated definition. `kind` is the
- * enum command_kind that the command must have. Errors are returned, never raised. */
 int command_def_from_lua(lua_State *L, int index, int kind, struct command_def **out,
                          struct error *e)
 {

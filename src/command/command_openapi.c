@@ -28,9 +28,6 @@ static void put_error_codes(struct buf *out)
     buf_put_u8(out, ']');
 }
 
-/* Appends the JSON from which command_openapi_build() generates the OpenAPI document. If `streams`
- * is true, the document uses OpenAPI 3.2, which can describe event streams. Otherwise it uses
- * 3.1. */
 void command_openapi_input(const struct registry *r, const char *server, bool streams,
                            struct buf *input)
 {
@@ -67,7 +64,6 @@ static int run_module(lua_State *L)
     return 1;
 }
 
-/* Implements `require` for the compiled-in Lua modules. */
 static int require_module(lua_State *L)
 {
     luaL_requiref(L, luaL_checkstring(L, 1), run_module, 0);
@@ -93,8 +89,6 @@ static int build(lua_State *L)
     return 0;
 }
 
-/* Appends the OpenAPI document for the JSON `input` to `out`. Runs build() in a temporary Lua
- * state, and turns a Lua error into ERR_INTERNAL. */
 int command_openapi_build(struct span input, struct buf *out, struct error *e)
 {
     lua_State *L = luaL_newstate();

@@ -154,7 +154,6 @@ static int take_positional(struct parse *p, struct span text)
 
 /* ---- Options ------------------------------------------------------------- */
 
-/* Returns whether two option names are equal, treating '_' and '-' as the same character. */
 bool option_name_is(struct span given, const char *name)
 {
     size_t i = 0;
@@ -205,7 +204,6 @@ static const char *nearest_option(struct parse *p, struct span name)
     return best;
 }
 
-/* Reports an unknown option, and suggests a similar one if there is any. Returns ERR_BADARG. */
 static int unknown_option(struct parse *p, struct span name)
 {
     const char *near = nearest_option(p, name);
@@ -228,7 +226,6 @@ static int reject_inline_value(struct parse *p, struct span name, struct span in
     return add_usage(p, ERR_BADARG);
 }
 
-/* Returns whether `word` is the option `--request` or `--request=ID`. */
 bool command_names_request(struct span word)
 {
     static const char name[] = "--request";
@@ -237,7 +234,6 @@ bool command_names_request(struct span word)
            (word.len == n || word.data[n] == '=');
 }
 
-/* Parses --request, the idempotency key. `inlined` is the text after '=', if any. */
 static int parse_request_option(struct parse *p, struct span inlined)
 {
     struct span value = { 0 };
@@ -322,7 +318,6 @@ static int parse_common_option(struct parse *p, struct span name, struct span in
     return reject_inline_value(p, name, inlined);
 }
 
-/* Returns the definition of the command's own option with this name, or NULL. */
 static const struct arg_def *find_option(const struct parse *p, struct span name)
 {
     for (const struct arg_def *a = p->def->args; a != p->end; a++) {
@@ -384,18 +379,16 @@ static int take_option(struct parse *p)
 
 /* ---- Putting it together ------------------------------------------------- */
 
-/* Reports that the next positional argument is required but was not given. */
 static int missing_argument(struct parse *p)
 {
     const struct arg_def *def = p->positional;
     error_set(p->e, ERR_BADARG, "%s needs %s", p->def->name, def->name);
-    if (def->help != NULL) { /* Replace the message with one that includes the help text. */
+    if (def->help != NULL) {
         error_set(p->e, ERR_BADARG, "%s needs %s (%s)", p->def->name, def->name, def->help);
     }
     return add_usage(p, ERR_BADARG);
 }
 
-/* Returns whether the call already has a value for the argument `def`. */
 static bool was_given(const struct call *c, const struct arg_def *def)
 {
     for (size_t i = 0; i < c->values_count; i++) {
@@ -406,7 +399,6 @@ static bool was_given(const struct call *c, const struct arg_def *def)
     return false;
 }
 
-/* Adds the default value of an omitted argument to the call. */
 static void put_default(struct parse *p, const struct arg_def *def)
 {
     ASSERT(p->call->values_count < p->values_cap);
@@ -429,7 +421,6 @@ static int finish_values(struct parse *p)
     }
     for (; a != p->end; a++) {
         bool given = !a->option && was_given(c, a);
-        /* If `a` is an option, append the values that the request gave for it. */
         for (size_t i = 0; a->option && i < p->options_count; i++) {
             if (p->options[i].def == a) {
                 ASSERT(c->values_count < p->values_cap);
@@ -444,8 +435,6 @@ static int finish_values(struct parse *p)
     return 0;
 }
 
-/* Returns a hash of the command name and the given values. If two requests have the same request
- * ID, the hash shows whether the second is a retry or a different request. */
 uint64_t call_digest(const struct call *c)
 {
     uint64_t digest = hash64(c->def->name, strlen(c->def->name));
@@ -468,7 +457,6 @@ static int parse_words(struct parse *p)
         bool is_option =
             !options_ended && word.len >= 2 && word.data[0] == '-' && word.data[1] == '-';
         int rc = 0;
-        /* A bare "--" is the separator. */
         if (is_option && word.len == 2) {
             options_ended = true;
             put_word(p, word);
@@ -505,7 +493,6 @@ static int check_size(size_t argc, const struct span *argv, size_t *bytes, struc
     return 0;
 }
 
-/* Reports an unknown command, and suggests a similar one if there is any. Returns ERR_NOTFOUND. */
 static int unknown_command(const struct registry *r, struct span name, struct error *e)
 {
     const char *near = registry_nearest(r, name);
@@ -558,7 +545,6 @@ static const struct command_def *find_delegate(const struct registry *r,
     /* find_option() needs only these two members. */
     struct parse p = { .def = def, .end = def->args + def->args_count };
     for (size_t i = 1; i < argc && !span_is(argv[i], "--"); i++) {
-        /* If the word is "--name" or "--name=value", look up the option with that name. */
         const char *equals = argv[i].len > 2 ? memchr(argv[i].data, '=', argv[i].len) : NULL;
         size_t len = equals != NULL ? (size_t)(equals - argv[i].data) : argv[i].len;
         bool is_option = len > 2 && memcmp(argv[i].data, "--", 2) == 0;
@@ -584,8 +570,6 @@ static void call_clear(struct call *c)
     *c = (struct call){ .arena = arena, .argv = argv };
 }
 
-/* Parses a request into `out`: looks up the command argv[0], and validates the other arguments
- * against its definition. */
 int call_parse(const struct registry *r, size_t argc, const struct span *argv, struct call *out,
                struct error *e)
 {
@@ -633,7 +617,6 @@ int call_parse(const struct registry *r, size_t argc, const struct span *argv, s
     return 0;
 }
 
-/* Frees the buffers of a parsed call and zeroes the struct. */
 void call_free(struct call *c)
 {
     call_clear(c);

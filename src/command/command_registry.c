@@ -70,10 +70,8 @@ static void free_entry(struct registered *entry)
     command_def_free(entry->replaced);
 }
 
-/* Creates an empty command registry. Returns NULL if memory runs out. */
 struct registry *registry_new(void) { return mem_zalloc(sizeof(struct registry)); }
 
-/* Frees the registry and its entries. `r` may be NULL. */
 void registry_free(struct registry *r)
 {
     if (r == NULL) {
@@ -142,8 +140,6 @@ static const struct command_def *find_builtin(const struct registry *r, struct s
     return NULL;
 }
 
-/* Returns the command with this name or alias, or NULL. "usher:NAME" selects the built-in command
- * NAME. */
 const struct command_def *registry_find(const struct registry *r, struct span name)
 {
     const struct command_def *def = find_visible(r, name);
@@ -169,9 +165,6 @@ static size_t position_replaced_by(const struct registry *r, const struct comman
     return r->count;
 }
 
-/* Returns the command with this name or alias if the command has RANK_OWNER, and otherwise NULL. No
- * other command can take the name of such a command. RANK_OWNER is for user-defined commands, and
- * for the built-in commands that already existed in version 0.1.0. */
 const struct command_def *registry_owner(const struct registry *r, struct span name)
 {
     const struct command_def *def = find_visible(r, name);
@@ -183,7 +176,6 @@ const struct command_def *registry_owner(const struct registry *r, struct span n
     return NULL;
 }
 
-/* Inserts a name or alias into the hash table, which must have a free slot. */
 static void slot_put(struct registry *r, const char *name, const struct command_def *def)
 {
     size_t mask = r->slots_count - 1, i = name_hash(span_of(name)) & mask;
@@ -193,7 +185,6 @@ static void slot_put(struct registry *r, const char *name, const struct command_
     r->slots[i] = (struct registry_slot){ span_of(name), def };
 }
 
-/* Returns how many names a command has, including its aliases. */
 static size_t count_names(const struct command_def *def)
 {
     size_t n = 1;
@@ -307,7 +298,7 @@ static enum rank rank_of(const struct command_def *def, const struct registered 
     if (def->plugin != NULL) {
         return RANK_PLUGIN;
     }
-    if (is_later_builtin(def)) { /* The command was added after version 0.1.0. */
+    if (is_later_builtin(def)) {
         /* A policy can contain a copy of a built-in command. `def` is such a copy if it replaces a
          * registered command. A copy never gets RANK_NEWEST. */
         bool newest = replaced == NULL && strcmp(def->since, RELEASE_BEFORE_PLUGINS) != 0;
@@ -384,8 +375,6 @@ static bool reserve_entry(struct registry *r)
     return true;
 }
 
-/* Validates a command definition and registers it, possibly replacing an earlier command. Fails if
- * the definition is invalid, if its names conflict or if memory runs out. */
 int registry_add(struct registry *r, struct command_def *def, struct error *e)
 {
     int rc = command_def_check(def, e);
@@ -424,7 +413,6 @@ int registry_add(struct registry *r, struct command_def *def, struct error *e)
     return 0;
 }
 
-/* Removes and frees all registered commands of one kind. */
 void registry_remove_kind(struct registry *r, int kind)
 {
     size_t kept = 0;
@@ -443,9 +431,6 @@ void registry_remove_kind(struct registry *r, int kind)
     }
 }
 
-/* Returns the command name or alias that is most similar to the mistyped `name`, or NULL if none is
- * close enough. Ties are broken alphabetically. The distance between two names is the number of
- * typos: characters that are added, missing, replaced or swapped. */
 const char *registry_nearest(const struct registry *r, struct span name)
 {
     const char *best = NULL;
@@ -470,5 +455,4 @@ const char *registry_nearest(const struct registry *r, struct span name)
 uint64_t registry_changes(const struct registry *r) { return r->changes; }
 size_t registry_count(const struct registry *r) { return r->visible_count; }
 
-/* Returns the command at position `i`, which must be less than registry_count(). */
 const struct command_def *registry_at(const struct registry *r, size_t i) { return r->defs[i].def; }

@@ -55,8 +55,6 @@ static bool is_secret_name(struct span name)
     return false;
 }
 
-/* Marks those arguments of a command that must be hidden in logs, such as codes, passwords and
- * contact details. */
 void command_mark_secrets(struct command_def *def)
 {
     /* If the command takes `email` or `phone`, its argument `name` is assumed to be a person's
@@ -123,8 +121,6 @@ static bool next_positional_is_secret(struct masker *m)
         return true;
     }
     const struct arg_def *a = &m->def->args[m->positional];
-    /* Advance to the next argument. A repeatable argument takes all remaining values, so do not
-     * advance past it. */
     m->positional += !a->many;
     return a->secret;
 }
@@ -135,15 +131,11 @@ static bool next_positional_is_secret(struct masker *m)
 static bool has_secret_content(struct span word)
 {
     struct span rest = word, unused;
-    /* text_next_address() returns the first email address in `rest`, or an empty span. */
     return ticket_code_within(word) || text_next_address(&rest).len > 0 ||
            (word.len > 0 && word.data[0] == '{' && json_find(word, "seat", &unused) &&
             json_find(word, "data", &unused));
 }
 
-/* Returns whether the request's next argument, `word`, must be hidden in logs. Call it for each
- * argument in order, because `m` tracks the position in the request. Sets *shown to the number of
- * leading bytes that are safe to show, such as the "--code=" of "--code=SECRET". */
 bool masker_hides(struct masker *m, struct span word, size_t *shown)
 {
     /* m->next is NEXT_ANY unless the previous word was an option that still needs its value. */
@@ -154,7 +146,6 @@ bool masker_hides(struct masker *m, struct span word, size_t *shown)
     if (expected != NEXT_ANY) {
         return expected == NEXT_SECRET || m->all_secret || has_secret_content(word);
     }
-    /* The word is a positional value. */
     if (m->options_ended || word.len < 2 || memcmp(word.data, "--", 2) != 0) {
         return next_positional_is_secret(m) || m->all_secret || has_secret_content(word);
     }

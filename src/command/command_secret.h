@@ -24,7 +24,7 @@ void masker_init_def(struct masker *m, const struct command_def *def);
 void masker_init(struct masker *m, const struct registry *registry, struct span command);
 /* Returns whether the next argument, `word`, must be masked. If so, sets *shown to the number of
  * leading bytes that are safe to show. For example, in "--code=SECRET" the prefix "--code=" is
- * safe. */
+ * safe. Call it for each argument in order. */
 bool masker_hides(struct masker *m, struct span word, size_t *shown);
 
 /* Replaces each occurrence of `secret` in a NUL-terminated message with ***, ignoring case. */

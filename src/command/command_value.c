@@ -41,7 +41,6 @@ static bool find_byte(struct span s, char c, size_t *at)
     return p != NULL;
 }
 
-/* Returns the part of `s` from position `at` to the end. */
 static struct span tail_from(struct span s, size_t at)
 {
     return span_make(s.data + at, s.len - at);
@@ -52,7 +51,6 @@ static struct span tail_from(struct span s, size_t at)
 static void split_range(struct seat_word *out)
 {
     struct span s = out->label;
-    /* Find the first ".." that has at least one character on each side. */
     for (size_t i = 1; i + 2 < s.len; i++) {
         if (s.data[i] == '.' && s.data[i + 1] == '.') {
             out->label = span_make(s.data, i);
@@ -173,7 +171,7 @@ static int json_seat_member(struct json_scan *s, struct buf *scratch, struct sea
     if (string_field == NULL && !is_data && !is_count) {
         return error_set(e, ERR_BADARG, "a seat has no field \"%.*s\"", SHOWN(name));
     }
-    const char *at = s->p; /* Where the value starts. */
+    const char *at = s->p;
     enum json_token token = json_next(s);
     if (token == JSON_FAILED) {
         *e = s->error;
@@ -182,7 +180,7 @@ static int json_seat_member(struct json_scan *s, struct buf *scratch, struct sea
     if (string_field != NULL) {
         return read_seat_string(s, token, scratch, string_field, e);
     }
-    if (is_data) { /* Keep the value as JSON text. */
+    if (is_data) {
         if (json_skip(s, token, at, &out->data)) {
             return 0;
         }
@@ -208,7 +206,7 @@ static int parse_json_seat(struct span text, struct buf *scratch, struct seat_wo
     }
     struct json_scan s;
     json_scan_init(&s, text);
-    enum json_token token = json_next(&s); /* Skip the opening brace. */
+    enum json_token token = json_next(&s);
     int rc = 0;
     while (rc == 0 && (token = json_next(&s)) == JSON_KEY) {
         rc = json_seat_member(&s, scratch, out, e);
@@ -229,7 +227,6 @@ static int parse_json_seat(struct span text, struct buf *scratch, struct seat_wo
     return rc;
 }
 
-/* Parses a seat argument, which is either plain text or a JSON object. `e` may be NULL. */
 int seat_word_parse(struct span text, struct buf *scratch, struct seat_word *out, struct error *e)
 {
     struct error ignored;
@@ -344,7 +341,6 @@ static bool is_plain(struct span text)
 /* Validates a JSON argument. If def->or_text is set, plain UTF-8 text is accepted too. */
 static int check_json(const struct arg_def *def, struct call_value *v, struct error *e)
 {
-    /* Plain text is valid UTF-8 that does not start with '{', '[' or '@'. */
     if (def->or_text && is_plain(v->text)) {
         return 0;
     }
@@ -368,7 +364,6 @@ static int check_json(const struct arg_def *def, struct call_value *v, struct er
 static bool is_free_name(struct span s)
 {
     for (size_t i = 0; i < s.len; i++) {
-        /* Reject ASCII control characters, including DEL (0x7f). */
         if ((unsigned char)s.data[i] < 0x20 || s.data[i] == 0x7f) {
             return false;
         }
@@ -383,15 +378,11 @@ static bool read_integer(struct span s, int64_t *n)
     while (zeros_start > 0 && s.data[zeros_start - 1] == '0') {
         zeros_start--;
     }
-    /* If the text ends with a dot followed only by zeros, as in "10.00", parse the part before the
-     * dot. */
     bool has_zero_fraction =
         zeros_start > 1 && zeros_start < s.len && s.data[zeros_start - 1] == '.';
     return text_int64(has_zero_fraction ? span_make(s.data, zeros_start - 1) : s, n);
 }
 
-/* Validates the text in `v` against the argument's type, and stores its numeric value if it has
- * one. */
 int arg_check(const struct arg_def *def, struct call_value *v, struct error *e)
 {
     uint64_t ms;

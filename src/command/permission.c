@@ -3,7 +3,6 @@
 
 #include "base/released_texts.h"
 
-/* Returns the lowest staff role that may run the command, or STAFF_NONE if no role may. */
 int command_staff_role(const struct command_def *def)
 {
     if (def->access == ACCESS_PUBLIC) {
@@ -22,14 +21,11 @@ int command_staff_role(const struct command_def *def)
                                                                               : STAFF_NONE;
 }
 
-/* Returns whether the user has at least the access level `access` or at least the role
- * `staff_role`. If `staff_role` is STAFF_UNSET, only the access level counts. */
 bool user_meets(const struct policy_user *user, int access, int staff_role)
 {
     return user->access >= access || (staff_role != STAFF_UNSET && user->staff_role >= staff_role);
 }
 
-/* Returns true if the user's access level or staff role is high enough for the command. */
 bool user_may_run(const struct policy_user *user, const struct command_def *def)
 {
     return user->access >= def->access || user->staff_role >= command_staff_role(def);
@@ -65,9 +61,6 @@ int user_check_command(const struct policy_user *user, const struct command_def 
     return e->code;
 }
 
-/* Returns the access level that decides which data the user may see. The level is ACCESS_CLIENT for
- * door staff, and ACCESS_OPERATOR for other staff. A user without a staff role keeps their own
- * level. */
 int user_nearest_level(const struct policy_user *user)
 {
     if (user->staff_role == STAFF_UNSET) {

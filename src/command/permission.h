@@ -12,7 +12,8 @@
 /* Returns the lowest staff role that may run a command, or STAFF_NONE if no role may. If the
  * command declares no role, the role is derived from its access level and kind. */
 int command_staff_role(const struct command_def *def);
-/* Returns whether the user has the access level `access`, or a role of at least `staff_role`. */
+/* Returns whether the user has the access level `access`, or a role of at least `staff_role`. If
+ * `staff_role` is STAFF_UNSET, only the access level counts. */
 bool user_meets(const struct policy_user *user, int access, int staff_role);
 bool user_may_run(const struct policy_user *user, const struct command_def *def);
 /* Returns 0 if the user may run the command. Otherwise sets `e` and returns ERR_NOAUTH for an
