@@ -34,6 +34,7 @@ struct policy_options {
  * definitions to `registry`, which must outlive the VM. */
 int policy_new(const struct policy_options *o, struct registry *registry, struct policy **out,
                struct error *e);
+/* `p` may be NULL. */
 void policy_free(struct policy *p);
 /* Returns the `venue_zone` from the VM's options. */
 const char *policy_venue_zone(const struct policy *p);
@@ -102,6 +103,7 @@ struct policy_response {
     struct span order, order2;
     bool wrote; /* True if the call made a state change. */
 };
+/* Frees the buffers of a response, but not the struct itself. */
 void policy_response_free(struct policy_response *a);
 
 /* Evaluates one call against the store and fills `out`, which also reports any error.
@@ -176,7 +178,8 @@ bool policy_waiting_due(const struct store *s);
 #define POLICY_INTERNAL_PREFIX "\1"
 
 /* These functions write and read a bundle: a set of named Lua files, serialized as the payload of
- * EFFECT_POLICY_PUT. policy_bundle_next() returns 0, or -1 at the end. */
+ * EFFECT_POLICY_PUT. policy_bundle_next() returns 0, or -1 at the end or if the bundle is
+ * malformed. */
 void policy_bundle_begin(struct buf *out);
 void policy_bundle_add(struct buf *out, struct span name, struct span text);
 int policy_bundle_next(struct reader *r, struct span *name, struct span *text);

@@ -56,7 +56,6 @@ struct join_call {
 
 static void put_text(struct buf *out, struct span text) { buf_put(out, text.data, text.len); }
 
-/* Sets `key` to `prefix` followed by the event's ID, and returns the result as a span. */
 static struct span room_key(struct buf *key, const char *prefix, const struct join_call *j)
 {
     buf_clear(key);
@@ -198,7 +197,7 @@ static bool read_call(lua_State *L, struct join_call *j)
         !read_room(room, j) || !read_list(list, j)) {
         return false;
     }
-    begin_record_key(&key, j, 'v'); /* Build the key of this visitor's record. */
+    begin_record_key(&key, j, 'v');
     put_text(&key, j->customer);
     int64_t now = (int64_t)p->now_ms;
     /* Fall back to the Lua implementation if the waiting room is due for an update, if the random
@@ -284,7 +283,6 @@ static void append(lua_State *L, struct join_call *j)
     buf_put_str(&value, "]]");
     set_record(L, &key, &value);
 
-    /* Store the text of the new list entry. The key ends with the visitor's arrival number. */
     begin_record_key(&key, j, 'e');
     json_put_int(&key, j->number);
     json_put_string(&value, span_make((char *)hashed.data + entry_at, hashed.len - entry_at));
@@ -358,7 +356,6 @@ static void respond(lua_State *L, const struct join_call *j)
     facts_put_index_member(&p->out->facts, out->len, vm_response_index(p));
 }
 
-/* Executes a simple `join` in C. Returns false if the Lua command must handle the call instead. */
 bool direct_join(lua_State *L)
 {
     struct join_call j = { 0 };

@@ -171,8 +171,6 @@ static bool is_taken_error(lua_State *L)
     return taken;
 }
 
-/* The C fast path for a simple `book` or `hold` command. Returns false, with the store unchanged,
- * if the command's Lua implementation must handle the request. */
 bool direct_take(lua_State *L)
 {
     struct direct_call d;

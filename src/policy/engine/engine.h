@@ -115,7 +115,8 @@ bool guest_request_begin(lua_State *L);
 /* A Lua function whose result grows when the current call adds a job or a ledger entry. */
 int guest_count_records(lua_State *L);
 /* tx:guest_forms() returns a list with {guest=, definition=} for each command that the shop shows
- * to guests as a web form. */
+ * to guests as a web form. `guest` is the command's declaration, and `definition` is its definition
+ * decoded from JSON. */
 int tx_guest_forms(lua_State *L);
 
 /* ---- Waiting lists (waiting_list.c); none of these raises ------------------------------------ */

@@ -72,7 +72,7 @@ static int handle_results(lua_State *L, int status, lua_KContext k)
 {
     (void)status;
     (void)k;
-    enum { FIRST_RESULT = -3, SECOND_RESULT = -2 }; /* Stack indexes. */
+    enum { FIRST_RESULT = -3, SECOND_RESULT = -2 };
     if (lua_isnil(L, FIRST_RESULT) && lua_istable(L, SECOND_RESULT)) {
         /* The command returned nil and an error table. Pop its third result to raise the table. */
         lua_pop(L, 1);
@@ -138,7 +138,6 @@ static int run_command(lua_State *L)
 
 static int evaluate_entry(lua_State *L) { return engine_catch_errors(L, run_command); }
 
-/* Returns the instruction budget of a call, which grows with the size of the request. */
 static uint64_t budget_for(struct policy *p, const struct call *call)
 {
     return engine_of(p)->budget + call->argv.len * POLICY_INSTRUCTIONS_PER_BYTE;
@@ -157,8 +156,6 @@ static void clear_response(struct policy_response *out)
     out->wrote = false;
 }
 
-/* Runs one command against the store and fills `out`. Its changes to the store are undone if it
- * fails or is a dry run. */
 void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
                      const struct policy_user *user, uint64_t now_ms, uint64_t index,
                      struct policy_response *out)
@@ -195,19 +192,17 @@ void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
     } else {
         out->index = vm_response_index(p);
     }
-    /* A failed call or a dry run must leave the store unchanged, so undo its writes. */
     if ((out->code != 0 || p->dry_run) && p->wrote) {
         store_tx_undo_to(s, undo_point);
         p->wrote = false;
     }
     out->wrote = p->wrote;
     if (p->wrote && p->freed.count > 0) {
-        waiting_serve(p); /* Offer the released seats to customers on waiting lists. */
+        waiting_serve(p);
     }
     engine_end(p);
 }
 
-/* Frees the buffers of a response, but not the struct itself. */
 void policy_response_free(struct policy_response *response)
 {
     buf_free(&response->fields);

@@ -5,7 +5,6 @@
 #include "policy/rules/rules.h"
 #include "policy/tx/orders/order_money.h"
 
-/* Returns the ID of the order that is being expired. */
 static struct span expiring_id(struct policy *p)
 {
     return span_make(engine_of(p)->expiring, engine_of(p)->expiring_len);
@@ -36,7 +35,6 @@ static int free_codes(lua_State *L)
 
 static int free_codes_entry(lua_State *L) { return engine_catch_errors(L, free_codes); }
 
-/* Records a refund of what was paid for the expired order. */
 static int refund_expired_order(lua_State *L)
 {
     money_refund_surplus(L, expiring_id(vm_of(L)), false);
@@ -45,8 +43,6 @@ static int refund_expired_order(lua_State *L)
 
 static int refund_entry(lua_State *L) { return engine_catch_errors(L, refund_expired_order); }
 
-/* Returns true if the order that is being expired is no longer held or booked, and has payments
- * that have not been refunded. */
 static bool needs_refund(struct policy *p)
 {
     const struct order *o = store_order(p->store, expiring_id(p));
@@ -65,8 +61,6 @@ static void refund_payments(struct policy *p)
     p->active.hooks = enabled_hooks;
 }
 
-/* Completes the expiry of an order: runs the `expire` hooks, records a refund of any payments, and
- * offers the seats to the waiting lists. */
 static void finish_expiry(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index)
 {
     struct policy_response out;
@@ -82,7 +76,6 @@ static void finish_expiry(struct policy *p, struct store *s, uint64_t now_ms, ui
          * below, so a failing hook cannot undo the release. */
         engine_run_hook(p, free_codes_entry, HOOK_EXPIRE, 0);
     }
-    /* Run the policy's `expire` hook (number 0), and then those of the plugins (1 and up). */
     for (size_t i = 0; has_hook && i <= p->plugins.hooks_count[HOOK_EXPIRE]; i++) {
         engine_run_hook(p, expire_entry, HOOK_EXPIRE, i);
     }
@@ -119,10 +112,6 @@ static size_t continue_waiting_round(struct policy *p, struct store *s, uint64_t
     return 1;
 }
 
-/* Expires up to `most` holds whose deadline has passed, each in its own transaction. If an earlier
- * transaction did not finish offering seats to a waiting list, one more transaction continues that
- * work. Each transaction is passed to `cb`, which returns whether there is time to expire another
- * hold. Returns the number of transactions. */
 size_t policy_expire(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index,
                      size_t most, policy_transaction_cb *cb, void *arg)
 {

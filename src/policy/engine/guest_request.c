@@ -9,8 +9,6 @@
 #include "sandbox/lua_json.h"
 #include "store/ledger/ledger.h"
 
-/* Returns whether the current call is from a shop guest and must run through engine/guests.lua.
- * Raises a rejection if guests may not make the call. */
 bool guest_request_begin(lua_State *L)
 {
     const struct policy *p = vm_of(L);
@@ -38,9 +36,6 @@ int guest_count_records(lua_State *L)
     return 1;
 }
 
-/* Implements tx:guest_forms(), which lists the commands that the shop shows to guests as web forms.
- * Each element is {guest=, definition=}: the command's `guest` declaration, and its definition
- * decoded from JSON. */
 int tx_guest_forms(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -82,8 +77,6 @@ static int normalize_contact(lua_State *L)
     return 0;
 }
 
-/* Validates a shop guest's contact details, and appends their normalized JSON to `out`. Returns 0,
- * or an error code with the details in `e`. */
 int policy_check_contact(struct policy *p, struct span json, struct buf *out, struct error *e)
 {
     struct policy_engine *engine = engine_of(p);

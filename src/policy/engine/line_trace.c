@@ -49,11 +49,11 @@ static bool is_visible(const struct line_trace *t, lua_State *L, lua_Debug *fram
 static void append_variable(lua_State *L, const char *name)
 {
     lua_createtable(L, 2, 0);
-    lua_insert(L, -2);     /* The stack is now: list, pair, value. */
-    lua_rawseti(L, -2, 2); /* pair[2] = value */
+    lua_insert(L, -2);
+    lua_rawseti(L, -2, 2);
     lua_pushstring(L, name);
-    lua_rawseti(L, -2, 1);                                  /* pair[1] = name */
-    lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1); /* list[#list + 1] = pair */
+    lua_rawseti(L, -2, 1);
+    lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
 }
 
 /* Pushes onto `L` a table that describes one frame of the thread `stopped`. [-0, +1] */
@@ -95,7 +95,6 @@ static int run_query(lua_State *L)
     lua_State *stopped = lua_touserdata(L, 1);
     lua_Debug frame;
     vm_push_builtin_function(L, "engine.debug_query", "answer");
-    /* The first two arguments of `answer` are the query and the list of visible stack frames. */
     vm_push_span(L, buf_span(&t->query));
     lua_newtable(L);
     for (int level = 0; lua_getstack(stopped, level, &frame); level++) {
@@ -154,7 +153,6 @@ static unsigned file_number(struct line_trace *t, const char *file)
     return number;
 }
 
-/* Returns the number of stack frames that the debugger shows. */
 static unsigned visible_depth(const struct line_trace *t, lua_State *L)
 {
     unsigned depth = 0;
@@ -223,8 +221,6 @@ static int note_random(lua_State *L, uint64_t *out)
     return t->random(L, out);
 }
 
-/* Starts recording the Lua lines that the next request executes. Returns NULL if memory runs
- * out. */
 struct line_trace *line_trace_start(struct policy *p, const struct line_trace_options *o)
 {
     struct line_trace *t = mem_alloc(sizeof *t);
@@ -244,14 +240,10 @@ struct line_trace *line_trace_start(struct policy *p, const struct line_trace_op
     return t;
 }
 
-/* Completes the debugger's trace of a request, and returns it as JSON. Returns an empty span if
- * memory ran out. Call it only once. */
 struct span line_trace_json(struct line_trace *t)
 {
     struct buf *out = &t->json;
-    /* The buffer ends inside the JSON array "steps". Close that array and start the next one. */
     buf_put_str(out, "],\"files\":[");
-    /* `t->files` is a sequence of NUL-terminated names. */
     for (size_t at = 0; at < t->files.len;) {
         struct span name = span_of((const char *)t->files.data + at);
         json_put_comma(out);
@@ -273,7 +265,6 @@ struct span line_trace_json(struct line_trace *t)
     return out->failed || t->files.failed || t->answer.failed ? SPAN_EMPTY : buf_span(out);
 }
 
-/* Detaches the trace from its VM and frees it. `t` may be NULL. */
 void line_trace_free(struct line_trace *t)
 {
     if (t != NULL) {

@@ -30,8 +30,7 @@ static void add_values(const struct store *s, const struct call *call, const str
     }
 }
 
-/* Prefetches into the CPU cache the store data that the next `count` calls will probably use. It
- * also generates order IDs in advance, so that their hash buckets can be prefetched. */
+/* Order IDs are generated in advance, so that their hash buckets can be prefetched too. */
 void policy_look_ahead(struct policy *p, const struct store *s, const struct call *const *calls,
                        size_t count)
 {

@@ -92,7 +92,6 @@ static int record_load_status(lua_State *L, int status, lua_KContext k)
     return 0;
 }
 
-/* Loads a policy by running read_bundle() in a protected call, and stores any error. */
 static int load_entry(lua_State *L)
 {
     lua_pushcfunction(L, add_source_location); /* The message handler, at stack index 1. */
@@ -203,8 +202,6 @@ static void combine_flags(struct policy *p)
  * VM. */
 #define LOAD_EXTRA_BYTES POLICY_LOADED_BYTES_MAX
 
-/* Loads a policy bundle and makes it the active policy. On error, the previous policy stays
- * active. */
 int policy_load(struct policy *p, uint32_t version, struct span bundle, struct error *e)
 {
     struct loading l;
@@ -225,8 +222,6 @@ int policy_load(struct policy *p, uint32_t version, struct span bundle, struct e
     return rc;
 }
 
-/* Loads the enabled plugins if the set of installed plugins has changed, or if `reload` is true.
- * Returns whether it loaded them. */
 bool policy_load_plugins(struct policy *p, const struct store *s, bool reload)
 {
     struct policy_engine *engine = engine_of(p);
@@ -238,7 +233,7 @@ bool policy_load_plugins(struct policy *p, const struct store *s, bool reload)
     }
     struct loading l;
     memset(&l, 0, sizeof(l));
-    p->sb.memory_max += LOAD_EXTRA_BYTES; /* Raise the VM's memory limit during the load. */
+    p->sb.memory_max += LOAD_EXTRA_BYTES;
     if (plugins_load(p, s, &l.error) != 0) {
         /* Loading failed as a whole, so report "(all)" in place of a plugin's name. */
         (void)snprintf(p->plugins.broken, sizeof p->plugins.broken, "(all)");
@@ -268,16 +263,12 @@ const char *policy_name(const struct policy *p)
 
 uint64_t policy_plugins_generation(const struct policy *p) { return p->plugins.generation; }
 
-/* Returns the name of the first enabled plugin that failed to load, or NULL. Sets `*why` to its
- * error. */
 const char *policy_broken_plugin(const struct policy *p, const struct error **why)
 {
     *why = &p->plugins.load_error;
     return p->plugins.broken[0] != 0 ? p->plugins.broken : NULL;
 }
 
-/* Moves the name of the plugin that caused the latest error to `out`. Returns false if there is
- * none. */
 bool policy_failed_plugin(struct policy *p, char out[PLUGIN_NAME_BYTES_MAX + 1])
 {
     memcpy(out, p->plugins.failed, sizeof p->plugins.failed);
@@ -285,8 +276,8 @@ bool policy_failed_plugin(struct policy *p, char out[PLUGIN_NAME_BYTES_MAX + 1])
     return out[0] != 0;
 }
 
-/* Returns true if the policy has hit its memory limit since the last check, and live data still
- * fills more than half of that limit. */
+/* The memory counts as full if the limit was hit since the last check, and live data still fills
+ * more than half of it. */
 bool policy_exhausted(struct policy *p)
 {
     struct policy_engine *engine = engine_of(p);
@@ -299,8 +290,6 @@ bool policy_exhausted(struct policy *p)
     return p->sb.memory_bytes > p->sb.memory_max / 2;
 }
 
-/* Moves the latest error that could not be reported to any client, such as an error in a hook, into
- * `e`. Returns false if there is none. */
 bool policy_failed(struct policy *p, struct error *e)
 {
     struct error *unreported_error = &engine_of(p)->unreported_error;
@@ -324,7 +313,6 @@ static int next_random(lua_State *L, uint64_t *out)
     return 0;
 }
 
-/* Sets up a new policy VM: its object classes, `tx`, `json`, modules and built-in commands. */
 static int open_vm(lua_State *L)
 {
     object_classes_open(L);
@@ -348,7 +336,6 @@ static int open_vm(lua_State *L)
     return 0;
 }
 
-/* Sets up a new policy VM by running open_vm() in a protected call, and stores any error. */
 static int open_entry(lua_State *L)
 {
     lua_pushcfunction(L, open_vm);
@@ -359,13 +346,11 @@ static int open_entry(lua_State *L)
     return record_load_status(L, status, 0);
 }
 
-/* Installs the libraries into the VM's newly created sandbox, and loads the default policy. */
 static int set_up(struct policy *p, struct error *e)
 {
     struct loading l;
     memset(&l, 0, sizeof(l));
     engine_of(p)->loading = &l;
-    /* Setting up the VM gets 100 times the default instruction budget of a call. */
     int rc = engine_run(p, open_entry, 100 * POLICY_INSTRUCTIONS, e);
     engine_of(p)->loading = NULL;
     if (rc != 0) {
@@ -379,7 +364,6 @@ static int set_up(struct policy *p, struct error *e)
     return policy_load(p, 0, span_make(NULL, 0), e);
 }
 
-/* Creates a policy's sandbox according to the options, and sets up its VM. */
 static int open_policy(struct policy *p, const struct policy_options *o, struct error *e)
 {
     size_t memory_max = o->memory_max != 0 ? o->memory_max : POLICY_MEMORY_BYTES;
@@ -400,8 +384,6 @@ static int open_policy(struct policy *p, const struct policy_options *o, struct 
 
 const char *policy_venue_zone(const struct policy *p) { return p->venue_zone; }
 
-/* Creates a policy VM with the default policy, and registers its commands in `registry`. Returns 0
- * or an error code. */
 int policy_new(const struct policy_options *o, struct registry *registry, struct policy **out,
                struct error *e)
 {
@@ -428,22 +410,18 @@ int policy_new(const struct policy_options *o, struct registry *registry, struct
     return 0;
 }
 
-/* Reseeds the VM's random number generator, and discards the order IDs that were generated in
- * advance. */
 void policy_reseed(struct policy *p, const uint64_t seed[2])
 {
     random_init(&p->random, seed);
     p->pregenerated.count = 0;
 }
 
-/* Registers `busy` to be called every few milliseconds while the policy's Lua code runs. */
 void policy_when_busy(struct policy *p, void (*busy)(void *arg), void *arg)
 {
     p->sb.busy = busy;
     p->sb.busy_arg = arg;
 }
 
-/* Closes the policy VM and frees the policy engine. `p` may be NULL. */
 void policy_free(struct policy *p)
 {
     if (p == NULL) {

@@ -30,7 +30,6 @@ static int make_coroutine(lua_State *L)
     return 0;
 }
 
-/* Discards the coroutine in which calls run, and creates a new one. */
 static int replace_coroutine(struct policy_engine *engine, struct error *e)
 {
     lua_State *L = engine->vm.sb.L;
@@ -87,8 +86,6 @@ static void name_exhausting_plugin(struct policy *p, struct error *e)
     }
 }
 
-/* Runs `f` in the policy VM's coroutine with a budget of instructions. Returns 0 or an error
- * code. */
 int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error *e)
 {
     struct policy_engine *engine = engine_of(p);
@@ -124,9 +121,6 @@ int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error 
     return ERR_INTERNAL;
 }
 
-/* Runs `f`, which calls a hook outside of any client request. `turn` selects the hook's owner: 0 is
- * the policy, and n is the nth plugin that has this hook. If the hook fails, its changes to the
- * store are undone, and the error is saved for policy_failed(). */
 void engine_run_hook(struct policy *p, lua_CFunction f, enum hook hook, size_t turn)
 {
     struct policy_engine *engine = engine_of(p);
@@ -154,7 +148,6 @@ void engine_run_hook(struct policy *p, lua_CFunction f, enum hook hook, size_t t
 
 /* ---- Beginning and ending a call ------------------------------------------------------------- */
 
-/* Initializes the policy VM's per-call state before a command or background work runs. */
 void engine_begin(struct policy *p, struct store *s, const struct call *call,
                   const struct policy_user *user, uint64_t now_ms, uint64_t index,
                   struct policy_response *out)
@@ -181,7 +174,6 @@ void engine_begin(struct policy *p, struct store *s, const struct call *call,
     }
 }
 
-/* Clears the engine's pointers to the store, call, user and response after a request has run. */
 void engine_end(struct policy *p)
 {
     p->store = NULL;
@@ -211,7 +203,6 @@ static int handle_status(lua_State *L, int status, lua_KContext k)
                               p->sb.memory_max >> 20);
         return 0;
     }
-    /* Call response_put_error() in protected mode, with the error value as its argument. */
     lua_pushcfunction(L, response_put_error);
     lua_insert(L, -2);
     if (lua_pcall(L, 1, 0, 0) != LUA_OK) {
@@ -229,7 +220,6 @@ static int handle_status(lua_State *L, int status, lua_KContext k)
     return 0;
 }
 
-/* Calls `f` in protected mode, and turns any error that it raises into the response. */
 int engine_catch_errors(lua_State *L, lua_CFunction f)
 {
     int handler = 0;

@@ -33,8 +33,6 @@
  * must wait until the call returns. */
 #define SERVED_MAX         8
 
-/* Returns whether a plugin or the policy defines a `tick` hook. The policy's hook is stored in its
- * default ruleset, sets[0]. */
 static bool has_tick_hook(const struct policy *p)
 {
     return p->plugins.hooks_count[HOOK_TICK] > 0 || p->active.sets[0].hooks[HOOK_TICK] != LUA_NOREF;
@@ -54,8 +52,6 @@ static int run_tick_hook(lua_State *L)
 
 static int tick_entry(lua_State *L) { return engine_catch_errors(L, run_tick_hook); }
 
-/* Runs the `tick` hooks of the policy and the plugins. If one fails, only that hook's state changes
- * are undone. */
 static void call_tick_hooks(struct policy *p)
 {
     /* Hook number 0 is the policy's hook. The plugins' hooks are numbered from 1. */
@@ -64,7 +60,6 @@ static void call_tick_hooks(struct policy *p)
     }
 }
 
-/* Returns whether the store has any key that starts with `prefix`. */
 static bool has_keys(const struct store *s, const char *prefix)
 {
     return store_key_at(s, span_of(prefix), 0).len > 0;
@@ -102,7 +97,6 @@ static int run_retention(lua_State *L)
 
 static int retention_entry(lua_State *L) { return engine_catch_errors(L, run_retention); }
 
-/* The arguments of one policy_tick() call. */
 struct tick_args {
     struct store *store;
     uint64_t now_ms, index;
@@ -140,7 +134,7 @@ static bool run_tick_transaction(struct policy *p, const struct tick_args *t,
         /* Treat the event as if seats had been released, so that its waiting list is served. */
         p->freed.event[p->freed.count++] = ev->number;
     }
-    waiting_serve(p); /* Offers released seats to waiting customers. `work` can release seats. */
+    waiting_serve(p);
     engine_end(p);
     policy_response_free(&out);
     /* If nothing changed, there is nothing for `cb` to log. */
@@ -213,8 +207,6 @@ static bool may_serve_waiting(const struct store *s, const struct event *ev)
     return !store_kv(s, span_make(key, prefix_len + ev->id.len), &saved_position);
 }
 
-/* Runs the policy's periodic work and then serves waiting lists. `begin` is true for a new tick and
- * false to continue one. Returns true when the tick is complete. */
 bool policy_tick(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index, bool begin,
                  policy_transaction_cb *cb, void *arg)
 {
@@ -239,15 +231,12 @@ bool policy_tick(struct policy *p, struct store *s, uint64_t now_ms, uint64_t in
         const struct event *ev = store_event(s, id);
         if (may_serve_waiting(s, ev)) {
             bool has_time = run_tick_transaction(p, &t, NULL, ev);
-            /* Pause if time is up, or after SERVED_MAX waiting lists. */
             may_continue = has_time && ++served < SERVED_MAX;
         }
     }
     return false;
 }
 
-/* Returns whether there may be work for the once-a-minute tick: a `tick` hook, a waiting list,
- * withheld seats to put on sale, or old data to delete. */
 bool policy_wants_tick(const struct policy *p, const struct store *s)
 {
     return has_tick_hook(p) || has_keys(s, WAIT_PREFIX) || has_keys(s, HOUSE_SEATS_PREFIX) ||
@@ -256,9 +245,8 @@ bool policy_wants_tick(const struct policy *p, const struct store *s)
 
 /* ---- Waiting rooms --------------------------------------------------------------------------- */
 
-/* Returns the time at which the next waiting room is due to advance, or UINT64_MAX if none is. Each
- * scheduled room has a key that starts with ROOM_DUE_PREFIX and its due time, so the first such key
- * in sorted order has the earliest time. */
+/* Each scheduled room has a key that starts with ROOM_DUE_PREFIX and its due time, so the first
+ * such key in sorted order has the earliest time. */
 uint64_t policy_rooms_due_ms(const struct store *s)
 {
     const size_t prefix_len = sizeof(ROOM_DUE_PREFIX) - 1;
@@ -269,7 +257,6 @@ uint64_t policy_rooms_due_ms(const struct store *s)
     return has_time ? (uint64_t)due : UINT64_MAX;
 }
 
-/* Calls tick(tx) of lua/engine/room/flow.lua. */
 static int call_rooms_tick(lua_State *L)
 {
     vm_push_builtin_function(L, "engine.room.flow", "tick");
@@ -285,8 +272,6 @@ static void run_rooms_work(struct policy *p)
     engine_run_hook(p, rooms_entry, HOOK_TICK, /*turn=*/0);
 }
 
-/* Runs the waiting rooms' scheduled updates that are due, as many as fit into one transaction.
- * Returns whether the store changed. */
 bool policy_advance_rooms(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index,
                           policy_transaction_cb *cb, void *arg)
 {

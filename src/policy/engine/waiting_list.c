@@ -26,7 +26,6 @@
  * takes several transactions. */
 #define ROUND_PREFIX "wait::"
 
-/* Sets the bool that `arg` points to, and stops the key scan. */
 static bool set_found(void *arg, const struct kv *kv)
 {
     (void)kv;
@@ -34,8 +33,6 @@ static bool set_found(void *arg, const struct kv *kv)
     return false;
 }
 
-/* Returns whether the event's waiting list has an entry, which is a key that starts with
- * "wait:EVENT:". */
 static bool has_waiting_list(const struct policy *p, const struct event *ev)
 {
     /* The 8 extra bytes are enough for "wait:", the final colon and the NUL. */
@@ -46,8 +43,6 @@ static bool has_waiting_list(const struct policy *p, const struct event *ev)
     return any;
 }
 
-/* Returns whether the event is open and has a waiting list. `ev` is NULL if the event was
- * removed. */
 static bool should_serve(const struct policy *p, const struct event *ev)
 {
     return ev != NULL && ev->open && has_waiting_list(p, ev);
@@ -81,7 +76,6 @@ static void save_error(struct policy *p, const struct error *e)
     error_prefix(unreported_error, "serving a waiting list");
 }
 
-/* Offers the seats that the current call has freed to the waiting lists of their events. */
 void waiting_serve(struct policy *p)
 {
     bool any = false;
@@ -100,15 +94,13 @@ void waiting_serve(struct policy *p)
     tx_invalidate_user(p);
     size_t mark = store_tx_mark(p->store);
     if (engine_run(p, serve_entry, engine_of(p)->budget, &e) != 0) {
-        store_tx_undo_to(p->store, mark); /* Undo only the waiting list's changes. */
+        store_tx_undo_to(p->store, mark);
         save_error(p, &e);
     }
 }
 
 /* ---- Rounds ---- */
 
-/* Returns true if the node has not finished offering free seats to the customers on some waiting
- * list. policy_expire() continues that work. */
 bool policy_waiting_due(const struct store *s)
 {
     bool any = false;
@@ -126,9 +118,7 @@ static bool save_round_key(void *arg, const struct kv *kv)
     return false;
 }
 
-/* Offering seats to the customers on a waiting list can take several transactions. This function
- * selects a list for which that work is unfinished, or returns false if there is none. The lists
- * are selected round-robin, so that a long list cannot starve the others. */
+/* The lists are selected round-robin, so that a long list cannot starve the others. */
 bool waiting_find_round(struct policy *p, const struct store *s)
 {
     struct policy_engine *engine = engine_of(p);
@@ -162,7 +152,6 @@ static const struct event *round_event(struct policy *p)
     return store_event(p->store, span_make(key.data + prefix_len, key.len - prefix_len));
 }
 
-/* Calls the Lua function that continues serving a partly served waiting list. */
 static int continue_round_entry(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -175,8 +164,6 @@ static int continue_round_entry(lua_State *L)
     return 0;
 }
 
-/* Resumes offering seats to the customers on a waiting list, from the saved position in the list.
- * waiting_find_round() must have selected the list. */
 void waiting_continue_round(struct policy *p)
 {
     struct error e;
@@ -184,7 +171,6 @@ void waiting_continue_round(struct policy *p)
     const struct event *ev = round_event(p);
     size_t mark = store_tx_mark(p->store);
     bool open = ev != NULL && ev->open;
-    /* Continue serving the waiting list. Return if that succeeds and changes the store. */
     if (open && engine_run(p, continue_round_entry, engine_of(p)->budget, &e) == 0 &&
         store_tx_effects(p->store).len > 0) {
         return;

@@ -42,7 +42,7 @@ static void read_start(const struct json_scan *s, enum json_token token,
                        struct time_attributes *out)
 {
     double ms = token == JSON_INT ? (double)s->integer : s->number;
-    copy_string(s, token, out->start, sizeof out->start); /* Stores "" unless the value is text. */
+    copy_string(s, token, out->start, sizeof out->start);
     bool is_number = token == JSON_INT || token == JSON_FLOAT;
     bool in_range = is_number && ms >= START_MIN_MS && ms <= START_MAX_MS;
     out->numeric = in_range && ms == (double)(int64_t)ms; /* A fraction is not accepted. */
@@ -61,7 +61,6 @@ static double read_number(const struct json_scan *s, enum json_token token)
     return *end == 0 ? number : 0;
 }
 
-/* Extracts `start`, `zone` and `duration` from an event's JSON attributes. */
 static void read_attributes(struct span json, struct time_attributes *out)
 {
     struct json_scan s;
@@ -85,13 +84,10 @@ static void read_attributes(struct span json, struct time_attributes *out)
     json_scan_free(&s);
 }
 
-/* Computes an event's start, end and time zone from its JSON `attributes`. `venue_zone` is the time
- * zone to use if the event has none, or NULL. */
 void event_time_read(struct span attributes, const char *venue_zone, struct event_time *out)
 {
     struct time_attributes given = { 0 };
     read_attributes(attributes, &given);
-    /* A numeric start is already in milliseconds. A start that is text must be parsed. */
     struct parsed_time time = { .utc_ms = given.start_ms };
     int rc =
         given.numeric ? 0 : time_zone_parse(span_of(given.start), span_of(given.zone), &time, NULL);

@@ -23,7 +23,6 @@
 static const char *const kind_names[OBJECT_KINDS] = { "tx",   "event", "row",   "seat",
                                                       "area", "place", "order", "json" };
 
-/* Returns the name of a kind of Lua object (an OBJECT_ constant). */
 const char *object_kind_name(int kind) { return kind_names[kind]; }
 
 /* ---- Creating objects ------------------------------------------------------------------------ */
@@ -72,10 +71,10 @@ static void push_interned(lua_State *L, enum object_kind kind, uint32_t event, u
     const struct object *cached = lua_touserdata(L, -1);
     /* A cached object is stale if it is from an earlier call or for another seating chart. */
     if (cached != NULL && cached->epoch == p->epoch && object_fits_chart(L, cached)) {
-        lua_remove(L, -2); /* Remove the cache table, and leave the cached object. */
+        lua_remove(L, -2);
         return;
     }
-    lua_pop(L, 1); /* Pop nil or the stale object. */
+    lua_pop(L, 1);
     struct object *o = push_object(L, kind, 0, 0);
     o->event = event;
     o->number = number;
@@ -85,43 +84,35 @@ static void push_interned(lua_State *L, enum object_kind kind, uint32_t event, u
      * cache. */
     p->objects.count += cached_type == LUA_TNIL;
     lua_pushvalue(L, -1);
-    lua_rawseti(L, -3, key); /* cache[key] = the new object */
-    lua_remove(L, -2);       /* Remove the cache table. */
+    lua_rawseti(L, -3, key);
+    lua_remove(L, -2);
 }
 
-/* Pushes the Lua object for an event. [-0, +1] */
 void object_push_event(lua_State *L, const struct event *ev)
 {
     push_interned(L, OBJECT_EVENT, ev->number, 0);
 }
 
-/* Pushes the Lua object for a row of seats, given the event's and the row's numbers. [-0, +1] */
 void object_push_row(lua_State *L, uint32_t event, uint32_t row)
 {
     push_interned(L, OBJECT_ROW, event, row);
 }
 
-/* Pushes the Lua object for a seat, given the event's and the seat's numbers. [-0, +1] */
 void object_push_seat(lua_State *L, uint32_t event, uint32_t seat)
 {
     push_interned(L, OBJECT_SEAT, event, seat);
 }
 
-/* Pushes the Lua object for a standing area, given the event's and the area's numbers. [-0, +1] */
 void object_push_area(lua_State *L, uint32_t event, uint32_t area)
 {
     push_interned(L, OBJECT_AREA, event, area);
 }
 
-/* Pushes a Lua object for the seat or standing tickets in `place`. The object also holds the ticket
- * type and the custom JSON data. [-0, +1] */
 void object_push_place(lua_State *L, const struct place *place, struct span type, struct span data)
 {
     object_push_ticket(L, place, type, data, SPAN_EMPTY);
 }
 
-/* Pushes a Lua object for the seat or standing tickets in `place`. The object also holds the ticket
- * type, the custom JSON data and the checkout answers. */
 void object_push_ticket(lua_State *L, const struct place *place, struct span type, struct span data,
                         struct span answers)
 {
@@ -155,8 +146,8 @@ void object_push_ticket(lua_State *L, const struct place *place, struct span typ
     }
 }
 
-/* Pushes a new Lua object for an order. Unlike seats and events, order objects are not cached for
- * reuse, because a booking usually needs only one. */
+/* Unlike seats and events, order objects are not cached for reuse, because a booking usually needs
+ * only one. */
 void object_push_order(lua_State *L, struct span id)
 {
     (void)vm_store(L); /* Raises an error if no call is running. */
@@ -165,7 +156,6 @@ void object_push_order(lua_State *L, struct span id)
     memcpy(o->id, id.data, id.len);
 }
 
-/* Pushes an object that holds JSON text, which the JSON encoder writes unchanged. [-0, +1] */
 void object_push_json(lua_State *L, const struct buf *text)
 {
     (void)push_object(L, OBJECT_JSON, 0, 1);
@@ -173,7 +163,6 @@ void object_push_json(lua_State *L, const struct buf *text)
     lua_setiuservalue(L, -2, 1);
 }
 
-/* Pushes a Lua object that refers to nothing in the store, such as `tx`. */
 void object_push_singleton(lua_State *L, enum object_kind kind)
 {
     (void)push_object(L, kind, 0, 0);
@@ -181,8 +170,6 @@ void object_push_singleton(lua_State *L, enum object_kind kind)
 
 /* ---- Checking arguments ---------------------------------------------------------------------- */
 
-/* Returns the object at stack index `index`, or NULL if the value is not an object of this kind.
- * Does not check whether the object is still valid. */
 struct object *object_test(lua_State *L, int index, enum object_kind kind)
 {
     if (lua_type(L, index) != LUA_TUSERDATA) {
@@ -192,9 +179,6 @@ struct object *object_test(lua_State *L, int index, enum object_kind kind)
     return o->kind == kind ? o : NULL;
 }
 
-/* Raises an error if the Lua object may no longer be used. An object is valid only during the call
- * that created it, except for `tx`, which is valid during every call. An object also becomes
- * invalid when its event gets a different seating chart. */
 void object_check_alive(lua_State *L, const struct object *o)
 {
     const struct policy *p = vm_of(L);
@@ -208,8 +192,6 @@ void object_check_alive(lua_State *L, const struct object *o)
     }
 }
 
-/* Returns the Lua object at `index`. Raises an error if it is of another kind, or if the call that
- * created it has ended. */
 struct object *object_check(lua_State *L, int index, enum object_kind kind)
 {
     struct object *o = object_test(L, index, kind);
@@ -235,31 +217,23 @@ const struct event *vm_event(lua_State *L, uint32_t number)
     return ev;
 }
 
-/* Returns the event for the event object at stack index `index`. Raises an error for any other
- * value, or if the event has been removed. */
 const struct event *object_event(lua_State *L, int index)
 {
     return vm_event(L, object_check(L, index, OBJECT_EVENT)->event);
 }
 
-/* Returns whether the current user may know that the event exists. Only draft events are hidden.
- * Internal calls, which have no user, may see drafts. */
 bool vm_may_see_event(lua_State *L, const struct event *ev)
 {
     const struct policy_user *user = vm_of(L)->user;
     return user == NULL || user_may_see_drafts(user) || !event_is_draft(ev);
 }
 
-/* Returns the event with this ID, or NULL if it does not exist or is hidden from the current
- * user. */
 const struct event *vm_find_event(lua_State *L, struct span id)
 {
     const struct event *ev = store_event(vm_store(L), id);
     return ev != NULL && vm_may_see_event(L, ev) ? ev : NULL;
 }
 
-/* Returns the event for the ID or event object at stack index `index`. Rejects the request if the
- * event does not exist. */
 const struct event *vm_check_event(lua_State *L, int index)
 {
     if (lua_type(L, index) == LUA_TSTRING) {
@@ -273,7 +247,6 @@ const struct event *vm_check_event(lua_State *L, int index)
     return object_event(L, index);
 }
 
-/* Returns the order with this ID. Rejects the request if the order does not exist. */
 const struct order *vm_order(lua_State *L, struct span id)
 {
     const struct order *order = store_order(vm_store(L), id);
@@ -283,8 +256,6 @@ const struct order *vm_order(lua_State *L, struct span id)
     return order;
 }
 
-/* Returns the order for the ID or order object at stack index `index`. Rejects the request if the
- * order does not exist. */
 const struct order *object_order(lua_State *L, int index)
 {
     if (lua_type(L, index) == LUA_TSTRING) {
@@ -294,8 +265,6 @@ const struct order *object_order(lua_State *L, int index)
     return vm_order(L, span_make(o->id, o->id_len));
 }
 
-/* Gets the event and number of the seat, area or place object at stack index `index`. For a
- * standing area, `*number` has the bit PLACE_AREA set. Returns false for any other value. */
 bool object_place(lua_State *L, int index, uint32_t *event, uint32_t *number)
 {
     static const enum object_kind kinds[] = { OBJECT_SEAT, OBJECT_PLACE, OBJECT_AREA };
@@ -312,8 +281,6 @@ bool object_place(lua_State *L, int index, uint32_t *event, uint32_t *number)
     return true;
 }
 
-/* Gets the event and seat number of the Lua object at `index`. Returns false unless it is a
- * seat. */
 bool object_seat(lua_State *L, int index, uint32_t *event, uint32_t *seat)
 {
     return object_place(L, index, event, seat) && !(*seat & PLACE_AREA);

@@ -58,7 +58,8 @@ static inline struct span object_tx_owner(lua_State *L)
  * raise. */
 struct object *object_test(lua_State *L, int index, enum object_kind kind);
 /* Raises an error if the call that created the object has ended. Also raises an error if the
- * seating chart has changed, so that the object no longer refers to the same seat, row or area. */
+ * seating chart has changed, so that the object no longer refers to the same seat, row or area.
+ * `tx` is an exception: it is valid during every call. */
 void object_check_alive(lua_State *L, const struct object *o);
 const char *object_kind_name(int kind);
 
@@ -67,7 +68,8 @@ const char *object_kind_name(int kind);
  * requires an object. The pointer is valid until the next write to the store. */
 const struct event *object_event(lua_State *L, int index);
 const struct event *vm_check_event(lua_State *L, int index);
-/* Returns whether the current user may know that the event exists. Only operators see drafts. */
+/* Returns whether the current user may know that the event exists. Only operators see drafts.
+ * Internal calls, which have no user, may see drafts. */
 bool vm_may_see_event(lua_State *L, const struct event *ev);
 /* Returns the event with this ID, or NULL if there is none that the current user may see. */
 const struct event *vm_find_event(lua_State *L, struct span id);

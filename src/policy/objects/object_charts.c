@@ -24,9 +24,6 @@ static void push_charts(lua_State *L)
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->objects.charts);
 }
 
-/* Creates the tracking table if it does not exist yet. This Lua table records which seating charts
- * the running command uses. The first call for an event `ev` also records the event's current chart
- * as its original chart. `ev` may be NULL. [-0, +0] */
 void object_charts_track(lua_State *L, const struct event *ev)
 {
     struct policy *p = vm_of(L);
@@ -55,9 +52,7 @@ static const struct event *event_of(lua_State *L, const struct object *o)
     return in_chart ? store_event_number(vm_store(L), o->event) : NULL;
 }
 
-/* Sets o->chart to a small number that identifies the current seating chart of the object's event.
- * Each command assigns these numbers on first use. Does nothing for objects that are not part of a
- * chart. [-0, +0] */
+/* o->chart is a small number that each command assigns to a chart on first use. */
 void object_charts_note(lua_State *L, struct object *o)
 {
     const struct event *ev = event_of(L, o);
@@ -106,9 +101,8 @@ static bool name_in(const struct chart *c, const struct object *o, struct span *
     return exists;
 }
 
-/* Returns false if the object's number no longer refers to the same seat, row or area. To decide
- * this, it compares the name under that number in two seating charts: the chart for which the
- * object was created, and the event's current chart. [-0, +0] */
+/* Compares the name under the object's number in two charts: the one for which the object was
+ * created, and the event's current one. */
 bool object_charts_fit(lua_State *L, const struct object *o)
 {
     const struct event *ev = event_of(L, o);

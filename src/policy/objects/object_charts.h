@@ -6,9 +6,10 @@
 
 #include "policy/objects/object.h"
 
-/* Starts recording the original seating chart of each seat, row, area and `Place` object.
- * Call this function before changing the chart of the event `ev`. Also call it before creating an
- * event, with NULL as `ev`. [-0, +0] */
+/* Starts recording the original seating chart of each seat, row, area and `Place` object. Call this
+ * function before changing the chart of the event `ev`. Also call it before creating an event, with
+ * NULL as `ev`. The first call for an event records its current chart as its original chart.
+ * [-0, +0] */
 void object_charts_track(lua_State *L, const struct event *ev);
 
 /* object_charts_note() records which seating chart an object was created from. object_charts_fit()

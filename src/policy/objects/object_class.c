@@ -23,8 +23,6 @@ static bool push_field(lua_State *L, const struct object *o, int field)
     }
 }
 
-/* Raises the error for reading an unknown field of an object. The field's name is at stack index
- * `key`. */
 int object_no_field(lua_State *L, int kind, int key)
 {
     if (lua_type(L, key) == LUA_TSTRING) {
@@ -60,7 +58,6 @@ static int object_index(lua_State *L)
     return object_no_field(L, o->kind, 2);
 }
 
-/* The __newindex metamethod of objects, which always raises an error. */
 static int object_newindex(lua_State *L)
 {
     const struct object *o = lua_touserdata(L, 1);
@@ -82,7 +79,6 @@ static int object_eq(lua_State *L)
     return 1;
 }
 
-/* The __len metamethod of rows, which returns the number of seats. */
 static int object_len(lua_State *L)
 {
     const struct object *o = object_check(L, 1, OBJECT_ROW);
@@ -128,7 +124,6 @@ void object_add_methods(lua_State *L, const luaL_Reg *methods)
     }
 }
 
-/* Pushes a table that maps each field name of the Lua objects to its number in `enum field`. */
 void object_push_field_numbers(lua_State *L)
 {
     /* FIELD_MAP expands to the field names as strings. Field numbers start at 1, so element 0 is a
@@ -145,8 +140,6 @@ void object_push_field_numbers(lua_State *L)
     }
 }
 
-/* Creates the metatable for one kind of Lua object, and stores a reference to it in the VM. The
- * value on top of the stack is popped and becomes the metatable's __index. */
 void object_class_open(lua_State *L, enum object_kind kind)
 {
     lua_createtable(L, 0, 8);
@@ -171,7 +164,6 @@ void object_class_open(lua_State *L, enum object_kind kind)
     vm_of(L)->objects.classes[kind] = luaL_ref(L, LUA_REGISTRYINDEX);
 }
 
-/* Creates the metatables of the policy's Lua objects (events, seats, orders and so on). */
 void object_classes_open(lua_State *L)
 {
     for (int kind = OBJECT_EVENT; kind < OBJECT_KINDS; kind++) {

@@ -58,9 +58,18 @@ int row_index(lua_State *L);
 
 /* The methods of events and seats. Each list is terminated by a NULL name. */
 extern const luaL_Reg event_methods[], seat_methods[];
-int event_table(lua_State *L);    /* event:table(name) */
-int event_sections(lua_State *L); /* event:sections() */
-int event_tables(lua_State *L);   /* event:tables{free=, min=} */
-int event_samples(lua_State *L);  /* event:samples() */
+/* event:table(name) returns the seats at the seating table `name` in chart order, or nil if the
+ * chart has no such table. */
+int event_table(lua_State *L);
+/* event:sections() returns a list of {name=, first=seat, free=, held=, booked=, blocked=} in chart
+ * order. Sections without seats are omitted. */
+int event_sections(lua_State *L);
+/* event:tables{free=, min=} returns a list of seats for each seating table, smallest table first.
+ * `free` selects completely free tables, and `min` those with at least that many seats. */
+int event_tables(lua_State *L);
+/* event:samples() returns one example seat for each seat category, in chart order. The example is
+ * the category's first free seat. If no seat is free, the first seat is used. If the category has
+ * no seats, a standing area is used. */
+int event_samples(lua_State *L);
 
 #endif

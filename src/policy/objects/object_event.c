@@ -7,7 +7,6 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
-/* Pushes a table with an event's number of seats in each status. */
 static void push_counts(lua_State *L, const struct event *ev)
 {
     lua_createtable(L, 0, SEAT_STATUS_COUNT);
@@ -33,7 +32,6 @@ static void push_attributes(lua_State *L, const struct event *ev)
 static void push_time_field(lua_State *L, const struct event *ev, int field)
 {
     struct event_time time;
-    /* Parsing the attributes costs one instruction of the script's budget per 16 bytes. */
     sandbox_charge(L, ev->attributes.len / 16 + 1);
     event_time_read(ev->attributes, vm_of(L)->venue_zone, &time);
     if (!time.known || (field != FIELD_starts_at && time.zone[0] == 0)) {
@@ -45,8 +43,6 @@ static void push_time_field(lua_State *L, const struct event *ev, int field)
     }
 }
 
-/* Pushes a field of the Lua object for an event. Returns false if the field is unknown or cannot be
- * read, which Lua code sees as nil. */
 bool event_field(lua_State *L, const struct object *o, int field)
 {
     const struct event *ev = vm_event(L, o->event);
@@ -57,7 +53,7 @@ bool event_field(lua_State *L, const struct object *o, int field)
     case FIELD_attributes_text: vm_push_span(L, ev->attributes); return true;
     case FIELD_ruleset: vm_push_span(L, ev->ruleset); return true;
     case FIELD_currency: vm_push_span(L, ev->currency); return true;
-    case FIELD_zone: /* The attribute "zone". */
+    case FIELD_zone:
         push_attributes(L, ev);
         if (lua_istable(L, -1)) {
             lua_pushliteral(L, "zone");
@@ -83,7 +79,6 @@ bool event_field(lua_State *L, const struct object *o, int field)
     }
 }
 
-/* Pushes a field of the Lua object for a row of seats. Returns false if rows lack that field. */
 bool row_field(lua_State *L, const struct object *o, int field)
 {
     const struct event *ev = vm_event(L, o->event);
@@ -96,7 +91,6 @@ bool row_field(lua_State *L, const struct object *o, int field)
     }
 }
 
-/* Implements row[i] in Lua, which returns the row's ith seat or nil. */
 int row_index(lua_State *L)
 {
     const struct object *o = object_check(L, 1, OBJECT_ROW);
@@ -110,7 +104,6 @@ int row_index(lua_State *L)
     return 1;
 }
 
-/* Pushes a field of the Lua object for a standing area. Returns false if areas lack that field. */
 bool area_field(lua_State *L, const struct object *o, int field)
 {
     const struct event *ev = vm_event(L, o->event);
@@ -183,7 +176,7 @@ static int event_rows(lua_State *L)
 {
     const struct event *ev = object_event(L, 1);
     uint32_t n = chart_rows(ev->chart);
-    sandbox_charge(L, n); /* Each row costs one instruction of the script's budget. */
+    sandbox_charge(L, n);
     lua_createtable(L, (int)n, 0);
     for (uint32_t i = 0; i < n; i++) {
         object_push_row(L, ev->number, i);
@@ -262,7 +255,6 @@ static int event_runs(lua_State *L)
     for (uint32_t r = 0; r < rows; r++) {
         struct chart_row row = chart_row(ev->chart, r);
         uint32_t end = row.first + row.count, start = row.first;
-        /* Scanning the row costs one instruction of the script's budget per 4 seats. */
         sandbox_charge(L, row.count / 4 + 1);
         for (uint32_t i = row.first; i < end; i++) {
             bool matches = store_seat(s, ev, i) == SEAT_FREE &&

@@ -7,7 +7,6 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
-/* Pushes the order that holds or has booked the seat, or nil. */
 static void push_order_of(lua_State *L, const struct event *ev, uint32_t seat)
 {
     const struct order *order = store_seat_order(vm_store(L), ev, seat);
@@ -54,8 +53,6 @@ static bool layout_field(lua_State *L, const struct event *ev, uint32_t number, 
     }
 }
 
-/* Pushes a field of the Lua object for a seat. Returns false if the field is unknown or has no
- * value. */
 bool seat_field(lua_State *L, const struct object *o, int field)
 {
     const struct event *ev = vm_event(L, o->event);
@@ -117,9 +114,7 @@ const luaL_Reg seat_methods[] = { { "next", seat_next }, { NULL, NULL } };
 
 /* ---- `Place` objects ------------------------------------------------------------------------- */
 
-/* Pushes a field of the place object `o`, which is at stack index `index`. A place is a seat, or a
- * quantity of tickets for a standing area. Fields that a place does not have itself are read from
- * its seat or area. Returns false if the field is nil and nothing was pushed. */
+/* Fields that a place does not have itself are read from its seat or area. */
 bool place_field(lua_State *L, int index, const struct object *o, int field)
 {
     bool is_area = (o->number & PLACE_AREA) != 0;

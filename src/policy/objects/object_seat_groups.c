@@ -5,15 +5,12 @@
 #include "policy/objects/object_class.h"
 #include "policy/vm/vm_values.h"
 
-/* event:table(name) returns the seats at the seating table `name` in chart order, or nil if the
- * chart has no such table. */
 int event_table(lua_State *L)
 {
     const struct event *ev = object_event(L, 1);
     struct span name = vm_check_span(L, 2, "the table's name");
     uint32_t seat_count = chart_seats(ev->chart);
     lua_Integer found = 0;
-    /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(L, seat_count / 8 + 1);
     lua_newtable(L);
     for (uint32_t i = 0; i < seat_count; i++) {
@@ -35,8 +32,6 @@ struct table_use {
     bool taken; /* At least one seat is not free. */
 };
 
-/* Compares seating tables for sorting: by their number of seats, smallest first, and then in chart
- * order. */
 static int by_size(const void *a, const void *b)
 {
     const struct table_use *x = a, *y = b;
@@ -54,7 +49,6 @@ static uint32_t *rank_tables(lua_State *L, const struct event *ev, bool free_onl
                              int *found)
 {
     uint32_t tables = chart_tables(ev->chart), seats = chart_seats(ev->chart);
-    /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(L, tables + seats / 4 + 1);
     struct table_use *usage = lua_newuserdatauv(L, (tables + 1) * sizeof *usage, 0);
     uint32_t *ranks = lua_newuserdatauv(L, (tables + 1) * sizeof *ranks, 0);
@@ -78,8 +72,6 @@ static uint32_t *rank_tables(lua_State *L, const struct event *ev, bool free_onl
     return ranks;
 }
 
-/* event:tables{free=, min=} returns a list of seats for each seating table, smallest table first.
- * `free` selects completely free tables, and `min` those with at least that many seats. */
 int event_tables(lua_State *L)
 {
     enum { OPTION_FREE, OPTION_MIN };
@@ -122,8 +114,6 @@ int event_tables(lua_State *L)
     return 1;
 }
 
-/* event:sections() returns a list of {name=, first=seat, free=, held=, booked=, blocked=} in chart
- * order. Sections without seats are omitted. */
 int event_sections(lua_State *L)
 {
     const struct event *ev = object_event(L, 1);
@@ -136,7 +126,6 @@ int event_sections(lua_State *L)
         uint32_t section = row.section, first_seat = row.first, counts[SEAT_STATUS_COUNT] = { 0 };
         /* Count the seats of all consecutive rows of this section. */
         for (; r < rows && (row = chart_row(ev->chart, r)).section == section; r++) {
-            /* Count the estimated work toward the script's instruction budget. */
             sandbox_charge(L, row.count / 8 + 1);
             for (uint32_t i = row.first; i < row.first + row.count; i++) {
                 counts[store_seat(s, ev, i)]++;
@@ -161,9 +150,6 @@ int event_sections(lua_State *L)
     return 1;
 }
 
-/* Implements event:samples(), which returns one example seat for each seat category, in chart
- * order. The example is the category's first free seat. If no seat is free, the first seat is used.
- * If the category has no seats, a standing area is used. */
 int event_samples(lua_State *L)
 {
     const struct event *ev = object_event(L, 1);
@@ -178,11 +164,9 @@ int event_samples(lua_State *L)
     bool *example_is_free = lua_newuserdatauv(L, (categories + 1) * sizeof(*example_is_free), 0);
     memset(example, 0, (categories + 1) * sizeof(*example));
     memset(example_is_free, 0, (categories + 1) * sizeof(*example_is_free));
-    /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(L, seats / 8 + 1);
     for (uint32_t i = 0; i < seats && free_examples < categories; i++) {
         uint32_t category = chart_seat_category(ev->chart, i);
-        /* A category's example is its first free seat, or its first seat if none is free. */
         if (!example_is_free[category] &&
             (example[category] == 0 || store_seat(s, ev, i) == SEAT_FREE)) {
             example[category] = i + 1;

@@ -15,15 +15,12 @@
 
 #define TRUNCATED_ARG(s) (int)((s).len < 64 ? (s).len : 64), (s).data != NULL ? (s).data : ""
 
-/* Returns the label of a seat, or the name of a standing area if `number` has the flag
- * PLACE_AREA. */
 struct span place_label(const struct event *ev, uint32_t number)
 {
     return number & PLACE_AREA ? chart_area(ev->chart, number & ~PLACE_AREA).name
                                : chart_label(ev->chart, number);
 }
 
-/* Returns the category of a seat or, if `number` has the bit PLACE_AREA, of a standing area. */
 uint32_t place_category(const struct event *ev, uint32_t number)
 {
     return number & PLACE_AREA ? chart_area(ev->chart, number & ~PLACE_AREA).category
@@ -32,7 +29,6 @@ uint32_t place_category(const struct event *ev, uint32_t number)
 
 /* ---- Looking up labels ---------------------------------------------------------- */
 
-/* Rejects the request because an event has no such seat, suggesting a similar label. */
 static int reject_unknown_label(lua_State *L, const struct event *ev, struct span label)
 {
     struct error e;
@@ -46,8 +42,6 @@ static int reject_unknown_label(lua_State *L, const struct event *ev, struct spa
     return vm_reject_seat(L, &e, label);
 }
 
-/* Raises NOTFOUND for the unknown category `name`, with a hint that lists the event's
- * categories. */
 int vm_reject_category(lua_State *L, const struct event *ev, struct span name)
 {
     struct error e;
@@ -207,7 +201,7 @@ static void append_seat_argument(lua_State *L, struct place_list *list,
         }
     }
     ev = find_place(L, word->label, ev, o, list->script, &number);
-    if (word->to.len > 0) { /* The argument is a range of seats. */
+    if (word->to.len > 0) {
         append_range(L, list, ev, number, word);
         return;
     }
@@ -223,9 +217,6 @@ static void append_seat_argument(lua_State *L, struct place_list *list,
     append_place(L, list, &p, word->type, word->data);
 }
 
-/* Looks up the seats or standing tickets that the argument `word` names, and appends them to
- * `list`. Searches the event `ev` or the order `o`. If `plain` is true, `word` is a single label
- * and needs no parsing. */
 void places_resolve(lua_State *L, struct place_list *list, struct span word, bool plain,
                     const struct event *ev, const struct order *o)
 {
@@ -251,7 +242,6 @@ void places_resolve(lua_State *L, struct place_list *list, struct span word, boo
 
 /* ---- From Lua values to places --------------------------------------------------------------- */
 
-/* Initializes `p` with `count` zeroed entries in the given arrays, and returns it. */
 static struct places *places_init(struct places *p, uint32_t count, struct place *place,
                                   struct span *type)
 {
@@ -263,7 +253,6 @@ static struct places *places_init(struct places *p, uint32_t count, struct place
     return p;
 }
 
-/* Allocates a list of `count` zeroed entries, and pushes the userdata that owns it. [-0, +1] */
 struct places *places_new(lua_State *L, uint32_t count)
 {
     /* One allocation holds the struct, then its `place` array, and then its `type` array. */
@@ -471,7 +460,6 @@ static void resolve_to_objects(lua_State *L, int index, const struct event *ev)
     lua_replace(L, index);
 }
 
-/* Returns true if the first `n` elements of the list at `index` are all userdata. */
 static bool contains_only_objects(lua_State *L, int index, lua_Integer n)
 {
     bool objects = true;
@@ -482,17 +470,11 @@ static bool contains_only_objects(lua_State *L, int index, lua_Integer n)
     return objects;
 }
 
-/* Reads the seat or the list of seats at stack index `index`. Labels are looked up in `ev`, which
- * may be NULL. [-0, +1] */
 struct places *places_read(lua_State *L, int index, const struct event *ev)
 {
     return places_read_into(L, index, ev, NULL);
 }
 
-/* Reads the seat or the list of seats at stack index `index` into a struct places. Labels are
- * looked up in `ev`. The value at `index` may be replaced by a list of objects. The result is built
- * in `storage` if that is not NULL and large enough. Rejects the request if the list is empty or
- * too long. Pushes one value, which keeps the result from being garbage-collected. */
 struct places *places_read_into(lua_State *L, int index, const struct event *ev,
                                 struct places_storage *storage)
 {
@@ -538,7 +520,6 @@ struct places *places_read_into(lua_State *L, int index, const struct event *ev,
     return p;
 }
 
-/* Pushes a Lua list with one `Place` object for each entry of `p`. [-0, +1] */
 void places_push(lua_State *L, const struct places *p)
 {
     lua_createtable(L, (int)p->count, 0);
@@ -558,8 +539,6 @@ static struct span ticket_json(enum order_field tag, struct span value, uint32_t
     return encoded.len > 0 && order_row_next(tag, &encoded, &row) ? row.text[0] : SPAN_EMPTY;
 }
 
-/* Pushes a list with one `Place` object for each of the order's seats and groups of standing
- * tickets, including their ticket types, custom data and checkout answers. [-0, +1] */
 void places_push_order(lua_State *L, const struct order *o)
 {
     struct store *s = vm_store(L);
@@ -584,8 +563,6 @@ void places_push_order(lua_State *L, const struct order *o)
     }
 }
 
-/* Returns a new list of the order's seats and standing tickets. Pushes the userdata that owns the
- * list. [-0, +1] */
 struct places *places_of_order(lua_State *L, const struct order *o)
 {
     if (o->places_count == 0) {
@@ -593,7 +570,7 @@ struct places *places_of_order(lua_State *L, const struct order *o)
     }
     places_push_order(L, o);
     struct places *p = places_read(L, -1, NULL);
-    lua_remove(L, -2); /* Drop the intermediate Lua list. */
+    lua_remove(L, -2);
     return p;
 }
 
@@ -607,13 +584,11 @@ struct places *places_of_order(lua_State *L, const struct order *o)
  * regardless of type. A request that only changes a ticket type therefore neither adds nor releases
  * a ticket. */
 
-/* Returns true if `a` and `b` are the same seat or standing area of the same event. */
 static bool same_place(const struct place *a, const struct place *b)
 {
     return a->event == b->event && a->number == b->number;
 }
 
-/* Returns true if a->place[i] and b->place[k] have the same ticket type. */
 static bool same_type(const struct places *a, uint32_t i, const struct places *b, uint32_t k)
 {
     return span_eq(a->type[i], b->type[k]);
@@ -637,7 +612,6 @@ static void subtract_matches(struct places *out, uint32_t i, const struct places
     }
 }
 
-/* Removes the entries whose ticket count is 0, keeping the order of the others. */
 static void drop_empty(struct places *out)
 {
     uint32_t n = 0;
@@ -653,7 +627,6 @@ static void drop_empty(struct places *out)
     out->count = n;
 }
 
-/* Returns the tickets in `all` that are not in `other`, in a userdata that is left on the stack. */
 struct places *places_minus(lua_State *L, const struct places *all, const struct places *other)
 {
     struct places *out = places_new(L, all->count);
@@ -677,7 +650,7 @@ struct places *places_minus(lua_State *L, const struct places *all, const struct
             subtract_matches(out, i, other, unmatched, typed != 0);
         }
     }
-    lua_pop(L, 1); /* Pop `unmatched`. */
+    lua_pop(L, 1);
     drop_empty(out);
     return out;
 }

@@ -28,11 +28,12 @@ static inline struct span place_data(const struct places *p, uint32_t i)
 struct places *places_new(lua_State *L, uint32_t count);
 /* Converts the Lua argument at `index`, which is one seat or a list of seats, to a `struct places`.
  * Seat labels are looked up in the event `ev`, which may be NULL. Pushes the userdata that owns the
- * result. [-0, +1] */
+ * result. The value at `index` may be replaced by a list of objects. Rejects the request if the
+ * list is empty or too long. [-0, +1] */
 struct places *places_read(lua_State *L, int index, const struct event *ev);
 /* places_read_into() is like places_read(), but stores up to PLACES_INLINE_MAX entries in the
  * caller's struct, which saves an allocation per booking. The result must not outlive that struct.
- * [-0, +1] */
+ * `storage` may be NULL. [-0, +1] */
 #define PLACES_INLINE_MAX 8
 struct places_storage {
     struct places places;

@@ -105,7 +105,6 @@ static bool same_type(lua_State *L, int list, uint32_t i, uint32_t k)
     return same;
 }
 
-/* Rejects the request because it lists the seat or area `o` twice. */
 static void reject_duplicate(lua_State *L, const struct object *o)
 {
     struct error e;
@@ -178,7 +177,6 @@ static void push_seats(lua_State *L, const struct call *call, size_t i, size_t e
     }
 }
 
-/* Pushes the name of a command's argument, with hyphens replaced by underscores. */
 static void push_name(lua_State *L, const char *name)
 {
     if (strchr(name, '-') == NULL) {
@@ -198,7 +196,6 @@ static void set_omitted_list(lua_State *L, const struct call *call)
     for (size_t i = 0; i < call->def->args_count && !call->def->args[i].option; i++) {
         omitted = call->def->args[i].many ? &call->def->args[i] : NULL;
     }
-    /* Reset `omitted` to NULL if the call has a value for that argument. */
     for (size_t i = 0; omitted != NULL && i < call->values_count; i++) {
         if (call->values[i].def == omitted) {
             omitted = NULL;
@@ -222,7 +219,6 @@ static int count_names(const struct call *call)
     return n;
 }
 
-/* Pushes `req`, the table of the current command's arguments by name. */
 void request_table_push(lua_State *L)
 {
     const struct policy *p = vm_of(L);
@@ -251,6 +247,5 @@ void request_table_push(lua_State *L)
         lua_rawset(L, -3);
         i = end;
     }
-    /* A repeatable last argument without values becomes an empty list instead of nil. */
     set_omitted_list(L, call);
 }

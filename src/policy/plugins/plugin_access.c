@@ -7,8 +7,6 @@
 #include "base/json_read.h"
 #include "policy/plugins/plugin_store.h"
 
-/* Returns true if the user represents a plugin. The user's name must start with PLUGIN_USER_PREFIX,
- * and the user's first role must be PLUGIN_ROLE. */
 bool user_is_plugin(const struct policy_user *user)
 {
     size_t prefix_len = strlen(PLUGIN_USER_PREFIX);
@@ -38,7 +36,6 @@ static bool enter_member(struct json_scan *scan, const char *key)
     return false;
 }
 
-/* Returns whether a plugin's stored JSON record has "enabled": true. */
 bool plugin_record_enabled(struct span record)
 {
     struct json_scan scan;
@@ -85,8 +82,6 @@ static bool serves_context(const struct registry *r, const struct command_def *d
     return false;
 }
 
-/* Returns 0 if the plugin that `user` represents may call the command `def`, and ERR_NOPERM
- * otherwise. */
 int plugin_check_call(const struct store *s, const struct registry *r,
                       const struct policy_user *user, const struct command_def *def,
                       struct error *e)
@@ -97,7 +92,6 @@ int plugin_check_call(const struct store *s, const struct registry *r,
     if (!plugin_record(s, name, &record) || !plugin_record_enabled(record)) {
         return error_set(e, ERR_NOPERM, "the plugin %.*s is not enabled", SPAN_ARG(name));
     }
-    /* Always allow the plugin's own commands, and the commands that manage its jobs and keys. */
     if ((def->plugin != NULL && span_is(name, def->plugin)) || serves_context(r, def)) {
         return 0;
     }

@@ -12,6 +12,8 @@
  * starts with PLUGIN_USER_PREFIX. */
 #define PLUGIN_ROLE        "plugin"
 
+/* Returns true if the user represents a plugin. The user's name must start with PLUGIN_USER_PREFIX,
+ * and the user's first role must be PLUGIN_ROLE. */
 bool user_is_plugin(const struct policy_user *user);
 /* Returns whether a plugin is enabled, given its record from plugin_record(). */
 bool plugin_record_enabled(struct span record);

@@ -12,8 +12,6 @@
 #include "policy/policy.h"
 #include "sandbox/lua_json.h"
 
-/* Returns the stored "generation", a number that changes whenever a plugin is installed, changed or
- * removed. Returns 0 if no plugin was ever installed. */
 uint64_t plugins_generation(const struct store *s)
 {
     struct span text;
@@ -24,8 +22,6 @@ uint64_t plugins_generation(const struct store *s)
     return (uint64_t)generation;
 }
 
-/* Sets `*json` to the stored record of the plugin `name`. Returns false if there is no such
- * plugin. */
 bool plugin_record(const struct store *s, struct span name, struct span *json)
 {
     char key[KV_KEY_BYTES_MAX];
@@ -33,7 +29,6 @@ bool plugin_record(const struct store *s, struct span name, struct span *json)
     return (size_t)len < sizeof key && store_kv(s, span_make(key, (size_t)len), json);
 }
 
-/* Copies the first entry that a key scan visits to `arg`, and stops the scan. */
 static bool save_first(void *arg, const struct kv *kv)
 {
     *(struct kv *)arg = *kv;
@@ -57,7 +52,6 @@ static void add_part(luaL_Buffer *out, struct span json)
     /* Reserve the space first. This can raise a Lua error, which would leak `bytes` later on. */
     char *to = luaL_prepbuffsize(out, json.len);
     struct buf bytes = BUF_INIT;
-    /* Decode the text between the two quotation marks. */
     bool ok = json.len > 2 && base64_read(&bytes, span_make(json.data + 1, json.len - 2));
     if (ok) {
         memcpy(to, bytes.data, bytes.len);
@@ -69,7 +63,6 @@ static void add_part(luaL_Buffer *out, struct span json)
     }
 }
 
-/* Pushes a table {path = contents} with the files of one stored revision of a plugin. */
 void plugin_push_files(lua_State *L, const struct store *s, struct span name, int64_t revision)
 {
     char prefix[KV_KEY_BYTES_MAX];
@@ -92,11 +85,9 @@ void plugin_push_files(lua_State *L, const struct store *s, struct span name, in
         lua_pushlstring(L, text.data, text.len);
         lua_rawset(L, -3);
     }
-    lua_remove(L, -2); /* Remove the joined bundle, leaving the table. */
+    lua_remove(L, -2);
 }
 
-/* Pushes a list of the decoded records of all installed plugins. If `with_files` is true, each
- * enabled plugin also gets its source files as the field `files`. [-0, +1] */
 void plugins_push(lua_State *L, const struct store *s, bool with_files)
 {
     const struct span prefix = span_of(PLUGIN_RECORD_PREFIX);
@@ -130,8 +121,6 @@ static bool is_spec(const char *name)
     return end != NULL && strcmp(end, "_spec") == 0;
 }
 
-/* Returns whether the binary contains the plugin `name`. If so, appends the plugin's files to
- * `bundle`, unless `bundle` is NULL. */
 bool plugin_shipped(struct span name, struct buf *bundle)
 {
     char folder[ID_BYTES_MAX], path[ID_BYTES_MAX * 2];

@@ -9,7 +9,6 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
-/* Starts an empty list in which a dry run collects the result of each rule. */
 int trace_begin(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -19,7 +18,6 @@ int trace_begin(lua_State *L)
     return 0;
 }
 
-/* Appends a dry run's details, including the result of each rule, to an open JSON object. */
 void trace_put(lua_State *L, struct buf *out)
 {
     struct policy *p = vm_of(L);
@@ -41,7 +39,6 @@ static size_t append_text(char *out, size_t cap, size_t n, struct span text)
     return n + len;
 }
 
-/* Formats the results of the rules in a dry run as one line in `out`, and returns its length. */
 size_t trace_text(lua_State *L, char *out, size_t cap)
 {
     size_t n = 0;
@@ -49,7 +46,6 @@ size_t trace_text(lua_State *L, char *out, size_t cap)
     lua_rawgetp(L, LUA_REGISTRYINDEX, &vm_of(L)->trace);
     lua_Integer count = (lua_Integer)lua_rawlen(L, -1);
     for (lua_Integer i = 1; i <= count; i++) {
-        /* Push the rule's entry, its name and its result. */
         lua_rawgeti(L, -1, i);
         lua_getfield(L, -1, "rule");
         lua_getfield(L, -2, "ok");

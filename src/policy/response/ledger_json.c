@@ -48,7 +48,6 @@ static void put_reference(struct buf *out, const struct ledger_entry *entry)
     field_unless_empty(out, "reference", text);
 }
 
-/* Appends the ledger entry with this serial number to `out` as a JSON object. */
 void render_ledger_entry(struct buf *out, const struct store *s, uint32_t serial)
 {
     struct ledger_entry entry, payment;

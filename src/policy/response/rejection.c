@@ -49,13 +49,11 @@ static struct span push_seat(lua_State *L)
     return span_make(NULL, 0);
 }
 
-/* Returns true if position `i` of `s` exists and holds a letter, a digit or '_'. */
 static bool is_word_byte(const struct span *s, size_t i)
 {
     return i < s->len && (isalnum((unsigned char)s->data[i]) || s->data[i] == '_');
 }
 
-/* Returns whether the placeholder "SEAT" appears as a whole word at offset `i` of `s`. */
 static bool is_seat_placeholder(const struct span *s, size_t i)
 {
     return s->len - i >= 4 && memcmp(s->data + i, "SEAT", 4) == 0 && !is_word_byte(s, i + 4) &&
@@ -184,8 +182,6 @@ static void add_rule_hint(lua_State *L, struct error *e)
     }
 }
 
-/* Converts the Lua error value in argument 1 into the response. A table is a rejection, and any
- * other value is reported as a bug. */
 int response_put_error(lua_State *L)
 {
     struct policy_response *out = vm_of(L)->out;
@@ -216,7 +212,7 @@ int response_put_error(lua_State *L)
     out->code = code;
     /* Make room on the Lua stack for the temporary values that the next two calls push. */
     luaL_checkstack(L, 13, NULL);
-    put_offers(L, out, hint); /* Suggest alternative seats. */
+    put_offers(L, out, hint);
     put_fields(L, out, seat);
     return 0;
 }

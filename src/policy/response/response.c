@@ -19,8 +19,6 @@ static void record_order_id(struct policy *p, struct span *to, int slot, struct 
     *to = span_make(p->response_ids[slot], id.len);
 }
 
-/* Appends an order's ID, customer, status, expiry time and number of tickets to `facts`. C code can
- * then read these values without parsing JSON. */
 void response_put_order_facts(struct buf *facts, const struct order *o)
 {
     uint64_t seats = 0;
@@ -56,7 +54,6 @@ static void put_list_facts(lua_State *L, int index, struct buf *facts)
 {
     int top = lua_gettop(L);
     if (lua_rawgeti(L, index, (lua_Integer)lua_rawlen(L, index)) == LUA_TTABLE) {
-        /* Read the fields `more` and `next` of the last row, which is at stack index top + 1. */
         lua_pushliteral(L, "more");
         bool has_more = lua_rawget(L, top + 1) == LUA_TBOOLEAN && lua_toboolean(L, -1);
         lua_pushliteral(L, "next");
@@ -112,7 +109,6 @@ static void record_order_members(lua_State *L, int index, struct policy_response
     lua_pop(L, 1);
 }
 
-/* Removes the closing brace of a JSON object so that members can be appended. */
 static void reopen_object(struct buf *out)
 {
     if (out->len > 0 && out->data[out->len - 1] == '}') {
@@ -187,13 +183,12 @@ static void put_codes(lua_State *L, const char *name, bool applied)
     buf_put(out, "]", 1);
 }
 
-/* Encodes a command's return value, which is at stack index `index`, as the JSON response. */
 void response_put(lua_State *L, int index)
 {
     struct policy *p = vm_of(L);
     struct policy_response *out = p->out;
     uint64_t log_index = vm_response_index(p);
-    int value = lua_absindex(L, index); /* The stack index of the return value. */
+    int value = lua_absindex(L, index);
     const struct object *o = object_test(L, value, OBJECT_ORDER);
     if (o != NULL) {
         record_order_id(p, &out->order, 0, span_make(o->id, o->id_len));
@@ -236,7 +231,6 @@ void response_put(lua_State *L, int index)
     }
 }
 
-/* Writes the order with this ID as the response to the current call. */
 void response_put_order(lua_State *L, struct span id)
 {
     struct policy *p = vm_of(L);

@@ -22,7 +22,8 @@ void response_put_order_facts(struct buf *facts, const struct order *o);
 /* ---- Failed calls (rejection.c) -------------------------------------------------------------- */
 
 /* Fills the response's code, error and fields from the error value on top of the stack. Call it
- * with pcall, because it may run out of memory. [-1, +0] */
+ * with pcall, because it may run out of memory. A table is a rejection, and any other value is
+ * reported as a bug. [-1, +0] */
 int response_put_error(lua_State *L);
 
 /* ---- The dry-run trace of each rule's result (dry_run_trace.c) ------------------------------- */

@@ -352,15 +352,11 @@ static void put_optional_fields(struct buf *out, const struct store *s, const st
     }
 }
 
-/* Like render_order(), but omits the closing brace so that the caller can add members. */
 void render_order_unclosed(struct buf *out, struct store *s, const struct order *o, uint64_t index)
 {
     render_order_as_of(out, s, o, index, ledger_count(s));
 }
 
-/* Appends an order as JSON without the closing brace. The members "paid", "balance" and
- * "refund_owed" have the values that they had just after the ledger entry `last_entry` was written.
- * The log index `index` is included unless it is 0. */
 void render_order_as_of(struct buf *out, struct store *s, const struct order *o, uint64_t index,
                         uint32_t last_entry)
 {
@@ -384,14 +380,12 @@ void render_order_as_of(struct buf *out, struct store *s, const struct order *o,
     }
 }
 
-/* Appends an order as a complete JSON object. The log index `index` is included unless it is 0. */
 void render_order(struct buf *out, struct store *s, const struct order *o, uint64_t index)
 {
     render_order_unclosed(out, s, o, index);
     buf_put_u8(out, '}');
 }
 
-/* Appends a JSON string member, whose value is null if `text` is empty. */
 static void field_or_null(struct buf *out, const char *key, struct span text)
 {
     if (text.len > 0) {
@@ -441,8 +435,6 @@ static void put_event_time(struct buf *out, const struct event *ev, const char *
     }
 }
 
-/* Appends an event as a JSON object, including its seat counts. The log index `index` is included
- * unless it is 0. */
 void render_event(struct buf *out, struct store *s, const struct event *ev, const char *venue_zone,
                   uint64_t index)
 {
@@ -486,7 +478,6 @@ static struct span place_type(lua_State *L, int index)
     return type;
 }
 
-/* Appends a seat, or `count` tickets for a standing area, as a JSON object. */
 static void render_place(struct buf *out, const struct event *ev, uint32_t number, uint32_t count,
                          struct span type)
 {
@@ -500,8 +491,6 @@ static void render_place(struct buf *out, const struct event *ev, uint32_t numbe
     }
 }
 
-/* Appends the Lua object at stack index `index` as JSON. An order or event also gets `log_index` as
- * its member "index", unless that is 0. Returns false if the value has no JSON form. */
 bool render_object_at(lua_State *L, int index, struct buf *out, uint64_t log_index)
 {
     const struct object *o = lua_touserdata(L, index);
@@ -536,8 +525,6 @@ bool render_object_at(lua_State *L, int index, struct buf *out, uint64_t log_ind
     return true;
 }
 
-/* Appends the Lua object at `index`, such as an order or a seat, to `out` as JSON. Returns false if
- * the value has no JSON form. */
 bool render_object(lua_State *L, int index, struct buf *out)
 {
     return render_object_at(L, lua_absindex(L, index), out, 0);

@@ -10,7 +10,6 @@
 #include "policy/objects/object.h"
 #include "policy/vm/vm_values.h"
 
-/* Appends the JSON member "counts", with an event's number of seats in each status. */
 static void put_counts(struct buf *out, const struct event *ev)
 {
     json_put_key(out, "counts");
@@ -39,8 +38,6 @@ static void put_taken(struct buf *out, struct store *s, const struct event *ev)
     buf_put(out, "}", 1);
 }
 
-/* Appends the JSON member "areas", with the occupancy of each standing area, if the chart has
- * any. */
 static void put_areas(struct buf *out, struct store *s, const struct event *ev)
 {
     uint32_t n = chart_areas(ev->chart);
@@ -65,7 +62,6 @@ static void put_areas(struct buf *out, struct store *s, const struct event *ev)
     buf_put(out, "]", 1);
 }
 
-/* Appends one seat as a JSON object, with its status and its chart attributes. */
 static void put_seat(struct buf *out, struct store *s, const struct event *ev, uint32_t number)
 {
     struct chart_seat seat;
@@ -102,7 +98,6 @@ static void put_seat(struct buf *out, struct store *s, const struct event *ev, u
     buf_put(out, "}", 1);
 }
 
-/* Appends the JSON member "rows", which lists every seat by row. */
 static void put_rows(struct buf *out, struct store *s, const struct event *ev)
 {
     uint32_t rows = chart_rows(ev->chart);
@@ -124,9 +119,6 @@ static void put_rows(struct buf *out, struct store *s, const struct event *ev)
     buf_put(out, "]", 1);
 }
 
-/* Implements tx:seats_view(event[, full[, own]]), which returns the state of an event's seats as
- * JSON. If `full` is true, every seat is listed by row. `own` is a JSON array of seat labels that
- * is copied to the member "own". */
 int tx_seats_view(lua_State *L)
 {
     object_check_tx(L);

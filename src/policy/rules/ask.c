@@ -70,7 +70,6 @@ static void set_places(lua_State *L, const struct places *p, const char *name)
     }
 }
 
-/* Pushes the Lua table that describes the request `ask` to rules and price functions. */
 void rules_push_ask(lua_State *L, const struct ask *ask)
 {
     struct policy *p = vm_of(L);

@@ -39,14 +39,11 @@ static void record_places(struct policy *p, const struct place *places, uint32_t
     }
 }
 
-/* Remembers that seats were freed at the order's events, so that their waiting lists are served. */
 void freed_record_order(struct policy *p, const struct order *o)
 {
     record_places(p, o->places, o->places_count);
 }
 
-/* If the state change `f` might free seats, remembers the affected events. Their free seats are
- * later offered to the customers on their waiting lists. */
 void freed_record_effect(struct policy *p, const struct effect *f)
 {
     /* EFFECT_FINISH releases, cancels or expires seats. EFFECT_RESEAT moves an order to other
@@ -68,7 +65,6 @@ void freed_record_effect(struct policy *p, const struct effect *f)
     }
 }
 
-/* Returns whether `o` is not NULL and has this ID. */
 static bool is_order(const struct order *o, struct span id)
 {
     return o != NULL && span_eq(order_id(o), id);
@@ -212,8 +208,6 @@ static void reject_if_being_paid(lua_State *L, const struct effect *f, struct sp
     }
 }
 
-/* Applies the state change `f` to the store on behalf of Lua code. Raises a Lua error if that code
- * is read-only or the change is rejected. */
 void do_effect(lua_State *L, const struct effect *f)
 {
     const struct policy *p = vm_of(L);

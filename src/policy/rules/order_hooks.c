@@ -9,19 +9,15 @@
  * rulesets are skipped. An order may span many events, but they rarely use this many rulesets. */
 #define ORDER_HOOKS_MAX 8
 
-/* Calls the `tx` method `f`, which may run hooks. If `f` or one of the hooks raises an error, all
- * of their changes to the store are undone, and the error is raised again. */
 int hooks_atomic(lua_State *L, lua_CFunction f)
 {
     struct policy *p = vm_of(L);
-    /* Call `f` without lua_pcall() if there are no hooks, or if the current command cannot change
-     * the store. */
     if (!p->active.hooks || p->store == NULL || p->read_only) {
         return f(L);
     }
     size_t mark = store_tx_mark(p->store);
     lua_pushcfunction(L, f);
-    lua_insert(L, 1); /* Move `f` below its arguments. */
+    lua_insert(L, 1);
     if (lua_pcall(L, lua_gettop(L) - 1, LUA_MULTRET, 0) != LUA_OK) {
         store_tx_undo_to(p->store, mark);
         return lua_error(L);
@@ -44,9 +40,6 @@ static void push_removed_places(lua_State *L, int order, const struct places *re
     }
 }
 
-/* Records a split for which the `split` hook did not run. `from` is the original order, and `to` is
- * the new order. If the current command then releases or cancels `to`, the release or cancel hook
- * receives `from` as an extra argument. */
 void hooks_skip_split(struct policy *p, struct span from, struct span to)
 {
     struct unhooked_split *split = &p->unhooked_split;
@@ -152,7 +145,6 @@ static size_t collect_rulesets(const struct policy *p, const struct store *s, en
     return n;
 }
 
-/* Returns whether a plugin, or the ruleset of one of the order's events, defines `hook`. */
 bool hooks_apply(const struct policy *p, const struct store *s, enum hook hook,
                  const struct order *o)
 {
@@ -175,7 +167,6 @@ static void run_turns(lua_State *L, enum hook hook, int order, const struct plac
     size_t set_count =
         first == 0 ? collect_rulesets(vm_of(L), vm_store(L), hook, object_order(L, order), sets)
                    : 0;
-    /* Return if neither a ruleset nor a plugin has a handler. */
     if (set_count == 0 && last == 0) {
         return;
     }
@@ -184,7 +175,6 @@ static void run_turns(lua_State *L, enum hook hook, int order, const struct plac
     if (hook == HOOK_RELEASE || hook == HOOK_CANCEL) {
         other = push_remaining_order(L, order);
     }
-    /* Every hook except `booked`, `pay` and `refund` receives the list of removed tickets. */
     if (hook != HOOK_BOOKED && hook != HOOK_PAY && hook != HOOK_REFUND) {
         push_removed_places(L, order, removed);
         removed_list = lua_gettop(L);
@@ -213,9 +203,6 @@ static void run_turns(lua_State *L, enum hook hook, int order, const struct plac
     lua_settop(L, top);
 }
 
-/* Runs the policy's and the plugins' `hook` for the order at stack index `order`. `removed` lists
- * the tickets that were removed from the order, and may be NULL. `other` is the stack index of an
- * extra argument for the hook, such as the new order of a split, or 0 for none. */
 void hooks_run(lua_State *L, enum hook hook, int order, const struct places *removed, int other)
 {
     const struct policy *p = vm_of(L);
@@ -223,25 +210,19 @@ void hooks_run(lua_State *L, enum hook hook, int order, const struct places *rem
         return;
     }
     order = lua_absindex(L, order);
-    /* Run the policy's hook (number 0), and then the hook of every plugin (numbers 1 and up). */
     run_turns(L, hook, order, removed, other, 0, p->plugins.hooks_count[hook]);
 }
 
-/* Runs a single handler of `hook` for the order at stack index `order`. `turn` selects the handler:
- * 0 is the policy's handler, and n is the handler of the nth plugin that defines this hook. */
 void hooks_run_turn(lua_State *L, enum hook hook, int order, size_t turn)
 {
     run_turns(L, hook, lua_absindex(L, order), /*removed=*/NULL, /*other=*/0, /*first=*/turn,
               /*last=*/turn);
 }
 
-/* Updates the usage counts of discount and presale codes after an order has lost tickets. The lost
- * tickets no longer count toward a code's usage limit. `order` is the order's stack index. */
 void hooks_free_codes(lua_State *L, int order)
 {
     const struct policy *p = vm_of(L);
     int top = lua_gettop(L);
-    /* Call free_codes(tx, order) of the default ruleset, if it has that function. */
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->active.sets[0].ref);
     if (lua_getfield(L, -1, "free_codes") == LUA_TFUNCTION) {
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
@@ -251,7 +232,6 @@ void hooks_free_codes(lua_State *L, int order)
     lua_settop(L, top);
 }
 
-/* The arguments of run_one_participant(). */
 struct hook_participant {
     enum hook hook;
     const struct places *removed;
@@ -263,14 +243,11 @@ struct hook_participant {
 static int run_one_participant(lua_State *L)
 {
     const struct hook_participant *one = lua_touserdata(L, 1);
-    /* `one->turn` is 0 for the policy, or n for the nth plugin. Run only that handler. */
     run_turns(L, one->hook, /*order=*/2, one->removed, /*other=*/0, /*first=*/one->turn,
               /*last=*/one->turn);
     return 0;
 }
 
-/* Runs the policy's and the plugins' `hook` for an order. If a hook fails, its effects are undone
- * and its error is ignored, so it cannot reject the request. */
 void hooks_run_without_veto(lua_State *L, enum hook hook, int order, const struct places *removed)
 {
     struct policy *p = vm_of(L);
@@ -296,9 +273,6 @@ void hooks_run_without_veto(lua_State *L, enum hook hook, int order, const struc
     }
 }
 
-/* Pushes one handler of a hook that is not about an order, such as `tick`. `turn` is the handler's
- * index. Index 0 is the policy's default ruleset, and index n is the nth plugin that has the hook.
- * Returns false if `turn` is 0 and the policy has no handler. */
 bool hooks_push_global(lua_State *L, enum hook hook, size_t turn)
 {
     int policy_hook = vm_of(L)->active.sets[0].hooks[hook];

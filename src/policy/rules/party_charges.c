@@ -17,8 +17,6 @@ static lua_Integer integer_field(lua_State *L, const char *name)
     return value;
 }
 
-/* Appends the charges (fees, taxes and discounts) in the Lua list at `index` to `out`. They apply
- * to the event with the number `event`, or to the whole order if `event` is 0. */
 void charges_read(lua_State *L, int index, uint32_t event, struct charges *out)
 {
     index = lua_absindex(L, index);
@@ -42,12 +40,11 @@ void charges_read(lua_State *L, int index, uint32_t event, struct charges *out)
         charge->same_base = integer_field(L, "same_base") != 0;
         charge->skip_free = integer_field(L, "skip_free") != 0;
         charge->split_off = false;
-        lua_pop(L, 1); /* Pop the charge's table. */
+        lua_pop(L, 1);
     }
     lua_pop(L, 1); /* Pop the value that ended the loop. */
 }
 
-/* Pushes an order's charges (fees, taxes and discounts) as a Lua list of tables. */
 void charges_push(lua_State *L, const struct charges *c)
 {
     lua_createtable(L, (int)c->count, 0);
@@ -76,8 +73,6 @@ void charges_push(lua_State *L, const struct charges *c)
     }
 }
 
-/* A Lua function that takes a list of charges and a list of ticket prices. It returns the order's
- * total, and a list with the amount of each charge. */
 int charges_order_total(lua_State *L)
 {
     struct charges c = { .count = 0 };
@@ -106,7 +101,6 @@ int charges_order_total(lua_State *L)
     return 2;
 }
 
-/* Returns the ruleset that applies to seat `i` of `seats`. The seat's event determines it. */
 static const struct ruleset *ruleset_at(lua_State *L, const struct places *seats, uint32_t i)
 {
     return ruleset_of(L, vm_event(L, seats->place[i].event));
@@ -117,12 +111,10 @@ static bool has_charges(const struct ruleset *set)
     return set->charges != NULL || set->charges_function != LUA_NOREF;
 }
 
-/* Returns whether any ticket in `seats` is for an event with charges, such as fees or taxes. */
 bool charges_apply(lua_State *L, const struct places *seats)
 {
     bool any = false;
     for (uint32_t i = 0; i < seats->count && !any; i++) {
-        /* Skip the ruleset lookup if this seat is for the same event as the previous seat. */
         bool new_event = i == 0 || seats->place[i].event != seats->place[i - 1].event;
         any = new_event && has_charges(ruleset_at(L, seats, i));
     }
@@ -240,7 +232,6 @@ static void add_charges(lua_State *L, const struct ask *ask, const struct rulese
     }
 }
 
-/* Returns whether entry `i` of `seats` is the first entry for its event. */
 static bool is_first_of_event(const struct places *seats, uint32_t i)
 {
     uint32_t k = 0;
@@ -264,8 +255,6 @@ static void check_feature_level(lua_State *L, const struct charges *c)
     }
 }
 
-/* Determines the charges (fees, taxes and discounts) for the request `ask`, whose seats are already
- * priced. */
 void charges_find(lua_State *L, const struct ask *ask, struct charges *out)
 {
     const struct places *seats = ask->seats;
@@ -302,8 +291,6 @@ static int protected_charges_find(lua_State *L)
     return 0;
 }
 
-/* Determines a request's charges like charges_find(), but pushes the rejection, or nil, instead of
- * raising it. */
 void charges_try(lua_State *L, const struct ask *ask, struct charges *out)
 {
     struct ask copy = *ask;

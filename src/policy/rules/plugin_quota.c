@@ -31,13 +31,11 @@ static int64_t entry_bytes(struct span key, size_t value_bytes)
     return value_bytes > 0 ? (int64_t)(key.len + value_bytes + PLUGIN_ENTRY_BYTES) : 0;
 }
 
-/* Updates the recorded size of a plugin's data before `key` gets a value of `value_bytes` bytes.
- * Rejects the request if the plugin would exceed its quota. */
 void plugin_quota_charge(lua_State *L, struct span key, size_t value_bytes)
 {
     struct span name = owner_of(key), stored;
     if (name.len == 0) {
-        return; /* The key does not belong to a plugin. */
+        return;
     }
     size_t old_bytes = store_kv(vm_store(L), key, &stored) ? stored.len : 0;
     int64_t growth = entry_bytes(key, value_bytes) - entry_bytes(key, old_bytes);

@@ -12,8 +12,6 @@ static bool acts_for_request(const struct policy *p)
     return p->call != NULL && !p->serves_waiting_list && p->rule_state.hook_depth == 0;
 }
 
-/* Returns the buyer's answers to the checkout questions in the current request as JSON, or an empty
- * span. */
 struct span answers_of_request(const struct policy *p)
 {
     const struct call_value *v = acts_for_request(p) ? call_value(p->call, "answers") : NULL;
@@ -22,8 +20,6 @@ struct span answers_of_request(const struct policy *p)
     return v != NULL && v->def->type == ARG_JSON && !v->def->many ? v->text : SPAN_EMPTY;
 }
 
-/* Validates the buyer's answers to the checkout questions, and stores them in the new order at
- * stack index `order`. */
 void answers_save(lua_State *L, int order)
 {
     const struct policy *p = vm_of(L);

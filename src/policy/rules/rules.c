@@ -72,8 +72,6 @@ static int begin_rule(lua_State *L)
     return 0;
 }
 
-/* Returns the rule that has used the most instructions in this run. Returns NULL if no rule
- * accounts for at least a quarter of all instructions in the run. */
 const struct rule_cost *rules_costliest(struct policy *p)
 {
     const struct rule_costs *c = &p->rule_state.costs;
@@ -109,9 +107,6 @@ static int ref_function(lua_State *L, const char *name)
     return luaL_ref(L, LUA_REGISTRYINDEX);
 }
 
-/* Connects the C code to engine/rule_runner.lua, whose module table is on top of the stack.
- * `is_builtin` is true if no file in lua_dir can replace the built-in Lua code. Only then are the C
- * fast paths enabled, because they bypass that Lua code. */
 void rules_open(lua_State *L, bool is_builtin)
 {
     struct rule_state *rule_state = &vm_of(L)->rule_state;
@@ -139,7 +134,6 @@ void rules_open(lua_State *L, bool is_builtin)
     }
 }
 
-/* Calls a Lua function with `*depth` incremented, and restores `*depth` even after an error. */
 void rules_call_nested(lua_State *L, int args, int results, int *depth)
 {
     ++*depth;
@@ -176,8 +170,6 @@ static int try_call(lua_State *L, int args, int results, int name)
     return status;
 }
 
-/* Calls a rule, price or score function like lua_call(). The called function is not allowed to
- * change the state. */
 void rules_call(lua_State *L, int args, int results)
 {
     if (try_call(L, args, results, 0) != LUA_OK) {
@@ -185,8 +177,6 @@ void rules_call(lua_State *L, int args, int results)
     }
 }
 
-/* Adds the methods and the lazily computed fields to the request table at stack index `ask`, unless
- * it has them already. [-0, +0] */
 void rules_complete_ask(lua_State *L, int ask)
 {
     struct policy *p = vm_of(L);
@@ -210,9 +200,6 @@ void rules_complete_ask(lua_State *L, int ask)
     lua_settop(L, top);
 }
 
-/* Examines the events that the tickets in `seats` belong to. Sets `*has_rules` to whether any of
- * these events has rules for requests of the kind `verb`. Sets `*has_prices` to whether any of them
- * has a price function or charges (fees, taxes or discounts). */
 void rules_applicable(lua_State *L, const struct places *seats, enum verb verb, bool *has_rules,
                       bool *has_prices)
 {
@@ -229,8 +216,6 @@ void rules_applicable(lua_State *L, const struct places *seats, enum verb verb, 
     }
 }
 
-/* Returns true if `seats` includes at least one standing area, and every standing area in `seats`
- * may be overbooked. */
 bool rules_overbook(lua_State *L, const struct places *seats)
 {
     bool has_area = false;
@@ -305,7 +290,6 @@ static bool passes_check(lua_State *L, int ask)
     return passes;
 }
 
-/* Returns whether any plugin has a rule for any kind of request. */
 static bool plugins_have_rules(const struct policy *p)
 {
     return memchr(p->plugins.rules.verbs, true, VERBS) != NULL;
@@ -364,7 +348,6 @@ static void try_after(lua_State *L, int ask, bool traced, int passed)
     if (shortcuts_allowed(p) && run_plain_rules(L, ask, &passed)) {
         return;
     }
-    /* Run the remaining rules by calling the Lua function judge(tx, ask, trace, passed). */
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.judge);
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     lua_pushvalue(L, ask);
@@ -377,16 +360,10 @@ static void try_after(lua_State *L, int ask, bool traced, int passed)
     rules_call(L, 4, 1);
 }
 
-/* Evaluates the rules for the request table at stack index `ask`, and pushes the rejection or nil.
- * If `traced` is true, a dry run reports each rule's result. */
 void rules_try(lua_State *L, int ask, bool traced) { try_after(L, ask, traced, 0); }
 
-/* Evaluates the rules for the request table at stack index `ask`. If a rule rejects the request,
- * looks for alternative seats and raises the rejection. */
 void rules_enforce(lua_State *L, int ask) { rules_enforce_after(L, ask, 0); }
 
-/* Evaluates the rules for the request table at stack index `ask`. `passed` is the number of leading
- * rules to skip. If a rule rejects the request, raises the rejection as a Lua error. */
 void rules_enforce_after(lua_State *L, int ask, int passed)
 {
     struct policy *p = vm_of(L);
@@ -400,20 +377,15 @@ void rules_enforce_after(lua_State *L, int ask, int passed)
         lua_pushvalue(L, ask);
         lua_pushvalue(L, denial);
         rules_call(L, 3, 0);
-        /* Raise the rejection, which is on top of the stack again. */
         lua_error(L);
     }
     lua_pop(L, 1);
 }
 
-/* Runs the `seat` functions of the rules on one seat, for the request table at stack index `ask`.
- * Pushes two values: whether the seat is allowed, and the name of the rule that rejects it, if
- * any. */
 void rules_try_seat(lua_State *L, int ask, uint32_t event, uint32_t seat)
 {
     struct policy *p = vm_of(L);
     ask = lua_absindex(L, ask);
-    /* Call the Lua function filter(tx, ask, seat), which runs the rules. */
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.filter);
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     lua_pushvalue(L, ask);
@@ -465,7 +437,6 @@ static int64_t price_place(lua_State *L, int ask, const struct ruleset *set,
 {
     struct policy *p = vm_of(L);
     int64_t ticket_price = shortcuts_price(L, set, &all->place[i], all->type[i]);
-    /* If the lookup in the ruleset's price list gave no valid price, call the price function. */
     if (ticket_price < 0 || ticket_price > TICKET_PRICE_MAX) {
         ticket_price = call_price(L, ask, set, all, i);
     }
@@ -484,7 +455,6 @@ static int64_t price_place(lua_State *L, int ask, const struct ruleset *set,
     return ticket_price * all->place[i].count;
 }
 
-/* Returns whether pricing with this ruleset may run Lua code that reads the request table `ask`. */
 static bool price_reads_ask(const struct policy *p, const struct ruleset *set)
 {
     /* The C fast path does not need the request table. The fast path is used if the ruleset has a
@@ -493,21 +463,16 @@ static bool price_reads_ask(const struct policy *p, const struct ruleset *set)
            (set->zones == LUA_NOREF || p->plugins.has_price || !shortcuts_allowed(p));
 }
 
-/* Returns true if pricing these seats might run Lua code that reads the request table `ask`. */
 bool rules_price_reads_ask(lua_State *L, const struct places *seats)
 {
     bool reads = false;
     for (uint32_t i = 0; i < seats->count && !reads; i++) {
-        /* For consecutive seats of the same event, check only the first seat. */
         reads = (i == 0 || seats->place[i].event != seats->place[i - 1].event) &&
                 price_reads_ask(vm_of(L), ruleset_of(L, vm_event(L, seats->place[i].event)));
     }
     return reads;
 }
 
-/* Sets the price of each entry in `seats` by calling the price function of the entry's event.
- * Returns the total. An entry keeps its price if the event has no price function. `ask` is the
- * stack index of the table that describes the request. */
 int64_t rules_price(lua_State *L, int ask, struct places *seats)
 {
     int64_t total = 0;
@@ -516,7 +481,6 @@ int64_t rules_price(lua_State *L, int ask, struct places *seats)
     for (uint32_t i = 0; i < seats->count; i++) {
         if (i == 0 || seats->place[i].event != seats->place[i - 1].event) {
             set = ruleset_of(L, vm_event(L, seats->place[i].event));
-            /* Finish building the request table only if the price function might read it. */
             if (price_reads_ask(vm_of(L), set)) {
                 rules_complete_ask(L, ask);
             }
@@ -540,7 +504,6 @@ static int price_entry(lua_State *L)
     return 0;
 }
 
-/* Prices `seats` like rules_price(), but pushes the rejection, or nil, instead of raising it. */
 void rules_try_price(lua_State *L, int ask, struct places *seats)
 {
     ask = lua_absindex(L, ask);

@@ -88,7 +88,7 @@ void rules_try_seat(lua_State *L, int ask, uint32_t event, uint32_t seat);
  * does, the caller may pass nil to rules_price() instead of that table. */
 bool rules_price_reads_ask(lua_State *L, const struct places *seats);
 /* Sets the price of each entry of `seats` and returns the total. A price function may raise a
- * rejection. */
+ * rejection. An entry keeps its price if the event has no price function. */
 int64_t rules_price(lua_State *L, int ask, struct places *seats);
 /* Like rules_price(), but catches a rejection from a price function. Pushes the rejection, or nil
  * if there was none. Other errors are not caught. [-0, +1] */
@@ -148,7 +148,8 @@ void shortcuts_open(lua_State *L);
  * order that is within these limits. [-0, +0] */
 void shortcuts_read(lua_State *L, int table, struct ruleset *set);
 /* Returns how many rules at the start of the ruleset certainly allow the request, and so need not
- * run. Returns ALL_RULES if no rule needs to run. [-0, +0] */
+ * run. Returns ALL_RULES if no rule needs to run. Only a new order at a single event can skip
+ * rules. [-0, +0] */
 int shortcuts_passed_rules(lua_State *L, const struct ask *ask);
 /* Returns the price of one ticket from the ruleset's price list. Returns a negative number if the
  * price function must run instead. [-0, +0] */
@@ -156,7 +157,7 @@ int64_t shortcuts_price(lua_State *L, const struct ruleset *set, const struct pl
                         struct span type);
 /* Validates the result of a policy's `charges` function, which is on top of the stack, and appends
  * its charges to `out`. Returns false and appends nothing if the C code cannot accept the value.
- * The caller must then let engine/charges.lua validate it. [-0, +0] */
+ * The caller must then let engine/charges.lua validate it. nil counts as an empty list. [-0, +0] */
 bool shortcuts_charges(lua_State *L, uint32_t event, struct charges *out);
 
 /* ---- Hooks that run after an order changes (order_hooks.c) ----------------------------------- */

@@ -46,10 +46,10 @@ static void push_shared(lua_State *L, struct span text)
     lua_json_decode(L, text);
     lua_createtable(L, 2, 0);
     vm_push_span(L, text);
-    lua_rawseti(L, -2, 1); /* pair[1] = text */
+    lua_rawseti(L, -2, 1);
     lua_pushvalue(L, -2);
-    lua_rawseti(L, -2, 2);                    /* pair[2] = decoded value */
-    lua_rawseti(L, lua_upvalueindex(1), key); /* cache[key] = pair */
+    lua_rawseti(L, -2, 2);
+    lua_rawseti(L, lua_upvalueindex(1), key);
 }
 
 /* Implements the Lua function shortcuts.get(tx, key). It works like tx:get, but returns a cached
@@ -79,8 +79,6 @@ static int shared_attributes(lua_State *L)
     return 1;
 }
 
-/* Adds the C functions `get` and `attributes` to engine/shortcuts.lua, whose table is on top of the
- * stack. [-0, +0] */
 void shortcuts_open(lua_State *L)
 {
     static const luaL_Reg functions[] = { { "get", shared_get },
@@ -106,7 +104,6 @@ static lua_Integer integer_or(lua_State *L, const char *name, lua_Integer fallba
     return value;
 }
 
-/* Lowers `*max` to the field `name` of the table on top of the stack, if that is smaller. */
 static void lower_to_field(lua_State *L, const char *name, lua_Integer *max)
 {
     lua_Integer value = integer_or(L, name, *max);
@@ -127,9 +124,6 @@ static void add_bounds(lua_State *L, struct take_bounds *bounds)
     bounds->rules++;
 }
 
-/* Prepares the C fast path, which checks and prices an order without running Lua code. `table` is
- * the stack index of the ruleset. Sets set->zones to the price list, and set->bounds to limits such
- * as a maximum order size. The rules always allow an order that is within those limits. */
 void shortcuts_read(lua_State *L, int table, struct ruleset *set)
 {
     if (!vm_of(L)->rule_state.has_shortcuts) {
@@ -157,8 +151,6 @@ void shortcuts_read(lua_State *L, int table, struct ruleset *set)
 
 /* ---- Rules ---- */
 
-/* Returns whether a new order of `size` tickets for the event `ev` is within the bounds
- * `bounds`. */
 static bool is_within(const struct store *s, const struct take_bounds *bounds,
                       const struct ask *ask, const struct event *ev, lua_Integer size)
 {
@@ -178,9 +170,6 @@ static bool is_within(const struct store *s, const struct take_bounds *bounds,
            (ask->until_ms == 0 || size + use.held <= bounds->held_max);
 }
 
-/* Returns how many rules at the start of the ruleset certainly allow the request, and so need not
- * run. Returns ALL_RULES if no rule needs to run. Only a new order at a single event can skip
- * rules. [-0, +0] */
 int shortcuts_passed_rules(lua_State *L, const struct ask *ask)
 {
     const struct policy *p = vm_of(L);
@@ -191,7 +180,7 @@ int shortcuts_passed_rules(lua_State *L, const struct ask *ask)
     const struct event *ev = vm_event(L, seats->place[0].event);
     /* The first bounds->rules rules allow any order that stays within the limits in `bounds`. */
     const struct take_bounds *bounds = &ruleset_of(L, ev)->bounds;
-    lua_Integer size = 0; /* The number of requested tickets. */
+    lua_Integer size = 0;
     for (uint32_t i = 0; i < seats->count; i++) {
         if (seats->place[i].event != ev->number) {
             return 0;
@@ -223,9 +212,7 @@ static int push_entry(lua_State *L, struct span key)
     return lua_rawget(L, -2);
 }
 
-/* Looks up the price of one ticket in the ruleset's price list. The list maps a category, or
- * "default", to a price or to a table of prices by ticket type. Returns a negative number if the
- * price function must run instead. [-0, +0] */
+/* The list maps a category, or "default", to a price or to a table of prices by ticket type. */
 int64_t shortcuts_price(lua_State *L, const struct ruleset *set, const struct place *place,
                         struct span type)
 {
@@ -349,7 +336,6 @@ static bool read_charge(lua_State *L, struct charge *c)
     return amount_is_valid && c->text_len > 0 && !(c->included && (c->price < 0 || c->rate < 0));
 }
 
-/* Returns whether the last of `count` charges has the same text as an earlier one. */
 static bool repeats_text(const struct charge *list, uint32_t count)
 {
     const struct charge *last = &list[count - 1];
@@ -361,9 +347,6 @@ static bool repeats_text(const struct charge *list, uint32_t count)
     return false;
 }
 
-/* The C fast path for reading charges. Validates the list on top of the Lua stack, and appends the
- * charges to `out`. nil counts as an empty list. Returns false, with out->count unchanged, if
- * engine/charges.lua must validate the value instead. [-0, +0] */
 bool shortcuts_charges(lua_State *L, uint32_t event, struct charges *out)
 {
     int table = lua_gettop(L);

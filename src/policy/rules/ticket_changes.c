@@ -17,15 +17,12 @@
  * name of the door at which a ticket was scanned. */
 #define ROW_BYTES_MAX 64
 
-/* Returns the order if it is booked and has ticket codes, and NULL otherwise. */
 static const struct order *booked_order(const struct store *s, struct span id)
 {
     const struct order *o = id.len > 0 ? store_order(s, id) : NULL;
     return o != NULL && o->status == ORDER_BOOKED && tickets_enabled(s, o) ? o : NULL;
 }
 
-/* Returns whether the state change `f` may alter the tickets of a booked order that has ticket
- * codes. */
 bool tickets_affected_by(const struct store *s, const struct effect *f)
 {
     bool changes_orders = f->kind == EFFECT_RESEAT || f->kind == EFFECT_FINISH ||
@@ -75,7 +72,7 @@ static void save_tickets(lua_State *L, struct span id, const struct tickets *all
     order_field_end(&patch, start);
     struct effect f = { .kind = EFFECT_ORDER_FIELDS, .id = id, .fields = buf_span(&patch) };
     do_effect(L, &f);
-    lua_pop(L, 3); /* Pop the three Lua userdata that store `encoded`, `patch` and `rows`. */
+    lua_pop(L, 3);
 }
 
 /* Creates index keys that lead from a ticket's original order to the order `id`, which now has the
@@ -110,7 +107,6 @@ static void set_holder_keys(lua_State *L, struct span id, bool present)
     lua_pop(L, 1);
 }
 
-/* Returns whether `a` and `b` have the same event, seat or standing area, and ticket type. */
 static bool same_place(const struct place *a, const struct place *b)
 {
     return a->event == b->event && a->number == b->number && a->type == b->type;
@@ -159,7 +155,7 @@ static void prepare_order(lua_State *L, struct span id, const struct effect *f)
         if (reordered || !all->stored) {
             save_tickets(L, id, all);
         }
-        lua_pop(L, 1); /* Pop the value that tickets_read() pushed. */
+        lua_pop(L, 1);
     }
     set_holder_keys(L, id, /*present=*/false);
 }
@@ -198,7 +194,7 @@ static int run_ticket_change(lua_State *L)
     vm_push_span(L, f->id);
     /* For EFFECT_REINSTATE, f->id2 is the ID of an event and not of an order. */
     vm_push_span(L, f->kind != EFFECT_REINSTATE ? f->id2 : SPAN_EMPTY);
-    struct span id = vm_to_span(L, 2), id2 = vm_to_span(L, 3); /* The IDs pushed above. */
+    struct span id = vm_to_span(L, 2), id2 = vm_to_span(L, 3);
     prepare_order(L, id, f);
     prepare_order(L, id2, f);
     if (change->apply != NULL) {
@@ -212,9 +208,6 @@ static int run_ticket_change(lua_State *L)
     return 0;
 }
 
-/* Applies the state change `f` by calling `apply`, and updates the order's ticket codes. If `apply`
- * is NULL, only the codes are updated. On an error, undoes all these changes and raises the error
- * again. */
 void tickets_apply_effect(lua_State *L, const struct effect *f,
                           void (*apply)(lua_State *L, const struct effect *f))
 {
@@ -228,7 +221,6 @@ void tickets_apply_effect(lua_State *L, const struct effect *f,
     }
 }
 
-/* Implements tx:reissue(order), which replaces all ticket codes of a booked order. */
 int tx_reissue(lua_State *L)
 {
     object_check_tx(L);

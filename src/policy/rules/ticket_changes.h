@@ -13,7 +13,7 @@
 bool tickets_affected_by(const struct store *s, const struct effect *f);
 /* Calls `apply` to apply the effect `f`, and updates the order's tickets to match. Use it for
  * effects for which tickets_affected_by() is true. If an error is raised, all of these changes are
- * undone. [-0, +0] */
+ * undone. If `apply` is NULL, only the codes are updated. [-0, +0] */
 void tickets_apply_effect(lua_State *L, const struct effect *f,
                           void (*apply)(lua_State *L, const struct effect *f));
 

@@ -57,7 +57,6 @@ static void add_event(struct search *s, int index)
     s->event[s->events++] = ev;
 }
 
-/* Reads the event or the list of events at `index` into the search. */
 static void read_events(struct search *s, int index)
 {
     lua_State *L = s->L;
@@ -90,7 +89,6 @@ static void read_seats(struct search *s, int64_t category)
     s->seat = lua_newuserdatauv(L, 2 * (size_t)n + 1, 0);
     uint8_t *status = s->seat + n;
     memset(s->seat, SEAT_OPEN | SEAT_OK, n);
-    /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(L, (uint64_t)n / 16 * s->events);
     for (uint32_t e = 0; e < s->events; e++) {
         store_seats(store, s->event[e], status);
@@ -386,7 +384,7 @@ static int push_failure(const struct search *s, int orphans)
         lua_pushfstring(L, "there are no %d free seats %s%s", (int)s->count,
                         s->split ? "for a party" : "next to each other",
                         blame_singles ? " that leave no single seat" : "");
-        lua_remove(L, -2); /* Remove the rule's name, so that only nil and the message remain. */
+        lua_remove(L, -2);
         return 2;
     }
     if (s->limit_reached) {
@@ -408,7 +406,7 @@ static int push_failure(const struct search *s, int orphans)
         lua_pushvalue(L, s->denial);
         lua_setfield(L, -2, "denial");
     }
-    lua_remove(L, -3); /* Remove the rule's name, so that only the return values remain. */
+    lua_remove(L, -3);
     return 3;
 }
 
@@ -433,7 +431,6 @@ static void add_ticket_types(const struct search *s)
     }
 }
 
-/* Implements the search behind tx:best, which finds the best available block of seats. */
 int tx_best(lua_State *L)
 {
     struct search s;
@@ -467,7 +464,6 @@ int tx_best(lua_State *L)
     read_seats(&s, category);
     read_avoided(&s);
     s.block = lua_newuserdatauv(L, s.count * sizeof(*s.block), 0);
-    /* Rankings other than the default one sort the candidate blocks in a binary heap. */
     if (s.order.by != BEST_FRONT) {
         s.heap = lua_newuserdatauv(L, (size_t)chart_seats(s.chart) * sizeof(*s.heap), 0);
     }
@@ -480,11 +476,10 @@ int tx_best(lua_State *L)
     lua_pushnil(L);
     s.denial = lua_gettop(L);
     read_rules(&s);
-    if (s.score != 0) { /* There is a score function, so create a list for the scored blocks. */
+    if (s.score != 0) {
         lua_newtable(L);
         s.scored = lua_gettop(L);
     }
-    /* `done` is true if a block was found or the limit on tries was reached. */
     bool done = best_search(&s, orphans);
     /* As a last resort, search again with the wheelchair and companion seats. */
     if (!done && s.accessible_seen) {

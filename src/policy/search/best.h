@@ -61,9 +61,11 @@ struct search {
 };
 
 /* Returns the description of a request for these seats (struct ask), exactly as tx:take or
- * tx:reseat would pass it to the rules. */
+ * tx:reseat would pass it to the rules. `seats` lists all seats that the order would have, and
+ * `gains` lists only the added ones. */
 struct ask best_ask(const struct search *s, const struct places *seats, const struct places *gains);
-/* Pushes the search's current candidate block as a Lua list of seats. [-0, +1] */
+/* Pushes the search's current candidate block as a Lua list of seats. If the search returns seats
+ * at several events, the list repeats the block for each event. [-0, +1] */
 void best_push_block(const struct search *s);
 /* Tries the candidate block of seats in s->block. Without a score function, the block is checked
  * against the rules at once. With a score function, the block is scored and saved, and

@@ -46,8 +46,6 @@ static struct places *add_kept_places(const struct search *s, struct places *blo
     return p;
 }
 
-/* Builds the booking request with which the rules check a candidate block of seats. `seats` lists
- * all seats that the order would have, and `gains` lists only the added ones. */
 struct ask best_ask(const struct search *s, const struct places *seats, const struct places *gains)
 {
     struct ask ask = { .verb = s->verb,
@@ -154,7 +152,7 @@ static bool evaluate_block(struct search *s)
     struct places *block = push_places(s);
     /* `seats` is what the order would have: the block plus any tickets that the order keeps. */
     struct places *seats = add_kept_places(s, block);
-    struct ask ask = best_ask(s, seats, block); /* The booking request that the rules see. */
+    struct ask ask = best_ask(s, seats, block);
     /* An existing order has its current seats in s->before. Work out which seats the order would
      * gain and which it would give up. */
     if (s->before != NULL) {
@@ -162,7 +160,7 @@ static bool evaluate_block(struct search *s)
         ask.leaves = places_minus(L, s->before, seats);
     }
     rules_push_ask(L, &ask);
-    push_rejection(s, seats); /* Runs the rules and price functions. Pushes nil if they accept. */
+    push_rejection(s, seats);
     bool ok = lua_isnil(L, -1);
     if (!ok) {
         count_rejection(s);
@@ -171,8 +169,6 @@ static bool evaluate_block(struct search *s)
     return ok;
 }
 
-/* Pushes the seat search's current candidate block as a Lua list of seats. If the search returns
- * seats at several events, the list repeats the block for each event. */
 void best_push_block(const struct search *s)
 {
     lua_State *L = s->L;
@@ -206,10 +202,8 @@ static void score_block(struct search *s)
          * call, which is usually in a built-in command. */
         lua_error(L);
     }
-    /* The stack ends with the new table, the seats and the score. */
-    lua_rawseti(L, -3, 1); /* table[1] = score */
-    lua_rawseti(L, -2, 2); /* table[2] = seats */
-    /* Append the table to the list of scored candidates. */
+    lua_rawseti(L, -3, 1);
+    lua_rawseti(L, -2, 2);
     lua_rawseti(L, s->scored, (lua_Integer)lua_rawlen(L, s->scored) + 1);
 }
 
@@ -228,10 +222,6 @@ static bool gives_up(struct search *s)
     return true;
 }
 
-/* Tries the current candidate block of seats. If the search has a score function, this records the
- * block's score for later. Otherwise it checks the block against the rules, and the search ends if
- * they allow it. Returns true if the search is over, because the block was accepted or the limit on
- * tries was reached. */
 bool best_try(struct search *s)
 {
     if (s->tried >= s->tries_max || gives_up(s)) {
@@ -239,7 +229,6 @@ bool best_try(struct search *s)
         return true;
     }
     s->tried++;
-    /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(s->L, 16);
     if (s->score != 0) {
         score_block(s);
@@ -255,7 +244,6 @@ static int by_score(lua_State *L)
 {
     lua_rawgeti(L, 1, 1); /* The first candidate's score. */
     lua_rawgeti(L, 2, 1); /* The second candidate's score. */
-    /* The first candidate sorts earlier if the second one's score is lower. */
     lua_pushboolean(L, lua_compare(L, -1, -2, LUA_OPLT));
     return 1;
 }
@@ -269,9 +257,6 @@ static void read_block(const struct search *s)
     lua_pop(L, 1);
 }
 
-/* Finishes one tier (a stage of the seat search). If the search has a score function, checks the
- * tier's blocks of seats, highest score first, until the rules accept one. Returns true if the
- * search should stop, because a block was accepted or `search_over` was already true. */
 bool best_finish_tier(struct search *s, bool search_over)
 {
     lua_State *L = s->L;

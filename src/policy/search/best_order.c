@@ -6,8 +6,6 @@
 #include "base/heap.h"
 #include "policy/vm/vm_values.h"
 
-/* Returns the rank of the `n` adjacent seats from `start` within their row. Blocks that are closer
- * to the row's middle get a lower, better rank. */
 uint64_t best_row_key(const struct chart_row *row, uint32_t start, uint32_t n)
 {
     /* The position of the row's middle, doubled so that it is an integer. The distances below are
@@ -33,8 +31,6 @@ uint64_t best_row_key(const struct chart_row *row, uint32_t start, uint32_t n)
            (uint64_t)(central_position & 0xffff) << 16 | inverted_start;
 }
 
-/* Gets a seat's coordinates. If the chart has none, x is the position in the row and y is the row's
- * number, both counted from 1. */
 void seat_coordinates(const struct chart *c, uint32_t number, double *x, double *y)
 {
     struct chart_seat seat;
@@ -66,8 +62,6 @@ static double focal_key(const struct best_order *o, const struct chart *c, uint3
     return sum;
 }
 
-/* Computes the sort keys of a candidate block: the `n` seats from `start` in row `r`, which lie in
- * a run of `run_len` free seats. */
 void best_key(const struct best_order *o, const struct chart *c, uint32_t r, uint32_t start,
               uint32_t n, uint32_t run_len, struct best_block *out)
 {
@@ -84,8 +78,6 @@ void best_key(const struct best_order *o, const struct chart *c, uint32_t r, uin
     }
 }
 
-/* Orders candidate blocks in the heap by their key, then their tie breaker, then their first
- * seat. */
 static bool comes_before(const void *context, const void *left, const void *right)
 {
     (void)context;
@@ -98,14 +90,12 @@ static bool comes_before(const void *context, const void *left, const void *righ
 
 static const struct heap_rules block_heap = { sizeof(struct best_block), comes_before, NULL };
 
-/* Adds a block to the heap, which has `*n` elements and space for one more. */
 void best_heap_push(struct best_block *heap, size_t *n, const struct best_block *block)
 {
     size_t last = (*n)++;
     heap_put(&block_heap, NULL, heap, *n, last, block);
 }
 
-/* Removes the best block from the heap, which has `*n` > 0 elements, and returns its first seat. */
 uint32_t best_heap_pop(struct best_block *heap, size_t *n)
 {
     uint32_t seat = heap[0].seat;
@@ -116,7 +106,6 @@ uint32_t best_heap_pop(struct best_block *heap, size_t *n)
     return seat;
 }
 
-/* Returns the ranking that the string on top of the stack names, or raises an error. */
 static enum best_by read_by(lua_State *L)
 {
     static const char *const names[] = { "front", "back", "focal", "tight", NULL };
@@ -130,16 +119,12 @@ static enum best_by read_by(lua_State *L)
     return BEST_FRONT;
 }
 
-/* Reads a built-in ranking of seats from the Lua table {by=, x=, y=} at `index`. `by` names the
- * ranking. The ranking "focal" prefers seats near the point (x, y). If x is missing, out->any_x is
- * true, and the middle of each row takes the place of x. */
 void best_order_read(lua_State *L, int index, struct best_order *out)
 {
     enum { OPTION_BY, OPTION_X, OPTION_Y };
     static const char *const names[] = { "by", "x", "y", NULL };
     *out = (struct best_order){ .any_x = true };
     lua_pushnil(L);
-    /* For each field of the table, `i` is its index in `names`, and its value is on the stack. */
     for (int i; (i = vm_fields_next(L, index, names, "tx:best: score")) >= 0; lua_pop(L, 1)) {
         if (i == OPTION_BY) {
             out->by = read_by(L);

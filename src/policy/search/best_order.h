@@ -46,7 +46,9 @@ void best_heap_push(struct best_block *heap, size_t *n, const struct best_block 
 /* Removes the best block from a nonempty heap and returns its first seat. */
 uint32_t best_heap_pop(struct best_block *heap, size_t *n);
 /* Reads a ranking, {by = "front|back|focal|tight", x =, y =}, from the Lua table at stack index
- * `index`. Raises a Lua error if the table is invalid. MAY_RAISE */
+ * `index`. Raises a Lua error if the table is invalid. The ranking "focal" prefers seats near the
+ * point (x, y). If x is missing, out->any_x is true, and the middle of each row takes the place of
+ * x. MAY_RAISE */
 void best_order_read(lua_State *L, int index, struct best_order *out);
 
 /* Gets a seat's coordinates. If the chart has none, x is the position in the row and y is the row

@@ -31,15 +31,12 @@ static bool check_seat_rules(struct search *s, uint32_t first, uint32_t end)
             continue;
         }
         s->seat[i] |= SEAT_CHECKED;
-        /* Once the limit on checks is reached, reject the seat without running the rules. */
         if (s->seats_checked++ >= s->seats_checked_max) {
             s->seat[i] &= (uint8_t)~SEAT_OK;
             s->limit_reached = true;
             all_allowed = false;
         }
         for (uint32_t e = 0; e < s->events && (s->seat[i] & SEAT_OK); e++) {
-            /* This pushes two values: whether the seat is allowed, and the name of the rule that
-             * rejects it (or nil). */
             rules_try_seat(L, s->ask, s->event[e]->number, i);
             if (!lua_toboolean(L, -2)) {
                 s->seat[i] &= (uint8_t)~SEAT_OK;
@@ -166,12 +163,10 @@ static bool try_ordered_blocks(struct search *s, enum singles singles)
     for (uint32_t r = 0; r < chart_rows(s->chart); r++) {
         struct chart_row row = chart_row(s->chart, r);
         uint32_t at = row.first, end;
-        /* Count the estimated work toward the script's instruction budget. */
         sandbox_charge(s->L, row.count / 4 + 1);
         /* For each run [at, end) of available seats, consider every block that fits into it. */
         while (row.count >= s->count && next_run(s, &row, s->count, &at, &end)) {
             for (uint32_t first = at; first + s->count <= end; first++) {
-                /* Keep the block only if it passes the `singles` filter. */
                 if (is_in_tier(s, &row, first, first + s->count, singles)) {
                     struct best_block block;
                     best_key(&s->order, s->chart, r, first, s->count, end - at, &block);
@@ -206,7 +201,6 @@ static bool try_blocks(struct search *s, enum singles singles)
         if (row.count < s->count) {
             continue;
         }
-        /* Count the estimated work toward the script's instruction budget. */
         sandbox_charge(s->L, row.count / 8 + 1);
         while (next_block(s, &row, singles, &last_rank, &first)) {
             if (try_block_at(s, first)) {
@@ -274,7 +268,6 @@ static bool try_parts(struct search *s, bool across_sections, bool avoid_single)
             if (row.section != section && !across_sections) {
                 break;
             }
-            /* Count the estimated work toward the script's instruction budget. */
             sandbox_charge(s->L, row.count / 8 + 1);
             seated = fill_row(s, &row, seated, avoid_single);
             if (r == start_row && seated == 0) {
@@ -316,9 +309,6 @@ static bool try_with_singles(struct search *s)
     return try_blocks(s, SINGLES_AT_ENDS) || try_blocks(s, SINGLES_INSIDE);
 }
 
-/* Runs the stages of the search for the best seats. Returns true if seats were found or the limit
- * on tries was reached. `orphans` determines whether the result may leave isolated free seats: 1
- * allows them, 0 forbids them, and -1 avoids them if possible. */
 bool best_search(struct search *s, int orphans)
 {
     /* Each best_finish_tier() call ends one stage of the search. Later stages accept worse seats,

@@ -142,9 +142,6 @@ static struct places *read_list(lua_State *L, const char *name)
     return p;
 }
 
-/* Implements tx:single(ask[, aisles]). Returns a free seat that the request `ask` would leave
- * without a free neighbor, or nil. If `aisles` is true, the function never returns a seat that is
- * next to an aisle or at the end of a row. */
 int tx_single(lua_State *L)
 {
     static const struct places none = { 0 };
@@ -184,9 +181,6 @@ static double measure_distance(double x, double y, double other_x, double other_
     return hypot(other_x - x, other_y - y) + magnitude * (double)FLT_EPSILON;
 }
 
-/* tx:within(seat, distance[, same_row]) returns the held or booked seats closer than `distance`.
- * With `same_row`, it searches only the seat's row, and counts seats to measure distance (adjacent
- * seats are 1 apart). */
 int tx_within(lua_State *L)
 {
     uint32_t event, seat;
@@ -201,7 +195,6 @@ int tx_within(lua_State *L)
     uint32_t end = same_row ? row.first + row.count : chart_seats(ev->chart);
     double x, y;
     seat_coordinates(ev->chart, seat, &x, &y);
-    /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(L, (end - first) / 8 + 1);
     lua_newtable(L);
     for (uint32_t i = first; i < end; i++) {

@@ -80,14 +80,12 @@ static bool is_block(const struct near *n, const struct chart_row *row, uint32_t
     }
     lua_Integer wheelchairs = 0;
     for (uint32_t i = 0; i < n->count; i++) {
-        /* Every seat must be eligible, and no aisle may run through the block. */
         if (!is_eligible(n, seat + i) ||
             (i + 1 < n->count && (chart_seat_flags(n->ev->chart, seat + i) & CHART_AISLE_AFTER))) {
             return false;
         }
         wheelchairs += (chart_seat_flags(n->ev->chart, seat + i) & CHART_ACCESSIBLE) != 0;
     }
-    /* If wheelchair spaces were requested, the block must have exactly that many. */
     if (n->wheelchairs > 0 && wheelchairs != n->wheelchairs) {
         return false;
     }
@@ -136,7 +134,6 @@ static void search_nearby_rows(struct near *n, uint32_t seat)
         if (own_row + distance < rows && n->found < n->results_max) {
             search_row(n, own_row + distance, position);
         }
-        /* Stop if there are enough results, or no rows are left in either direction. */
         if (n->found == n->results_max || (own_row < distance && own_row + distance >= rows)) {
             return;
         }
@@ -278,9 +275,6 @@ static int near_areas(lua_State *L, const struct object *area)
     return 1;
 }
 
-/* tx:near(seat, count[, options]) returns a list of blocks of `count` adjacent free seats that are
- * close to `seat`. Each block is a list of seats. If `seat` is a standing area, the result is a
- * list of other areas instead (see near_areas()). */
 int tx_near(lua_State *L)
 {
     uint32_t event, seat;

@@ -78,7 +78,6 @@ static void push_span(lua_State *L, struct span s)
     lua_pushlstring(L, s.data != NULL ? s.data : "", s.len);
 }
 
-/* Pushes three values: nil, the error's message and its hint. Returns 3. */
 static int push_failure(lua_State *L, const struct error *e)
 {
     lua_pushnil(L);
@@ -167,8 +166,6 @@ static int store_gc(lua_State *L)
     return 0;
 }
 
-/* Converts a command's arguments, the Lua list of strings at `index`, to an array of `*count`
- * spans. Pushes the userdata that owns the array. [-0, +1] */
 struct span *house_check_words(lua_State *L, int index, size_t *count)
 {
     luaL_checktype(L, index, LUA_TTABLE);
@@ -193,8 +190,6 @@ struct user_box {
     const char *roles[ROLES_MAX + 1];
 };
 
-/* Converts the Lua table at `index`, which describes a user in a policy test, to a struct. If the
- * value is nil, the user is an admin. Pushes the userdata that owns the struct. [-0, +1] */
 struct policy_user *house_check_user(lua_State *L, int index)
 {
     struct user_box *u = lua_newuserdatauv(L, sizeof *u, 0);
@@ -238,7 +233,7 @@ struct policy_user *house_check_user(lua_State *L, int index)
         luaL_argcheck(L, u->user.staff_role > 0 && u->user.staff_role != STAFF_NONE, index,
                       "unknown staff role");
     }
-    lua_pop(L, 6); /* Pop name, access, roles, guest, guest_share and staff_role. */
+    lua_pop(L, 6);
     return &u->user;
 }
 
@@ -249,7 +244,6 @@ static void begin_entry(struct store_box *b, uint64_t now_ms)
     store_group_begin(b->store, now_ms, ++b->index);
 }
 
-/* Commits the simulated log entry. */
 static void end_entry(struct store_box *b)
 {
     store_group_seal(b->store);
@@ -270,8 +264,6 @@ static int apply_as_transaction(struct store_box *b, const struct effect *f, str
     return rc;
 }
 
-/* Sets the cluster's feature level, which determines the kinds of state change that may be written
- * to the log. */
 static void set_feature_level(struct store_box *b, lua_Integer level)
 {
     const char bytes[4] = { (char)level, 0, 0, 0 }; /* A little-endian 32-bit integer. */
@@ -334,7 +326,6 @@ static void run_request(struct store_box *b, struct policy *p, const struct poli
         begin_entry(b, now_ms);
         store_tx_begin(b->store);
         policy_evaluate(p, b->store, c, user, now_ms, b->index, &b->response);
-        /* Save the state changes for store:emits(), unless the command failed or was a dry run. */
         if (b->response.code == 0 && !c->dry_run) {
             struct span effects = store_tx_effects(b->store);
             buf_put(&b->effects, effects.data, effects.len);
@@ -344,10 +335,6 @@ static void run_request(struct store_box *b, struct policy *p, const struct poli
     }
 }
 
-/* Pushes a command's result for a policy test, and returns the number of values pushed. On success,
- * the values are true, the JSON response, and the IDs of the first and second order in the response
- * (each may be empty). On rejection, they are false, the error code, the message, the hint, the
- * extra JSON fields, and whether the command is unknown. */
 int house_push_response(lua_State *L, const struct policy_response *response)
 {
     lua_pushboolean(L, response->code == 0);
@@ -441,7 +428,6 @@ static int store_expire(lua_State *L)
     bool tick_done = now_ms / POLICY_TICK_MS == store_time_ms(b->store) / POLICY_TICK_MS;
     b->expired = 0;
     (void)policy_load_plugins(vm->policy, b->store, /*reload=*/false);
-    /* Expire the holds that are due. */
     do {
         begin_entry(b, now_ms);
         transactions = policy_expire(vm->policy, b->store, now_ms, b->index, HOLDS_PER_ENTRY_MAX,
@@ -546,7 +532,6 @@ static int store_check_all(lua_State *L)
 
 /* ---- Inspecting the store -------------------------------------------------------------------- */
 
-/* Returns the event whose number is argument 2, or raises an error. */
 static const struct event *check_event(lua_State *L, const struct store_box *b)
 {
     const struct event *ev = store_event_number(b->store, (uint32_t)luaL_checkinteger(L, 2));
@@ -554,7 +539,6 @@ static const struct event *check_event(lua_State *L, const struct store_box *b)
     return ev;
 }
 
-/* Returns the seat number in argument 3, or raises an error if the event has no such seat. */
 static uint32_t check_seat(lua_State *L, const struct event *ev)
 {
     lua_Integer n = luaL_checkinteger(L, 3);
@@ -612,7 +596,6 @@ static void set_integer(lua_State *L, const char *key, uint64_t value)
     lua_setfield(L, -2, key);
 }
 
-/* Pushes a table with a seat's chart attributes. */
 static void push_seat(lua_State *L, const struct event *ev, uint32_t number)
 {
     static const struct {
@@ -777,7 +760,6 @@ static int core_reveal(lua_State *L)
     return 1;
 }
 
-/* Registers a metatable that has these methods and is its own __index. */
 void house_new_class(lua_State *L, const char *name, const luaL_Reg *methods)
 {
     luaL_newmetatable(L, name);

@@ -49,9 +49,7 @@ static bool visit_key(void *arg, const struct kv *kv)
     return false;
 }
 
-/* Returns the permissions with which to replay a request of the user `name`. The log stores only
- * the user's name, so the permissions are looked up again. A user who is not in o->users may be a
- * guest, an API key, a plugin or the node itself. Anyone else gets o->other_access. */
+/* The log stores only the user's name, so the permissions are looked up again. */
 struct policy_user recorded_user(const struct rehearse_options *o, const struct store *s,
                                  struct span name)
 {

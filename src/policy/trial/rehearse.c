@@ -47,7 +47,6 @@ static bool parse_if_replayable(struct rehearsal *h, const struct recorded_reque
     }
     const struct command_def *def = registry_find(h->registry, h->arguments[0]);
     if (def == NULL) {
-        /* The message shows at most 64 bytes of the name. */
         (void)error_set(&h->parse_error, ERR_NOTFOUND, "there is no command '%.*s'",
                         (int)(h->arguments[0].len < 64 ? h->arguments[0].len : 64),
                         h->arguments[0].data);
@@ -73,7 +72,6 @@ static void evaluate_call(struct rehearsal *h, const struct policy_user *user, u
         (void)memcpy(out->message, h->parse_error.message, sizeof out->message);
         return;
     }
-    /* h->s is the rehearsal's store, and h->p is the candidate policy. */
     store_tx_begin(h->s);
     policy_evaluate(h->p, h->s, &h->call, user, time_ms, index, &h->response);
     out->code = h->response.code;
@@ -121,7 +119,6 @@ static void rehearse_unless_skipped(struct rehearsal *h, const struct recorded_r
     }
 }
 
-/* Reloads the plugins if the log entry that was just applied has changed them. */
 static void reload_plugins(void *arg)
 {
     struct rehearsal *h = arg;
@@ -169,7 +166,6 @@ static int visit_requests(struct rehearsal *h, struct span entries, uint64_t *co
 
 /* ---- Running a rehearsal --------------------------------------------------------------------- */
 
-/* Creates a policy VM, and loads the installed plugins and the candidate policy into it. */
 static int open_candidate(struct rehearsal *h, struct error *e)
 {
     /* The random seed is arbitrary but fixed, so that a replay is repeatable. */
@@ -193,14 +189,11 @@ static bool ran_out_of_memory(const struct rehearsal *h, const struct buf *json)
     return json->failed || h->report.examples.failed || h->reader.no_memory;
 }
 
-/* Replays the recorded requests in `entries` under a candidate policy, and appends a JSON report of
- * the outcomes that differ. */
 int rehearse(struct store *s, struct span entries, const struct rehearse_options *o,
              struct buf *json, struct error *e)
 {
     struct rehearsal rehearsal = { .o = o, .s = s, .reader = { .s = s } };
     int rc = open_candidate(&rehearsal, e);
-    /* To replay only the last `o->last` requests, first count them all. */
     if (rc == 0 && o->last > 0) {
         uint64_t request_count = 0;
         rc = visit_requests(&rehearsal, entries, &request_count, e);

@@ -8,7 +8,6 @@
 #include "base/hash.h"
 #include "store/effects/effect.h"
 
-/* Returns the total number of seats and standing tickets in `places`. */
 static int64_t seats_of(const struct place *places, uint32_t count)
 {
     int64_t n = 0;
@@ -47,7 +46,7 @@ static struct order_totals *totals_of(struct outcome_reader *o, struct span id)
     /* A new order starts with totals of zero. Its creation will add its seats and price to the
      * outcome, so `counted` is set to keep a confirmation from adding them a second time. */
     struct order_totals initial = { .order = id_hash, .counted = true };
-    if (stored != NULL && order_live(stored)) { /* The order is already held or booked. */
+    if (stored != NULL && order_live(stored)) {
         initial = (struct order_totals){ .order = id_hash,
                                          .seats = seats_of(stored->places, stored->places_count),
                                          .price = stored->price,
@@ -113,8 +112,6 @@ static void track_split_or_finish(struct outcome_reader *o, const struct effect 
     }
 }
 
-/* Adds a transaction's encoded state changes (`effects`) to the summary `out`. The summary has the
- * number of seats, a hash of the seats, the amount of money and the hold's expiry time. */
 void outcome_add(struct outcome_reader *o, struct span effects, struct outcome *out)
 {
     struct reader r;
@@ -129,7 +126,6 @@ void outcome_add(struct outcome_reader *o, struct span effects, struct outcome *
         case EFFECT_RESEAT:
             hash_places(out, &f);
             update_order_totals(o, &f, out);
-            /* If the transaction has several holds, keep the latest expiry time. */
             out->hold_ms = f.until_ms > out->hold_ms ? f.until_ms : out->hold_ms;
             break;
         case EFFECT_AMEND:
@@ -150,8 +146,6 @@ void outcome_add(struct outcome_reader *o, struct span effects, struct outcome *
     }
 }
 
-/* Records in `out` that a replayed request was rejected, and by which rule. `message` must point to
- * ERROR_MESSAGE_BYTES bytes, because all of them are copied. */
 void outcome_set_rejection(struct outcome *out, int code, const char *message, struct span rule)
 {
     out->code = code;
@@ -159,7 +153,6 @@ void outcome_set_rejection(struct outcome *out, int code, const char *message, s
     (void)memcpy(out->message, message, sizeof out->message);
 }
 
-/* Frees the reader's buffers, but not the struct itself. */
 void outcome_reader_free(struct outcome_reader *o)
 {
     buf_free(&o->scratch);

@@ -9,8 +9,6 @@
 #include "command/command_secret.h"
 #include "store/effects/effect.h"
 
-/* Adds one request to the totals in `t`, including the request's number of seats and its amount of
- * money. */
 static void add_decision(struct tally *t, int64_t seats, int64_t money)
 {
     t->count++;
@@ -28,7 +26,7 @@ static void count_rule(struct report *r, const struct outcome *now, const struct
         i++;
     }
     if (i == r->rules_count) {
-        if (i == REHEARSE_RULES) { /* The list of rules is full. */
+        if (i == REHEARSE_RULES) {
             return;
         }
         (void)snprintf(r->rules[i].rule, RULE_BYTES, "%s", rule);
@@ -72,7 +70,6 @@ static void put_command(const struct registry *registry, struct span argv, char 
     buf_free(&text);
 }
 
-/* Appends a JSON member that is "granted" or the outcome's error code. */
 static void put_verdict(struct buf *out, const char *key, const struct outcome *o)
 {
     json_field_string(out, key, span_of(o->code == 0 ? "granted" : error_wire(o->code)));
@@ -145,8 +142,6 @@ static bool compare_decisions(struct report *r, const struct outcome *was,
     return true;
 }
 
-/* Adds one replayed request to the report, given its recorded outcome `was` and its outcome `now`
- * under the candidate policy. */
 void report_decision(struct report *r, struct span argv, uint64_t time_ms, uint64_t index,
                      const struct outcome *was, const struct outcome *now)
 {
@@ -163,7 +158,6 @@ void report_decision(struct report *r, struct span argv, uint64_t time_ms, uint6
     }
 }
 
-/* Appends a JSON member with a number of requests and their total seats and money. */
 static void put_tally(struct buf *b, const char *key, const struct tally *t)
 {
     json_put_key(b, key);
@@ -174,7 +168,6 @@ static void put_tally(struct buf *b, const char *key, const struct tally *t)
     buf_put_u8(b, '}');
 }
 
-/* Sorts rules by their number of rejections, highest first. */
 static int compare_tallies(const void *a, const void *b)
 {
     uint64_t x = ((const struct rule_tally *)a)->t.count;
@@ -182,7 +175,6 @@ static int compare_tallies(const void *a, const void *b)
     return x > y ? -1 : x < y;
 }
 
-/* Appends a rehearsal's report to `b` as a JSON object. */
 void report_put(struct report *r, struct buf *b)
 {
     buf_put_u8(b, '{');
@@ -219,5 +211,4 @@ void report_put(struct report *r, struct buf *b)
     buf_put_str(b, "]}");
 }
 
-/* Frees the examples of a rehearsal report, but not the struct itself. */
 void report_free(struct report *r) { buf_free(&r->examples); }

@@ -8,7 +8,6 @@
 #define CHECKSUM_BYTES 8
 #define HEAD_BYTES     (LENGTH_BYTES + CHECKSUM_BYTES)
 
-/* Appends the record of a rejected request, preceded by its length and checksum. */
 void rejection_record_put(struct buf *out, const struct rejection_record *r)
 {
     size_t at = out->len;
@@ -32,9 +31,8 @@ void rejection_record_put(struct buf *out, const struct rejection_record *r)
     }
 }
 
-/* Reads the next record of a rejected request. A record consists of its length, an 8-byte checksum
- * and the body, and the length includes the checksum. Returns false at the end, or if the record is
- * damaged. */
+/* A record consists of its length, an 8-byte checksum and the body, and the length includes the
+ * checksum. */
 bool rejection_record_next(struct reader *r, struct rejection_record *out)
 {
     uint32_t len = reader_left(r) >= HEAD_BYTES ? reader_u32(r) : 0;

@@ -26,6 +26,7 @@ struct rejection_record {
     struct span user, argv;
 };
 
+/* Appends the record of a rejected request, preceded by its length and checksum. */
 void rejection_record_put(struct buf *out, const struct rejection_record *r);
 /* Reads the next record. Returns false at the end of the data or at a truncated or damaged record,
  * after which the caller must stop reading. */

@@ -31,13 +31,11 @@ struct request_replay {
     struct span argv[RECORDED_ARGUMENTS_MAX];
 };
 
-/* Pushes `s` as a Lua string. A span without data gives "". */
 static void push_span(lua_State *L, struct span s)
 {
     lua_pushlstring(L, s.data != NULL ? s.data : "", s.len);
 }
 
-/* Returns the string at `index`, or an empty span for nil. */
 static struct span optional_span(lua_State *L, int index)
 {
     struct span s;
@@ -87,7 +85,7 @@ static int load_store(struct span snapshot, struct store **out, struct error *e)
  * the venue's time zone. */
 static int new_replay(lua_State *L)
 {
-    enum { SLOT_LOG = 1, SLOT_REJECTIONS, SLOT_SNAPSHOT, SLOT_ZONE }; /* The arguments. */
+    enum { SLOT_LOG = 1, SLOT_REJECTIONS, SLOT_SNAPSHOT, SLOT_ZONE };
     struct error e = { 0 };
     lua_settop(L, SLOT_ZONE);
     struct request_log_options o = { .entries = optional_span(L, SLOT_LOG),
@@ -121,7 +119,6 @@ static int new_replay(lua_State *L)
     return r->log != NULL ? 1 : luaL_error(L, "out of memory");
 }
 
-/* Frees a replay when it is collected. */
 static int free_replay(lua_State *L)
 {
     struct request_replay *r = lua_touserdata(L, 1);
@@ -287,7 +284,6 @@ static int replay_policy(lua_State *L)
     return 4;
 }
 
-/* Appends a stored value to the list on top of the Lua stack. */
 static bool append_value(void *arg, const struct kv *kv)
 {
     lua_State *L = arg;
@@ -362,7 +358,6 @@ static int new_trace(lua_State *L)
     const struct line_trace_options o = { .builtins = lua_toboolean(L, 2),
                                           .stop = (uint64_t)luaL_optinteger(L, 3, 0),
                                           .query = optional_span(L, 4) };
-    /* The result is a userdata that holds a pointer to the trace. */
     struct line_trace **box = lua_newuserdatauv(L, sizeof(struct line_trace *), 1);
     *box = NULL;
     luaL_setmetatable(L, TRACE_TYPE);
@@ -372,7 +367,6 @@ static int new_trace(lua_State *L)
     return *box != NULL ? 1 : luaL_error(L, "out of memory");
 }
 
-/* Stops tracing when a trace is closed or collected. */
 static int free_trace(lua_State *L)
 {
     struct line_trace **box = lua_touserdata(L, 1);
@@ -395,7 +389,6 @@ static int trace_finish(lua_State *L)
     return 1;
 }
 
-/* Registers the replay and trace classes, and pushes the library's table of functions. */
 void replay_lib_open(lua_State *L)
 {
     static const luaL_Reg replay_methods[] = { { "next", replay_next },

@@ -35,8 +35,6 @@ struct request_log {
     struct buf scratch;
 };
 
-/* Decodes a recorded request's arguments into `out`. Returns their number, or 0 if they are
- * malformed. */
 size_t recorded_arguments(const struct recorded_request *r, struct span out[RECORDED_ARGUMENTS_MAX])
 {
     struct reader in;
@@ -53,8 +51,6 @@ size_t recorded_arguments(const struct recorded_request *r, struct span out[RECO
 
 /* ---- Rejections ---- */
 
-/* Compares rejections for sorting: first by their position in the log, then by time, and then by
- * the order in which they were recorded. */
 static int compare_rejections(const void *a, const void *b)
 {
     const struct rejection_record *x = a, *y = b;
@@ -71,7 +67,6 @@ static int compare_rejections(const void *a, const void *b)
     return x->argv.data < y->argv.data ? -1 : x->argv.data > y->argv.data;
 }
 
-/* Decodes and sorts the recorded rejections. Returns false if memory runs out. */
 static bool read_rejections(struct request_log *log)
 {
     struct reader r;
@@ -137,7 +132,7 @@ static void yield_rejection(struct request_log *log, const struct rejection_reco
  * the log, sets `log->index` to UINT64_MAX. */
 static int read_entry(struct request_log *log, struct error *e)
 {
-    log->position = 0; /* Start at the entry's first transaction. */
+    log->position = 0;
     while (reader_left(&log->entries) > 0) {
         log->index = reader_varint(&log->entries);
         struct span bytes = reader_bytes(&log->entries);
@@ -229,7 +224,6 @@ static int apply_effects(struct request_log *log, struct error *e)
     return rc;
 }
 
-/* Undoes and discards the store's open transaction group, if there is one. */
 static void cancel_group(struct request_log *log)
 {
     if (log->group != NO_GROUP && log->o.store != NULL) {
@@ -240,7 +234,6 @@ static void cancel_group(struct request_log *log)
 
 /* ---- The iterator ---- */
 
-/* Creates an iterator over the recorded requests. Returns NULL if memory runs out. */
 struct request_log *request_log_open(const struct request_log_options *o)
 {
     struct request_log *log = mem_zalloc(sizeof *log);
@@ -256,8 +249,6 @@ struct request_log *request_log_open(const struct request_log_options *o)
     return log;
 }
 
-/* Sets `out` to the next recorded request, and advances the store to the state that the request
- * saw. Returns false at the end or after an error. */
 bool request_log_next(struct request_log *log, struct recorded_request *out, struct error *e)
 {
     /* A rejected request has no log entry, so the store's index and time may have been advanced
@@ -290,7 +281,6 @@ bool request_log_next(struct request_log *log, struct recorded_request *out, str
     return false;
 }
 
-/* Undoes the store's open transaction group, if any, and frees the iterator. `log` may be NULL. */
 void request_log_close(struct request_log *log)
 {
     if (log != NULL) {

@@ -45,10 +45,11 @@ struct request_log;
 /* Creates an iterator, or returns NULL if memory runs out. The store and the data must outlive the
  * iterator. */
 struct request_log *request_log_open(const struct request_log_options *o);
-/* Stores the next request in `out` and returns true. The caller may evaluate the request, but must
- * undo the resulting changes to the store. Returns false after the last request. Also returns
- * false, with ERR_CORRUPT in `e`, if the log does not match the state. When the function returns
- * false, the store has no open transaction group. */
+/* Stores the next request in `out`, advances the store to the state that the request saw, and
+ * returns true. The caller may evaluate the request, but must undo the resulting changes to the
+ * store. Returns false after the last request. Also returns false, with ERR_CORRUPT in `e`, if the
+ * log does not match the state. When the function returns false, the store has no open transaction
+ * group. */
 bool request_log_next(struct request_log *log, struct recorded_request *out, struct error *e);
 /* Undoes the store's open transaction group, if there is one, and frees the iterator, which may be
  * NULL. */

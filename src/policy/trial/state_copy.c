@@ -6,7 +6,6 @@
 
 #define EXPIRE_BATCH 256
 
-/* Creates the command registry and the policy VM of `c`. Returns 0 or an error code. */
 int state_copy_open(struct state_copy *c, const struct policy_options *o, struct error *e)
 {
     c->registry = registry_new();
@@ -14,7 +13,6 @@ int state_copy_open(struct state_copy *c, const struct policy_options *o, struct
                                : error_set(e, ERR_NOMEM, "out of memory");
 }
 
-/* Frees everything that `c` owns, including its store. */
 void state_copy_close(struct state_copy *c)
 {
     call_free(&c->call);
@@ -25,7 +23,6 @@ void state_copy_close(struct state_copy *c)
     store_free(c->store);
 }
 
-/* Loads the newest policy and plugins from the copied store, unless they are already loaded. */
 int state_copy_load_policy(struct state_copy *c, struct error *e)
 {
     struct policy_record newest;
@@ -52,7 +49,7 @@ struct description {
 /* Appends the old and new status of the seats that were just listed, such as "booked -> free". */
 static void put_statuses(const struct description *d)
 {
-    if (d->from >= 0) { /* `from` is negative if no seat has been listed yet. */
+    if (d->from >= 0) {
         buf_printf(d->out, "%s -> %s", seat_status_name(d->from), seat_status_name(d->to));
     }
 }
@@ -75,7 +72,7 @@ static void put_change(void *arg, const struct change *change)
     /* The statuses differ from those of the current group, so finish it and start a new one. */
     if (d->from != change->from || d->to != change->to) {
         put_statuses(d);
-        buf_put_str(d->out, d->from >= 0 ? ", " : ""); /* `from` is -1 before the first group. */
+        buf_put_str(d->out, d->from >= 0 ? ", " : "");
         d->from = change->from;
         d->to = change->to;
     }
@@ -89,7 +86,6 @@ static void put_change(void *arg, const struct change *change)
 
 /* ---- Running a command ---- */
 
-/* The callback for policy_expire(). Always returns true, so that all due holds expire. */
 static bool keep_expiring(void *arg, const char *command, struct span effects)
 {
     (void)arg, (void)command, (void)effects;
@@ -177,8 +173,6 @@ static void run_write(struct state_copy *c, const struct policy_user *user, uint
     store_group_commit(c->store);
 }
 
-/* Runs a command on a private copy of the state, and stores the outcome in c->response. Any overdue
- * holds are expired before the command runs. */
 void state_copy_run(struct state_copy *c, const struct span *argv, size_t argc,
                     const struct policy_user *user, uint64_t now_ms)
 {

@@ -22,7 +22,8 @@ int state_copy_open(struct state_copy *c, const struct policy_options *o, struct
 /* Loads the newest policy and plugins from the copied state, unless they are already loaded.
  * Returns 0, or an error code with details in `e`. */
 int state_copy_load_policy(struct state_copy *c, struct error *e);
-/* Expires the holds that are due, runs a transaction command, and stores its outcome in `c`. */
+/* Expires the holds that are due, runs a transaction command, and stores its outcome in
+ * c->response. */
 void state_copy_run(struct state_copy *c, const struct span *argv, size_t argc,
                     const struct policy_user *user, uint64_t now_ms);
 /* Frees everything that the copy of the state owns. `c` may also be all zero, or only partly

@@ -48,13 +48,35 @@ extern const luaL_Reg tx_read_methods[], tx_write_methods[], tx_order_methods[],
     tx_attempt_methods[], tx_codes_methods[], tx_field_methods[];
 extern const luaL_Reg tx_job_methods[];
 extern const luaL_Reg tx_ledger_methods[], tx_copy_methods[];
+/* Implements tx:chart_put(id, layout), which creates a seating chart. `layout` is either {rows =
+ * {...}, areas = {...}}, or {encoded = TEXT} with a prebuilt chart in base64. */
 int tx_chart_put(lua_State *L);
+/* Implements tx:event_rechart(event, chart), which replaces an event's seating chart and returns
+ * {kept=, moved=, renamed=, lost=}. If an occupied seat has no match in the new chart, the seat is
+ * listed in `lost` and nothing changes. Returns nil if any node runs a version of Usher that is too
+ * old to support this change. */
 int tx_event_rechart(lua_State *L);
+/* tx:chart_remove(id) deletes a chart. */
 int tx_chart_remove(lua_State *L);
+/* tx:chart_plan(id) returns {rows=, areas=}, or nothing if the chart does not exist. */
 int tx_chart_plan(lua_State *L);
+/* Implements tx:events_by_start(options), which returns a list of events sorted by start time. It
+ * omits the events that the user may not see, and those that end at or before the time in the
+ * option `ends_after`. */
 int tx_events_by_start(lua_State *L);
+/* Implements tx:swap. A hook or the ledger may reject the swap after it was applied. All effects
+ * are then undone, even if the script catches the error. */
 int tx_swap(lua_State *L);
+/* Implements tx:give, which transfers an order to another customer. If an error is raised, all
+ * state changes made by the method are undone. */
 int tx_give(lua_State *L);
+/* tx:judge{verb=, customer=, seats=, leaves=, order=, metadata=, event=, hold=, price=, count=,
+ * trace=, rules=} evaluates a hypothetical request without applying it. It returns true, or nil and
+ * the rejection. The verb "take" stands for a new order, which is a hold if the option `hold` is
+ * given and a booking otherwise. The verb "wait" (joining a waiting list) needs `count` instead of
+ * `seats`. With `price = true`, three more values are returned: the total, the tickets' subtotal
+ * and the charges. With `rules = false`, the rules are skipped. With `trace = true`, the rules'
+ * results appear in a dry run's trace. */
 int tx_judge(lua_State *L);
 
 #endif

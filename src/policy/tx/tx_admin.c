@@ -61,7 +61,6 @@ static void read_event(lua_State *L, int index, struct effect *f, const char *wh
     }
 }
 
-/* Raises NOTFOUND if the active policy has no ruleset with this name. */
 static void check_ruleset(lua_State *L, struct span name)
 {
     const struct loaded_policy *a = &vm_of(L)->active;
@@ -112,7 +111,6 @@ static int tx_event_set(lua_State *L)
     return 1;
 }
 
-/* Implements tx:event_remove(event). */
 static int tx_event_remove(lua_State *L)
 {
     object_check_tx(L);
@@ -142,8 +140,6 @@ static int tx_order_drop(lua_State *L)
     return 0;
 }
 
-/* Increments the counter that `arg` points to. Returns true, so that the iteration over the orders
- * continues. */
 static bool count_one(void *arg, const struct order *o)
 {
     (void)o;

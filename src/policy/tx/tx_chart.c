@@ -27,7 +27,6 @@ struct chart_box {
     struct buf encoded;
 };
 
-/* The __gc metamethod of the userdata that owns a chart builder. */
 static int box_gc(lua_State *L)
 {
     struct chart_box *box = lua_touserdata(L, 1);
@@ -82,7 +81,6 @@ static struct span text_field(lua_State *L, const char *name)
     return s;
 }
 
-/* Returns a number field of the table on top of the stack, or 0 if it is absent. */
 static float number_field(lua_State *L, const char *name)
 {
     lua_getfield(L, -1, name);
@@ -91,7 +89,6 @@ static float number_field(lua_State *L, const char *name)
     return (float)v;
 }
 
-/* Returns `flag` if the field `name` of the table on top of the stack is true, and 0 otherwise. */
 static uint8_t flag_field(lua_State *L, const char *name, int flag)
 {
     lua_getfield(L, -1, name);
@@ -169,7 +166,6 @@ static void add_numbered(lua_State *L, struct chart_box *box, uint32_t row, stru
     error_clear(&e);
     memset(&seat, 0, sizeof(seat));
     if (count < 1 || count > CHART_SEATS_MAX) {
-        /* The message quotes at most 64 bytes of the name. */
         vm_rejectf(L, ERR_BADARG, "chart: row %.*s: the number of seats must be between 1 and %d",
                    (int)(name.len < 64 ? name.len : 64), name.data, CHART_SEATS_MAX);
     }
@@ -233,7 +229,6 @@ static void add_row(lua_State *L, struct chart_box *box, int sections, int table
     }
     int seats = lua_gettop(L);
     lua_Integer n = (lua_Integer)lua_rawlen(L, seats);
-    /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(L, (uint64_t)n * INSTRUCTIONS_PER_LISTED_SEAT);
     for (lua_Integer i = 1; i <= n; i++) {
         lua_rawgeti(L, seats, i);
@@ -243,7 +238,6 @@ static void add_row(lua_State *L, struct chart_box *box, int sections, int table
     lua_pop(L, 1);
 }
 
-/* Adds the standing area that the table on top of the stack describes to the chart. */
 static void add_area(lua_State *L, struct chart_box *box)
 {
     struct error e;
@@ -264,7 +258,6 @@ static void add_area(lua_State *L, struct chart_box *box)
 /* Decodes a prebuilt chart in base64, as `usher plan import` sends it. The store validates it. */
 static struct span decode_chart(lua_State *L, struct chart_box *box, struct span text)
 {
-    /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(L, text.len / BASE64_BYTES_PER_INSTRUCTION);
     if (!base64_read(&box->encoded, text)) {
         vm_rejectf(L, ERR_BADARG, "chart: \"encoded\" is not valid base64");
@@ -272,8 +265,6 @@ static struct span decode_chart(lua_State *L, struct chart_box *box, struct span
     return buf_span(&box->encoded);
 }
 
-/* Implements tx:chart_put(id, layout), which creates a seating chart. `layout` is either
- * {rows = {...}, areas = {...}}, or {encoded = TEXT} with a prebuilt chart in base64. */
 int tx_chart_put(lua_State *L)
 {
     object_check_tx(L);
@@ -296,7 +287,6 @@ int tx_chart_put(lua_State *L)
     }
     lua_newtable(L); /* At SLOT_SECTIONS: the sections seen so far. */
     lua_newtable(L); /* At SLOT_TABLES: the seating tables seen so far. */
-    /* Add the rows, and then the areas. The list being read is at stack index SLOT_LIST. */
     if (lua_getfield(L, SLOT_LAYOUT, "rows") == LUA_TTABLE) {
         for (lua_Integer i = 1; lua_rawgeti(L, SLOT_LIST, i) != LUA_TNIL; i++) {
             add_row(L, box, SLOT_SECTIONS, SLOT_TABLES);

@@ -267,7 +267,6 @@ static struct job_queue check_queue(lua_State *L, bool allow_groups)
     return q;
 }
 
-/* Returns the job state that the string at stack index `index` names, or raises an error. */
 static enum job_state check_state(lua_State *L, int index)
 {
     static const char *const names[] = { "waiting", "failing", "dead", NULL };

@@ -65,19 +65,16 @@ static void push_policy(lua_State *L)
     if (lua_getfield(L, -1, "rules") == LUA_TTABLE) {
         int rules = lua_gettop(L);
         for (lua_Integer i = 1; lua_rawgeti(L, rules, i) == LUA_TTABLE; i++) {
-            /* In Lua terms: names[i] = rules[i].name. */
             lua_getfield(L, -1, "name");
             lua_rawseti(L, names, i);
             lua_pop(L, 1);
         }
     }
-    /* Pop everything above the list of names, and store that list in the result's field `rules`. */
     lua_settop(L, names);
     lua_json_mark_list(L);
     lua_setfield(L, -2, "rules");
 }
 
-/* Pushes the value of a field of `tx`. Returns false if there is no such field. */
 static bool push_field(lua_State *L, int field)
 {
     struct policy *p = vm_of(L);
@@ -108,7 +105,6 @@ static int tx_index(lua_State *L)
     return 1;
 }
 
-/* Creates the `tx` object with its methods. `more` lists the methods that the engine implements. */
 void tx_open(lua_State *L, const luaL_Reg *more)
 {
     static const luaL_Reg search_methods[] = {

@@ -5,7 +5,6 @@
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 
-/* Sets a field of the table on top of the stack, unless `text` is empty. */
 static void set_text(lua_State *L, const char *name, struct span text)
 {
     if (text.len > 0) {
@@ -14,8 +13,6 @@ static void set_text(lua_State *L, const char *name, struct span text)
     }
 }
 
-/* Sets a field of the table on top of the stack to true if `on` is true, and leaves it out
- * otherwise. */
 static void set_flag(lua_State *L, const char *name, bool on)
 {
     if (on) {
@@ -48,7 +45,6 @@ static void push_seat(lua_State *L, const struct chart *c, uint32_t number)
     set_flag(L, "aisle_after", seat.flags & CHART_AISLE_AFTER);
 }
 
-/* tx:chart_plan(id) returns {rows=, areas=}, or nothing if the chart does not exist. */
 int tx_chart_plan(lua_State *L)
 {
     object_check_tx(L);
@@ -56,16 +52,15 @@ int tx_chart_plan(lua_State *L)
     if (c == NULL) {
         return 0;
     }
-    /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(L, (uint64_t)chart_seats(c) * 10);
-    lua_createtable(L, 0, 2);                  /* The result. */
-    lua_createtable(L, (int)chart_rows(c), 0); /* Its list `rows`. */
+    lua_createtable(L, 0, 2);
+    lua_createtable(L, (int)chart_rows(c), 0);
     for (uint32_t r = 0; r < chart_rows(c); r++) {
         struct chart_row row = chart_row(c, r);
         lua_createtable(L, 0, 3);
         set_text(L, "name", row.name);
         set_text(L, "section", chart_section_name(c, row.section));
-        lua_createtable(L, (int)row.count, 0); /* The row's list `seats`. */
+        lua_createtable(L, (int)row.count, 0);
         for (uint32_t i = 0; i < row.count; i++) {
             push_seat(L, c, row.first + i);
             lua_rawseti(L, -2, (lua_Integer)i + 1);
@@ -74,7 +69,7 @@ int tx_chart_plan(lua_State *L)
         lua_rawseti(L, -2, (lua_Integer)r + 1);
     }
     lua_setfield(L, -2, "rows");
-    lua_createtable(L, (int)chart_areas(c), 0); /* The result's list `areas`. */
+    lua_createtable(L, (int)chart_areas(c), 0);
     for (uint32_t a = 0; a < chart_areas(c); a++) {
         struct chart_area area = chart_area(c, a);
         lua_createtable(L, 0, 3);

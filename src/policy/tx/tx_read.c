@@ -130,7 +130,7 @@ static int tx_tickets(lua_State *L)
 static int tx_random(lua_State *L)
 {
     object_check_tx(L);
-    lua_remove(L, 1); /* Remove `tx`, so that only the arguments for math.random remain. */
+    lua_remove(L, 1);
     return sandbox_random(L);
 }
 
@@ -244,7 +244,6 @@ static int tx_orders(lua_State *L)
     store_orders(vm_store(L), &filter, collect_order, &c);
     push_collected(L, &c, object_push_order);
     lua_Integer n = (lua_Integer)lua_rawlen(L, -1);
-    /* Count each order as 4 instructions of the script's budget. */
     sandbox_charge(L, (uint64_t)n * 4);
     if (n <= limit) {
         return 1;
@@ -270,9 +269,9 @@ static int next_order(lua_State *L)
         lua_pushvalue(L, lua_upvalueindex(FILTER));
         (void)lua_rawgeti(L, lua_upvalueindex(PAGE), at - 1); /* The page's last order. */
         vm_push_span(L, order_id(object_order(L, -1)));
-        lua_setfield(L, -3, "after"); /* Sets filter.after to that order's ID. */
+        lua_setfield(L, -3, "after");
         lua_pop(L, 1);
-        lua_call(L, 2, 1); /* Pushes the next page. */
+        lua_call(L, 2, 1);
         lua_copy(L, -1, lua_upvalueindex(PAGE));
         at = 1;
         (void)lua_rawgeti(L, -1, at);
@@ -287,7 +286,7 @@ static int next_order(lua_State *L)
  * without a limit. */
 static int tx_each_order(lua_State *L)
 {
-    enum { TX = 1, FILTER, FILTER_COPY }; /* Stack indexes. */
+    enum { TX = 1, FILTER, FILTER_COPY };
     object_check_tx(L);
     luaL_checktype(L, FILTER, LUA_TTABLE);
     lua_settop(L, FILTER);
@@ -301,12 +300,10 @@ static int tx_each_order(lua_State *L)
     lua_pushinteger(L, EACH_PAGE);
     lua_setfield(L, FILTER_COPY, "limit");
     lua_replace(L, FILTER);
-    /* Read the first page with tx:orders(filter). */
     lua_pushcfunction(L, tx_orders);
     lua_pushvalue(L, TX);
     lua_pushvalue(L, FILTER);
     lua_call(L, 2, 1);
-    /* The iterator's four upvalues are tx, the filter, the page and the position 0. */
     lua_pushinteger(L, 0);
     lua_pushcclosure(L, next_order, 4);
     return 1;

@@ -50,7 +50,6 @@ static uint64_t printed_key(const struct chart *c, uint32_t seat)
     return hash64_seed(label.data + digits_start, label.len - digits_start, key);
 }
 
-/* Orders seats by the hash of their section, row and number, for qsort(). */
 static int compare_printed(const void *a, const void *b)
 {
     uint64_t x = ((const struct printed *)a)->key, y = ((const struct printed *)b)->key;
@@ -91,7 +90,6 @@ static struct span alias_of(const struct chart *c, uint32_t seat)
     return s.alias;
 }
 
-/* Returns true if any seat of the chart has an alias, which is a second name besides its label. */
 static bool has_aliases(const struct chart *c)
 {
     for (uint32_t i = 0; i < chart_seats(c); i++) {
@@ -230,10 +228,6 @@ static uint32_t push_changes(lua_State *L, const struct event *ev, const struct 
     return lost;
 }
 
-/* Implements tx:event_rechart(event, chart), which replaces an event's seating chart and returns
- * {kept=, moved=, renamed=, lost=}. If an occupied seat has no match in the new chart, the seat is
- * listed in `lost` and nothing changes. Returns nil if any node runs a version of Usher that is too
- * old to support this change. */
 int tx_event_rechart(lua_State *L)
 {
     object_check_tx(L);
@@ -247,11 +241,10 @@ int tx_event_rechart(lua_State *L)
     if (to == NULL) {
         return vm_rejectf(L, ERR_NOTFOUND, "there is no chart '%.*s'", SPAN_ARG(f.id2));
     }
-    /* Count one instruction per seat of both charts toward the script's instruction budget. */
     sandbox_charge(L, (uint64_t)chart_seats(ev->chart) + chart_seats(to));
     const uint32_t *mapping = push_seat_mapping(L, ev->chart, to);
     uint32_t count = chart_seats(ev->chart);
-    uint32_t lost = push_changes(L, ev, to, mapping); /* Pushes the result table. */
+    uint32_t lost = push_changes(L, ev, to, mapping);
     if (lost == 0) {
         luaL_Buffer encoded;
         object_charts_track(L, ev);
@@ -271,12 +264,11 @@ int tx_event_rechart(lua_State *L)
         luaL_pushresultsize(&encoded, (size_t)(p - bytes));
         f.text = vm_to_span(L, -1);
         do_effect(L, &f);
-        lua_pop(L, 2); /* Pop the event's ID and the encoded mapping. */
+        lua_pop(L, 2);
     }
     return 1;
 }
 
-/* tx:chart_remove(id) deletes a chart. */
 int tx_chart_remove(lua_State *L)
 {
     object_check_tx(L);

@@ -80,7 +80,6 @@ static const struct schedule_entry *current_schedule(lua_State *L, size_t *count
     return (const struct schedule_entry *)(const void *)entries->data;
 }
 
-/* Returns how many entries of the sorted array `all` come before `bound`. */
 static size_t count_before(const struct schedule_entry *all, size_t count,
                            const struct schedule_entry *bound)
 {
@@ -96,7 +95,6 @@ static size_t count_before(const struct schedule_entry *all, size_t count,
     return low;
 }
 
-/* Reads the options of tx:events_by_start from the table at stack index 2. */
 static struct schedule_query read_query(lua_State *L)
 {
     enum { OPTION_FROM, OPTION_AFTER, OPTION_ENDS_AFTER, OPTION_LIMIT, OPTION_BACKWARDS };
@@ -133,9 +131,6 @@ static struct schedule_query read_query(lua_State *L)
     return q;
 }
 
-/* Implements tx:events_by_start(options), which returns a list of events sorted by start time. It
- * omits the events that the user may not see, and those that end at or before the time in the
- * option `ends_after`. */
 int tx_events_by_start(lua_State *L)
 {
     object_check_tx(L);
@@ -159,7 +154,6 @@ int tx_events_by_start(lua_State *L)
             lua_rawseti(L, -2, ++listed);
         }
     }
-    /* Count an estimated 4 instructions per listed event toward the script's instruction budget. */
     sandbox_charge(L, (uint64_t)listed * 4);
     return 1;
 }

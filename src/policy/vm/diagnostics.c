@@ -13,7 +13,6 @@
 #define PRINTED_BYTES_MAX (64 * 1024)
 #define FRAMES_MAX        16
 
-/* Decides whether to collect printed text, tracebacks and rule costs for the next call. */
 void diagnostics_begin(struct policy *p)
 {
     struct diagnostics *d = &p->diagnostics;
@@ -21,7 +20,6 @@ void diagnostics_begin(struct policy *p)
      * SAMPLE_INTERVAL real write requests is measured for the metrics. */
     d->in_response = p->dry_run && p->user != NULL && p->user->access >= ACCESS_OPERATOR;
     d->is_sample = !p->dry_run && !p->read_only && d->requests++ % SAMPLE_INTERVAL == 0;
-    /* Count Lua instructions exactly if the response, the metrics or a profiler needs the count. */
     p->sb.counts_exactly = d->in_response || d->is_sample || p->sb.on_count != NULL;
     buf_clear(&d->printed);
     buf_clear(&d->traceback);
@@ -46,7 +44,6 @@ static struct rule_total *total_of(struct diagnostics *d, const struct rule_cost
     return total;
 }
 
-/* Stops collecting diagnostics. If the call was sampled, adds its rules' costs to the metrics. */
 void diagnostics_end(struct policy *p)
 {
     struct diagnostics *d = &p->diagnostics;
@@ -59,7 +56,6 @@ void diagnostics_end(struct policy *p)
     d->in_response = d->is_sample = p->sb.counts_exactly = false;
 }
 
-/* Frees the buffers for the policy's printed output and its traceback. */
 void diagnostics_free(struct policy *p)
 {
     buf_free(&p->diagnostics.printed);
@@ -68,9 +64,6 @@ void diagnostics_free(struct policy *p)
 
 /* ---- Printed text and tracebacks ---- */
 
-/* Handles one line that a policy prints. In a test without the debugger, the line goes to standard
- * output. In a dry run or in the debugger, the line is appended to the buffer `printed`, which is
- * limited to about PRINTED_BYTES_MAX bytes. */
 void diagnostics_print(struct policy *p, struct span line)
 {
     struct diagnostics *d = &p->diagnostics;
@@ -87,7 +80,6 @@ void diagnostics_print(struct policy *p, struct span line)
     buf_put_u8(&d->printed, '\n');
 }
 
-/* A Lua message handler that records an error's traceback, and returns the error unchanged. */
 int diagnostics_on_error(lua_State *L)
 {
     struct diagnostics *d = &vm_of(L)->diagnostics;
@@ -112,7 +104,6 @@ int diagnostics_on_error(lua_State *L)
     return 1;
 }
 
-/* Works like lua_pcall(), but records an error's traceback if diagnostics are being collected. */
 int diagnostics_pcall(lua_State *L, int args, int results)
 {
     if (!diagnostics_wanted(vm_of(L)) || !lua_checkstack(L, 1)) {
@@ -151,8 +142,6 @@ static void put_lines(struct buf *out, const char *key, const struct buf *lines)
     buf_put_u8(out, ']');
 }
 
-/* Appends up to two JSON members to the response of a dry run. "printed" lists the lines that the
- * policy printed, and "costs" lists how many Lua instructions each rule used. */
 void diagnostics_put(const struct policy *p, struct buf *out)
 {
     const struct rule_costs *costs = &p->rule_state.costs;
@@ -192,7 +181,6 @@ static void add_to_hint(struct error *e, const char *label, struct span lines)
             return;
         }
         len += (size_t)snprintf(e->hint + len, sizeof e->hint - len, "%s", gap);
-        /* Copy the line, with control characters replaced by spaces. */
         for (size_t i = 0; i < line.len; i++) {
             e->hint[len++] = (char)((unsigned char)line.data[i] < ' ' ? ' ' : line.data[i]);
         }
@@ -200,9 +188,6 @@ static void add_to_hint(struct error *e, const char *label, struct span lines)
     }
 }
 
-/* Adds diagnostics to a failed response. An internal error gets its traceback as a field, if one
- * was collected. In an operator's dry run, the traceback and the policy's printed text are also
- * added to the error's hint. */
 void diagnostics_explain(const struct policy *p, struct policy_response *out)
 {
     const struct diagnostics *d = &p->diagnostics;
@@ -236,7 +221,6 @@ static const char *label_of(const struct rule_total *total, char label[LABEL_BYT
     return label;
 }
 
-/* Appends the Prometheus metrics about the cost of each rule. */
 void policy_metrics(const struct policy *p, struct buf *out)
 {
     const struct diagnostics *d = &p->diagnostics;

@@ -19,7 +19,9 @@ static inline bool diagnostics_wanted(const struct policy *p)
 {
     return p->diagnostics.in_response || p->diagnostics.in_spec || p->diagnostics.is_traced;
 }
-/* Records one line of text that a policy has printed with `print`. */
+/* Records one line of text that a policy has printed with `print`. In a test without the debugger,
+ * the line goes to standard output. In a dry run or in the debugger, the line is appended to the
+ * buffer `printed`, which is limited to about PRINTED_BYTES_MAX bytes. */
 void diagnostics_print(struct policy *p, struct span line);
 
 /* A Lua message handler that records the traceback of an error and returns the error unchanged. */
@@ -28,7 +30,9 @@ int diagnostics_on_error(lua_State *L);
  * are being collected. */
 int diagnostics_pcall(lua_State *L, int args, int results);
 
-/* Appends the JSON members `printed` and `costs` of a dry run, unless they are empty. */
+/* Appends the JSON members `printed` and `costs` of a dry run, unless they are empty. "printed"
+ * lists the lines that the policy printed, and "costs" lists how many Lua instructions each rule
+ * used. */
 void diagnostics_put(const struct policy *p, struct buf *out);
 /* Adds the JSON member `traceback` to a failed response. In a dry run, it also appends the
  * traceback and the printed text to the error's hint text, as far as they fit. The reason is that

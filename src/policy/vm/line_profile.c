@@ -35,7 +35,6 @@ static struct line_count *find_line(struct line_profile *profile, const lua_Debu
         hash = hash * 31 + (unsigned char)*c;
     }
     struct line_count *slot = &profile->slots[hash % SLOTS];
-    /* Probe linearly until the line or an empty slot is found. */
     while (slot->line != 0 &&
            (slot->line != frame->currentline || strcmp(slot->file, frame->short_src) != 0)) {
         slot = &profile->slots[++hash % SLOTS];
@@ -83,7 +82,6 @@ static void on_count(lua_State *L, void *arg)
     }
 }
 
-/* Starts counting the instructions of each source line. Returns NULL if memory runs out. */
 struct line_profile *line_profile_start(struct policy *p)
 {
     struct line_profile *profile = mem_zalloc(sizeof *profile);
@@ -113,7 +111,6 @@ static void put_line(const struct line_count *count, struct buf *json)
     buf_put_u8(json, '}');
 }
 
-/* Appends the JSON member "lines", with the number of instructions for each source line. */
 void line_profile_put(const struct line_profile *profile, struct buf *json)
 {
     json_put_key(json, "lines");

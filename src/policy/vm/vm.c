@@ -6,7 +6,6 @@
 #include "policy/vm/vm.h"
 #include "policy/vm/vm_values.h"
 
-/* Returns the store. Raises an error if no command is running. */
 struct store *vm_store(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -17,15 +16,12 @@ struct store *vm_store(lua_State *L)
     return p->store;
 }
 
-/* Returns whether the Lua file `name` is part of the engine or a built-in command. */
 bool vm_is_engine_file(const char *name)
 {
     return strncmp(name, "engine/", strlen("engine/")) == 0 ||
            strncmp(name, "commands/", strlen("commands/")) == 0;
 }
 
-/* Writes a random ID for a new order to `out`. Takes one of the IDs that were generated in advance,
- * or generates a new ID if none is left. */
 void vm_new_order_id(struct policy *p, char out[ORDER_ID_BYTES])
 {
     if (p->pregenerated.count > 0) {
@@ -35,8 +31,6 @@ void vm_new_order_id(struct policy *p, char out[ORDER_ID_BYTES])
     }
 }
 
-/* Returns the source location to report when a policy runs out of memory. This is the last location
- * at which the sandbox saw high memory use, or "policy.lua" if it recorded none. */
 const char *vm_out_of_memory_location(lua_State *L)
 {
     const char *at = sandbox_of(L)->high_memory_at;
@@ -48,8 +42,6 @@ const char *vm_out_of_memory_location(lua_State *L)
 const char *const rule_verbs[VERBS] = { "take", "confirm", "reseat", "extend",
                                         "wait", "split",   "give",   "join" };
 
-/* Returns the policy's ruleset with this name, or NULL. An empty name selects the default
- * ruleset. */
 const struct ruleset *ruleset_find(const struct loaded_policy *policy, struct span name)
 {
     if (name.len == 0) {
@@ -63,8 +55,6 @@ const struct ruleset *ruleset_find(const struct loaded_policy *policy, struct sp
     return NULL;
 }
 
-/* Returns the event's ruleset in the active policy. Raises CONFLICT if the policy does not define
- * it. */
 const struct ruleset *ruleset_of(lua_State *L, const struct event *ev)
 {
     const struct loaded_policy *policy = &vm_of(L)->active;

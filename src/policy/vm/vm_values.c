@@ -10,7 +10,6 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
-/* Pushes require(module)[name]. [-0, +1] */
 void vm_push_builtin_function(lua_State *L, const char *module, const char *name)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, sandbox_of(L)->globals);
@@ -18,13 +17,10 @@ void vm_push_builtin_function(lua_State *L, const char *module, const char *name
     lua_pushstring(L, module);
     lua_call(L, 1, 1);
     lua_getfield(L, -1, name);
-    /* Keep only the function: drop the globals table and the module. */
     lua_replace(L, -3);
     lua_pop(L, 1);
 }
 
-/* Raises a Lua error for a bug in a script, with the location of the innermost Lua function. Never
- * returns. */
 int vm_script_error(lua_State *L, const char *fmt, ...)
 {
     char text[ERROR_MESSAGE_BYTES], where[SANDBOX_WHERE_BYTES];
@@ -37,8 +33,6 @@ int vm_script_error(lua_State *L, const char *fmt, ...)
     return lua_error(L);
 }
 
-/* Writes to `where` the "FILE:LINE" at which the Lua function at `index` is defined. If the
- * function has no such line, as with a C function, writes "a built-in function". */
 void vm_where_defined(lua_State *L, int index, char where[SANDBOX_WHERE_BYTES])
 {
     lua_Debug at;
@@ -51,13 +45,11 @@ void vm_where_defined(lua_State *L, int index, char where[SANDBOX_WHERE_BYTES])
     }
 }
 
-/* Pushes a span as a Lua string. [-0, +1] */
 void vm_push_span(lua_State *L, struct span s)
 {
     lua_pushlstring(L, s.data != NULL ? s.data : "", s.len);
 }
 
-/* Returns the string at stack index `index`. A number is converted to a string in place. */
 struct span vm_to_span(lua_State *L, int index)
 {
     size_t len;
@@ -65,8 +57,6 @@ struct span vm_to_span(lua_State *L, int index)
     return span_make(s, len);
 }
 
-/* Returns the string at stack index `index`. If the value has another type, raises an error, in
- * which `what` is used as the value's name. */
 struct span vm_check_span(lua_State *L, int index, const char *what)
 {
     if (lua_type(L, index) != LUA_TSTRING) {
@@ -75,7 +65,6 @@ struct span vm_check_span(lua_State *L, int index, const char *what)
     return vm_to_span(L, index);
 }
 
-/* Raises an error unless the value at `index` has the Lua type `type`. `what` names the value. */
 void vm_check_type(lua_State *L, int index, int type, const char *what)
 {
     if (lua_type(L, index) != type) {
@@ -84,8 +73,6 @@ void vm_check_type(lua_State *L, int index, int type, const char *what)
     }
 }
 
-/* Returns the integer at stack index `index`. If the value is not an integer, raises an error, in
- * which `what` is used as the value's name. */
 lua_Integer vm_check_integer(lua_State *L, int index, const char *what)
 {
     int is_integer = 0;
@@ -96,8 +83,6 @@ lua_Integer vm_check_integer(lua_State *L, int index, const char *what)
     return n;
 }
 
-/* Returns the duration at `index` in milliseconds, or raises an error that names the value as
- * `what`. */
 uint64_t vm_check_duration(lua_State *L, int index, const char *what)
 {
     uint64_t ms = 0;
@@ -110,8 +95,6 @@ uint64_t vm_check_duration(lua_State *L, int index, const char *what)
     return ms;
 }
 
-/* Returns the string at stack index `index`. Rejects the request if the string is too long, or is
- * neither empty nor valid JSON. Error messages call the value `what`. */
 struct span vm_check_json(lua_State *L, int index, const char *what)
 {
     struct span text = vm_check_span(L, index, what);
@@ -128,9 +111,6 @@ struct span vm_check_json(lua_State *L, int index, const char *what)
     return text;
 }
 
-/* Advances to the next field of the Lua table at stack index `table`, like lua_next(). Returns the
- * position of the field's name in the NULL-terminated list `names`, or -1 after the last field.
- * Raises an error for a name that is not in the list. Error messages call the table `what`. */
 int vm_fields_next(lua_State *L, int table, const char *const *names, const char *what)
 {
     if (!lua_next(L, table)) {
@@ -155,7 +135,6 @@ int vm_fields_next(lua_State *L, int table, const char *const *names, const char
 
 /* ---- Rejections ------------------------------------------------------------------------------ */
 
-/* Pushes an error as a table with its code, message and hint. */
 static void push_rejection(lua_State *L, const struct error *e)
 {
     lua_createtable(L, 0, 4);
@@ -169,15 +148,12 @@ static void push_rejection(lua_State *L, const struct error *e)
     }
 }
 
-/* Rejects the request by raising `e` as a Lua error. It does not return. */
 int vm_reject(lua_State *L, const struct error *e)
 {
     push_rejection(L, e);
     return lua_error(L);
 }
 
-/* Rejects the request by raising `e` as a Lua error. The error table also gets the field `seat`,
- * the label of the seat that caused the rejection. Never returns. */
 int vm_reject_seat(lua_State *L, const struct error *e, struct span seat)
 {
     push_rejection(L, e);
@@ -186,7 +162,6 @@ int vm_reject_seat(lua_State *L, const struct error *e, struct span seat)
     return lua_error(L);
 }
 
-/* Rejects the request with an error code and a formatted message. It does not return. */
 int vm_rejectf(lua_State *L, int code, const char *fmt, ...)
 {
     struct error e;

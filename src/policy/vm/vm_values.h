@@ -16,8 +16,13 @@ void vm_push_span(lua_State *L, struct span s); /* [-0, +1] */
 /* Returns the string at `index`, converting a number in place. Does not raise. */
 struct span vm_to_span(lua_State *L, int index);
 
+/* Returns the string at stack index `index`. If the value has another type, raises an error, in
+ * which `what` is used as the value's name. */
 struct span vm_check_span(lua_State *L, int index, const char *what);
+/* Raises an error unless the value at `index` has the Lua type `type`. `what` names the value. */
 void vm_check_type(lua_State *L, int index, int type, const char *what);
+/* Returns the integer at stack index `index`. If the value is not an integer, raises an error, in
+ * which `what` is used as the value's name. */
 lua_Integer vm_check_integer(lua_State *L, int index, const char *what);
 /* Returns a duration in milliseconds. The value may be an integer or a string such as "15m". */
 uint64_t vm_check_duration(lua_State *L, int index, const char *what);
@@ -39,7 +44,8 @@ int vm_fields_next(lua_State *L, int table, const char *const *names, const char
  * innermost Lua function even if C functions lie in between. Never returns. */
 int vm_script_error(lua_State *L, const char *fmt, ...) __attribute__((cold, format(printf, 2, 3)));
 /* Writes to `where` the location of the definition of the function at `index`, such as
- * "policy.lua:5". [-0, +0] */
+ * "policy.lua:5". If the function has no such line, as with a C function, writes "a built-in
+ * function". [-0, +0] */
 void vm_where_defined(lua_State *L, int index, char where[SANDBOX_WHERE_BYTES]);
 /* Pushes a function of a compiled-in module, and loads the module if necessary. [-0, +1] */
 void vm_push_builtin_function(lua_State *L, const char *module, const char *name);

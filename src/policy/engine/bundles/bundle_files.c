@@ -79,7 +79,6 @@ static int read_bytes(const char *path, struct buf *out, struct error *e)
     return rc;
 }
 
-/* Reads the file at `path`, and adds it to the list under `name`. */
 static int add_file(struct files *f, const char *path, const char *name, struct error *e)
 {
     if (f->count == POLICY_FILES_MAX) {
@@ -106,7 +105,6 @@ static int add_file(struct files *f, const char *path, const char *name, struct 
 
 /* ---- Reading a folder ------------------------------------------------------------------------ */
 
-/* A scandir() filter that skips hidden files and test files (*_spec.lua). */
 static int is_bundle_entry(const struct dirent *d)
 {
     return d->d_name[0] != '.' && !ends_with(d->d_name, "_spec.lua");
@@ -155,7 +153,6 @@ static int add_folder(struct files *f, const char *prefix, int depth, struct err
     return code;
 }
 
-/* Reads all files of a policy folder, which must contain policy.lua. */
 static int read_folder(struct files *f, struct error *e)
 {
     int code = add_folder(f, "", 0, e);
@@ -219,7 +216,6 @@ static int add_module(struct files *f, const char *module, size_t len, struct er
     return 0;
 }
 
-/* Adds the modules that the Lua source `text` names in its `require` calls. */
 static int add_required(struct files *f, struct span text, struct error *e)
 {
     int code = 0;
@@ -311,8 +307,6 @@ static bool read_compiled_in(const char *path, struct buf *bundle)
     return !bundle->failed;
 }
 
-/* Reads a policy from a file, a folder or a compiled-in example, and serializes it into
- * `bundle`. */
 int policy_files_read(const char *path, struct buf *bundle, struct error *e)
 {
     struct stat s;
@@ -339,8 +333,6 @@ int policy_files_read(const char *path, struct buf *bundle, struct error *e)
     return code;
 }
 
-/* Reads into `bundle` the modules in a script's folder that the script loads with `require`,
- * directly or indirectly. `path` is the script's file name, and `text` is its source code. */
 int script_modules_read(const char *path, struct span text, struct buf *bundle, struct error *e)
 {
     const char *slash = strrchr(path, '/');
@@ -362,8 +354,6 @@ int script_modules_read(const char *path, struct span text, struct buf *bundle, 
     return code;
 }
 
-/* Reads the plugin in the folder `path`, which must contain plugin.lua, into `bundle`. Returns 0 or
- * an error code. */
 int plugin_files_read(const char *path, struct buf *bundle, struct error *e)
 {
     struct files f = { .kind = "plugin", .path = path, .root = path };

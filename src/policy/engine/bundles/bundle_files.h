@@ -9,15 +9,17 @@
 /* Reads the policy at `path` into `bundle`. If `path` is a folder, it must contain policy.lua, and
  * all .lua files below it except *_spec.lua are read. If `path` is a file, it is stored as
  * policy.lua, together with the modules in the same folder that it requires. The same files produce
- * the same bytes on every machine. A BADARG error names the path and the problem. */
+ * the same bytes on every machine. A BADARG error names the path and the problem. `path` may also
+ * name a compiled-in example. */
 int policy_files_read(const char *path, struct buf *bundle, struct error *e);
 /* Reads the plugin in the folder `path` into `bundle`. This includes every file in the subfolder
- * page/, and every .lua file that is not named *_spec.lua. Errors are as for
- * policy_files_read(). */
+ * page/, and every .lua file that is not named *_spec.lua. Errors are as for policy_files_read().
+ * The folder must contain plugin.lua. */
 int plugin_files_read(const char *path, struct buf *bundle, struct error *e);
 /* Reads into `bundle` the modules that a script loads with `require` from its own folder. `path`
  * and `text` are the script's path and source code. `bundle` stays empty if there are no such
- * modules. Errors are as for policy_files_read(). */
+ * modules. Errors are as for policy_files_read(). Modules that are required indirectly are
+ * included. */
 int script_modules_read(const char *path, struct span text, struct buf *bundle, struct error *e);
 
 #endif

@@ -66,7 +66,6 @@ static void check_line(struct span file, size_t line_number, struct span line,
         if (line.data[at] == '-' && at + 1 < line.len && line.data[at + 1] == '-') {
             return; /* The rest of the line is a Lua comment. */
         }
-        /* Look for the setting's name as a whole word, followed by `= NUMBER`. */
         if (memcmp(line.data + at, setting->name, len) != 0 ||
             (at > 0 && is_name_char(line.data[at - 1])) || !read_number(line, at + len, &value)) {
             continue;
@@ -83,8 +82,6 @@ static void check_line(struct span file, size_t line_number, struct span line,
     }
 }
 
-/* Calls `cb` for each line of a policy's files that sets a duration in what is probably the wrong
- * unit. */
 void duration_hints(struct span bundle, duration_hint_cb *cb, void *arg)
 {
     struct reader r;

@@ -12,7 +12,6 @@
 #include "policy/rules/rules.h"
 #include "policy/vm/vm_values.h"
 
-/* Rejects the request unless every node runs a version that supports plugins. */
 static void check_feature_level(lua_State *L)
 {
     uint32_t level = store_feature_level(vm_store(L));

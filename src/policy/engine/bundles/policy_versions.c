@@ -246,8 +246,6 @@ static int tx_policy_default(lua_State *L)
     return 1;
 }
 
-/* Serializes the Lua table {file name = text} at index `files`, and pushes and returns the
- * string. */
 struct span bundle_push(lua_State *L, int files)
 {
     struct policy *p = vm_of(L);
@@ -305,7 +303,6 @@ static void reject_missing_ruleset(lua_State *L, struct span event)
     vm_reject(L, &e);
 }
 
-/* Adds an entry to the replicated record of the policy history. */
 static void write_history(lua_State *L, const struct history_entry *h)
 {
     struct policy *p = vm_of(L);

@@ -75,8 +75,6 @@ static int print_line(lua_State *L)
     return 0;
 }
 
-/* Implements the Lua function where(f), which returns the location of the definition of the
- * function f, such as "policy.lua:5". */
 int builtins_where(lua_State *L)
 {
     char where[SANDBOX_WHERE_BYTES];
@@ -86,10 +84,8 @@ int builtins_where(lua_State *L)
     return 1;
 }
 
-/* Copies the `guest` declaration (what shop guests may do) from a built-in command to a policy's
- * copy of that command. Does nothing if the copy has its own declaration, or if the built-in
- * command was introduced after Usher 0.2.0. `copy` is the stack index of the copy. `originals` is
- * the stack index of a table that maps names to built-in commands. */
+/* Does nothing if the copy has its own declaration, or if the built-in command was introduced after
+ * Usher 0.2.0. */
 void builtins_inherit_guest(lua_State *L, int copy, int originals)
 {
     int top = lua_gettop(L);
@@ -129,12 +125,10 @@ static void inherit_declarations(lua_State *L, int to, const struct embed_file *
     }
     lua_call(L, 0, 1);
     command_table_add(L, originals, file->name, COMMAND_LIST_DEPTH);
-    /* The stack indexes of a command's name, the original command and its override in the loop. */
     int name = originals + 1, original = originals + 2, override = originals + 3;
     for (lua_pushnil(L); lua_next(L, originals) != 0; lua_settop(L, name)) {
         lua_pushvalue(L, name);
         if (lua_rawget(L, to) == LUA_TTABLE && lua_getfield(L, override, "since") == LUA_TNIL) {
-            /* Copy the field `since` from the original command to the command that overrides it. */
             lua_getfield(L, original, "since");
             lua_setfield(L, override, "since");
         }
@@ -145,7 +139,6 @@ static void inherit_declarations(lua_State *L, int to, const struct embed_file *
     lua_pop(L, 1);
 }
 
-/* Runs every compiled-in commands/NAME.lua and stores the commands that they return. */
 static void open_commands(lua_State *L)
 {
     lua_newtable(L);
@@ -167,7 +160,6 @@ static void open_commands(lua_State *L)
     engine_of(vm_of(L))->builtin_commands = luaL_ref(L, LUA_REGISTRYINDEX);
 }
 
-/* Defines the globals `policy`, `rule`, `deny` and `command`. */
 static void open_constructors(lua_State *L)
 {
     static const char *const names[] = { "policy", "rule", "deny", NULL };
@@ -184,7 +176,6 @@ static void open_constructors(lua_State *L)
     sandbox_set_global(L, "command");
 }
 
-/* Loads the engine's Lua modules and the built-in commands into a new policy VM. */
 void builtins_open(lua_State *L)
 {
     lua_pushcfunction(L, print_line);

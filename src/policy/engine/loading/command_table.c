@@ -9,8 +9,6 @@
 #include "policy/objects/object.h"
 #include "policy/vm/vm_values.h"
 
-/* Pushes the Lua table of the command `name`, and leaves temporary values below it. It searches the
- * policy first, then the plugins, and then the built-in commands. */
 void command_table_push(lua_State *L, const char *name)
 {
     struct policy *p = vm_of(L);
@@ -36,12 +34,10 @@ void command_table_push(lua_State *L, const char *name)
     }
 }
 
-/* Returns true if the policy does not define the command `name`, and no lua_dir is set whose files
- * could override the built-in command. */
 bool command_is_unmodified(lua_State *L, const char *name)
 {
     struct policy *p = vm_of(L);
-    bool own = false; /* Whether the policy has its own command with this name. */
+    bool own = false;
     if (p->active.any_command) {
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->active.commands);
         own = lua_getfield(L, -1, name) != LUA_TNIL;
@@ -62,8 +58,6 @@ static void add_command(lua_State *L, int to, const char *from)
     lua_rawset(L, to);
 }
 
-/* Pops a command or a nested list of commands, and adds them by name to the table at index `to`.
- * `from` names their source in error messages, and `depth` limits the nesting. */
 void command_table_add(lua_State *L, int to, const char *from, int depth)
 {
     if (depth == 0 || lua_type(L, -1) != LUA_TTABLE) {
@@ -111,8 +105,6 @@ static bool push_completion(lua_State *L, int list, const char *name)
     return false;
 }
 
-/* tx:completion(command, argument) returns the tab-completion function complete(tx, prefix) of a
- * command's argument or option, or nothing. Raises NOPERM if the user may not run the command. */
 int tx_completion(lua_State *L)
 {
     object_check_tx(L);

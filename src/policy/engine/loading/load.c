@@ -12,7 +12,6 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/chunks.h"
 
-/* Returns a heap copy of `name`. Raises an error if memory runs out. */
 static char *copy_name(lua_State *L, struct span name)
 {
     char *copy = mem_strndup(name.data, name.len);
@@ -46,7 +45,6 @@ static int ref_function_field(lua_State *L, const char *name)
     return luaL_ref(L, LUA_REGISTRYINDEX);
 }
 
-/* Sets the flags in `out` that say which kinds of rules the Lua list at index `list` contains. */
 void load_rule_flags(lua_State *L, int list, struct rule_flags *out)
 {
     for (lua_Integer i = 1; lua_rawgeti(L, list, i) == LUA_TTABLE; i++) {
@@ -60,7 +58,7 @@ void load_rule_flags(lua_State *L, int list, struct rule_flags *out)
             out->verbs[v] = out->verbs[v] || lua_toboolean(L, -1);
             lua_pop(L, 1);
         }
-        lua_pop(L, 1); /* Pop the table `on`. The rule is on top again. */
+        lua_pop(L, 1);
         lua_getfield(L, -1, "seat");
         out->seat = out->seat || lua_isfunction(L, -1);
         lua_getfield(L, -2, "overbook"); /* The rule is now at -2, below the value of `seat`. */
@@ -70,7 +68,6 @@ void load_rule_flags(lua_State *L, int list, struct rule_flags *out)
     lua_pop(L, 1); /* Pop the value that ended the loop. */
 }
 
-/* Records in `set` what kinds of rules the ruleset at index `table` has. */
 static void read_rules(lua_State *L, int table, struct ruleset *set)
 {
     if (lua_getfield(L, table, "rules") != LUA_TTABLE) {
@@ -148,7 +145,6 @@ static void read_rulesets(lua_State *L, int policy, struct loaded_policy *out)
         luaL_error(L, "out of memory while loading the policy");
         return; /* Unreachable. */
     }
-    /* Each call of read_ruleset() pops the ruleset's table from the stack. */
     lua_pushvalue(L, policy);
     read_ruleset(L, &out->sets[out->sets_count++], span_of(""));
     if (n > 0) {
@@ -163,7 +159,6 @@ static void read_rulesets(lua_State *L, int policy, struct loaded_policy *out)
     lua_settop(L, named - 1);
 }
 
-/* Builds a table of the policy's commands by name, and stores a reference to it in `out`. */
 static void read_commands(lua_State *L, int policy, struct loaded_policy *out)
 {
     lua_newtable(L);
@@ -176,14 +171,12 @@ static void read_commands(lua_State *L, int policy, struct loaded_policy *out)
         }
     }
     lua_settop(L, commands);
-    /* Check whether the table has any entry. */
     lua_pushnil(L);
     out->any_command = lua_next(L, commands) != 0;
     lua_settop(L, commands);
     out->commands = luaL_ref(L, LUA_REGISTRYINDEX);
 }
 
-/* Fills `out` from the policy table at index `policy`. */
 static void read_policy(lua_State *L, int policy, struct loaded_policy *out)
 {
     lua_getfield(L, policy, "name");
@@ -193,7 +186,6 @@ static void read_policy(lua_State *L, int policy, struct loaded_policy *out)
     read_commands(L, policy, out);
 }
 
-/* Frees what a loaded policy owns, and leaves the struct empty. */
 void load_free(struct policy *p, struct loaded_policy *loaded)
 {
     lua_State *L = p->sb.L;
@@ -218,8 +210,6 @@ void load_free(struct policy *p, struct loaded_policy *loaded)
 
 /* ---- Bundles ---- */
 
-/* Pushes a table {file name = text} with the files of a policy bundle. Raises an error if the
- * bundle is damaged. */
 void bundle_push_files(lua_State *L, struct span bundle)
 {
     struct reader r;
@@ -281,13 +271,10 @@ static void run_bundle(lua_State *L, struct span bundle)
     lua_call(L, 2, 1);
 }
 
-/* Runs a policy bundle and fills `out` from the policy table that it returns. A bundle whose data
- * is NULL stands for the default policy. [-0, +0] */
 void load_bundle(lua_State *L, struct span bundle, struct loaded_policy *out)
 {
     int top = lua_gettop(L);
     if (bundle.data == NULL) {
-        /* Run the built-in default policy, and pass "policy" as its module name. */
         modules_push_builtin(L, "policy/default/policy");
         lua_pushliteral(L, "policy");
         lua_call(L, 1, 1);
@@ -306,8 +293,6 @@ void load_bundle(lua_State *L, struct span bundle, struct loaded_policy *out)
 
 /* ---- Command definitions --------------------------------------------------------------------- */
 
-/* Converts the policy's Lua command declarations to C definitions in `out`. `commands` is the
- * registry reference of their table. Raises a Lua error for an invalid declaration. */
 void load_defs(lua_State *L, int commands, struct load_defs *out)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, commands);
@@ -341,15 +326,12 @@ void load_defs(lua_State *L, int commands, struct load_defs *out)
 
 void policy_bundle_begin(struct buf *out) { buf_clear(out); }
 
-/* Appends a file's name and text to a bundle, which is the encoded list of a policy's files. */
 void policy_bundle_add(struct buf *out, struct span name, struct span text)
 {
     buf_put_span(out, name);
     buf_put_span(out, text);
 }
 
-/* Reads the next file of a policy bundle. Returns 0, or -1 at the end or if the bundle is
- * malformed. */
 int policy_bundle_next(struct reader *r, struct span *name, struct span *text)
 {
     if (r->failed || reader_left(r) == 0) {

@@ -13,12 +13,13 @@
 /* Compiles and runs a bundle and fills `out`, which must be empty. A bundle with NULL data means
  * the default policy. The caller must free `out` even if this raises an error. [-0, +0] */
 void load_bundle(lua_State *L, struct span bundle, struct loaded_policy *out);
-/* Pushes the bundle's files as the table {file name = text}. [-0, +1] */
+/* Pushes the bundle's files as the table {file name = text}. Raises an error if the bundle is
+ * damaged. [-0, +1] */
 void bundle_push_files(lua_State *L, struct span bundle);
 /* Sets the flags in `out` that say which kinds of rules occur in the Lua list at stack index
  * `list`. [-0, +0] */
 void load_rule_flags(lua_State *L, int list, struct rule_flags *out);
-/* Frees a loaded policy. Does not raise. */
+/* Frees a loaded policy. Does not raise. Leaves the struct empty. */
 void load_free(struct policy *p, struct loaded_policy *a);
 
 /* The command definitions that load_defs() collects. */
@@ -28,7 +29,8 @@ struct load_defs {
     size_t count;
 };
 /* Appends to `out` the definitions of all commands in a Lua table. `commands` is the registry
- * reference of that table. The caller owns the definitions, even after an error. [-0, +0] */
+ * reference of that table. The caller owns the definitions, even after an error. Raises a Lua error
+ * for an invalid declaration. [-0, +0] */
 void load_defs(lua_State *L, int commands, struct load_defs *out);
 
 /* ---- Compiled-in Lua code (builtins.c) ------------------------------------------------------- */
@@ -54,7 +56,8 @@ void plugins_open(lua_State *L);
 /* Pushes the function `name` of engine/plugin_runner.lua. [-0, +1] */
 void plugins_push_function(lua_State *L, const char *name);
 /* Loads the enabled plugins of `s` into p->plugins, replacing the previous ones. It fails only if
- * memory runs out or the store is damaged. Do not call it from inside engine_run(). */
+ * memory runs out or the store is damaged. Do not call it from inside engine_run(). A plugin that
+ * fails to load is replaced with a placeholder and does not cause an error here. */
 int plugins_load(struct policy *p, const struct store *s, struct error *e);
 /* Appends the definitions of the loaded plugins' commands to `out`. [-0, +0] */
 void plugins_load_defs(lua_State *L, struct load_defs *out);
@@ -69,7 +72,7 @@ void modules_push_require(lua_State *L);
 /* Loads the module `name` with the Lua global `require`, and pushes the module. [-0, +1] */
 void modules_require(lua_State *L, const char *name);
 /* Compiles a built-in Lua file, or its override in lua_dir, and pushes the chunk. `name` is a path
- * without ".lua". [-0, +1] */
+ * without ".lua". Raises an error if the file does not exist or does not compile. [-0, +1] */
 void modules_push_builtin(lua_State *L, const char *name);
 
 /* ---- Commands (command_table.c) -------------------------------------------------------------- */
@@ -78,8 +81,8 @@ void modules_push_builtin(lua_State *L, const char *name);
  * commands take precedence over those of plugins, and both over the built-in ones. */
 
 /* Pushes some temporary values, and then the table that defines the command `name`. Raises NOTFOUND
- * if there is no such command. The table is writable, so never pass it to a script.
- * [-0, +2 to 6] */
+ * if there is no such command. The table is writable, so never pass it to a script. It searches the
+ * policy first, then the plugins, and then the built-in commands. [-0, +2 to 6] */
 void command_table_push(lua_State *L, const char *name);
 /* Returns true if the built-in command `name` is certainly not overridden: the policy does not
  * define it, and no directory of replacement Lua files (`lua_dir`) is configured. [-0, +0] */
@@ -90,7 +93,7 @@ bool command_is_unmodified(lua_State *L, const char *name);
 void command_table_add(lua_State *L, int to, const char *from, int depth);
 
 /* tx:completion(command, argument) returns the tab-completion function of a command's argument, or
- * nil. */
+ * nil. Raises NOPERM if the user may not run the command. */
 int tx_completion(lua_State *L);
 
 #endif

@@ -53,9 +53,6 @@ static bool read_override(struct policy *p, const char *name, struct buf *out)
     return read_file(folder, name, out) || (former != NULL && read_file(folder, former, out));
 }
 
-/* Compiles the built-in Lua file `name` and pushes the resulting function. If the override folder
- * (`lua_dir`) has a file with that name, compiles that file instead. Raises an error if the file
- * does not exist or does not compile. */
 void modules_push_builtin(lua_State *L, const char *name)
 {
     struct buf text = BUF_INIT;
@@ -144,14 +141,14 @@ static int require(lua_State *L)
      * names load the same instance. */
     lua_pushstring(L, embed_present_name(path));
     lua_pushvalue(L, KEY);
-    int found = lua_rawget(L, LOADED); /* Push LOADED[KEY]. */
+    int found = lua_rawget(L, LOADED);
     if (found == LUA_TLIGHTUSERDATA) {
         return luaL_error(L, "module '%s' requires itself", name.data);
     }
     if (found != LUA_TNIL) {
-        return 1; /* Return the cached module. */
+        return 1;
     }
-    lua_pop(L, 1); /* Pop the nil. */
+    lua_pop(L, 1);
     check_module(L, name.data, embed_present_name(path));
     modules_push_builtin(L, embed_present_name(path)); /* Push CHUNK. */
     /* Make this same `require` function available to the module's code. */
@@ -161,7 +158,6 @@ static int require(lua_State *L)
     lua_pushvalue(L, KEY);
     lua_pushlightuserdata(L, NULL);
     lua_rawset(L, LOADED);
-    /* Call CHUNK(NAME). */
     lua_pushvalue(L, NAME);
     if (lua_pcall(L, 1, 1, 0) != LUA_OK) {
         /* Remove the placeholder from the cache, and raise the module's error again. */
@@ -174,14 +170,12 @@ static int require(lua_State *L)
         lua_pushboolean(L, 1);
         lua_replace(L, -2);
     }
-    /* Cache the module's result, and return it. */
     lua_pushvalue(L, KEY);
     lua_pushvalue(L, -2);
     lua_rawset(L, LOADED);
     return 1;
 }
 
-/* Pushes a new `require` function for the built-in modules, with its own module cache. */
 void modules_push_require(lua_State *L)
 {
     /* The cache starts with the modules that are written in C. */
@@ -197,28 +191,24 @@ void modules_push_require(lua_State *L)
     lua_setfield(L, -2, "secret");
     lua_pop(L, 1);
     lua_setfield(L, cache, "engine/codecs");
-    /* Create the function, with the cache as its upvalue. */
     lua_pushvalue(L, cache);
     lua_pushcclosure(L, require, 1);
-    /* Store the function in the cache, and leave only the function on the stack. */
     lua_pushvalue(L, -1);
     lua_rawseti(L, cache, CACHE_REQUIRE_KEY);
     lua_remove(L, cache);
 }
 
-/* Creates a `require` function for the built-in modules, and stores it as a Lua global. */
 void modules_open(lua_State *L)
 {
     modules_push_require(L);
     sandbox_set_global(L, "require");
 }
 
-/* Loads the module `name` with the Lua global `require`, and pushes the module. */
 void modules_require(lua_State *L, const char *name)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->sb.globals);
     lua_getfield(L, -1, "require");
-    lua_remove(L, -2); /* Drop the table of globals. */
+    lua_remove(L, -2);
     lua_pushstring(L, name);
     lua_call(L, 1, 1);
 }

@@ -21,10 +21,10 @@
 
 /* The upvalues of a call_guarded() closure, in the order of the arguments of guard(). */
 enum {
-    UPVALUE_FUNCTION = 1, /* The plugin's function. */
-    UPVALUE_TX,           /* The plugin's `tx` object, whose `id` is the plugin's name. */
-    UPVALUE_DESCRIPTION,  /* A description of the function, such as "hook booked". */
-    UPVALUE_IS_HOOK,      /* Whether the function is a hook. */
+    UPVALUE_FUNCTION = 1,
+    UPVALUE_TX,          /* The plugin's `tx` object, whose `id` is the plugin's name. */
+    UPVALUE_DESCRIPTION, /* A description of the function, such as "hook booked". */
+    UPVALUE_IS_HOOK,     /* Whether the function is a hook. */
     UPVALUE_COUNT = UPVALUE_IS_HOOK
 };
 
@@ -182,7 +182,6 @@ static const struct command_def *find_builtin(lua_State *L, const char *name)
     return def != NULL && def->since != NULL && def->plugin == NULL ? def : NULL;
 }
 
-/* is_builtin(name) returns whether a built-in command has this name. */
 static int native_is_builtin(lua_State *L)
 {
     lua_pushboolean(L, find_builtin(L, luaL_checkstring(L, 1)) != NULL);
@@ -243,9 +242,6 @@ static int native_check_command(lua_State *L)
     return 0;
 }
 
-/* Sets the field `native` of the module engine/plugin_runner.lua. The field is a table with the C
- * functions that the module needs, the library `chunks` for compiling a plugin's files, and the
- * policy's `tx` object. */
 void plugins_open(lua_State *L)
 {
     static const luaL_Reg functions[] = {
@@ -271,7 +267,6 @@ void plugins_open(lua_State *L)
     lua_pop(L, 1);
 }
 
-/* Pushes the function `name` of lua/engine/plugin_runner.lua. [-0, +1] */
 void plugins_push_function(lua_State *L, const char *name)
 {
     modules_require(L, "engine.plugin_runner");
@@ -290,7 +285,6 @@ struct plugins_loading {
     struct error error;  /* The reason why the current plugin failed to load. */
 };
 
-/* Returns the state of the running plugins_load() call. */
 static struct plugins_loading *loading_of(lua_State *L)
 {
     return engine_of(vm_of(L))->plugins_loading;
@@ -336,8 +330,8 @@ static int replace_current(lua_State *L)
     plugins_push_function(L, "replace_broken");
     lua_pushinteger(L, loading_of(L)->current);
     lua_pushstring(L, loading_of(L)->error.message);
-    lua_call(L, 2, 1);             /* Returns the plugin's name. */
-    if (plugins->broken[0] == 0) { /* No plugin's name has been recorded yet. */
+    lua_call(L, 2, 1); /* Returns the plugin's name. */
+    if (plugins->broken[0] == 0) {
         (void)snprintf(plugins->broken, sizeof plugins->broken, "%s", lua_tostring(L, -1));
         plugins->load_error = loading_of(L)->error;
     }
@@ -353,7 +347,7 @@ static int finish_loading(lua_State *L)
     enum { HOOKS_INDEX = 1, RULES_INDEX, COMMANDS_INDEX, PRICE_INDEX };
     lua_call(L, 0, 4);
     bool has_price = lua_isfunction(L, -1);
-    plugins->price = luaL_ref(L, LUA_REGISTRYINDEX); /* Pops the price function. */
+    plugins->price = luaL_ref(L, LUA_REGISTRYINDEX);
     plugins->has_price = has_price;
     for (int h = 0; h < HOOKS; h++) {
         if (lua_getfield(L, HOOKS_INDEX, hook_names[h]) == LUA_TTABLE) {
@@ -364,11 +358,10 @@ static int finish_loading(lua_State *L)
         lua_settop(L, COMMANDS_INDEX); /* Pops the field if it was not a table. */
     }
     load_rule_flags(L, RULES_INDEX, &plugins->rules);
-    plugins->commands = luaL_ref(L, LUA_REGISTRYINDEX); /* Pops the commands. */
+    plugins->commands = luaL_ref(L, LUA_REGISTRYINDEX);
     return 0;
 }
 
-/* Releases the VM's references to the loaded plugins, and resets p->plugins. */
 static void unload(struct policy *p)
 {
     struct loaded_plugins *plugins = &p->plugins;
@@ -384,8 +377,6 @@ static void unload(struct policy *p)
     *plugins = (struct loaded_plugins){ .commands = LUA_NOREF };
 }
 
-/* Unloads all plugins and loads the enabled ones from the store. A plugin that fails to load is
- * replaced with a placeholder and does not cause an error here. */
 int plugins_load(struct policy *p, const struct store *s, struct error *e)
 {
     struct policy_engine *engine = engine_of(p);
@@ -405,7 +396,6 @@ int plugins_load(struct policy *p, const struct store *s, struct error *e)
     return rc;
 }
 
-/* Appends the definitions of the plugins' commands to `out`, each with the name of its plugin. */
 void plugins_load_defs(lua_State *L, struct load_defs *out)
 {
     int commands = vm_of(L)->plugins.commands;
@@ -425,7 +415,7 @@ void plugins_load_defs(lua_State *L, struct load_defs *out)
         if (out->def[i]->plugin == NULL) {
             luaL_error(L, "out of memory while loading the plugins");
         }
-        lua_pop(L, 3); /* Pop the command's table, `run` and `tx`. */
+        lua_pop(L, 3);
     }
     lua_pop(L, 1);
 }

@@ -7,7 +7,6 @@
 
 #define FULL_RATE 100000 /* The rate that means 100%. */
 
-/* Returns how many of the tickets in `places` the charge `c` applies to. */
 uint32_t charge_tickets(const struct charge *c, const struct place *places, uint32_t count)
 {
     uint32_t n = 0;
@@ -51,8 +50,6 @@ static int64_t included_rate(const struct charges *c, uint32_t i)
     return rate;
 }
 
-/* Computes each charge (fee, tax or discount) for the tickets in `places`, and stores the amounts
- * in `out`. Returns the sum that the charges add to the price. */
 int64_t charges_amounts(const struct charges *c, const struct place *places, uint32_t count,
                         int64_t out[ORDER_CHARGES_MAX])
 {
@@ -72,7 +69,6 @@ int64_t charges_amounts(const struct charges *c, const struct place *places, uin
             base = base < 0 ? 0 : base; /* Older releases could leave negative prices. */
             percent_base = base;
         }
-        /* If `same_base` is set, reuse the subtotal that the previous charge was computed from. */
         percent_base = charge->same_base ? percent_base : base;
         uint32_t tickets = charge_tickets(charge, places, count);
         /* A fixed charge is multiplied by the number of tickets if `per_ticket` is set. Otherwise
@@ -106,7 +102,6 @@ enum charge_flag {
     SPLIT_OFF = 32
 };
 
-/* Appends an order's charges to `out` in their stored encoding. */
 void charges_put(struct buf *out, const struct charges *c)
 {
     struct order_row row;
@@ -124,7 +119,6 @@ void charges_put(struct buf *out, const struct charges *c)
     }
 }
 
-/* Decodes the charges (fees, taxes and discounts) that are stored in an order into `out`. */
 void charges_of_order(const struct store *s, const struct order *o, struct charges *out)
 {
     struct span rows = store_order_field(s, o, ORDER_CHARGES);
@@ -160,10 +154,6 @@ static bool have_same_text(const struct charge *a, const struct charge *b)
     return span_eq(span_make(a->text, a->text_len), span_make(b->text, b->text_len));
 }
 
-/* Prevents charging a fixed per-order fee again for an order that was split off another order.
- * `stored` has the charges saved in the order, and `computed` has newly computed ones. If a stored
- * charge has the flag `split_off`, the computed charge with the same text gets that flag too, and a
- * price of 0. */
 void charges_keep_split_off(struct charges *computed, const struct charges *stored)
 {
     for (uint32_t i = 0; i < computed->count; i++) {
@@ -211,9 +201,6 @@ static void insert_charge(struct charges *stored, const struct charges *source, 
     stored->count++;
 }
 
-/* Updates `stored`, the charges of an order, after the order's seats have changed. `previous` and
- * `after` are the charges that the policy computes for the old and the new seats. The change from
- * `previous` to `after` is applied to `stored`. Returns whether `stored` changed. */
 bool charges_apply_difference(struct charges *stored, const struct charges *previous,
                               const struct charges *after)
 {

@@ -60,7 +60,6 @@ static void push_ticket_rows(lua_State *L, enum order_field tag, struct span val
     lua_json_mark_list(L);
 }
 
-/* Pushes one of an order's optional fields as a Lua value. */
 void field_push(lua_State *L, const struct order *o, enum order_field tag)
 {
     struct span value = store_order_field(vm_store(L), o, tag);

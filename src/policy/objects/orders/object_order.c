@@ -7,14 +7,12 @@
 #include "policy/vm/vm_values.h"
 #include "store/ledger/ledger.h"
 
-/* Sets the field `name` of the table on top of the stack to an integer. */
 static void set_integer(lua_State *L, const char *name, int64_t value)
 {
     lua_pushinteger(L, value);
     lua_setfield(L, -2, name);
 }
 
-/* Pushes one line of an order's price breakdown as a table. */
 static void push_line(lua_State *L, const struct order_line *line)
 {
     struct store *s = vm_store(L);
@@ -59,7 +57,6 @@ static void push_lines(lua_State *L, const struct order *order)
     }
 }
 
-/* Pushes `text` and returns true. If `text` is empty, pushes nothing and returns false. */
 static bool push_text(lua_State *L, struct span text)
 {
     if (text.len == 0) {
@@ -69,7 +66,6 @@ static bool push_text(lua_State *L, struct span text)
     return true;
 }
 
-/* Pushes the time `ms` and returns true. If `ms` is 0, pushes nothing and returns false. */
 static bool push_ms(lua_State *L, uint64_t ms)
 {
     if (ms == 0) {
@@ -79,8 +75,7 @@ static bool push_ms(lua_State *L, uint64_t ms)
     return true;
 }
 
-/* Pushes a field of the Lua object for an order. Returns false if the field is unknown or has no
- * value. Only `id` can be read after the order has been dropped from the store. */
+/* Only `id` can be read after the order has been dropped from the store. */
 bool order_field(lua_State *L, const struct object *o, int field)
 {
     struct store *s = vm_store(L);

@@ -4,8 +4,6 @@
 #include "policy/objects/places.h"
 #include "store/order_fields.h"
 
-/* Returns the event ID, seat label, category and currency for o->places[i], whose event has been
- * removed. These strings were saved in the order when the event was removed. */
 struct place_names removed_place_names(const struct store *s, const struct order *o, uint32_t i)
 {
     /* Prefer the stored order if it has the same `places_count` as `o`. `o` might be a copy made
@@ -25,7 +23,6 @@ struct place_names removed_place_names(const struct store *s, const struct order
                                  row.text[REMOVED_CATEGORY], row.text[REMOVED_CURRENCY] };
 }
 
-/* Returns true if two price lines have the same event, category, ticket type and unit price. */
 static bool same_line(const struct order_line *a, const struct order_line *b)
 {
     return a->event == b->event && a->type == b->type && a->each == b->each &&
@@ -113,7 +110,6 @@ static struct span find_event_id(const struct store *s, const struct order_lines
     return ev != NULL ? ev->id : SPAN_EMPTY;
 }
 
-/* Breaks an order's price down into lines, as on a receipt. */
 void order_lines(const struct store *s, const struct order *o, struct order_lines *out)
 {
     int64_t unexplained = o->price;
@@ -160,8 +156,6 @@ void order_lines(const struct store *s, const struct order *o, struct order_line
     }
 }
 
-/* Returns the refund for cancelling an order: its price minus the non-refundable charges, but at
- * least 0. */
 int64_t order_refund(const struct store *s, const struct order *o)
 {
     struct charges charges;
@@ -177,8 +171,6 @@ int64_t order_refund(const struct store *s, const struct order *o)
     return o->price > non_refundable ? o->price - non_refundable : 0;
 }
 
-/* Returns the currency of the order's first event, even if that event has been removed. Returns an
- * empty span if there is none. */
 struct span order_currency(const struct store *s, const struct order *o)
 {
     if (o->places_count == 0) {

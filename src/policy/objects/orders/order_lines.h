@@ -31,7 +31,8 @@ struct order_lines {
  * becomes 0. The lines for the charges come next. If tx:amend has changed the price, a final line
  * holds the difference, so the lines always add up to the price. */
 void order_lines(const struct store *s, const struct order *o, struct order_lines *out);
-/* Returns the amount that the customer gets back if this booked order is cancelled. */
+/* Returns the amount that the customer gets back if this booked order is cancelled. That is its
+ * price minus the non-refundable charges, but at least 0. */
 int64_t order_refund(const struct store *s, const struct order *o);
 /* The event ID, seat label, category and currency of a ticket. Each is empty if it is unknown. */
 struct place_names {
@@ -41,7 +42,8 @@ struct place_names {
  * names were saved when the event was removed. They are empty if the cluster was below feature
  * level 3 at that time. */
 struct place_names removed_place_names(const struct store *s, const struct order *o, uint32_t i);
-/* Returns the currency of the order's first event, or an empty span if no currency is known. */
+/* Returns the currency of the order's first event, or an empty span if no currency is known. This
+ * works even if that event has been removed. */
 struct span order_currency(const struct store *s, const struct order *o);
 
 #endif

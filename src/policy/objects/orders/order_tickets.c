@@ -19,8 +19,7 @@ static const uint8_t *cluster_key(const struct store *s)
     return key.len == TICKET_KEY_BYTES ? (const uint8_t *)key.data : NULL;
 }
 
-/* Returns whether the order `o` can have ticket codes. That requires the cluster's ticket key, and
- * an order ID of the standard length, because the ID is part of each code. */
+/* The order's ID must have the standard length, because it is part of each code. */
 bool tickets_enabled(const struct store *s, const struct order *o)
 {
     return o->id_len == ORDER_ID_BYTES && cluster_key(s) != NULL;
@@ -56,7 +55,6 @@ static void read_ticket(const struct order *o, struct span encoded, struct ticke
     all->stored = all->stored && has_stored_id; /* Stays true only if every ticket ID is stored. */
 }
 
-/* Returns the tickets of an order, in a userdata that is left on the stack. */
 struct tickets *tickets_read(lua_State *L, const struct order *o)
 {
     const struct store *s = vm_store(L);
@@ -79,11 +77,10 @@ struct tickets *tickets_read(lua_State *L, const struct order *o)
             read_ticket(o, records[all->count], all); /* This increments all->count. */
         }
     }
-    lua_pop(L, 1); /* Drop `records`. */
+    lua_pop(L, 1);
     return all;
 }
 
-/* Sets a field of the table on top of the stack, unless `text` is empty. */
 static void set_text(lua_State *L, const char *name, struct span text)
 {
     if (text.len > 0) {
@@ -111,7 +108,6 @@ static void push_ticket(lua_State *L, const struct ticket *ticket, const char *c
     }
 }
 
-/* Pushes the list order.tickets with each ticket's code. It is empty unless the order is booked. */
 void tickets_push(lua_State *L, const struct order *o)
 {
     lua_newtable(L);
@@ -149,11 +145,10 @@ static uint32_t position_in(lua_State *L, const struct order *o, const struct ti
             break;
         }
     }
-    lua_pop(L, 1); /* Pop the userdata that tickets_read() pushed. */
+    lua_pop(L, 1);
     return position;
 }
 
-/* Stores the first key in the span that `arg` points to, and ends the listing. */
 static bool keep_first_key(void *arg, const struct kv *kv)
 {
     *(struct span *)arg = kv->key;
@@ -185,12 +180,6 @@ static const struct order *next_holder(const struct store *s, const char *issuer
     }
 }
 
-/* Implements tx:ticket(code). The results depend on `code`:
- * - A valid ticket code: the order that has the ticket, and the ticket's position in that order.
- * - The ID of a booked order that needs ticket codes for check-in: nil and "order_id".
- * - The ID of any other order: only the order.
- * - The code of a ticket that no order has any more: nil and "void".
- * - Anything else: nil and "unknown". */
 int tx_ticket(lua_State *L)
 {
     object_check_tx(L);

@@ -51,7 +51,6 @@ static void push_applied(lua_State *L)
     lua_rawgetp(L, LUA_REGISTRYINDEX, &p->code_effects.applied);
 }
 
-/* Adds `code` to the set at stack index `set` if `member` is true, and removes it otherwise. */
 static void set_member(lua_State *L, int set, struct span code, bool member)
 {
     vm_push_span(L, code);
@@ -63,9 +62,6 @@ static void set_member(lua_State *L, int set, struct span code, bool member)
     lua_rawset(L, set);
 }
 
-/* Hides some discount and presale codes from the policy, to test whether those codes make a
- * difference. The table on top of the stack is a set of codes. This function removes the hidden
- * codes from that set. */
 void code_effects_hide(lua_State *L)
 {
     struct code_effects *effects = &vm_of(L)->code_effects;
@@ -80,8 +76,6 @@ void code_effects_hide(lua_State *L)
     lua_settop(L, codes);
 }
 
-/* Implements tx:code_applied(code), which reports a discount or presale code as having had an
- * effect. */
 int tx_code_applied(lua_State *L)
 {
     object_check_tx(L);
@@ -95,7 +89,6 @@ int tx_code_applied(lua_State *L)
 
 /* ---- Trials ---------------------------------------------------------------------------------- */
 
-/* Returns the total price of a quote. */
 static int64_t quote_total(const struct quote *q)
 {
     int64_t amounts[ORDER_CHARGES_MAX];
@@ -112,7 +105,7 @@ static int64_t quote_total(const struct quote *q)
  * the request. */
 static int trial_entry(lua_State *L)
 {
-    enum { ASK_INDEX = 1, RUN_RULES_INDEX, ORDER_INDEX }; /* Stack indexes. */
+    enum { ASK_INDEX = 1, RUN_RULES_INDEX, ORDER_INDEX };
     struct ask ask = *(const struct ask *)lua_touserdata(L, ASK_INDEX);
     /* ask.order is an index into the caller's stack frame, so translate it to this frame. */
     ask.order = ask.order != 0 ? ORDER_INDEX : 0;
@@ -173,9 +166,6 @@ static int64_t run_trial(lua_State *L, const struct ask *ask, bool rules)
     return outcome;
 }
 
-/* Finds the discount and presale codes that affect the booking request, and records them as
- * applied. A code affects the request if it changes the total price. If `rules` is true, a code
- * also counts if it changes whether the rules accept the request. */
 void code_effects_find(lua_State *L, const struct ask *ask, bool rules)
 {
     const struct policy *p = vm_of(L);
@@ -281,8 +271,6 @@ static void reprice_hold(lua_State *L, struct span id, struct ask *ask, struct p
     hooks_run(L, HOOK_RESEAT, ask->order, NULL, 0);
 }
 
-/* Applies the discount codes in a `confirm` request to the price of the hold `id`. Does nothing if
- * the request has no codes, or if the order is not an unexpired hold. */
 void code_effects_confirm(lua_State *L, struct span id, struct span metadata, bool rules)
 {
     const struct policy *p = vm_of(L);
@@ -298,7 +286,7 @@ void code_effects_confirm(lua_State *L, struct span id, struct span metadata, bo
                        .after = "booked",
                        .customer = order_customer(o),
                        .metadata = metadata.len > 0 ? metadata : order_metadata(o),
-                       .order = top + 1, /* The stack index of the order pushed above. */
+                       .order = top + 1,
                        .seats = seats,
                        .gains = places_new(L, 0) };
     code_effects_find(L, &ask, rules);

@@ -8,13 +8,14 @@
 
 /* Records which discount and presale codes affect the price of the booking request `ask`. If
  * `rules` is true, also records the codes that affect the rules' decision. Call this function
- * before the request is applied. [-0, +0] */
+ * before the request is applied. A code affects the price if it changes the total. [-0, +0] */
 void code_effects_find(lua_State *L, const struct ask *ask, bool rules);
 
 /* Applies the request's discount codes to the hold `id` before it is confirmed. The price changes
  * by the difference that the codes make. If the price changes, the "reseat" hook runs, although the
  * seats stay the same. If `rules` is true, the "reseat" rules run too. `metadata` is the request's
- * metadata, and may be empty. [-0, +0] */
+ * metadata, and may be empty. Does nothing if the request has no codes, or if the order is not an
+ * unexpired hold. [-0, +0] */
 void code_effects_confirm(lua_State *L, struct span id, struct span metadata, bool rules);
 
 /* Returns which discount and presale codes are currently hidden from the policy. The field `hiding`

@@ -8,7 +8,6 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
-/* Returns the contents of `b`, or rejects the request if memory ran out while `b` was written. */
 struct span fields_built(lua_State *L, const struct buf *b)
 {
     if (b->failed) {
@@ -24,7 +23,6 @@ static struct span push_copy(lua_State *L, struct span bytes)
     return vm_to_span(L, -1);
 }
 
-/* Returns the VM's scratch buffer after emptying it. */
 static struct buf *empty_scratch(lua_State *L)
 {
     buf_clear(&vm_of(L)->scratch);
@@ -73,9 +71,6 @@ static void save_in_note(lua_State *L, struct span id, struct span patch, uint64
     lua_settop(L, top);
 }
 
-/* Copies all fields except the refunds from the order `from` to the order `to`, after a split. This
- * function handles the format of feature levels 1 and 2, which stores the fields of an order as a
- * separate JSON value (the note). */
 void notes_copy(lua_State *L, struct span from, struct span to)
 {
     char key[ORDER_NOTE_KEY_BYTES];
@@ -87,8 +82,6 @@ void notes_copy(lua_State *L, struct span from, struct span to)
     }
 }
 
-/* Deletes an order's note. The note is a JSON value in the key-value store. It holds the order's
- * fields in the old data format (before feature level 3). */
 void notes_drop(lua_State *L, struct span id)
 {
     char key[ORDER_NOTE_KEY_BYTES];
@@ -114,11 +107,6 @@ static const struct order *typed_order_of_key(lua_State *L, struct span key)
     return o != NULL && order_typed(o) ? o : NULL;
 }
 
-/* Lets tx:get read an order's fields through their legacy key. The old storage format keeps the
- * fields as JSON under that key, and the new format keeps them inside the order.
- *
- * If `key` belongs to an order in the new format, pushes the fields as a table (nil if there are
- * none) and returns true. Otherwise pushes nothing and returns false. */
 bool order_key_push(lua_State *L, struct span key)
 {
     const struct order *o = typed_order_of_key(L, key);
@@ -135,13 +123,10 @@ bool order_key_push(lua_State *L, struct span key)
     } else {
         lua_pushnil(L);
     }
-    lua_remove(L, -2); /* Remove the JSON text that push_copy() pushed. */
+    lua_remove(L, -2);
     return true;
 }
 
-/* Emulates tx:set for an order's legacy key. The legacy format stores an order's fields as JSON
- * under a separate key. If `key` is the legacy key of an order in the current format, sets that
- * order's fields from `json` and returns true. Otherwise does nothing and returns false. */
 bool order_key_set(lua_State *L, struct span key, struct span json)
 {
     const struct order *o = typed_order_of_key(L, key);
@@ -154,8 +139,6 @@ bool order_key_set(lua_State *L, struct span key, struct span json)
 
 /* ---- Writing fields ---- */
 
-/* Applies the encoded changes in `patch` to an order's optional fields. Also sets the booking time,
- * unless `booked_ms` is 0. */
 void fields_save(lua_State *L, struct span id, struct span patch, uint64_t booked_ms)
 {
     if (!fields_are_typed(L)) { /* Below feature level 3, the fields are a separate JSON value. */
@@ -168,7 +151,6 @@ void fields_save(lua_State *L, struct span id, struct span patch, uint64_t booke
     do_effect(L, &f);
 }
 
-/* Sets one optional field of an order to the encoded `value`, unless it already has that value. */
 void field_save(lua_State *L, struct span id, enum order_field tag, struct span value)
 {
     if (span_eq(value, store_order_field(vm_store(L), vm_order(L, id), tag))) {
@@ -180,10 +162,9 @@ void field_save(lua_State *L, struct span id, enum order_field tag, struct span 
     buf_put_u8(patch, (uint8_t)tag);
     buf_put_span(patch, value);
     fields_save(L, id, fields_built(L, patch), /*booked_ms=*/0);
-    lua_pop(L, 1); /* Pop the copy of `value`. */
+    lua_pop(L, 1);
 }
 
-/* Stores the charges (fees, taxes and discounts) in the order `id`. */
 void charges_save(lua_State *L, struct span id, const struct charges *c)
 {
     charges_put(empty_scratch(L), c);
@@ -228,8 +209,6 @@ static void put_ticket_data(struct buf *patch, const struct places *places)
     order_field_end(patch, field);
 }
 
-/* Applies the state change `f`, which creates an order or moves one to other seats. Also stores the
- * order's charges, discount codes and ticket data. */
 void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale)
 {
     /* `typed` is true if fields such as the charges are stored in the order itself. Below feature
@@ -292,14 +271,10 @@ static bool may_inherit_data(const struct places *after, uint32_t i, const struc
     case OWN_DATA: return after->data[i].len > 0 && span_eq(after->data[i], before->data[k]);
     case SAME_PLACE_AND_TYPE: return same_place && span_eq(after->type[i], before->type[k]);
     case SAME_PLACE: return same_place;
-    default: return true; /* With ANY_PLACE, any two entries match. */
+    default: return true;
     }
 }
 
-/* Carries the tickets' custom data over when an order moves to other seats. Each new seat or
- * standing ticket (in `after`) that has no data gets the data of the matching old one (in
- * `before`). Pushes the userdata that holds after->data, or nil if `before` has no data.
- * [-0, +1] */
 void places_inherit_data(lua_State *L, struct places *after, const struct places *before)
 {
     if (before->data == NULL) {
@@ -378,7 +353,6 @@ static void put_without_contact(struct buf *out, struct span object)
     json_scan_free(&scan);
 }
 
-/* Returns whether an order's metadata contains a person's name or contact details. */
 static bool has_personal_details(struct span metadata)
 {
     struct span value;
@@ -386,7 +360,6 @@ static bool has_personal_details(struct span metadata)
            json_find(metadata, "phone", &value);
 }
 
-/* Transfers an order to another customer, and removes the previous customer's contact details. */
 void give_apply(lua_State *L, const struct effect *f)
 {
     const struct order *o = vm_order(L, f->id);

@@ -50,7 +50,8 @@ void give_apply(lua_State *L, const struct effect *f);
 /* These functions emulate tx:get and tx:set for old policies. Below feature level 3, an order's
  * fields are stored as JSON under a separate key, and old policies use that key directly. If `key`
  * is such a key but the fields are stored in the order, the functions read or write the order's
- * fields. Otherwise the functions do nothing and return false. */
+ * fields. Otherwise the functions do nothing and return false. order_key_push() pushes the fields
+ * as a table, or nil if there are none. */
 bool order_key_push(lua_State *L, struct span key); /* [-0, +1 or 0] */
 bool order_key_set(lua_State *L, struct span key, struct span json);
 

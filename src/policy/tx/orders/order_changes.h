@@ -56,7 +56,8 @@ int64_t purchase_save_refund(lua_State *L, struct span id, const struct refundab
 
 /* Moves the seats and standing tickets in `want` to the front of the order's list, and returns
  * their total price. Call this function before a partial release or a split, so that the right
- * ticket types are removed. Raises NOTFOUND for a ticket type that the order lacks. [-0, +0] */
+ * ticket types are removed. Raises NOTFOUND for a ticket type that the order lacks. Returns 0 if
+ * the order is not held or booked. [-0, +0] */
 int64_t parts_move_to_front(lua_State *L, struct span id, const struct places *want);
 /* Replaces the order's seats and standing tickets with `all`, and sets the order's price. `all`
  * must have the same seats as the order, but their sequence, ticket types and prices can differ.
@@ -87,7 +88,8 @@ struct quote {
 };
 /* Computes what the tickets in the list `party` would cost as a new sale to the customer of the
  * order at stack index `order`, and stores that in `out`. Pushes the userdata that owns the priced
- * tickets, and then the policy's rejection or nil. [-0, +2] */
+ * tickets, and then the policy's rejection or nil. Sets `out->places` to NULL if is_priced() in
+ * party_price.c is false or the policy rejects the sale. [-0, +2] */
 void party_quote(lua_State *L, int order, const struct places *party, struct quote *out);
 
 /* Reprices an order after a change of seats. `old_quote` and `new_quote` are what the old and the

@@ -11,7 +11,6 @@
 
 static int64_t smaller(int64_t a, int64_t b) { return a < b ? a : b; }
 
-/* Rejects the request if the cluster's feature level is too low to record payments. */
 void money_need_ledger(lua_State *L)
 {
     if (!money_has_ledger(vm_store(L))) {
@@ -20,8 +19,6 @@ void money_need_ledger(lua_State *L)
     }
 }
 
-/* Returns the payment method, which is the string on top of the stack. Also copies the string to
- * stack index `anchor`, so that it is not garbage collected after the caller pops it. */
 struct span money_read_method(lua_State *L, int anchor)
 {
     struct span method = vm_check_span(L, -1, "method");
@@ -32,7 +29,6 @@ struct span money_read_method(lua_State *L, int anchor)
     return method;
 }
 
-/* Returns the option `booked_at`, an imported order's booking time, from the top of the stack. */
 uint64_t money_read_date(lua_State *L)
 {
     lua_Integer ms = vm_check_integer(L, -1, "booked_at");
@@ -42,7 +38,6 @@ uint64_t money_read_date(lua_State *L)
     return (uint64_t)ms;
 }
 
-/* Rejects the request if its payment details are invalid. `held` is true if the order is a hold. */
 void money_check_details(lua_State *L, const struct payment_details *d, bool held)
 {
     bool has_payment = d->method.len > 0 || d->reference.len > 0;
@@ -67,9 +62,6 @@ void money_check_details(lua_State *L, const struct payment_details *d, bool hel
 
 static bool is_guest(const struct policy *p) { return p->user != NULL && p->user->guest; }
 
-/* Returns a state change (an effect) that, when applied, writes a ledger entry of this kind for the
- * order `id`. The entry records the current user's name. The name is left empty if the user is a
- * guest of the shop, or if the command is acting for a customer on a waiting list. */
 struct effect money_effect(lua_State *L, struct span id, enum ledger_kind kind)
 {
     const struct policy *p = vm_of(L);
@@ -80,15 +72,12 @@ struct effect money_effect(lua_State *L, struct span id, enum ledger_kind kind)
                             .user = records_user ? p->user->name : SPAN_EMPTY };
 }
 
-/* Writes a ledger entry, and runs the `pay` or `refund` hook if it records a payment or a
- * refund. */
 void money_record(lua_State *L, const struct effect *f)
 {
     struct store *s = vm_store(L);
     uint32_t serial = ledger_count(s) + 1;
     do_effect(L, f);
     enum hook hook = f->code == LEDGER_PAYMENT ? HOOK_PAY : HOOK_REFUND;
-    /* Sales and transfers have no hook. */
     if (f->code == LEDGER_SALE || f->code == LEDGER_TRANSFER_OUT || !hooks_exist(vm_of(L), hook) ||
         store_order(s, f->id) == NULL) {
         return;
@@ -107,8 +96,6 @@ void money_record(lua_State *L, const struct effect *f)
 
 /* ---- New bookings ---- */
 
-/* Records the sale of a newly booked order in the ledger, without a payment. Call it before running
- * the booking's hooks, so that they see the price as an unpaid balance. */
 void money_begin_booking(lua_State *L, struct span id, const struct payment_details *details)
 {
     if (money_has_ledger(vm_store(L))) {
@@ -118,10 +105,9 @@ void money_begin_booking(lua_State *L, struct span id, const struct payment_deta
     }
 }
 
-/* Adds a ledger entry for a newly booked order. The entry is normally a LEDGER_PAYMENT for the
- * amount due. It is a LEDGER_SALE, which has no payment, if the booking is unpaid or nothing is
- * due. Bookings by shop guests count as unpaid. Any overpayment is refunded. Does nothing if the
- * order is not booked or the cluster has no ledger. */
+/* The entry is normally a LEDGER_PAYMENT for the amount due. It is a LEDGER_SALE, which has no
+ * payment, if the booking is unpaid or nothing is due. Bookings by shop guests count as unpaid. Any
+ * overpayment is refunded. Does nothing if the order is not booked or the cluster has no ledger. */
 void money_pay_booking(lua_State *L, struct span id, const struct payment_details *details)
 {
     struct store *s = vm_store(L);
@@ -152,15 +138,12 @@ void money_pay_booking(lua_State *L, struct span id, const struct payment_detail
 
 /* ---- Changes ---- */
 
-/* Returns the order if it has ledger entries, and NULL otherwise. */
 static const struct order *order_in_ledger(const struct store *s, struct span id)
 {
     const struct order *o = store_order(s, id);
     return o != NULL && ledger_newest(s, id) != 0 ? o : NULL;
 }
 
-/* Records in the ledger that an order's tickets or price have changed. `kept` is the amount that
- * the venue retains as cancellation fees. Does nothing if the order has no ledger entries. */
 void money_record_sale(lua_State *L, struct span id, int64_t kept)
 {
     const struct order *o = order_in_ledger(vm_store(L), id);
@@ -172,7 +155,6 @@ void money_record_sale(lua_State *L, struct span id, int64_t kept)
     }
 }
 
-/* Compares payments for qsort(), so that the highest ledger serial number comes first. */
 static int newest_payment_first(const void *a, const void *b)
 {
     const struct numbered_share *x = a, *y = b;
@@ -192,10 +174,6 @@ static struct payment_share *share_of(struct payment_shares *shares, uint32_t pa
     return &shares->list[shares->count++].share;
 }
 
-/* Returns two amounts for each payment of an order: `paid`, the part that has not been refunded or
- * moved to another order, and `owed`, the refund that the venue has yet to pay out. `newest` is the
- * serial number of the order's newest ledger entry. Pushes the userdata that owns the result.
- * [-0, +1] */
 struct payment_shares *money_shares(lua_State *L, uint32_t newest)
 {
     const struct store *s = vm_store(L);
@@ -257,9 +235,6 @@ static struct span copy_method(lua_State *L, struct effect *f)
     return vm_to_span(L, -1);
 }
 
-/* Records refunds of whatever was paid beyond the order's price, newest payment first. A refund is
- * normally recorded as owed to the customer. It is recorded as completed if the payment was
- * complimentary, or if the payment was made outside Usher and `always_owed` is false. */
 void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
 {
     struct store *s = vm_store(L);
@@ -297,8 +272,6 @@ void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
     lua_settop(L, top);
 }
 
-/* Pays an order's unpaid balance with refunds that the venue still owes on that order. Each such
- * refund is reduced by the amount that is used. */
 void money_withdraw_refunds(lua_State *L, struct span id)
 {
     struct store *s = vm_store(L);
@@ -310,7 +283,6 @@ void money_withdraw_refunds(lua_State *L, struct span id)
         struct ledger_account account = order_account(s, o);
         struct effect f = money_effect(L, id, LEDGER_REFUND_WITHDRAWN);
         f.number = shares->list[i].payment;
-        /* The smaller of the unpaid balance and the refund that is owed on this payment. */
         f.price = smaller(order_balance(o, &account), shares->list[i].share.owed);
         if (f.price > 0) {
             (void)copy_method(L, &f);
@@ -323,9 +295,6 @@ void money_withdraw_refunds(lua_State *L, struct span id)
     lua_settop(L, top);
 }
 
-/* Records an order's new price in the ledger, and refunds any amount that was paid beyond that
- * price. If a booked order was paid outside Usher, the function assumes that a price increase is
- * paid in the same way. It then records the increase over `price_before` as a payment. */
 void money_settle(lua_State *L, struct span id, int64_t price_before)
 {
     struct store *s = vm_store(L);
@@ -346,14 +315,11 @@ void money_settle(lua_State *L, struct span id, int64_t price_before)
     money_refund_surplus(L, id, false);
 }
 
-/* If the order `id` is overpaid, transfers the surplus, but at most `most`, to the order `to`. The
- * money is taken from the newest payments first. */
 void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_t most)
 {
     struct store *s = vm_store(L);
     int top = lua_gettop(L);
     int64_t left = smaller(surplus_of(s, id), most);
-    /* money_shares() pushes the userdata that owns `shares`, at stack index top + 1. */
     const struct payment_shares *shares = money_shares(L, ledger_newest(s, id));
     for (uint32_t i = 0; i < shares->count && left > 0; i++) {
         struct effect f = money_effect(L, id, LEDGER_TRANSFER_OUT);
@@ -372,7 +338,6 @@ void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_
     lua_settop(L, top);
 }
 
-/* Divides the payments between the order `id` and the order `part` that was split off it. */
 void money_divide(lua_State *L, struct span id, struct span part)
 {
     struct store *s = vm_store(L);
@@ -386,6 +351,5 @@ void money_divide(lua_State *L, struct span id, struct span part)
     sale.elsewhere = order_account(s, o).elsewhere;
     money_record_sale(L, id, /*kept=*/0);
     do_effect(L, &sale);
-    /* If the original order is now overpaid, transfer the surplus to the new order. */
     money_transfer_surplus(L, id, part, store_order(s, part)->price);
 }

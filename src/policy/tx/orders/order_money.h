@@ -34,7 +34,9 @@ uint64_t money_read_date(lua_State *L);
  * that the order is a hold, which must not have payment details. */
 void money_check_details(lua_State *L, const struct payment_details *details, bool held);
 
-/* Returns an EFFECT_LEDGER of this kind for the order, with the current user filled in. */
+/* Returns an EFFECT_LEDGER of this kind for the order, with the current user's name filled in. The
+ * name is left empty if the user is a guest of the shop, or if the command is acting for a customer
+ * on a waiting list. */
 struct effect money_effect(lua_State *L, struct span id, enum ledger_kind kind);
 /* Applies an EFFECT_LEDGER. If it records a payment or a refund, this also runs the `pay` or
  * `refund` hook. */
@@ -47,9 +49,10 @@ void money_begin_booking(lua_State *L, struct span id, const struct payment_deta
 void money_pay_booking(lua_State *L, struct span id, const struct payment_details *details);
 /* Records in the ledger that the order's tickets or price have changed. `kept` is the amount that
  * the venue retains from a cancellation as fees. A negative value waives fees that earlier
- * cancellations retained. */
+ * cancellations retained. Does nothing if the order has no ledger entries. */
 void money_record_sale(lua_State *L, struct span id, int64_t kept);
-/* If the order `id` is overpaid, transfers the surplus, but at most `most`, to the order `to`. */
+/* If the order `id` is overpaid, transfers the surplus, but at most `most`, to the order `to`. The
+ * money is taken from the newest payments first. */
 void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_t most);
 /* Divides the payments between the order `id` and the order `part` that was split off it. The
  * original order keeps as much of the paid amount as it needs to cover its price. The rest goes to
@@ -63,8 +66,9 @@ void money_divide(lua_State *L, struct span id, struct span part);
  * If the order is paid outside Usher and now costs more than `price_before`, the increase is
  * recorded as paid. Pass PRICE_MAX as `price_before` to leave any increase as an unpaid balance. */
 void money_settle(lua_State *L, struct span id, int64_t price_before);
-/* Refunds whatever was paid beyond the order's price. A refund of a payment that was made outside
- * Usher is recorded as completed, or as still owed if `always_owed` is true. */
+/* Refunds whatever was paid beyond the order's price, newest payment first. A refund is normally
+ * recorded as owed to the customer. It is recorded as completed if the payment was complimentary,
+ * or if the payment was made outside Usher and `always_owed` is false. */
 void money_refund_surplus(lua_State *L, struct span id, bool always_owed);
 /* If an order has both an unpaid balance and outstanding refunds, offsets the refunds against the
  * balance. */
@@ -80,12 +84,14 @@ struct payment_shares {
     } list[];
 };
 /* Returns, for each payment of an order, how much still counts as paid and how much is owed back to
- * the customer. `newest` is the serial number of the order's newest ledger entry. [-0, +1] */
+ * the customer. `newest` is the serial number of the order's newest ledger entry. Pushes the
+ * userdata that owns the result. [-0, +1] */
 struct payment_shares *money_shares(lua_State *L, uint32_t newest);
 
 /* Calls the `tx` method `f`, and undoes its effects if it raises an error. Unlike hooks_atomic(),
  * this function undoes them even if the policy has no hooks, because the ledger can reject a change
- * that has already been applied to the order. */
+ * that has already been applied to the order. In a read-only command, this raises an error without
+ * calling `f`. */
 int money_atomic(lua_State *L, lua_CFunction f);
 /* Pushes the ledger entry with this serial number as a table. It is defined in tx_ledger.c.
  * [-0, +1] */

@@ -84,7 +84,6 @@ static void reject_missing_type(lua_State *L, const struct division *d, uint32_t
                (int)id.len, id.data, (int)label.len, label.data, (int)type.len, type.data);
 }
 
-/* Returns true if any standing area of the order is overbooked. */
 static bool over_capacity(lua_State *L, const struct order *o)
 {
     bool over = false;
@@ -100,8 +99,6 @@ static bool over_capacity(lua_State *L, const struct order *o)
     return over;
 }
 
-/* Replaces an order's list of tickets and its price, without evaluating rules or price
- * functions. */
 void parts_rewrite(lua_State *L, struct span id, const struct places *all, int64_t price)
 {
     const struct order *o = store_order(vm_store(L), id);
@@ -136,11 +133,7 @@ static void write_selected_first(lua_State *L, struct span id, struct division *
     parts_rewrite(L, id, all, o->price);
 }
 
-/* Prepares to remove the tickets in `want` from an order, and returns their total price. Returns 0
- * if the order is not held or booked.
- *
- * The store removes the first tickets of a standing area, whatever their ticket type. If necessary,
- * this function therefore moves the wanted tickets to the front of the order's list. */
+/* The store removes the first tickets of a standing area, whatever their ticket type. */
 int64_t parts_move_to_front(lua_State *L, struct span id, const struct places *want)
 {
     int top = lua_gettop(L);

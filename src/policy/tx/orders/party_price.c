@@ -16,7 +16,6 @@ static int64_t sum_prices(const struct place *places, uint32_t count)
     return sum;
 }
 
-/* Sets the order's price. Writes nothing to the log if the price is unchanged. */
 void price_set(lua_State *L, struct span id, int64_t price)
 {
     struct effect f = { .kind = EFFECT_AMEND, .id = id, .set = SET_PRICE, .price = price };
@@ -25,14 +24,11 @@ void price_set(lua_State *L, struct span id, int64_t price)
     }
 }
 
-/* Returns the part of an order's price that is not for seats: its charges and manual adjustment. */
 int64_t price_excluding_places(const struct order *o)
 {
     return o->price - sum_prices(o->places, o->places_count);
 }
 
-/* Returns the manual adjustment of an order's price: the order's total, minus the prices of its
- * tickets, minus its charges (fees, taxes and discounts). */
 int64_t price_adjustment(lua_State *L, const struct order *o)
 {
     struct charges charges;
@@ -69,11 +65,6 @@ static bool is_priced(lua_State *L, const struct places *party)
     return any;
 }
 
-/* Prices the tickets in `party` as a new sale, and stores the result in `quote`. The buyer is the
- * customer of the order at stack index `order`. Sets `quote->places` to NULL if is_priced() is
- * false or the policy rejects the sale.
- *
- * Pushes the userdata that owns `quote->places`. Then pushes the policy's rejection, or nil. */
 void party_quote(lua_State *L, int order, const struct places *party, struct quote *quote)
 {
     struct places *out = places_new(L, party->count);
@@ -173,10 +164,6 @@ static int64_t reprice_charges(lua_State *L, const struct order *o, const struct
     return charges_amounts(&stored, all->place, all->count, amounts);
 }
 
-/* Adjusts an order's prices by the difference between `old_quote` and `new_quote`. `adjustment` is
- * the order's manual price adjustment. The new total has a minimum: 0 or the previous total,
- * whichever is lower. If `strict` is true, a total below the minimum rejects the request. If
- * `strict` is false, such a total is raised to the minimum. */
 void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
                    const struct quote *new_quote, int64_t adjustment, bool strict)
 {
@@ -223,9 +210,6 @@ static int reprice_remaining_entry(lua_State *L)
     return 0;
 }
 
-/* Reprices a held or booked order after some of its tickets were removed. `before` lists the
- * order's previous tickets. `adjustment` is the order's manual price adjustment. If one of the
- * policy's price functions raises an error, the error is ignored. */
 void party_reprice_remaining(lua_State *L, struct span id, struct places *before,
                              int64_t adjustment)
 {
@@ -285,9 +269,6 @@ static void drop_shared_charges(lua_State *L, struct span id, struct span part)
     }
 }
 
-/* Sets the prices of the original order `id` and the new order `part` after a split. `total` is the
- * original order's price before the split, and `adjustment` is the manually set part of that
- * price. */
 void party_divide_price(lua_State *L, struct span id, struct span part, int64_t total,
                         int64_t adjustment)
 {
@@ -316,7 +297,6 @@ static uint32_t take_share(struct place *from, struct place *to, uint32_t count)
     return count;
 }
 
-/* Divides the price `total` evenly among the tickets in `places`. */
 void party_spread_price(lua_State *L, struct places *places, int64_t total)
 {
     if (total < 0 || total > PRICE_MAX) {
@@ -334,8 +314,7 @@ void party_spread_price(lua_State *L, struct places *places, int64_t total)
     }
 }
 
-/* Transfers the prices of an order's old tickets (`before`) to its new tickets (`after`). If a new
- * ticket's event has a price function, the ticket gets the price 0 and is priced later. */
+/* If a new ticket's event has a price function, the ticket gets the price 0 and is priced later. */
 void party_keep_prices(lua_State *L, struct places *after, const struct places *before)
 {
     struct places *old_places = places_new(L, before->count);

@@ -12,9 +12,6 @@
 #define SEATS_LISTED_MAX 100
 #define REFUNDS_MAX      200
 
-/* Saves a booked order's booking time before the order is changed. This is needed only in the old
- * storage format (below feature level 3). In that format, the booking time defaults to the time of
- * the order's last change, so another change would lose it. */
 void purchase_save_booking_time(lua_State *L, struct span id)
 {
     const struct order *o = store_order(vm_store(L), id);
@@ -26,8 +23,6 @@ void purchase_save_booking_time(lua_State *L, struct span id)
     }
 }
 
-/* Returns what a refund is computed from: the order's booking time, the non-refundable part of
- * its price, and its ledger account. */
 struct refundable purchase_value(lua_State *L, const struct order *o)
 {
     const struct store *s = vm_store(L);
@@ -63,7 +58,6 @@ static struct span push_seats_json(lua_State *L, const struct places *removed)
     return vm_to_span(L, -1);
 }
 
-/* Returns the number of objects in the JSON list of a refund's seats. */
 static uint32_t count_seats(struct span list)
 {
     struct json_scan scan;
@@ -101,11 +95,6 @@ static void put_refunds(struct buf *out, struct span earlier, struct order_row *
     order_row_put(out, ORDER_REFUNDS, refund);
 }
 
-/* Computes the refund for a cancellation, appends it to the order's `refunds`, and returns the
- * change in the amount that the venue retains. `before` is the order's state before the
- * cancellation. `removed` lists the cancelled tickets, or is NULL if the whole order is cancelled.
- * If `refund_fees` is true, non-refundable fees are refunded too. `extra_fee` is an additional
- * amount that the venue retains. */
 int64_t purchase_save_refund(lua_State *L, struct span id, const struct refundable *before,
                              const struct places *removed, bool refund_fees, int64_t extra_fee)
 {

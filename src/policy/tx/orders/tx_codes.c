@@ -36,9 +36,9 @@ static void add_codes(lua_State *L)
     lua_pushnil(L);
     while (lua_istable(L, from) && lua_next(L, from)) {
         /* Set to[code] = value, and keep the code on the stack for lua_next(). */
-        lua_pushvalue(L, -2); /* Stack: code, value, code. */
-        lua_insert(L, -2);    /* Stack: code, code, value. */
-        lua_rawset(L, to);    /* Stack: code. */
+        lua_pushvalue(L, -2);
+        lua_insert(L, -2);
+        lua_rawset(L, to);
     }
     lua_settop(L, to);
 }
@@ -77,7 +77,6 @@ static void add_stored_codes(lua_State *L, const struct order *o)
     }
 }
 
-/* Compares two spans bytewise, for qsort(). A prefix sorts before the longer span. */
 static int compare_codes(const void *a, const void *b)
 {
     const struct span *x = a, *y = b;
@@ -85,9 +84,6 @@ static int compare_codes(const void *a, const void *b)
     return order != 0 ? order : (x->len > y->len) - (x->len < y->len);
 }
 
-/* Encodes the request's discount and presale codes as a sorted list. If `o` is not NULL, the list
- * also includes the codes stored in `o`. Returns an empty span if the request has no codes. The
- * result points into values that are left on the Lua stack, which the caller must pop. */
 struct span codes_encode(lua_State *L, const struct order *o)
 {
     if (!request_has_codes(vm_of(L))) {
@@ -98,7 +94,6 @@ struct span codes_encode(lua_State *L, const struct order *o)
         add_stored_codes(L, o);
     }
     int set = lua_gettop(L); /* A table whose keys are the codes. */
-    /* Count the codes, and then copy them to an array for sorting. */
     size_t count = 0;
     for (lua_pushnil(L); lua_next(L, set); lua_pop(L, 1)) {
         count++;
@@ -113,7 +108,6 @@ struct span codes_encode(lua_State *L, const struct order *o)
     for (size_t i = 0; i < count; i++) {
         order_row_put(out, ORDER_CODES, &(struct order_row){ .text = { codes[i] } });
     }
-    /* Copy the result from the scratch buffer into a Lua string, and return that string. */
     vm_push_span(L, fields_built(L, out));
     return vm_to_span(L, -1);
 }
@@ -159,7 +153,6 @@ static int tx_with_codes(lua_State *L)
         return 0;
     }
     luaL_checktype(L, SLOT_LIST, LUA_TTABLE);
-    /* Convert the list to a set, and store the set in the registry. */
     lua_newtable(L);
     for (lua_Integer i = 1; lua_rawgeti(L, SLOT_LIST, i) != LUA_TNIL; i++) {
         (void)vm_check_span(L, -1, "a code");

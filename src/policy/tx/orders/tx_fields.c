@@ -56,7 +56,6 @@ static void check_column_names(lua_State *L, int index, const struct order_field
         names[i] = def->columns[i].name;
     }
     vm_check_type(L, index, LUA_TTABLE, def->name);
-    /* Visit every key. vm_fields_next() raises the error if a key is not in `names`. */
     lua_pushnil(L);
     while (vm_fields_next(L, index, names, def->name) >= 0) {
         lua_pop(L, 1);
@@ -88,7 +87,6 @@ static struct span encode_row(lua_State *L, enum order_field tag)
     return replace_with_scratch(L);
 }
 
-/* Returns whether the value at `index` is nil, false or an empty table. */
 static bool is_nothing(lua_State *L, int index)
 {
     if (!lua_istable(L, index)) {
@@ -157,8 +155,6 @@ static struct span push_encoded(lua_State *L, int index, enum order_field tag)
     if (is_nothing(L, index)) {
         return SPAN_EMPTY;
     }
-    /* A copy of the Lua value is on top of the stack. Both branches replace it with the encoded
-     * string. */
     struct span value;
     if (def->shape == SHAPE_ROW) {
         value = encode_row(L, tag);
@@ -261,7 +257,7 @@ static int tx_reissue_and_revoke(lua_State *L) { return hooks_atomic(L, do_reiss
  * unchanged. */
 static int tx_set_answers(lua_State *L)
 {
-    enum { SLOT_ORDER_ANSWERS = 3, SLOT_TICKET_ANSWERS }; /* Lua stack indexes. */
+    enum { SLOT_ORDER_ANSWERS = 3, SLOT_TICKET_ANSWERS };
     object_check_tx(L);
     lua_settop(L, SLOT_TICKET_ANSWERS);
     if (!lua_isnil(L, SLOT_ORDER_ANSWERS)) {

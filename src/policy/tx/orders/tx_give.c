@@ -13,7 +13,6 @@
  * EFFECT_GIVE may be written. */
 #define GIVE_FEATURE_LEVEL 2
 
-/* The stack indexes of the arguments of tx:give. */
 enum { SLOT_ORDER_ARG = 2, SLOT_NEW_CUSTOMER, SLOT_OPTIONS };
 
 /* Evaluates the "give" rules for transferring the order `o`, and raises any rejection. The order
@@ -67,7 +66,6 @@ static int do_give(lua_State *L)
     /* The caller may have passed the order's ID, but rules need the order object. */
     object_push_order(L, order_id(o));
     lua_replace(L, SLOT_ORDER_ARG);
-    /* The stack indexes of the values pushed below. */
     enum { SLOT_ID = SLOT_OPTIONS + 1, SLOT_OLD_CUSTOMER, SLOT_ORDER };
     /* Copy the strings, because a change to the store can move the order in memory. */
     vm_push_span(L, order_id(o));
@@ -83,6 +81,4 @@ static int do_give(lua_State *L)
     return 1;
 }
 
-/* Implements tx:give, which transfers an order to another customer. If an error is raised, all
- * state changes made by the method are undone. */
 int tx_give(lua_State *L) { return hooks_atomic(L, do_give); }

@@ -8,7 +8,6 @@
 #include "policy/rules/rules.h"
 #include "policy/vm/vm_values.h"
 
-/* Returns the kind of request that the string on top of the stack names, or raises an error. */
 static enum verb check_verb(lua_State *L)
 {
     struct span word = vm_check_span(L, -1, "verb");
@@ -52,7 +51,6 @@ static struct places *read_waiting(lua_State *L, struct ask *ask, const struct e
     return places_new(L, 0);
 }
 
-/* The parsed arguments of tx:judge, which evaluates a hypothetical request. */
 struct judge_call {
     struct ask ask;
     bool rules, price, trace;
@@ -145,15 +143,6 @@ static struct places *read_judge_places(lua_State *L, struct ask *ask)
     return seats;
 }
 
-/* tx:judge{verb=, customer=, seats=, leaves=, order=, metadata=, event=, hold=, price=, count=,
- * trace=, rules=} evaluates a hypothetical request without applying it. It returns true, or nil and
- * the rejection.
- *
- * The verb "take" stands for a new order, which is a hold if the option `hold` is given and a
- * booking otherwise. The verb "wait" (joining a waiting list) needs `count` instead of `seats`.
- * With `price = true`, three more values are returned: the total, the tickets' subtotal and the
- * charges. With `rules = false`, the rules are skipped. With `trace = true`, the rules' results
- * appear in a dry run's trace. */
 int tx_judge(lua_State *L)
 {
     struct judge_call j;
@@ -178,7 +167,7 @@ int tx_judge(lua_State *L)
     if (lua_isnil(L, -1) && j.price) {
         charges_try(L, &j.ask, &charges);
     }
-    if (!lua_isnil(L, -1)) { /* Return nil and the rejection. */
+    if (!lua_isnil(L, -1)) {
         lua_pushnil(L);
         lua_insert(L, -2);
         return 2;

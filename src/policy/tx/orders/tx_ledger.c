@@ -13,7 +13,6 @@
 
 #define LEDGER_PAGE_MAX 1000 /* The maximum number of entries in one page of tx:ledger_page. */
 
-/* Pushes the ledger entry with this serial number as a Lua table. */
 void money_push_entry(lua_State *L, uint32_t serial)
 {
     struct buf *json = &vm_of(L)->scratch;
@@ -21,7 +20,7 @@ void money_push_entry(lua_State *L, uint32_t serial)
     render_ledger_entry(json, vm_store(L), serial);
     vm_push_span(L, fields_built(L, json)); /* Raises an error if memory ran out. */
     lua_json_decode(L, vm_to_span(L, -1));
-    lua_remove(L, -2); /* Remove the JSON string, and keep the decoded table. */
+    lua_remove(L, -2);
 }
 
 /* ---- Paying and refunding ---- */
@@ -67,7 +66,7 @@ static void read_request(lua_State *L, const char *const *names, const char *wha
 {
     /* The position of each option in `names`. The list for tx:pay has only the first three. */
     enum { OPTION_AMOUNT, OPTION_METHOD, OPTION_REFERENCE, OPTION_OWED, OPTION_PAYMENT };
-    enum { SLOT_METHOD = 4, SLOT_REFERENCE }; /* Lua stack indexes. */
+    enum { SLOT_METHOD = 4, SLOT_REFERENCE };
     object_check_tx(L);
     lua_settop(L, 3);
     /* Reserve two stack slots for the strings of the options `method` and `reference`. The garbage
@@ -235,8 +234,6 @@ static int64_t check_refund(lua_State *L, struct money_request *r, struct paymen
     return r->amount < owed ? r->amount : owed;
 }
 
-/* Takes as much of `*remaining` as possible, but at most `limit`. Subtracts that amount from
- * `*remaining` and returns it. */
 static int64_t take_amount(int64_t *remaining, int64_t limit)
 {
     int64_t amount = *remaining < limit ? *remaining : limit;
@@ -291,8 +288,6 @@ static int do_refund(lua_State *L)
     return push_results(L, r.id, serial, false);
 }
 
-/* Calls the `tx` method `f`, and undoes its changes to the store if it raises an error. In a
- * read-only command, this raises an error without calling `f`. */
 int money_atomic(lua_State *L, lua_CFunction f)
 {
     struct store *s = vm_store(L);
@@ -301,7 +296,7 @@ int money_atomic(lua_State *L, lua_CFunction f)
     }
     size_t mark = store_tx_mark(s);
     lua_pushcfunction(L, f);
-    lua_insert(L, 1); /* Move `f` below its arguments. */
+    lua_insert(L, 1);
     if (lua_pcall(L, lua_gettop(L) - 1, LUA_MULTRET, 0) != LUA_OK) {
         store_tx_undo_to(s, mark);
         return lua_error(L);
@@ -338,7 +333,6 @@ static int tx_ledger(lua_State *L)
     return 1;
 }
 
-/* The arguments of tx:ledger_page. */
 struct page_request {
     uint64_t from_ms, until_ms;
     lua_Integer limit;
@@ -427,7 +421,7 @@ static int do_waive(lua_State *L)
     struct span id = check_order_id(L);
     amount = amount < kept ? amount : kept;
     begin_change(L, id);
-    money_record_sale(L, id, -amount); /* Reduce the cancelled order's fees by `amount`. */
+    money_record_sale(L, id, -amount);
     if (!lua_isnil(L, 4)) {
         const struct order *to = object_order(L, 4);
         struct ledger_account account = order_account(s, to);

@@ -25,7 +25,6 @@ static struct span check_id(lua_State *L, int index, const struct order **o)
     return span_make(object->id, object->id_len);
 }
 
-/* Pushes the order with this ID and returns 1, the number of results for Lua. */
 static int push_order(lua_State *L, struct span id)
 {
     object_push_order(L, id);
@@ -128,7 +127,6 @@ static void clamp_price(lua_State *L, struct span id, int64_t old_price)
     }
 }
 
-/* Returns the hook that runs when an order ends with this status. */
 static enum hook hook_for_status(int status)
 {
     switch (status) {
@@ -148,7 +146,7 @@ static const struct places *lost_places(lua_State *L, struct span id, const stru
     }
     const struct places *after = places_of_order(L, store_order(vm_store(L), id));
     const struct places *lost = places_minus(L, before, after);
-    lua_remove(L, -2); /* Drop `after`. */
+    lua_remove(L, -2);
     return lost;
 }
 
@@ -159,7 +157,6 @@ struct finish_options {
     int64_t keep;     /* The largest extra fee to withhold from the refund. */
 };
 
-/* Reads the optional table of options of tx:finish at stack index `index`. */
 static struct finish_options read_finish_options(lua_State *L, int index)
 {
     enum { OPTION_REFUND_FEES, OPTION_OWED, OPTION_FORCE, OPTION_KEEP };
@@ -348,11 +345,9 @@ static int do_split(lua_State *L)
         return lua_error(L);
     }
     const struct places *removed = enabled[OPTION_HOOK] ? lost_places(L, id, before) : NULL;
-    /* Push the new order as the return value. The split hook also gets it as an argument. */
     (void)push_order(L, f.id2);
     if (enabled[OPTION_HOOK]) {
         (void)push_order(L, id);
-        /* The old order is on top of the stack, and the new order is just below it. */
         hooks_run(L, HOOK_SPLIT, lua_gettop(L), removed, lua_gettop(L) - 1);
         lua_pop(L, 1);
     } else {

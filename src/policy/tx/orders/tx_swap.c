@@ -75,14 +75,12 @@ static void read_side(lua_State *L, int order, int seats, struct side *side)
     side->adjustment = price_adjustment(L, o);
 }
 
-/* Moves a ticket to another seat, keeping its type and price. */
 static void move_ticket(struct place *ticket, const struct place *seat)
 {
     ticket->event = seat->event;
     ticket->number = seat->number;
 }
 
-/* Returns the index of `seat` in the list, or list->count if it is absent. */
 static uint32_t find_seat(const struct places *list, const struct place *seat)
 {
     uint32_t i = 0;
@@ -131,7 +129,6 @@ static void read_gains(lua_State *L, struct side *side, const struct side *from)
     }
 }
 
-/* Returns true if `p` is one of the seats that the order `side` hands over in the swap. */
 static bool gives_place(const struct side *side, const struct place *p)
 {
     for (uint32_t i = 0; i < side->seats->count; i++) {
@@ -345,7 +342,6 @@ static int do_swap(lua_State *L)
     lua_settop(L, 6);
     if (!lua_isnil(L, 6)) {
         luaL_checktype(L, 6, LUA_TTABLE);
-        /* The policy's rules are evaluated unless the option `rules` is false. */
         rules = lua_getfield(L, 6, "rules") == LUA_TNIL || lua_toboolean(L, -1);
         lua_settop(L, 6);
     }
@@ -356,7 +352,6 @@ static int do_swap(lua_State *L)
         check_hold_age(L, &one, &two);
         check_hold_age(L, &two, &one);
     }
-    /* Determine the seats that each order receives from the other. */
     read_gains(L, &one, &two);
     read_gains(L, &two, &one);
     exchange(L, &one, &two, rules);
@@ -369,6 +364,4 @@ static int do_swap(lua_State *L)
     return 2;
 }
 
-/* Implements tx:swap. A hook or the ledger may reject the swap after it was applied. All effects
- * are then undone, even if the script catches the error. */
 int tx_swap(lua_State *L) { return money_atomic(L, do_swap); }

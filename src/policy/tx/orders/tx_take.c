@@ -79,7 +79,6 @@ static void evaluate_and_price(lua_State *L, struct seat_request *t)
     /* t->rules is false if the caller wants to skip the rules. The order records that choice. */
     t->f.unjudged = !t->rules;
     t->f.version = vm_of(L)->active.version;
-    /* Compute a price unless the caller has set one (t->has_price) or is confirming a hold. */
     t->priced = has_prices && !t->has_price && t->ask.verb != VERB_CONFIRM;
     bool runs_rules = has_rules && t->rules;
     if (!runs_rules && !t->priced) {
@@ -88,7 +87,6 @@ static void evaluate_and_price(lua_State *L, struct seat_request *t)
     /* The C fast path checks the first rules in the list. `passed` is the number of rules that it
      * found satisfied, or ALL_RULES if no rule is left to run in Lua. */
     int passed = runs_rules ? shortcuts_passed_rules(L, &t->ask) : ALL_RULES;
-    /* Push the request as a Lua table, or push nil if no rule or price function needs the table. */
     if (passed != ALL_RULES || rules_price_reads_ask(L, t->places)) {
         rules_push_ask(L, &t->ask);
     } else {
@@ -203,7 +201,6 @@ static void read_late_order(lua_State *L, struct seat_request *t, int order)
     /* Copy the customer ID, because a write to the store can move the order in memory. */
     vm_push_span(L, order_customer(o));
     t->f.customer = vm_to_span(L, -1);
-    /* Keep the order's metadata unless the request has its own. */
     if (t->f.text.len == 0) {
         vm_push_span(L, order_metadata(o));
         t->f.text = vm_to_span(L, -1);
@@ -272,7 +269,6 @@ static void read_take(lua_State *L, struct seat_request *t, struct hold *hold)
     }
 }
 
-/* Raises an error unless tx:take was given a valid customer ID. */
 static void check_customer(lua_State *L, const struct seat_request *t)
 {
     if (lua_isnil(L, SLOT_CUSTOMER)) {
@@ -284,7 +280,6 @@ static void check_customer(lua_State *L, const struct seat_request *t)
     }
 }
 
-/* Initializes a request for a new order, with the rules enabled. */
 static void begin_take(struct seat_request *t)
 {
     /* Zero only the fields before the field `id`. The rest are large buffers, which would be slow
@@ -294,7 +289,6 @@ static void begin_take(struct seat_request *t)
     t->rules = true;
 }
 
-/* If the request is for a hold, sets the time at which the hold will expire. */
 static void set_hold(lua_State *L, struct seat_request *t, const struct hold *hold)
 {
     if (hold->held) {
@@ -328,7 +322,7 @@ static void make_order(lua_State *L, struct seat_request *t)
         evaluate_and_price(L, t);
         code_effects_find(L, &t->ask, t->rules);
     }
-    if (t->has_price) { /* The caller has set the total price. */
+    if (t->has_price) {
         party_spread_price(L, t->places, t->price);
         t->f.price = t->price;
     }
@@ -344,7 +338,6 @@ static void make_order(lua_State *L, struct seat_request *t)
 static void complete_order(lua_State *L, const struct seat_request *t, enum hook hook)
 {
     bool booked = t->f.until_ms == 0; /* Only a hold has an expiry time. */
-    /* Skip the Lua code if no hook of this kind is defined for the order. */
     if (hooks_apply(vm_of(L), vm_store(L), hook, store_order(vm_store(L), t->f.id))) {
         if (booked) {
             /* Record the sale first, so that the hooks see the amount due. */
@@ -359,7 +352,6 @@ static void complete_order(lua_State *L, const struct seat_request *t, enum hook
         return;
     }
     money_pay_booking(L, t->f.id, &t->payment);
-    /* Run the `booked` hooks, if there are any and the order is still booked. */
     const struct order *o =
         hooks_exist(vm_of(L), HOOK_BOOKED) ? store_order(vm_store(L), t->f.id) : NULL;
     if (o != NULL && o->status == ORDER_BOOKED) {
@@ -406,14 +398,12 @@ static int do_take(lua_State *L)
     }
     make_order(L, &t);
     object_push_order(L, t.f.id);
-    answers_save(L, lua_gettop(L)); /* Store the buyer's answers to checkout questions. */
+    answers_save(L, lua_gettop(L));
     complete_order(L, &t, HOOK_TAKE);
     object_push_order(L, t.f.id);
     return 1;
 }
 
-/* Creates a hold or a booking, and writes the new order's ID to `id`. Like the Lua method tx:take,
- * this function checks the rules, computes the prices and runs the hooks. */
 void take_new_order(lua_State *L, const struct new_order *order, char id[ORDER_ID_BYTES])
 {
     struct seat_request t;
@@ -494,7 +484,7 @@ static int do_confirm(lua_State *L)
      * to clear. */
     memset(&t, 0, offsetof(struct seat_request, id));
     t.f.kind = EFFECT_CONFIRM;
-    enum { ORDER_INDEX = 2, OPTIONS_INDEX }; /* Stack indexes. */
+    enum { ORDER_INDEX = 2, OPTIONS_INDEX };
     lua_settop(L, OPTIONS_INDEX);
     const struct order *o = object_order(L, ORDER_INDEX);
     read_options(L, OPTIONS_INDEX, &t, "tx:confirm");
@@ -514,7 +504,6 @@ static int do_confirm(lua_State *L)
         places_push_order(L, o);
         t.places = places_read(L, -1, NULL);
         struct places *no_places = places_new(L, 0); /* A confirmation adds no seats. */
-        /* Build the request that the rules evaluate. */
         t.ask = (struct ask){ .verb = VERB_CONFIRM,
                               .after = "booked",
                               .customer = order_customer(o),
@@ -612,7 +601,7 @@ static int do_reseat(lua_State *L)
      * to clear. */
     memset(&t, 0, offsetof(struct seat_request, id));
     t.f.kind = EFFECT_RESEAT;
-    enum { ORDER_INDEX = 2, SEATS_INDEX, OPTIONS_INDEX }; /* Stack indexes. */
+    enum { ORDER_INDEX = 2, SEATS_INDEX, OPTIONS_INDEX };
     lua_settop(L, OPTIONS_INDEX);
     const struct order *o = object_order(L, ORDER_INDEX);
     /* Seat labels that specify no event refer to the order's first event. */
@@ -656,7 +645,7 @@ static int do_reseat(lua_State *L)
     if (t.priced && adjustment != 0) {
         restore_adjustment(L, &t, adjustment);
     }
-    money_settle(L, t.f.id, price_before); /* Record any price change in the ledger. */
+    money_settle(L, t.f.id, price_before);
     return 1;
 }
 
