@@ -196,13 +196,15 @@ struct cluster_options {
 
 /* Opens the journal, loads the snapshot and the log, and then starts Raft or bootstrapping. The
  * call blocks while it loads. An error tells the operator what to do about a locked directory,
- * damaged files, or data that belongs to another cluster or address. */
+ * damaged files, or data that belongs to another cluster or address. After an error, *out is NULL,
+ * and the event loop later closes whatever was opened. */
 int cluster_start(struct env *env, const struct cluster_options *o, struct cluster **out,
                   struct error *e);
 /* Stops and frees the cluster, then calls `cb`. A leader first tries to transfer leadership, for a
  * limited time. */
 void cluster_stop(struct cluster *c, void (*cb)(void *arg), void *arg);
-/* Takes ownership of a connection that the listener has recognized as coming from a peer. */
+/* Takes ownership of a connection that the listener has recognized as coming from a peer. Closes it
+ * if there is no transport or this node has halted. */
 void cluster_accept(struct cluster *c, struct env_stream *stream);
 
 struct store *cluster_store(struct cluster *c);
@@ -218,7 +220,8 @@ bool cluster_is_ready_leader(struct cluster *c);
  *
  * Fails with ERR_NOTLEADER, ERR_NOSPACE, ERR_NOTREADY (a new leader has not applied its whole log
  * yet, or the clocks disagree) or ERR_BUSY (too many entries are uncommitted, leadership is being
- * transferred, or UNSTORED_BYTES_MAX bytes are waiting for the disk). */
+ * transferred, or UNSTORED_BYTES_MAX bytes are waiting for the disk). After a failure, the `ready`
+ * callback is called as soon as a batch can be opened. */
 int cluster_batch_open(struct cluster *c, uint64_t *index, uint64_t *time_ms, struct error *e);
 /* Returns the hash (digest) that the store had before the open batch began. Pass it to
  * entry_begin(). The store's current digest already differs, because opening a batch sets the
@@ -227,6 +230,7 @@ uint64_t cluster_batch_digest(const struct cluster *c);
 /* Closes the open batch and submits `entry` to the log, taking ownership of its bytes. On an error,
  * such as lost leadership, the batch is undone and its requests can be retried on another node. */
 int cluster_batch_propose(struct cluster *c, struct buf *entry, struct error *e);
+/* Closes the open batch without proposing it, and undoes its changes to the store. */
 void cluster_batch_abandon(struct cluster *c);
 
 /* ---- Reading ------------------------------------------------------------ */
@@ -256,7 +260,8 @@ int cluster_check_current(struct cluster *c, struct error *e);
  * or hanging disk that the others are no majority. */
 int cluster_check_disks(struct cluster *c, struct error *e);
 /* Calls `cb` with 0 once entry `index` is applied, or with ERR_UNKNOWN after timeout_ms. This
- * implements --min-index. */
+ * implements --min-index. `cb` receives ERR_CANCELED if the node has halted, and ERR_BUSY or
+ * ERR_NOMEM if the request cannot be queued. It is never called before this function returns. */
 void cluster_wait_index(struct cluster *c, uint64_t index, uint64_t timeout_ms, cluster_read_cb cb,
                         void *arg);
 
@@ -314,10 +319,14 @@ struct cluster_entry {
     bool command, change;
     struct span data;
 };
+/* Looks up an applied log entry. Returns false if the entry is not yet applied or is no longer in
+ * memory. out->data points into the log cache. */
 bool cluster_entry(const struct cluster *c, uint64_t index, struct cluster_entry *out);
-/* Returns the index of the oldest log entry that is still in memory for cluster_entry(). */
+/* Returns the index of the oldest log entry in memory, or the next index if there is none. */
 uint64_t cluster_first(const struct cluster *c);
-/* Takes a snapshot now, then calls `cb` with 0 or an error code. */
+/* Requests a snapshot, which starts asynchronously. `cb` is called later with 0 or an error. The
+ * error is ERR_NOTREADY if the node is halted, belongs to no cluster, or has no memory to queue the
+ * request. */
 void cluster_snapshot(struct cluster *c, cluster_read_cb cb, void *arg);
 /* Deletes this node's log entries up to `index`, and its snapshots with a lower log index. Each
  * call advances the work, so call it repeatedly. Returns true once the files are gone. */
@@ -327,10 +336,12 @@ uint64_t cluster_snapshot_bytes(const struct cluster *c);
 /* Returns how many bytes of old log entries may be kept for replaying past requests. An entry is
  * old if the newest snapshot already covers it. */
 uint64_t cluster_replay_bytes(const struct cluster *c);
-/* Returns the wall clock time of the newest backup of the cluster that this node knows of, or 0.
- * Members tell each other this time in their status reports. */
+/* Returns the wall clock time of the newest backup of the cluster that this node knows of. Returns
+ * 0 if there is none, or if that time is too far in the future to be correct. Members tell each
+ * other this time in their status reports. */
 uint64_t cluster_backup_ms(const struct cluster *c);
-/* Records that a backup was completed at `wall_ms`, unless a newer one is known. */
+/* Records `wall_ms` as the time of the newest backup. Does nothing if a newer backup is known, or
+ * if `wall_ms` is too far in the future to be correct. */
 void cluster_note_backup(struct cluster *c, uint64_t wall_ms);
 /* Replaces the node's cluster secrets without interrupting its connections. The node uses `first`,
  * and also accepts `second` unless that is empty. Returns ERR_CONFLICT and changes nothing if a
@@ -372,6 +383,7 @@ enum change_stage {
     STAGE_UNDOING,
     STAGE_DONE
 };
+/* Returns the name of a stage of a membership change, or "unknown". */
 const char *change_stage_name(int stage);
 struct cluster_change_state {
     /* `stage` is an enum change_stage. At STAGE_DONE, `code` is 0 on success, or else an error code
@@ -394,7 +406,7 @@ void cluster_drain(struct cluster *c, bool on);
 bool cluster_draining(const struct cluster *c);
 
 /* Transfers leadership to the voter at `address`, or to the best suited voter if `address` is ""
- * (see transfer_choose_target()). */
+ * (see transfer_choose_target()). `cb` is called later with the outcome. */
 void cluster_transfer(struct cluster *c, const char *address, cluster_read_cb cb, void *arg);
 
 #endif

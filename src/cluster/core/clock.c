@@ -25,7 +25,6 @@
  * could overflow. */
 #define SAMPLE_MS_MAX  ((uint64_t)INT64_MAX / 4)
 
-/* Sends this node's wall clock time to a peer. */
 void clock_send(struct cluster *c, struct cluster_peer *p)
 {
     struct buf b = BUF_INIT;
@@ -33,7 +32,6 @@ void clock_send(struct cluster *c, struct cluster_peer *p)
     peer_send(c, p, &b);
 }
 
-/* Sends this node's wall clock time to all members, once per report interval. */
 void clock_tick(struct cluster *c)
 {
     if (now_ms(c) - c->core_state->clock_sent_ms < c->report_interval_ms) {
@@ -47,19 +45,16 @@ void clock_tick(struct cluster *c)
     }
 }
 
-/* Stores the wall clock time that a peer has reported, as an offset from the local monotonic
- * clock. */
 void clock_on_sample(struct cluster *c, struct cluster_peer *p, uint64_t wall_ms)
 {
     if (wall_ms > SAMPLE_MS_MAX) {
         return; /* The time is absurd, and the subtraction below could overflow. */
     }
-    p->clock_ms = now_ms(c); /* The local monotonic time at which the report arrived. */
+    p->clock_ms = now_ms(c);
     p->clock_base_ms = (int64_t)(wall_ms - p->clock_ms);
     c->run_again = true;
 }
 
-/* Returns the peer's current wall clock minus this node's, in milliseconds. */
 int64_t clock_offset(const struct cluster *c, const struct cluster_peer *p)
 {
     /* p->clock_base_ms plus the local monotonic time is the peer's current wall clock time. */
@@ -72,7 +67,6 @@ static int compare_offsets(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* Returns true if the peer is a voter that has recently reported its wall clock time. */
 static bool has_fresh_clock(const struct cluster *c, const struct cluster_peer *p)
 {
     /* p->clock_ms is the time at which the peer's last report arrived, or 0 if none has. */
@@ -89,12 +83,6 @@ static int64_t median_offset(int64_t *offsets, unsigned n)
     return llabs(low) < llabs(high) ? low : high;
 }
 
-/* Compares this node's wall clock with the median of the voters' clocks. There are three results:
- * - If the difference is at most CLOCK_APART_MS, it returns 0.
- * - If the difference is larger, it returns ERR_NOTREADY.
- * - If it lacks recent times from a majority of the voters, it returns ERR_NOTREADY.
- * *apart is set to true in the second case, and otherwise to false. In the first two cases,
- * *median_ms is set to the median minus this node's clock. */
 int clock_agrees(const struct cluster *c, bool *apart, int64_t *median_ms)
 {
     int64_t offsets[CLUSTER_MEMBERS_MAX + 1];
@@ -115,9 +103,6 @@ int clock_agrees(const struct cluster *c, bool *apart, int64_t *median_ms)
     return *apart ? ERR_NOTREADY : 0;
 }
 
-/* Chooses the peer that should take over from a leader with a wrong clock. Returns the ID of the
- * voting peer whose wall clock is closest to the median of all voters' clocks. Returns 0 if no
- * voting peer has reported its time recently. */
 uint64_t clock_best_successor(const struct cluster *c)
 {
     bool apart;

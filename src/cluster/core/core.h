@@ -191,10 +191,11 @@ static inline bool is_serving(const struct cluster *c)
 
 /* ---- This node's role and its leader (lifecycle.c) ------------------------------------------- */
 
+/* Returns true if this node is in service and is the Raft leader. */
 bool cluster_is_leader(const struct cluster *c);
 int own_role(const struct cluster *c); /* Returns this node's role as an enum cluster_role. */
 /* Returns the leader's address, or "" if it is unknown. The string is valid until libraft processes
- * its next event. */
+ * its next event. It is also "" if this node is not serving requests. */
 const char *leader_address(struct cluster *c);
 
 /* ---- Scheduling the work loop (wake.c) ----
@@ -217,7 +218,6 @@ void cluster_wake(struct cluster *c);
 /* Queues a call of `cb` with `status`. The work loop makes the call after this function has
  * returned. */
 void cluster_defer_callback(struct cluster *c, cluster_read_cb cb, void *arg, int status);
-/* Returns true if deferred callbacks are still queued. */
 bool has_deferred_callbacks(const struct cluster *c);
 
 /* Logs a fatal error and reports it to the code that created the cluster. If `stop_process` is
@@ -234,19 +234,22 @@ bool take_unreported_failure(struct cluster *c, struct error *e, bool *stop_proc
  * node needs this to recover from an error, such as its removal from the cluster. */
 void allow_next_failure(struct cluster *c);
 
+/* Allocates the private state and the timer of the core submodule. Returns 0 or ERR_NOMEM. */
 int core_state_open(struct cluster *c);
 void core_state_close(struct cluster *c);
 
 /* ---- Rejecting data and peers of an incompatible feature level (feature.c) ------------------- */
 
-/* Returns the highest feature level (version of the data formats) that this binary supports. */
+/* Returns the highest feature level (version of the data formats) that this binary supports. The
+ * cluster's options can override it. */
 uint32_t feature_supported_level(const struct cluster *c);
 uint32_t feature_of_store(const struct store *s);
 
 /* Returns ERR_CONFLICT, with a hint to upgrade, if the store was written in a format that needs a
  * newer binary. Otherwise returns 0. */
 int feature_check_store(const struct cluster *c, const struct store *s, struct error *e);
-/* Like feature_check_store(), but checks the format of the log entry in `data`. */
+/* Like feature_check_store(), but checks the format of the log entry in `data`. An entry that is
+ * too short to contain a level passes this check. */
 int feature_check_entry(const struct cluster *c, uint64_t index, const void *data, size_t len,
                         struct error *e);
 /* Returns ERR_CONFLICT if the peer's binary is too old to support the data formats that the cluster

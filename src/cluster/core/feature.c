@@ -21,13 +21,10 @@
 #include "base/log.h"
 #include "cluster/core/core.h"
 
-/* Returns the cluster feature level that is recorded in the store. */
 uint32_t feature_of_store(const struct store *s) { return store_feature_level(s); }
 
 uint32_t cluster_feature_level(const struct cluster *c) { return feature_of_store(c->store); }
 
-/* Returns the highest feature level (version of the data formats) that this node supports. That is
- * the binary's FEATURE_LEVEL, unless the cluster's options override it. */
 uint32_t feature_supported_level(const struct cluster *c)
 {
     return c->o.feature_level != 0 ? c->o.feature_level : FEATURE_LEVEL;
@@ -47,7 +44,6 @@ static int binary_too_old(uint32_t needed, uint32_t own, const char *what, struc
     return ERR_CONFLICT;
 }
 
-/* Returns ERR_CONFLICT if the store's data format (feature level) needs a newer binary. */
 int feature_check_store(const struct cluster *c, const struct store *s, struct error *e)
 {
     uint32_t level = feature_of_store(s);
@@ -56,8 +52,6 @@ int feature_check_store(const struct cluster *c, const struct store *s, struct e
                : binary_too_old(level, feature_supported_level(c), "the stored state has", e);
 }
 
-/* Returns ERR_CONFLICT if a log entry needs a higher feature level than this binary supports. An
- * entry that is too short to contain a level passes this check. */
 int feature_check_entry(const struct cluster *c, uint64_t index, const void *data, size_t len,
                         struct error *e)
 {
@@ -73,8 +67,6 @@ int feature_check_entry(const struct cluster *c, uint64_t index, const void *dat
     return binary_too_old(level, feature_supported_level(c), what, e);
 }
 
-/* Returns ERR_CONFLICT if a connecting peer's binary is too old for the cluster's feature level,
- * and otherwise 0. */
 int feature_admit(const struct cluster *c, const struct transport_peer *peer, struct error *e)
 {
     uint32_t level = cluster_feature_level(c);

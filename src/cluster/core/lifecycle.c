@@ -7,7 +7,6 @@
 /* The bit that stands for `state` in a set of allowed next states. */
 #define TO(state) (1u << (state))
 
-/* Changes the node's membership status, and asserts that the transition is allowed. */
 void set_membership(struct cluster *c, enum membership to)
 {
     /* For each status, a bit set of the statuses that may follow it. QUARANTINED means that the
@@ -23,7 +22,6 @@ void set_membership(struct cluster *c, enum membership to)
     c->membership = to;
 }
 
-/* Changes the node's lifecycle state, and asserts that the transition is allowed. */
 void set_lifecycle(struct cluster *c, enum lifecycle to)
 {
     /* For each state, a bit set of the states that may follow it. */
@@ -51,13 +49,11 @@ const char *cluster_role_name(int role)
     }
 }
 
-/* Returns true if this node is in service and is the Raft leader. */
 bool cluster_is_leader(const struct cluster *c)
 {
     return is_serving(c) && c->raft.state == RAFT_LEADER;
 }
 
-/* Returns this node's role as a ROLE_ constant, for status reports. */
 int own_role(const struct cluster *c)
 {
     if (is_quarantined(c)) {
@@ -76,8 +72,6 @@ int own_role(const struct cluster *c)
     }
 }
 
-/* Returns the address of the current leader, or "" if no leader is known or this node is not
- * serving requests. */
 const char *leader_address(struct cluster *c)
 {
     raft_id id = 0;

@@ -10,7 +10,6 @@
 
 #define STRANGER_GONE_MS 30000
 
-/* Returns the peer with this address, or NULL. */
 struct cluster_peer *peer_find(const struct cluster *c, const char *address)
 {
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
@@ -21,8 +20,6 @@ struct cluster_peer *peer_find(const struct cluster *c, const char *address)
     return NULL;
 }
 
-/* Returns the peer with this address, and creates it if necessary. Returns NULL for this node's own
- * address, for an address that is too long, or if memory runs out. */
 struct cluster_peer *peer_get(struct cluster *c, const char *address)
 {
     struct cluster_peer *p = peer_find(c, address);
@@ -45,8 +42,6 @@ struct cluster_peer *peer_get(struct cluster *c, const char *address)
     return p;
 }
 
-/* Sends the frame in `b` to the peer, and frees `b` in any case. Returns false if the frame was not
- * sent, for example because the peer is not connected. */
 bool peer_send(struct cluster *c, const struct cluster_peer *p, struct buf *b)
 {
     bool sent = !b->failed && !is_halted(c) && p->up &&
@@ -55,13 +50,11 @@ bool peer_send(struct cluster *c, const struct cluster_peer *p, struct buf *b)
     return sent;
 }
 
-/* Returns true if the peer is a connected voter other than this node. */
 bool peer_is_live_voter(const struct cluster *c, const struct cluster_peer *p)
 {
     return p->member && p->up && p->node_id != c->raft.id && is_voter(c, p->node_id);
 }
 
-/* Marks the peers that are in the current Raft configuration as members, and connects to them. */
 void peers_sync(struct cluster *c)
 {
     const struct raft_configuration *conf = &c->raft.configuration;
@@ -78,7 +71,6 @@ void peers_sync(struct cluster *c)
     }
 }
 
-/* Returns the number of voters in the current Raft configuration. */
 unsigned voters_count(const struct cluster *c)
 {
     unsigned n = 0;
@@ -88,7 +80,6 @@ unsigned voters_count(const struct cluster *c)
     return n;
 }
 
-/* Returns the member of the current Raft configuration that has this node ID, or NULL. */
 const struct raft_server *member_by_id(const struct cluster *c, uint64_t node_id)
 {
     for (unsigned i = 0; i < c->raft.configuration.n; i++) {
@@ -99,7 +90,6 @@ const struct raft_server *member_by_id(const struct cluster *c, uint64_t node_id
     return NULL;
 }
 
-/* Returns the member of the current Raft configuration that has this address, or NULL. */
 const struct raft_server *member_by_address(const struct cluster *c, const char *address)
 {
     for (unsigned i = 0; i < c->raft.configuration.n; i++) {
@@ -110,15 +100,12 @@ const struct raft_server *member_by_address(const struct cluster *c, const char 
     return NULL;
 }
 
-/* Returns true if the node is a voter in the current Raft configuration. */
 bool is_voter(const struct cluster *c, uint64_t node_id)
 {
     const struct raft_server *s = member_by_id(c, node_id);
     return s != NULL && s->role == RAFT_VOTER;
 }
 
-/* Disconnects and frees the peers that are not members, are no longer needed and have been silent
- * for STRANGER_GONE_MS. */
 void peers_drop_strangers(struct cluster *c)
 {
     for (struct cluster_peer **at = &c->peers; *at != NULL;) {
@@ -138,7 +125,6 @@ void peers_drop_strangers(struct cluster *c)
     }
 }
 
-/* Frees the records of all peers. */
 void peers_free(struct cluster *c)
 {
     while (c->peers != NULL) {

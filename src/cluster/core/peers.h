@@ -111,8 +111,11 @@ bool is_voter(const struct cluster *c, uint64_t node_id);
 
 /* ---- Comparing wall clocks (clock.c) --------------------------------------------------------- */
 
+/* Sends this node's wall clock time to all members, once per report interval. */
 void clock_tick(struct cluster *c);
 void clock_send(struct cluster *c, struct cluster_peer *p);
+/* Stores the wall clock time that a peer has reported, as an offset from the local monotonic
+ * clock. */
 void clock_on_sample(struct cluster *c, struct cluster_peer *p, uint64_t wall_ms);
 
 /* Returns the peer's current wall clock minus this node's, in ms. The peer must have sent a clock
@@ -125,7 +128,7 @@ int64_t clock_offset(const struct cluster *c, const struct cluster_peer *p);
  * unchanged. */
 int clock_agrees(const struct cluster *c, bool *apart, int64_t *median_ms);
 /* Returns the ID of the other voter whose clock is closest to the median of the voters' clocks, or
- * 0 if there is none. */
+ * 0 if there is none. Only voters that have reported their time recently count. */
 uint64_t clock_best_successor(const struct cluster *c);
 
 #endif

@@ -10,8 +10,6 @@
 #include "base/mem.h"
 #include "cluster/core/core_state.h"
 
-/* Queues the call cb(arg, status). The work loop makes that call after this function has
- * returned. */
 void cluster_defer_callback(struct cluster *c, cluster_read_cb cb, void *arg, int status)
 {
     struct core_state *state = c->core_state;
@@ -36,8 +34,7 @@ static void run_deferred_callbacks(struct cluster *c)
     }
 }
 
-/* Runs the cluster's work loop until no work is left. This includes new work from callbacks. If the
- * loop is already running, the call only requests another pass. The call may free the cluster. */
+/* If the loop is already running, the call only requests another pass. */
 void cluster_wake(struct cluster *c)
 {
     struct core_state *state = c->core_state;
@@ -48,14 +45,13 @@ void cluster_wake(struct cluster *c)
     state->in_work_loop = true;
     do {
         c->run_again = false;
-        c->announce->work_pass(c); /* Lets each submodule do its pending work. */
+        c->announce->work_pass(c);
         run_deferred_callbacks(c);
     } while (c->run_again);
     state->in_work_loop = false;
     c->announce->work_done(c);
 }
 
-/* Schedules the cluster's work loop for the end of this event loop iteration. */
 void cluster_schedule(struct cluster *c)
 {
     c->run_again = true;
@@ -64,20 +60,16 @@ void cluster_schedule(struct cluster *c)
     }
 }
 
-/* Pauses the applying of log entries until the next event loop iteration, so that other work can
- * run. */
 void cluster_yield(struct cluster *c)
 {
     c->core_state->yielding = true;
     c->env->ops->timer_start(c->core_state->yield_timer, 0);
 }
 
-/* Returns true while the cluster has paused its work to let the event loop run. */
 bool cluster_is_yielding(const struct cluster *c) { return c->core_state->yielding; }
 
 static void on_scheduled(void *arg) { cluster_wake(arg); }
 
-/* Resumes the work loop after it has yielded to the event loop. */
 static void on_yield_timer(void *arg)
 {
     struct cluster *c = arg;
@@ -85,7 +77,6 @@ static void on_yield_timer(void *arg)
     cluster_wake(c);
 }
 
-/* Allocates the private state and the timer of the core submodule. Returns 0 or ERR_NOMEM. */
 int core_state_open(struct cluster *c)
 {
     struct core_state *state = mem_zalloc(sizeof *state);
@@ -98,7 +89,6 @@ int core_state_open(struct cluster *c)
     return state->yield_timer != NULL ? 0 : ERR_NOMEM;
 }
 
-/* Cancels scheduled work and frees the core submodule's state, if it was allocated. */
 void core_state_close(struct cluster *c)
 {
     struct core_state *state = c->core_state;
@@ -112,9 +102,6 @@ void core_state_close(struct cluster *c)
     mem_free(c->core_state);
 }
 
-/* Logs a fatal error and queues it for the `fatal` callback in the cluster's options. If
- * `stop_process` is true, the node also stops exchanging messages. Normally only the first error is
- * reported. A later error is reported too if it is the first with `stop_process` set. */
 void cluster_fail(struct cluster *c, bool stop_process, int code, const char *fmt, ...)
 {
     struct core_state *state = c->core_state;
@@ -139,8 +126,6 @@ bool has_deferred_callbacks(const struct cluster *c)
     return c->core_state->deferred.first != NULL;
 }
 
-/* Returns true if a fatal error is waiting to be reported, and marks that error as reported. *e and
- * *stop_process receive the values that were given to cluster_fail(). */
 bool take_unreported_failure(struct cluster *c, struct error *e, bool *stop_process)
 {
     struct core_state *state = c->core_state;
@@ -151,5 +136,4 @@ bool take_unreported_failure(struct cluster *c, struct error *e, bool *stop_proc
     return pending;
 }
 
-/* Makes cluster_fail() report the next error. Normally it ignores every error after the first. */
 void allow_next_failure(struct cluster *c) { c->core_state->failed = false; }

@@ -14,14 +14,21 @@ void secrets_remember(struct cluster *c, struct span first, struct span second);
 
 /* ---- Status reports and pings (vitals.c) ----------------------------------------------------- */
 
+/* Allocates the private state of the health submodule. Returns 0 or ERR_NOMEM. */
 int health_state_open(struct cluster *c);
 void health_state_close(struct cluster *c);
 
+/* Sends this node's status report and a ping to every connected member, if a report is due. */
 void vitals_tick(struct cluster *c);
 /* Resets the counts of missed pings when a new term starts. */
 void vitals_new_term(struct cluster *c);
 void vitals_on_ping(struct cluster *c, struct cluster_peer *p, uint64_t stamp);
+/* Handles a peer's response to a ping. `stamp` is the monotonic time at which this node sent the
+ * ping. */
 void vitals_on_pong(struct cluster *c, struct cluster_peer *p, uint64_t stamp);
+/* Decodes and stores the status report (vitals) that a member has sent. Each 64-bit word is one
+ * field of struct cluster_vitals. Words that this version does not know are ignored, and missing
+ * words are 0. A malformed report, or one from a non-member, is dropped. */
 void vitals_on_frame(struct cluster *c, struct cluster_peer *p, struct reader *r);
 
 /* A peer counts as unresponsive after it has missed this many pings in a row. One ping is sent with
@@ -33,6 +40,8 @@ bool peer_misses_pings(const struct cluster_peer *p);
 
 /* ---- Transferring leadership when the leader's disk fails (leader_disk.c) -------------------- */
 
+/* Transfers leadership if this leader's disk is stalled or stays full, and other nodes can take
+ * over. */
 void disk_run(struct cluster *c);
 /* Returns this node's DISK_* flags for its status report. */
 uint64_t disk_state(const struct cluster *c);

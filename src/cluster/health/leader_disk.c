@@ -37,15 +37,12 @@
 /* A stalled write takes the cluster out of service only after this long. */
 #define STUCK_US       10000000
 
-/* Returns true if the oldest pending log write has taken so long that the disk counts as
- * stalled. */
 static bool disk_hangs(const struct cluster *c)
 {
     uint64_t age = appends_age_ms(c);
     return age > HANG_MS_MIN && age > (uint64_t)HANG_ELECTIONS * c->election_ms;
 }
 
-/* Returns the DISK_* flags for this node's status report, or 0 if its disk is healthy. */
 uint64_t disk_state(const struct cluster *c)
 {
     return (journal_has_space(c->journal) ? 0 : DISK_FULL) | (disk_hangs(c) ? DISK_HANGS : 0);
@@ -74,8 +71,6 @@ int cluster_check_disks(struct cluster *c, struct error *e)
                      (troubled->vitals.disk & DISK_FULL) != 0 ? "is full" : "does not respond");
 }
 
-/* Returns true if the peer is a connected voter, has a healthy disk, and has stored the log up to
- * entry `up_to`. */
 static bool peer_has_stored(const struct cluster *c, const struct cluster_peer *p, uint64_t up_to)
 {
     raft_index match = 0;
@@ -100,7 +95,6 @@ static bool others_can_take_over(const struct cluster *c)
         up_to = appends_oldest(c);
     }
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        /* peer_has_stored() also requires that the peer is a voter with a healthy disk. */
         if (peer_has_stored(c, p, up_to)) {
             healthy++;
             next_is_healthy = next_is_healthy || p->node_id == next_leader_id;
@@ -124,7 +118,6 @@ static bool disk_stays_full(struct cluster *c)
     return now_ms(c) - state->full_since_ms >= FULL_MS;
 }
 
-/* Returns true if a leadership transfer can start and the last attempt was long enough ago. */
 static bool may_try_transfer(const struct cluster *c)
 {
     return transfer_can_start(c) &&
@@ -132,8 +125,6 @@ static bool may_try_transfer(const struct cluster *c)
             now_ms(c) - c->health_state->disk_tried_ms >= (uint64_t)TRY_ELECTIONS * c->election_ms);
 }
 
-/* Transfers leadership if this leader's disk is stalled or stays full, and other nodes can take
- * over. */
 void disk_run(struct cluster *c)
 {
     if (!cluster_is_leader(c) || is_transferring_to_stop(c)) {

@@ -20,7 +20,6 @@ static uint64_t second_id(struct span second)
     return second.len > 0 ? transport_secret_id(second) : 0;
 }
 
-/* Stores the fingerprints of this node's cluster secrets for its status reports. */
 void secrets_remember(struct cluster *c, struct span first, struct span second)
 {
     c->health_state->secret_id = transport_secret_id(first);
@@ -67,8 +66,6 @@ static int check_member(const struct cluster *c, const struct cluster_peer *p, u
     return ERR_CONFLICT;
 }
 
-/* Replaces this node's cluster secrets. Fails if a member that is connected now could not reconnect
- * with the new secrets. */
 int cluster_set_secrets(struct cluster *c, struct span first, struct span second, struct error *e)
 {
     uint64_t first_fingerprint = transport_secret_id(first), second_fingerprint = second_id(second);

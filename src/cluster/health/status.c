@@ -35,7 +35,6 @@ static void fill_from_peer(struct cluster *c, const struct cluster_peer *p,
     }
 }
 
-/* Fills `m` with what this node knows about the Raft server `s`, which may be this node. */
 static void fill_member(struct cluster *c, const struct raft_server *s, struct cluster_member *m)
 {
     struct cluster_peer *p = peer_get(c, s->address);
@@ -56,7 +55,7 @@ static void fill_member(struct cluster *c, const struct raft_server *s, struct c
         m->vitals = c->health_state->vitals;
         m->vitals_ms = m->heard_ms = 0;
         m->clock_known = true;
-        m->digest_agrees = 1; /* 1 means that the member's state hash equals this node's. */
+        m->digest_agrees = 1;
     } else if (p != NULL) {
         fill_from_peer(c, p, m);
     }
@@ -79,7 +78,6 @@ static void fill_members(struct cluster *c, struct cluster_status *out)
     }
 }
 
-/* Fills `out` with this node's role, log positions and view of the cluster. */
 void cluster_status(struct cluster *c, struct cluster_status *out)
 {
     struct health_state *state = c->health_state;
@@ -118,7 +116,6 @@ void cluster_status(struct cluster *c, struct cluster_status *out)
 
 /* ---- Setup and teardown ---------------------------------------------------------------------- */
 
-/* Allocates the private state of the health submodule. Returns 0 or ERR_NOMEM. */
 int health_state_open(struct cluster *c)
 {
     c->health_state = mem_zalloc(sizeof *c->health_state);
@@ -129,7 +126,6 @@ int health_state_open(struct cluster *c)
     return 0;
 }
 
-/* Frees the health submodule's state, if it was allocated. */
 void health_state_close(struct cluster *c)
 {
     if (c->health_state != NULL) {

@@ -42,15 +42,11 @@ static bool is_plausible(const struct cluster *c, uint64_t wall_ms)
     return wall_ms <= c->env->ops->wall_ms(c->env) + BACKUP_AHEAD_MS_MAX;
 }
 
-/* Returns the wall clock time of the cluster's newest known backup. Returns 0 if there is none, or
- * if that time is too far in the future to be correct. */
 uint64_t cluster_backup_ms(const struct cluster *c)
 {
     return is_plausible(c, c->health_state->backup_ms) ? c->health_state->backup_ms : 0;
 }
 
-/* Records `wall_ms` as the time of the newest backup. Does nothing if a newer backup is known, or
- * if `wall_ms` is too far in the future to be correct. */
 void cluster_note_backup(struct cluster *c, uint64_t wall_ms)
 {
     if (wall_ms > cluster_backup_ms(c) && is_plausible(c, wall_ms)) {
@@ -58,7 +54,6 @@ void cluster_note_backup(struct cluster *c, uint64_t wall_ms)
     }
 }
 
-/* Builds the status report that this node sends to the other members. */
 static void fill_vitals(struct cluster *c, struct cluster_vitals *v)
 {
     struct policy_record policy;
@@ -98,7 +93,6 @@ static void fill_vitals(struct cluster *c, struct cluster_vitals *v)
     }
 }
 
-/* Sends this node's status report and a ping to every connected member, if a report is due. */
 void vitals_tick(struct cluster *c)
 {
     struct health_state *state = c->health_state;
@@ -107,8 +101,6 @@ void vitals_tick(struct cluster *c)
                now_ms(c) - state->vitals_sent_ms >= c->report_interval_ms ||
                /* Report at once when this node starts or stops avoiding leadership (draining). */
                state->vitals.draining != cluster_draining(c);
-    /* If this node is the leader and has applied its whole log (c->ready), record that the node is
-     * up to date now. */
     if (cluster_is_leader(c) && c->ready) {
         caught_up_as_leader(c);
     }
@@ -146,8 +138,8 @@ void vitals_tick(struct cluster *c)
     }
 }
 
-/* Resets every peer's count of missed pings at the start of a Raft term. A node whose disk stalled
- * during bootstrapping or an election may have missed pings even though its network is fine. */
+/* A node whose disk stalled during bootstrapping or an election may have missed pings even though
+ * its network is fine. */
 void vitals_new_term(struct cluster *c)
 {
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
@@ -157,17 +149,13 @@ void vitals_new_term(struct cluster *c)
 
 bool peer_misses_pings(const struct cluster_peer *p) { return p->missed_pings >= MISSED_PINGS_MAX; }
 
-/* Replies to a peer's ping with a pong that echoes `stamp`. */
 void vitals_on_ping(struct cluster *c, struct cluster_peer *p, uint64_t stamp)
 {
     struct buf b = BUF_INIT;
-    /* The pong carries one word, so the last two arguments are unused. */
     wire_put_words(&b, WIRE_PONG, /*n=*/1, stamp, 0, 0);
     peer_send(c, p, &b);
 }
 
-/* Handles a peer's response to a ping. `stamp` is the monotonic time at which this node sent the
- * ping. */
 void vitals_on_pong(struct cluster *c, struct cluster_peer *p, uint64_t stamp)
 {
     uint64_t now = c->env->ops->mono_ns(c->env);
@@ -175,7 +163,6 @@ void vitals_on_pong(struct cluster *c, struct cluster_peer *p, uint64_t stamp)
     p->missed_pings = 0;
 }
 
-/* Returns true if the leader has not responded to this node's last MISSED_PINGS_MAX pings. */
 bool cluster_leader_deaf(struct cluster *c)
 {
     const char *leader = leader_address(c);
@@ -183,8 +170,6 @@ bool cluster_leader_deaf(struct cluster *c)
     return p != NULL && peer_misses_pings(p);
 }
 
-/* Returns 0 if this node's state keeps up with the cluster. Returns ERR_NOTREADY if the node cannot
- * serve reads, has been out of sync for too long, or gets no responses from the leader. */
 int cluster_check_current(struct cluster *c, struct error *e)
 {
     int rc = cluster_local_ready(c, e);
@@ -206,9 +191,6 @@ int cluster_check_current(struct cluster *c, struct error *e)
     return rc;
 }
 
-/* Decodes and stores the status report (vitals) that a member has sent. Each 64-bit word is one
- * field of struct cluster_vitals. Words that this version does not know are ignored, and missing
- * words are 0. A malformed report, or one from a non-member, is dropped. */
 void vitals_on_frame(struct cluster *c, struct cluster_peer *p, struct reader *r)
 {
     uint64_t words[WORDS] = { 0 };

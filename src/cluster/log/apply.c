@@ -57,7 +57,6 @@ static void notify_committed(struct cluster *c, uint64_t index, const struct log
     }
 }
 
-/* Stores a copy of an encoded Raft configuration as the newest applied one. */
 void apply_set_conf(struct cluster *c, uint64_t index, const void *data, size_t len)
 {
     buf_clear(&c->conf);
@@ -170,9 +169,6 @@ static bool apply_replicated(struct cluster *c, uint64_t index, const struct log
     }
     ASSERT(state->own_count == 0); /* The store has no uncommitted changes (invariant A3). */
     if (state->mismatch_index == index) {
-        /* An earlier attempt to apply this entry failed. This node's state is not the cause,
-         * because a majority of the nodes has the same state. The entry itself must be faulty, so
-         * apply only the transactions that the store accepts. */
         state->mismatch_index = 0;
         state->majority_agrees = false;
         salvage_entry(c, index, e);
@@ -230,7 +226,6 @@ static bool apply_one(struct cluster *c)
         notify_committed(c, index, &e, /*mine=*/!internal);
         store_group_commit(c->store);
     } else if (e.type == RAFT_COMMAND) {
-        /* The store does not contain this log entry's changes yet, so apply them now. */
         was_applied = apply_replicated(c, index, &e);
         if (was_applied) {
             c->applied = index;
@@ -252,7 +247,6 @@ static bool apply_one(struct cluster *c)
     return was_applied;
 }
 
-/* Returns true if a committed entry is waiting and nothing prevents applying it now. */
 static bool may_apply(const struct cluster *c)
 {
     return raft_is_running(c) && !c->installing && !c->log_state->in_apply &&
@@ -284,21 +278,16 @@ static void apply_slice(struct cluster *c)
     }
 }
 
-/* Applies a limited number of committed log entries to the store. A follower postpones this until
- * it has finished and acknowledged its current disk write. */
 void apply_run(struct cluster *c)
 {
     if (may_apply(c) && apply_is_due(c)) {
         apply_slice(c);
     }
     if (c->applied >= c->commit) {
-        /* All committed entries are applied, so nothing is left to postpone. */
         apply_wait_reset(c);
     }
 }
 
-/* Makes the changes of this leader's committed batches permanent in the store. This function is
- * called when the node stops leading, just before its uncommitted batches are undone. */
 void apply_own_committed(struct cluster *c)
 {
     struct log_state *state = c->log_state;
@@ -319,8 +308,6 @@ uint64_t applied_bytes(const struct cluster *c) { return c->log_state->applied_b
 
 /* ---- Reading applied entries that are still in memory ---------------------------------------- */
 
-/* Looks up an applied log entry. Returns false if the entry is not yet applied or is no longer in
- * memory. out->data points into the log cache. */
 bool cluster_entry(const struct cluster *c, uint64_t index, struct cluster_entry *out)
 {
     const struct log_entry *e = index <= c->applied ? log_cache_get(&c->log, index) : NULL;
@@ -334,7 +321,6 @@ bool cluster_entry(const struct cluster *c, uint64_t index, struct cluster_entry
     return true;
 }
 
-/* Returns the index of the oldest log entry in memory, or the next index if there is none. */
 uint64_t cluster_first(const struct cluster *c)
 {
     return c->log.count > 0 ? c->log.first : log_cache_last(&c->log) + 1;

@@ -29,9 +29,6 @@ static void on_due(void *cluster)
     cluster_wake(c);
 }
 
-/* Returns true if committed entries should be applied now. A follower postpones applying until it
- * has finished its current disk write and acknowledged it to the leader. While the follower
- * waits, this function returns false. */
 bool apply_is_due(struct cluster *c)
 {
     struct apply_wait *w = &c->log_state->wait;
@@ -55,8 +52,6 @@ bool apply_is_due(struct cluster *c)
     return false;
 }
 
-/* Cancels a follower's delay before applying committed entries, and resets the state of that
- * delay. */
 void apply_wait_reset(struct cluster *c)
 {
     struct apply_wait *w = &c->log_state->wait;
@@ -67,7 +62,6 @@ void apply_wait_reset(struct cluster *c)
     }
 }
 
-/* Sets up the state and the timer with which a follower delays applying committed entries. */
 int apply_wait_open(struct cluster *c)
 {
     struct apply_wait *w = &c->log_state->wait;
@@ -78,8 +72,6 @@ int apply_wait_open(struct cluster *c)
     return w->timer != NULL ? 0 : ERR_NOMEM;
 }
 
-/* Cancels and frees the timer with which a follower postpones applying committed entries. Does
- * nothing if the timer was never created. */
 void apply_wait_close(struct cluster *c)
 {
     struct apply_wait *w = &c->log_state->wait;

@@ -9,7 +9,8 @@
 /* ---- Proposing entries as the leader (propose.c) --------------------------------------------- */
 
 /* Lets a new leader accept writes once it has applied its whole log. Calls the `ready` callback
- * when a batch of transactions can be opened. */
+ * when a batch of transactions can be opened. Transfers leadership instead if this node's clock
+ * differs from the majority's. */
 void propose_run(struct cluster *c);
 /* Handles a change of the Raft role or term. The node stops accepting proposals, and undoes its
  * uncommitted batches if it was the leader (`led`). */
@@ -27,6 +28,7 @@ void propose_undo(struct cluster *c);
 
 /* Returns true while a batch is open. No other entry may be appended during that time. */
 bool batch_is_open(const struct cluster *c);
+/* Returns the number of transaction batches that this leader has proposed but not yet applied. */
 unsigned batches_in_flight(const struct cluster *c);
 /* Calls the `undone` callback if uncommitted batches have been undone since the last call. */
 void propose_notify_undone(struct cluster *c);
@@ -34,11 +36,14 @@ void propose_notify_undone(struct cluster *c);
  * client waits for a response to such a batch. */
 int propose_internal(struct cluster *c, struct buf *entry, struct error *e);
 
+/* Allocates the private state of the log submodule. Returns 0 or ERR_NOMEM. */
 int log_state_open(struct cluster *c);
 void log_state_close(struct cluster *c);
 
 /* ---- Applying committed entries (apply.c) ---------------------------------------------------- */
 
+/* Applies a limited number of committed log entries to the store. A follower postpones this until
+ * it has finished and acknowledged its current disk write. */
 void apply_run(struct cluster *c);
 /* Makes the store changes of this leader's committed batches permanent. Call this when leadership
  * ends, before the uncommitted batches are undone. */
@@ -62,10 +67,14 @@ int records_save(struct cluster *c, const struct kv *records, size_t count, uint
 
 /* ---- Raising the feature level (feature_raise.c) --------------------------------------------- */
 
+/* On the leader, raises the cluster's feature level (the version of its data formats) if every
+ * member supports a higher one. It does nothing until the leader has applied its whole log
+ * (c->ready), or while a batch of changes for the next log entry is open. */
 void feature_raise_run(struct cluster *c);
 
 /* ---- Leadership transfer (leader_transfer.c) ------------------------------------------------- */
 
+/* Completes the running leadership transfer if it has succeeded, failed or timed out. */
 void transfer_run(struct cluster *c);
 /* Returns the ID of the voter that is best suited to lead next, or 0 if no other voter is
  * connected. */
@@ -82,6 +91,8 @@ void transfer_for_bad_clock(struct cluster *c, int64_t median_ms);
  * applied. */
 void digest_remember(struct cluster *c, uint64_t index, uint64_t digest);
 void digest_forget(struct cluster *c, uint64_t index);
+/* Returns true if this node remembers the digest (hash) of its state before the entry at `index`,
+ * and stores it in *digest. */
 bool digest_known(const struct cluster *c, uint64_t index, uint64_t *digest);
 /* Returns the log index that was last passed to digest_remember(). */
 uint64_t digest_newest(const struct cluster *c);
@@ -90,24 +101,36 @@ uint64_t digest_newest(const struct cluster *c);
  * of this node's store. Requests the other nodes' checksums to find out whether the entry or this
  * node is wrong. */
 void mismatch_begin(struct cluster *c, uint64_t index);
+/* If this node has stopped at a log entry that does not match its state, repeats the request for
+ * the members' state checksums (digests) every REQUEST_EVERY_MS. */
 void mismatch_tick(struct cluster *c);
 /* Returns the index of the entry at which this node has stopped applying the log, or 0. The node
  * stops when the state checksum in an entry differs from the checksum of its store. */
 uint64_t mismatch_index(const struct cluster *c);
+/* Lets this node apply log entries again if it had stopped at an entry that did not match its
+ * state. This is called when a snapshot has replaced that state. */
 void mismatch_end(struct cluster *c);
 
 /* Returns the explanation of the quarantine for the operator, or "" if the node is not
  * quarantined. */
 const char *quarantine_text(const struct cluster *c);
 
+/* Handles a peer's request for the checksum (digest) that this node's state had just before entry
+ * `index`. `digest` is the peer's own checksum at that point. This node records the peer's
+ * checksum, so that it can detect when its own state differs from the majority's. */
 void digest_on_request(struct cluster *c, struct cluster_peer *p, uint64_t index, uint64_t digest);
+/* Records the state digest that a peer reported for a log index. Non-members are ignored. */
 void digest_on_response(struct cluster *c, struct cluster_peer *p, uint64_t index, uint64_t digest);
 
 /* ---- Write probes for the `health` command (write_probe.c) ----------------------------------- */
 
 /* Starts a test commit on the leader, or reports the progress of one that has already started. `id`
- * identifies the test commit. The requester polls until the stage is STAGE_DONE. */
+ * identifies the test commit. The requester polls until the stage is STAGE_DONE. Until then,
+ * st->stage is STAGE_LOGGING. With STAGE_DONE, st->match holds the duration of the commit in
+ * microseconds, and st->last holds the entry's log index. */
 void write_probe_poll(struct cluster *c, uint64_t id, struct cluster_change_state *st);
+/* Records the commit duration in each write probe (a test commit) that was waiting for the entry at
+ * `index`. */
 void write_probe_applied(struct cluster *c, uint64_t index);
 /* Discards all write probes (test commits), because their entries may be lost after a change of
  * leader. */

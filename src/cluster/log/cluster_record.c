@@ -34,12 +34,10 @@ static int fill_batch(struct cluster *c, const struct kv *records, size_t count,
                            .effects = store_tx_effects(c->store) };
     entry_add(entry, &tx);
     store_tx_end(c->store);
-    entry_end(entry, 1); /* The entry has one transaction. */
+    entry_end(entry, 1);
     return 0;
 }
 
-/* Proposes a log entry that sets `count` cluster records, which are small named values in the
- * store. Stores the entry's index in *index unless that is NULL. */
 int records_save(struct cluster *c, const struct kv *records, size_t count, uint64_t *index,
                  struct error *e)
 {
@@ -64,7 +62,6 @@ int records_save(struct cluster *c, const struct kv *records, size_t count, uint
     return rv;
 }
 
-/* Proposes a log entry that sets one cluster record, which is a small named value in the store. */
 int record_save(struct cluster *c, const char *name, struct span bytes, uint64_t *index,
                 struct error *e)
 {

@@ -54,9 +54,6 @@ static int save_level(struct cluster *c, uint32_t from, uint32_t to)
     return records_save(c, records, count, NULL, &e);
 }
 
-/* On the leader, raises the cluster's feature level (the version of its data formats) if every
- * member supports a higher one. It does nothing until the leader has applied its whole log
- * (c->ready), or while a batch of changes for the next log entry is open. */
 void feature_raise_run(struct cluster *c)
 {
     uint32_t level = cluster_feature_level(c);

@@ -17,9 +17,8 @@
 
 #define CLOCK_LOG_MS 10000 /* Minimum interval between log lines about a wrong clock. */
 
-/* Returns the ID of the connected voter that should lead next, or 0 if there is none. The choice is
- * not left to libraft, because libraft would pick any voter, even a disconnected one, when no voter
- * has the whole log. */
+/* The choice is not left to libraft, because libraft would pick any voter, even a disconnected one,
+ * when no voter has the whole log. */
 uint64_t transfer_choose_target(const struct cluster *c)
 {
     uint64_t best = 0, best_match = 0;
@@ -47,8 +46,6 @@ uint64_t transfer_choose_target(const struct cluster *c)
     return best;
 }
 
-/* Logs that this leader's wall clock is wrong, and transfers leadership to the voter whose clock is
- * closest to the majority's. `median_ms` is the majority's time minus this node's time. */
 void transfer_for_bad_clock(struct cluster *c, int64_t median_ms)
 {
     uint64_t id = clock_best_successor(c);
@@ -66,7 +63,6 @@ void transfer_for_bad_clock(struct cluster *c, int64_t median_ms)
     }
 }
 
-/* Ends the leadership transfer, and schedules its callback with `status`. */
 static void transfer_finish(struct cluster *c, int status)
 {
     struct log_state *state = c->log_state;
@@ -81,7 +77,6 @@ static void transfer_finish(struct cluster *c, int status)
     }
 }
 
-/* Completes the running leadership transfer if it has succeeded, failed or timed out. */
 void transfer_run(struct cluster *c)
 {
     if (!c->log_state->transferring) {
@@ -95,7 +90,7 @@ void transfer_run(struct cluster *c)
     if (is_halted(c) || is_quarantined(c)) {
         transfer_finish(c, ERR_CANCELED);
     } else if (leader != 0 && leader != c->raft.id) {
-        transfer_finish(c, 0); /* Another node leads now. */
+        transfer_finish(c, 0);
     } else if ((cluster_is_leader(c) && raft_transferee(&c->raft) == 0) ||
                now_ms(c) >= c->log_state->transfer_deadline_ms) {
         /* libraft has given up the transfer, or the deadline has passed. */
@@ -103,8 +98,6 @@ void transfer_run(struct cluster *c)
     }
 }
 
-/* Starts transferring leadership to the voter at `address`, or to the best suited voter if
- * `address` is "". `cb` is called later with the outcome. */
 void cluster_transfer(struct cluster *c, const char *address, cluster_read_cb cb, void *arg)
 {
     struct log_state *state = c->log_state;
@@ -138,7 +131,6 @@ void cluster_transfer(struct cluster *c, const char *address, cluster_read_cb cb
     state->transfer_deadline_ms = now_ms(c) + 2u * c->election_ms;
 }
 
-/* Returns true if no leadership transfer is in progress. */
 bool transfer_can_start(const struct cluster *c)
 {
     return !c->log_state->transferring && raft_transferee(&c->raft) == 0;

@@ -32,18 +32,13 @@
 
 bool batch_is_open(const struct cluster *c) { return c->log_state->batch; }
 
-/* Returns the number of transaction batches that this leader has proposed but not yet applied. */
 unsigned batches_in_flight(const struct cluster *c) { return c->log_state->own_count; }
 
-/* Returns true if the entry at `index` is the oldest one that this leader has proposed and not yet
- * applied. */
 bool is_oldest_own_batch(const struct cluster *c, uint64_t index)
 {
     return c->log_state->own_count > 0 && c->log_state->own[0].index == index;
 }
 
-/* Removes the oldest batch from this leader's list of proposed batches. Call it once that batch has
- * been applied. */
 void pop_own_batch(struct cluster *c)
 {
     struct log_state *state = c->log_state;
@@ -52,9 +47,8 @@ void pop_own_batch(struct cluster *c)
     memmove(state->own, state->own + 1, state->own_count * sizeof state->own[0]);
 }
 
-/* Undoes the store changes of this leader's uncommitted batches. Also discards the state hashes
- * (digests) that were recorded for those batches, because they describe states that never
- * committed. */
+/* The state hashes (digests) of those batches are discarded too, because they describe states that
+ * never committed. */
 void propose_undo(struct cluster *c)
 {
     struct log_state *state = c->log_state;
@@ -73,8 +67,6 @@ void propose_undo(struct cluster *c)
     store_undo_all(c->store);
 }
 
-/* Calls the owner's `undone` callback if uncommitted batches have been undone since the last
- * call. */
 void propose_notify_undone(struct cluster *c)
 {
     struct log_state *state = c->log_state;
@@ -88,9 +80,6 @@ void propose_notify_undone(struct cluster *c)
     c->run_again = true; /* The callback may have created more work. */
 }
 
-/* Marks this node as not ready to propose entries, after its Raft role or term has changed. `led`
- * is true if the node was the leader until now. In that case, the store changes of its committed
- * entries become permanent, and those of its uncommitted entries are undone. */
 void propose_state_changed(struct cluster *c, bool led)
 {
     struct log_state *state = c->log_state;
@@ -121,8 +110,6 @@ static void submit_barrier(struct cluster *c)
     c->log_state->barrier_sent = driver_submit_barrier(c) == 0;
 }
 
-/* Returns true if the leader is below its limit of entries that are proposed but not yet
- * applied. */
 static bool pipeline_has_slot(const struct cluster *c)
 {
     return c->log_state->own_count < PIPELINE_ENTRIES_MAX;
@@ -204,10 +191,6 @@ static int check_can_open(struct cluster *c, struct error *e)
     return 0;
 }
 
-/* Does the leader's recurring work:
- * - Sets c->ready once a new leader has applied its whole log, including an entry of its own term.
- * - Transfers leadership and returns if this node's clock differs from the majority's.
- * - Calls c->o.on.ready if log_state.ready_wanted is set and cluster_batch_open() would succeed. */
 void propose_run(struct cluster *c)
 {
     if (!cluster_is_leader(c)) {
@@ -243,9 +226,6 @@ void propose_run(struct cluster *c)
 
 bool cluster_is_ready_leader(struct cluster *c) { return check_ready(c, NULL) == 0; }
 
-/* Opens a batch of transactions on the leader, and sets *index and *time_ms to the log index and
- * timestamp that the batch's entry will have. Returns an error if no batch can be opened now. The
- * `ready` callback is then called as soon as one can be opened. */
 int cluster_batch_open(struct cluster *c, uint64_t *index, uint64_t *time_ms, struct error *e)
 {
     struct log_state *state = c->log_state;
@@ -265,7 +245,6 @@ int cluster_batch_open(struct cluster *c, uint64_t *index, uint64_t *time_ms, st
     return 0;
 }
 
-/* Returns the hash (digest) that the store had before the open batch began. */
 uint64_t cluster_batch_digest(const struct cluster *c)
 {
     ASSERT(c->log_state->batch);
@@ -302,7 +281,7 @@ static int propose_batch(struct cluster *c, struct buf *entry, bool internal, st
 {
     struct log_state *state = c->log_state;
     ASSERT(state->batch);
-    state->batch = false; /* The batch is no longer open. */
+    state->batch = false;
     int rv = check_entry(c, entry, e);
     if (rv != 0) {
         buf_free(entry);
@@ -331,24 +310,20 @@ static int propose_batch(struct cluster *c, struct buf *entry, bool internal, st
     state->own[state->own_count].term = c->raft.current_term;
     state->own[state->own_count].internal = internal;
     state->own_count++;
-    state->ready_wanted = true; /* Call the `ready` callback when the next batch can be opened. */
+    state->ready_wanted = true;
     return 0;
 }
 
-/* Submits the open batch of client transactions to Raft as one log entry. */
 int cluster_batch_propose(struct cluster *c, struct buf *entry, struct error *e)
 {
     return propose_batch(c, entry, /*internal=*/false, e);
 }
 
-/* Submits the current batch of changes to Raft, as the log entry `entry`. The cluster module made
- * these changes itself, so no client waits for a response. */
 int propose_internal(struct cluster *c, struct buf *entry, struct error *e)
 {
     return propose_batch(c, entry, /*internal=*/true, e);
 }
 
-/* Closes the open batch without proposing it, and undoes its changes to the store. */
 void cluster_batch_abandon(struct cluster *c)
 {
     ASSERT(c->log_state->batch);
@@ -359,7 +334,6 @@ void cluster_batch_abandon(struct cluster *c)
 
 /* ---- Setup and teardown ---------------------------------------------------------------------- */
 
-/* Allocates the private state of the log submodule. Returns 0 or ERR_NOMEM. */
 int log_state_open(struct cluster *c)
 {
     c->log_state = mem_zalloc(sizeof *c->log_state);
@@ -371,7 +345,6 @@ int log_state_open(struct cluster *c)
     return apply_wait_open(c);
 }
 
-/* Frees the log submodule's state, if it was allocated. */
 void log_state_close(struct cluster *c)
 {
     if (c->log_state != NULL) {

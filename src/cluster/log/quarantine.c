@@ -32,7 +32,6 @@
 
 #define REQUEST_EVERY_MS 200
 
-/* Remembers the digest (hash) that this node's state had before the entry at `index`. */
 void digest_remember(struct cluster *c, uint64_t index, uint64_t digest)
 {
     struct digest_mark *m = &c->log_state->ring[index % DIGEST_RING];
@@ -41,7 +40,6 @@ void digest_remember(struct cluster *c, uint64_t index, uint64_t digest)
     c->log_state->newest_digest = index;
 }
 
-/* Discards the state digest that was recorded for the log index `index`, if there is one. */
 void digest_forget(struct cluster *c, uint64_t index)
 {
     struct digest_mark *m = &c->log_state->ring[index % DIGEST_RING];
@@ -50,8 +48,6 @@ void digest_forget(struct cluster *c, uint64_t index)
     }
 }
 
-/* Returns true if this node remembers the digest (hash) of its state before the entry at `index`,
- * and stores it in *digest. */
 bool digest_known(const struct cluster *c, uint64_t index, uint64_t *digest)
 {
     const struct digest_mark *m = &c->log_state->ring[index % DIGEST_RING];
@@ -75,8 +71,6 @@ static void request_digests(struct cluster *c)
     }
 }
 
-/* Returns the number of voters, including this node, whose state had the checksum `digest` just
- * before the entry at `index`. */
 static unsigned count_voters_with_digest(const struct cluster *c, uint64_t index, uint64_t digest)
 {
     uint64_t mine;
@@ -136,9 +130,6 @@ static void compare_digests(struct cluster *c, uint64_t index)
     }
 }
 
-/* Stops applying log entries at the entry `index`, which does not match this node's state. Asks the
- * other members for their state checksums (digests), to find out whether the entry or this node is
- * wrong. */
 void mismatch_begin(struct cluster *c, uint64_t index)
 {
     struct log_state *state = c->log_state;
@@ -149,8 +140,6 @@ void mismatch_begin(struct cluster *c, uint64_t index)
     compare_digests(c, index);
 }
 
-/* If this node has stopped at a log entry that does not match its state, repeats the request for
- * the members' state checksums (digests) every REQUEST_EVERY_MS. */
 void mismatch_tick(struct cluster *c)
 {
     if (c->log_state->mismatch_index != 0 && !is_quarantined(c) &&
@@ -159,8 +148,6 @@ void mismatch_tick(struct cluster *c)
     }
 }
 
-/* Stores the state digest that a peer reported for `index`, and compares the digests known so
- * far. */
 static void record_peer_digest(struct cluster *c, struct cluster_peer *p, uint64_t index,
                                uint64_t digest)
 {
@@ -169,9 +156,6 @@ static void record_peer_digest(struct cluster *c, struct cluster_peer *p, uint64
     compare_digests(c, index);
 }
 
-/* Handles a peer's request for the checksum (digest) that this node's state had just before entry
- * `index`. `digest` is the peer's own checksum at that point. This node records the peer's
- * checksum, so that it can detect when its own state differs from the majority's. */
 void digest_on_request(struct cluster *c, struct cluster_peer *p, uint64_t index, uint64_t digest)
 {
     uint64_t mine;
@@ -188,7 +172,6 @@ void digest_on_request(struct cluster *c, struct cluster_peer *p, uint64_t index
     record_peer_digest(c, p, index, digest);
 }
 
-/* Records the state digest that a peer reported for a log index. Non-members are ignored. */
 void digest_on_response(struct cluster *c, struct cluster_peer *p, uint64_t index, uint64_t digest)
 {
     if (p->member && has_cluster(c)) {
@@ -200,8 +183,6 @@ uint64_t digest_newest(const struct cluster *c) { return c->log_state->newest_di
 
 uint64_t mismatch_index(const struct cluster *c) { return c->log_state->mismatch_index; }
 
-/* Lets this node apply log entries again if it had stopped at an entry that did not match its
- * state. This is called when a snapshot has replaced that state. */
 void mismatch_end(struct cluster *c) { c->log_state->mismatch_index = 0; }
 
 const char *quarantine_text(const struct cluster *c) { return c->log_state->quarantine_text; }

@@ -33,7 +33,6 @@ static bool submit_barrier(struct cluster *c, uint64_t *index)
     return driver_submit_barrier(c) == 0;
 }
 
-/* Returns the write probe (a test commit) with this ID, or NULL if there is none. */
 static struct write_probe *find_probe(struct cluster *c, uint64_t id)
 {
     for (unsigned i = 0; i < PROBES_KEPT; i++) {
@@ -97,10 +96,6 @@ static struct write_probe *begin_probe(struct cluster *c, uint64_t id)
     return p;
 }
 
-/* Reports in `st` the progress of the write probe (a test commit) with this `id`, and starts the
- * probe if it does not exist yet. st->stage is STAGE_LOGGING until the probe's entry has committed,
- * and then STAGE_DONE. With STAGE_DONE, st->match holds the duration of the commit in microseconds,
- * and st->last holds the entry's log index. */
 void write_probe_poll(struct cluster *c, uint64_t id, struct cluster_change_state *st)
 {
     struct write_probe *p = find_probe(c, id);
@@ -118,8 +113,6 @@ void write_probe_poll(struct cluster *c, uint64_t id, struct cluster_change_stat
     }
 }
 
-/* Records the commit duration in each write probe (a test commit) that was waiting for the entry at
- * `index`. */
 void write_probe_applied(struct cluster *c, uint64_t index)
 {
     struct log_state *state = c->log_state;
@@ -132,7 +125,6 @@ void write_probe_applied(struct cluster *c, uint64_t index)
     }
 }
 
-/* Discards all write probes, which are test commits for the `health` command. */
 void write_probe_reset(struct cluster *c)
 {
     memset(c->log_state->probes, 0, sizeof c->log_state->probes);

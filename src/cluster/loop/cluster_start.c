@@ -258,7 +258,6 @@ static int check_founding(struct cluster *c, struct error *e)
     return e->code;
 }
 
-/* Finishes stopping the cluster after a failed start, once the transport has closed. */
 static void closed_after_error(void *arg)
 {
     struct cluster *c = arg;
@@ -266,8 +265,6 @@ static void closed_after_error(void *arg)
     stop_finish(c);
 }
 
-/* Starts a cluster node from its data directory, and sets *out to the node. Blocks until the data
- * is loaded. After an error, *out is NULL, and the event loop later closes whatever was opened. */
 int cluster_start(struct env *env, const struct cluster_options *o, struct cluster **out,
                   struct error *e)
 {
@@ -312,5 +309,4 @@ int cluster_start(struct env *env, const struct cluster_options *o, struct clust
     return 0;
 }
 
-/* Returns the store to which this node applies the log. */
 struct store *cluster_store(struct cluster *c) { return c->store; }

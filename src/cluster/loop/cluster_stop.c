@@ -23,7 +23,6 @@
  * few seconds (see node/node.c), even if its election timeout is long. */
 #define TRANSFER_MS_MAX 2000
 
-/* Frees the cluster, and then calls the callback that was given to cluster_stop(). */
 static void free_all(struct cluster *c)
 {
     struct loop_state *state = c->loop_state;
@@ -57,8 +56,6 @@ static void on_journal_closed(void *arg)
     stop_finish(c);
 }
 
-/* Performs the next step of a shutdown once the previous one has finished: closing the journal, and
- * then freeing the cluster. */
 void stop_finish(struct cluster *c)
 {
     if (!is_stopping(c) || c->transport != NULL || has_deferred_callbacks(c)) {
@@ -98,8 +95,6 @@ static void stop_now(struct cluster *c)
     transport_close(c->transport, on_transport_closed, c);
 }
 
-/* Starts shutting the cluster node down, and calls `cb` once it has been freed. A leader first
- * tries to transfer leadership. */
 void cluster_stop(struct cluster *c, void (*cb)(void *arg), void *arg)
 {
     struct loop_state *state = c->loop_state;
@@ -122,7 +117,6 @@ void cluster_stop(struct cluster *c, void (*cb)(void *arg), void *arg)
     stop_now(c);
 }
 
-/* Continues a shutdown once the leadership transfer that precedes it has finished or timed out. */
 void stop_run(struct cluster *c)
 {
     bool waiting_for_transfer = c->loop_state->stop_deadline_ms != 0 && !is_stopping(c);

@@ -140,7 +140,6 @@ static void on_link(void *arg, const char *address, bool up, const struct transp
     cluster_wake(c);
 }
 
-/* Counts the peers that are neither members nor listed in the configuration file. */
 static unsigned count_strangers(const struct cluster *c)
 {
     unsigned n = 0;
@@ -227,7 +226,6 @@ static void on_frame(void *arg, const struct transport_peer *from, enum transpor
     cluster_wake(c);
 }
 
-/* Creates the transport, with the callbacks that admit peers and route their frames. */
 int dispatch_open(struct cluster *c, struct error *e)
 {
     struct transport_options t = { .secret = c->o.secret,
@@ -250,8 +248,6 @@ int dispatch_open(struct cluster *c, struct error *e)
 
 /* ---- Public API ------------------------------------------------------------------------------ */
 
-/* Passes an incoming connection from a peer to the transport. Closes the connection instead if
- * there is no transport or this node has halted. */
 void cluster_accept(struct cluster *c, struct env_stream *stream)
 {
     if (c->transport == NULL || is_halted(c)) {
@@ -261,8 +257,6 @@ void cluster_accept(struct cluster *c, struct env_stream *stream)
     transport_accept(c->transport, stream);
 }
 
-/* Sends a frame to a member on CHANNEL_SERVICE, and frees `b`. Returns false if the frame could not
- * be sent, for example because the member is not connected. */
 bool cluster_send(struct cluster *c, const char *address, struct buf *b)
 {
     struct cluster_peer *p = peer_find(c, address);

@@ -105,7 +105,6 @@ static bool deliver_structured(struct cluster *c, struct cluster_peer *p, uint8_
     }
 }
 
-/* Passes a CHANNEL_CLUSTER frame to the handler for its kind, or drops it if it is invalid. */
 void frame_deliver(struct cluster *c, struct cluster_peer *p, const uint8_t *data, size_t len)
 {
     /* Look up the frame's kind in number_frames. That table lists only the frames that consist of
@@ -127,11 +126,9 @@ void frame_deliver(struct cluster *c, struct cluster_peer *p, const uint8_t *dat
     }
 }
 
-/* Returns true for the kinds of frame that a leader needs to bring a lagging node up to date. These
- * frames are accepted even if the sender does not have the expected node ID. The reason is that the
- * leader may have replaced another node at the same address, while the lagging node's configuration
- * still has the old ID. Accepting the frames is safe because none of them counts toward a
- * majority. */
+/* The leader may have replaced another node at the same address, while the lagging node's
+ * configuration still has the old ID. Accepting the frames is safe because none of them counts
+ * toward a majority. */
 bool frame_is_for_lagging_node(uint8_t kind)
 {
     return kind == WIRE_HELLO || kind == WIRE_ROUND || kind == WIRE_SNAP_BEGIN ||

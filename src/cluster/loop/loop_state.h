@@ -30,18 +30,24 @@ struct loop_state {
 /* Allocates the private state of every submodule. c->env must be set. The caller must call
  * submodules_close() even if this returns ERR_NOMEM. */
 int submodules_open(struct cluster *c);
+/* Frees the private state of every submodule, even after submodules_open() has failed. */
 void submodules_close(struct cluster *c);
 
 /* ---- The work loop (work_loop.c) ------------------------------------------------------------- */
 
-void work_loop_run(struct cluster *c); /* Runs one pass of the work loop. */
+/* Runs one pass of the cluster's work loop, in which each submodule does its pending work. A node
+ * that is halted, quarantined or removed skips most of that work and cancels its pending reads. */
+void work_loop_run(struct cluster *c);
 
+/* Creates the work loop's tick timer without starting it. Returns 0 or ERR_NOMEM. */
 int work_loop_open(struct cluster *c);
+/* Starts the tick timer and schedules the first run of the work loop. */
 void work_loop_start(struct cluster *c);
 void work_loop_close(struct cluster *c);
 
 /* ---- Transport callbacks (dispatch.c) -------------------------------------------------------- */
 
+/* Creates the transport, with the callbacks that admit peers and route their frames. */
 int dispatch_open(struct cluster *c, struct error *e);
 
 /* ---- Routing cluster frames (frames.c) ------------------------------------------------------- */

@@ -16,8 +16,8 @@
  * processed its pending work, and may free the cluster. */
 static void on_work_done(struct cluster *c)
 {
-    stop_run(c);    /* Continue the shutdown if the leadership transfer is over. */
-    stop_finish(c); /* Close the journal or free the cluster, if the earlier steps are done. */
+    stop_run(c);
+    stop_finish(c);
 }
 
 /* Notifies the submodules of a new Raft role or term. `led` is true if this node was the leader
@@ -65,8 +65,6 @@ const struct announcements cluster_listeners = {
     .quarantined = on_quarantined,
 };
 
-/* Installs the callbacks through which the submodules notify each other, and allocates each
- * submodule's private state. Stops at the first error. */
 int submodules_open(struct cluster *c)
 {
     static int (*const openers[])(struct cluster *) = { core_state_open,     driver_state_open,
@@ -82,7 +80,6 @@ int submodules_open(struct cluster *c)
     return rv;
 }
 
-/* Frees the private state of every submodule, even after submodules_open() has failed. */
 void submodules_close(struct cluster *c)
 {
     archiver_close(c);

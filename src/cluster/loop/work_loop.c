@@ -22,7 +22,6 @@
 #include "cluster/recovery/archiver.h"
 #include "cluster/snapshot/cluster_snapshot.h"
 
-/* Calls the owner's role callback if the role, term or leader has changed since the last call. */
 static void notify_role_change(struct cluster *c)
 {
     struct loop_state *state = c->loop_state;
@@ -60,8 +59,6 @@ static void notify_owner(struct cluster *c)
     }
 }
 
-/* Runs one pass of the cluster's work loop, in which each submodule does its pending work. A node
- * that is halted, quarantined or removed skips most of that work and cancels its pending reads. */
 void work_loop_run(struct cluster *c)
 {
     notify_owner(c);
@@ -82,7 +79,6 @@ void work_loop_run(struct cluster *c)
     transfer_run(c);
 }
 
-/* Runs the periodic deadline checks of all submodules, and restarts the timer. */
 static void on_tick(void *arg)
 {
     struct cluster *c = arg;
@@ -102,7 +98,6 @@ static void on_tick(void *arg)
     cluster_wake(c);
 }
 
-/* Creates the work loop's tick timer without starting it. Returns 0 or ERR_NOMEM. */
 int work_loop_open(struct cluster *c)
 {
     struct loop_state *state = c->loop_state;
@@ -111,14 +106,12 @@ int work_loop_open(struct cluster *c)
     return state->tick_timer != NULL ? 0 : ERR_NOMEM;
 }
 
-/* Starts the tick timer and schedules the first run of the work loop. */
 void work_loop_start(struct cluster *c)
 {
     c->env->ops->timer_start(c->loop_state->tick_timer, c->loop_state->tick_ms);
     cluster_schedule(c);
 }
 
-/* Frees the work loop's tick timer, if it was created. */
 void work_loop_close(struct cluster *c)
 {
     if (c->loop_state != NULL && c->loop_state->tick_timer != NULL) {

@@ -63,7 +63,6 @@ static const unsigned transitions[BOOTSTRAP_STATES] = {
     [BOOTSTRAP_DONE] = 0,
 };
 
-/* Changes the bootstrap state, and asserts that the `transitions` table allows the change. */
 static void set_bootstrap_state(struct cluster *c, enum bootstrap_state to)
 {
     ASSERT(transitions[c->members_state->bootstrap] & (1u << to));
@@ -87,7 +86,6 @@ static bool same_list(const struct cluster *c, const struct wire_hello *h)
     return true;
 }
 
-/* Returns true if the Raft configuration contains the peer, with both its ID and its address. */
 static bool in_conf(const struct raft_configuration *conf, const struct cluster_peer *p)
 {
     for (unsigned i = 0; i < conf->n; i++) {
@@ -121,7 +119,6 @@ static struct span initial_conf_for(const struct cluster *c, const struct cluste
     return found ? initial : none;
 }
 
-/* Sends the cluster ID and the encoded initial Raft configuration to a peer. */
 static void send_config(struct cluster *c, struct cluster_peer *p, struct span conf)
 {
     struct buf b = BUF_INIT;
@@ -164,13 +161,11 @@ static void send_hello(struct cluster *c, struct cluster_peer *p, bool want_repl
     }
 }
 
-/* Sends a peer this node's bootstrap state. This is the public wrapper of send_hello(). */
 void bootstrap_send_hello(struct cluster *c, struct cluster_peer *p, bool want_reply)
 {
     send_hello(c, p, want_reply);
 }
 
-/* Sends a hello frame on a new connection if this node or the peer has no cluster yet. */
 void bootstrap_on_connect(struct cluster *c, struct cluster_peer *p)
 {
     if (!has_cluster(c)) {
@@ -275,16 +270,11 @@ static void write_config(struct cluster *c, struct buf *bytes)
 
 /* ---- Founder ---------------------------------------------------------------------------- */
 
-/* Returns true if this node is first in the configuration file's list of nodes. The first node
- * creates the cluster. */
 bool bootstrap_is_founder(const struct cluster *c)
 {
     return c->nodes_count > 0 && strcmp(c->o.nodes[0], c->o.address) == 0;
 }
 
-/* Returns true if the peer can join the cluster that this node is creating. The peer must be
- * connected and have the same node list. It must not belong to a cluster, or have agreed to join
- * one that a different node is creating. */
 bool bootstrap_peer_is_eligible(const struct cluster *c, const struct cluster_peer *p)
 {
     return p->listed && p->up && p->hello && p->hello_same_list &&
@@ -292,8 +282,6 @@ bool bootstrap_peer_is_eligible(const struct cluster *c, const struct cluster_pe
             (p->hello_state == HELLO_PROMISED && p->hello_founder == c->identity.node_id));
 }
 
-/* Returns true if this node and the given number of other nodes are enough to create the
- * cluster. */
 static bool has_enough_nodes(const struct cluster *c, size_t others)
 {
     if (others + 1 == c->nodes_count) {
@@ -384,7 +372,6 @@ static void write_initial_config(struct cluster *c)
     write_config(c, &bytes);
 }
 
-/* Asks each eligible peer to agree to join the new cluster, unless it already has. */
 static void request_promises(struct cluster *c)
 {
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
@@ -422,7 +409,6 @@ static void founder_advance(struct cluster *c, bool send_requests)
         return;
     }
     size_t promised = count_eligible_peers(c, /*only_promised=*/true);
-    /* Create the cluster if all eligible peers have promised to join and there are enough nodes. */
     if (promised == count_eligible_peers(c, /*only_promised=*/false) &&
         has_enough_nodes(c, promised)) {
         write_initial_config(c);
@@ -455,9 +441,6 @@ static void on_hello_from_member(struct cluster *c, struct cluster_peer *p,
      * This node joins when that frame arrives, so there is nothing to do here. */
 }
 
-/* Handles a hello frame, which carries a peer's bootstrap state and node list. Sends a reply if the
- * peer requests one. If this node has no cluster yet, the frame can make this node join the peer's
- * cluster or continue creating a new cluster. */
 void bootstrap_on_hello(struct cluster *c, struct cluster_peer *p, const struct wire_hello *h)
 {
     p->hello = true;
@@ -487,9 +470,6 @@ void bootstrap_on_hello(struct cluster *c, struct cluster_peer *p, const struct 
     }
 }
 
-/* Handles an invitation to join a new cluster. The first node in the configured list of nodes sends
- * this invitation. This node saves a promise to join on disk, and sends a confirmation. It does not
- * accept if it has already promised to join a different cluster. */
 void bootstrap_on_promise_request(struct cluster *c, struct cluster_peer *p, uint64_t cluster_id)
 {
     struct members_state *state = c->members_state;
@@ -537,7 +517,6 @@ void bootstrap_on_promise_request(struct cluster *c, struct cluster_peer *p, uin
     peer_send(c, p, &b);
 }
 
-/* Records that a peer has agreed to join the cluster that this node is creating. */
 void bootstrap_on_promise(struct cluster *c, struct cluster_peer *p, uint64_t cluster_id)
 {
     if (!has_cluster(c) && c->members_state->bootstrap == BOOTSTRAP_ASK &&
@@ -547,8 +526,6 @@ void bootstrap_on_promise(struct cluster *c, struct cluster_peer *p, uint64_t cl
     }
 }
 
-/* Handles the initial Raft configuration that a peer has sent. If this node has agreed to join that
- * cluster and is listed as a member, it writes the configuration as log entry 1. */
 void bootstrap_on_config(struct cluster *c, struct cluster_peer *p, struct reader *r)
 {
     uint64_t cluster_id = reader_u64(r);
@@ -583,8 +560,6 @@ void bootstrap_on_config(struct cluster *c, struct cluster_peer *p, struct reade
 
 /* ---- Startup and periodic work --------------------------------------------------------------- */
 
-/* While this node has no cluster, periodically sends hello frames to all peers, retries creating
- * the cluster and logs what the node is waiting for. */
 void bootstrap_tick(struct cluster *c)
 {
     uint64_t now = now_ms(c);
@@ -601,12 +576,8 @@ void bootstrap_tick(struct cluster *c)
     }
 }
 
-/* Marks bootstrapping as finished, for a node that already belongs to a cluster at startup. */
 void bootstrap_skip(struct cluster *c) { c->members_state->bootstrap = BOOTSTRAP_DONE; }
 
-/* Chooses the initial bootstrap state of a node that has no cluster. If this node agreed to join a
- * new cluster before it restarted, `vote` is the ID of the node that is creating that cluster.
- * Otherwise `vote` is 0. `term` is not used. */
 void bootstrap_begin(struct cluster *c, uint64_t term, uint64_t vote)
 {
     struct members_state *state = c->members_state;

@@ -15,8 +15,6 @@
 #define QUIET_MS  1000
 #define REPEAT_MS 30000 /* An unchanged message is logged again at this interval. */
 
-/* Records that the peer's hello frame has a different list of nodes than this node. The error
- * message, which shows both lists, is stored in p->rejection. */
 void bootstrap_note_list_mismatch(struct cluster *c, struct cluster_peer *p,
                                   const struct wire_hello *h)
 {
@@ -35,7 +33,6 @@ void bootstrap_note_list_mismatch(struct cluster *c, struct cluster_peer *p,
     buf_free(&there);
 }
 
-/* Appends a peer to the "waiting for ..." text, with the reason why it has not joined. */
 static void describe_missing_peer(const struct cluster *c, const struct cluster_peer *p,
                                   struct buf *out)
 {
@@ -51,8 +48,6 @@ static void describe_missing_peer(const struct cluster *c, const struct cluster_
     }
 }
 
-/* Appends a description of what this bootstrapping node is waiting for to `out`. If the text ends
- * with advice for the operator, returns the offset of that advice, and otherwise 0. */
 size_t bootstrap_describe_wait(struct cluster *c, struct buf *out)
 {
     const struct cluster_peer *p;
@@ -95,15 +90,12 @@ size_t bootstrap_describe_wait(struct cluster *c, struct buf *out)
     return 0;
 }
 
-/* Logs what this node is waiting for while it has no cluster yet. Nothing is logged during the
- * first QUIET_MS. After that, the message is logged when it changes and repeated every
- * REPEAT_MS. */
 void bootstrap_log_status(struct cluster *c)
 {
     struct members_state *state = c->members_state;
     struct buf b = BUF_INIT;
     (void)bootstrap_describe_wait(c, &b);
-    buf_put_u8(&b, 0); /* Add the terminating NUL. */
+    buf_put_u8(&b, 0);
     uint64_t now = now_ms(c);
     bool has_text = !b.failed && b.len > 1; /* b.len includes the terminating NUL. */
     if (has_text && now - state->bootstrap_since_ms >= QUIET_MS) {

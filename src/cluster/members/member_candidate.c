@@ -30,7 +30,6 @@
 #define FRESH_MS       3000
 #define HELLO_EVERY_MS 300
 
-/* Reports that the change is still waiting to reach the new node, with `text` as the reason. */
 static void report_waiting(struct cluster_change_state *st, const char *text)
 {
     st->stage = STAGE_REACHING;
@@ -38,15 +37,12 @@ static void report_waiting(struct cluster_change_state *st, const char *text)
     st->hint[0] = 0;
 }
 
-/* Reports that the membership change is waiting for the new node. The hint tells the operator to
- * start that node. */
 static void report_not_started(struct cluster_change_state *st, const char *text)
 {
     report_waiting(st, text);
     (void)snprintf(st->hint, sizeof st->hint, "start the node at that address");
 }
 
-/* Returns true if the monotonic time `at_ms` is set and less than FRESH_MS ago. */
 static bool is_fresh(const struct cluster *c, uint64_t at_ms)
 {
     return at_ms != 0 && now_ms(c) - at_ms < FRESH_MS;
@@ -130,9 +126,6 @@ static int check_hello(struct cluster *c, struct cluster_peer *p, uint64_t *node
     return 0;
 }
 
-/* Connects to the node at `address` and checks whether it can be added to the cluster. Returns 0
- * and sets *node_id if it can. Returns ERR_NOTREADY if the caller should try again, or another
- * error if the change has failed. `st` explains either error. */
 int candidate_check(struct cluster *c, const char *address, uint64_t *node_id,
                     struct cluster_change_state *st)
 {
@@ -162,11 +155,8 @@ int candidate_check(struct cluster *c, const char *address, uint64_t *node_id,
     return check_hello(c, p, node_id, st);
 }
 
-/* Checks whether the member `old` can be replaced by a different node that now runs at the same
- * address, and sets *node_id if so. A node with an empty data directory cannot connect while `old`
- * is a member, so the check uses the IDs that the new node sent in its rejected handshake. Returns
- * 0 on success, ERR_NOTREADY if the caller should try again, or ERR_CONFLICT. `st` explains either
- * error. */
+/* A node with an empty data directory cannot connect while `old` is a member, so the check uses the
+ * IDs that the new node sent in its rejected handshake. */
 int candidate_check_replaced(struct cluster *c, const struct raft_server *old, uint64_t *node_id,
                              struct cluster_change_state *st)
 {

@@ -22,8 +22,6 @@
 #include "cluster/log/cluster_log.h"
 #include "cluster/raft/driver.h"
 
-/* Returns the number of voters that this node can reach, including itself but excluding the node
- * `without_id`. */
 unsigned conf_reachable(const struct cluster *c, uint64_t without_id)
 {
     unsigned n = 0;
@@ -77,8 +75,6 @@ static int build_conf(const struct cluster *c, uint64_t node_id, const char *add
     return rv;
 }
 
-/* Submits a Raft configuration in which the node `node_id` has the libraft role `role`, or is
- * removed if `role` is CONF_ROLE_REMOVED. Returns false if that is not possible now. */
 bool conf_submit(struct cluster *c, uint64_t node_id, const char *address, int role)
 {
     struct raft_buffer bytes = { NULL, 0 };
@@ -150,10 +146,6 @@ static void report_change(struct cluster *c, uint64_t index, const struct raft_s
     }
 }
 
-/* Compares two encoded Raft configurations, and reports each member that was added, promoted or
- * removed by the entry at `index`. Each removed member is also sent a notice. Nothing is reported
- * if either configuration is empty or invalid, as `before` is for the first configuration of a
- * cluster. */
 void conf_report_changes(struct cluster *c, uint64_t index, struct span before, struct span after)
 {
     struct raft_configuration old, new;

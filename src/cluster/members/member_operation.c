@@ -35,8 +35,6 @@
 #include "cluster/members/members_state.h"
 #include "cluster/snapshot/cluster_snapshot.h"
 
-/* Returns the cluster time in ms: the wall clock or the time of the newest log entry, whichever is
- * later. */
 uint64_t member_time(const struct cluster *c)
 {
     uint64_t wall = c->env->ops->wall_ms(c->env), newest = store_time_ms(c->store);
@@ -285,16 +283,13 @@ static void drop_learners(struct cluster *c)
     }
 }
 
-/* Turns draining on or off. A draining node hands leadership to another voter whenever it can. */
 void cluster_drain(struct cluster *c, bool on)
 {
     c->members_state->draining = on;
-    /* Make member_run() check whether to transfer leadership. */
     c->members_state->due = true;
     cluster_schedule(c);
 }
 
-/* Returns true if this node is draining, which means that it avoids being the leader. */
 bool cluster_draining(const struct cluster *c) { return c->members_state->draining; }
 
 /* Starts a leadership transfer if this leader is draining (the operator has asked it not to lead)
@@ -319,11 +314,8 @@ static bool transfer_if_draining(struct cluster *c)
     return true;
 }
 
-/* Makes the next member_run() check the running membership change again. */
 void member_recheck(struct cluster *c) { c->members_state->due = true; }
 
-/* On the leader, performs the next step of the running membership change, if the previous step has
- * committed. If this leader is being drained for maintenance, it transfers leadership instead. */
 void member_run(struct cluster *c)
 {
     struct members_state *state = c->members_state;
@@ -363,8 +355,6 @@ void member_run(struct cluster *c)
 
 /* ---- Reporting progress ---------------------------------------------------------------------- */
 
-/* Fills `st` with the stage of the running membership change `op`, and with how far its new node
- * has caught up. */
 void member_progress(struct cluster *c, const struct member_op *op, struct cluster_change_state *st)
 {
     const struct raft_server *new_member = op->node_id != 0 ? member_by_id(c, op->node_id) : NULL;
@@ -402,7 +392,6 @@ void member_progress(struct cluster *c, const struct member_op *op, struct clust
     }
 }
 
-/* Returns the name of a stage of a membership change, or "unknown". */
 const char *change_stage_name(int stage)
 {
     static const char *const names[] = { "asking",    "reaching", "waiting",  "logging", "learning",

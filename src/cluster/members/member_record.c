@@ -32,7 +32,6 @@ static void get_text(struct reader *r, char *out, size_t cap)
     (void)snprintf(out, cap, "%.*s", (int)s.len, s.len > 0 ? s.data : "");
 }
 
-/* Encodes the result of one membership change. */
 static void put_result(struct buf *b, const struct member_result *m)
 {
     buf_put_u64(b, m->id);
@@ -40,7 +39,6 @@ static void put_result(struct buf *b, const struct member_result *m)
     buf_put_span(b, span_of(m->text));
 }
 
-/* Decodes the result of one membership change. */
 static void get_result(struct reader *r, struct member_result *m)
 {
     m->id = reader_u64(r);
@@ -48,7 +46,6 @@ static void get_result(struct reader *r, struct member_result *m)
     get_text(r, m->text, sizeof m->text);
 }
 
-/* Encodes the running membership change, followed by the results of recent ones. */
 static void encode_record(const struct member_op *op, struct buf *b)
 {
     buf_put_u8(b, RECORD_VERSION);
@@ -97,8 +94,6 @@ static bool decode_record(struct span bytes, struct member_op *op)
            op->step <= MEMBER_UNDOING && op->kind <= CHANGE_REPLACE;
 }
 
-/* Reads the running membership change and the recent results from the store into *op. If the stored
- * record is missing or invalid, *op is zeroed, which means that no change is running. */
 void member_load(const struct cluster *c, struct member_op *op)
 {
     struct span bytes = store_record(c->store, span_of(RECORD_NAME));
@@ -108,7 +103,6 @@ void member_load(const struct cluster *c, struct member_op *op)
     }
 }
 
-/* Returns the recorded result of the membership change `id`, or NULL if it is not a recent one. */
 const struct member_result *member_result_of(const struct member_op *op, uint64_t id)
 {
     for (unsigned i = 0; i < MEMBER_RESULTS_KEPT; i++) {
@@ -119,8 +113,6 @@ const struct member_result *member_result_of(const struct member_op *op, uint64_
     return NULL;
 }
 
-/* Proposes a log entry that stores `op`. `op` holds the running membership change and the results
- * of recent changes. */
 int member_save(struct cluster *c, const struct member_op *op)
 {
     struct error e = { 0 };

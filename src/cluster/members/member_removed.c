@@ -26,8 +26,6 @@
 
 #define NOTICE_EVERY_MS 500
 
-/* Sends the peer `p` a notice that it was removed from the cluster, if its ID `node_id` is not in
- * this node's Raft configuration. Each peer gets at most one notice every NOTICE_EVERY_MS. */
 void removed_notify(struct cluster *c, struct cluster_peer *p, uint64_t node_id)
 {
     if (!is_serving(c) || node_id == 0) {
@@ -67,8 +65,6 @@ static bool should_accept_notice(const struct cluster *c)
            c->members_state->notice_term >= c->raft.current_term && !cluster_is_leader(c);
 }
 
-/* Stores a peer's notice that this node was removed from the cluster. removed_tick() decides later
- * whether to act on it. */
 void removed_on_notice(struct cluster *c, struct cluster_peer *p, uint64_t conf_index,
                        uint64_t term)
 {
@@ -78,9 +74,6 @@ void removed_on_notice(struct cluster *c, struct cluster_peer *p, uint64_t conf_
     (void)snprintf(state->notice_sender, sizeof state->notice_sender, "%s", p->address);
 }
 
-/* Processes a peer's pending notice that this node was removed from the cluster. If the notice is
- * valid, marks this node as removed. Does nothing if a leader has contacted this node within the
- * last half of an election timeout. */
 void removed_tick(struct cluster *c)
 {
     struct members_state *state = c->members_state;
@@ -94,14 +87,11 @@ void removed_tick(struct cluster *c)
     }
 }
 
-/* Marks this node as removed from the cluster, so that it stops serving requests, and reports that
- * to the operator. `by` is the address of the peer that sent the notice, or "". */
 void removed_enter(struct cluster *c, const char *by)
 {
     if (is_removed(c)) {
         return;
     }
-    /* EXPELLED means both quarantined and removed. */
     set_membership(c, is_quarantined(c) ? MEMBERSHIP_EXPELLED : MEMBERSHIP_REMOVED);
     c->ready = false;
     /* cluster_fail() normally reports only the first error. Make it report this one in any case. */
@@ -114,9 +104,6 @@ void removed_enter(struct cluster *c, const char *by)
     c->run_again = true;
 }
 
-/* Runs when a leader contacts this node, which shows that the node is a member. Discards any
- * pending removal notice. If the node is marked as removed, it becomes a member again, unless it
- * has halted or is quarantined. */
 void removed_on_leader_contact(struct cluster *c)
 {
     c->members_state->notice_index = 0;

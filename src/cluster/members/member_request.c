@@ -108,7 +108,6 @@ static void remember_old_leader(struct change_request *request, int stage, const
     }
 }
 
-/* Stores the leader's latest response in the request, unless the request has finished. */
 static void update_request_state(struct cluster *c, struct change_request *request,
                                  const struct cluster_change_state *st)
 {
@@ -238,7 +237,6 @@ static bool check_done_locally(struct cluster *c, struct change_request *request
     return request->state.stage == STAGE_DONE;
 }
 
-/* Fails a request if its deadline has passed or no leader has responded for too long. */
 static void check_deadlines(struct cluster *c, struct change_request *request)
 {
     uint64_t now = now_ms(c);
@@ -275,8 +273,6 @@ static bool reject_if_not_serving(struct cluster *c, const struct change_request
     return true;
 }
 
-/* Starts a membership change, or reports its progress in *out. The leader evaluates the request
- * directly, and any other node forwards it to the leader. */
 void cluster_change_poll(struct cluster *c, const struct cluster_change *change,
                          struct cluster_change_state *out)
 {
@@ -315,8 +311,6 @@ void cluster_change_poll(struct cluster *c, const struct cluster_change *change,
 
 /* ---- Frames and periodic work ---------------------------------------------------------------- */
 
-/* Handles a request for a membership change that the member `p` has forwarded, and responds with
- * the progress of the change. */
 void member_on_request(struct cluster *c, struct cluster_peer *p, const struct wire_change *request)
 {
     struct cluster_change_state st;
@@ -343,7 +337,6 @@ void member_on_request(struct cluster *c, struct cluster_peer *p, const struct w
     peer_send(c, p, &b);
 }
 
-/* Handles the leader's progress report for a membership change that this node has requested. */
 void member_on_state(struct cluster *c, struct cluster_peer *p, const struct wire_change_state *s)
 {
     struct change_request *request = find_request(c, s->id);
@@ -369,8 +362,6 @@ void member_on_state(struct cluster *c, struct cluster_peer *p, const struct wir
     update_request_state(c, request, &st);
 }
 
-/* Runs periodically. Cancels and frees each membership change request whose caller has not polled
- * for GONE_MS. Also tells member_run() to check the progress of the current membership change. */
 void member_tick(struct cluster *c)
 {
     uint64_t now = now_ms(c);
@@ -400,14 +391,12 @@ void member_tick(struct cluster *c)
     }
 }
 
-/* Allocates the private state of the membership submodule. Returns 0 or ERR_NOMEM. */
 int members_state_open(struct cluster *c)
 {
     c->members_state = mem_zalloc(sizeof *c->members_state);
     return c->members_state != NULL ? 0 : ERR_NOMEM;
 }
 
-/* Frees the membership submodule's state. Pending requests are freed without a callback. */
 void members_state_close(struct cluster *c)
 {
     struct members_state *state = c->members_state;

@@ -28,8 +28,6 @@
 
 #define COMMAND_BYTES (2 * ADDRESS_BYTES_MAX + 32)
 
-/* Marks the membership change in `st` as done, with the error `code` and a printf-style message.
- * `hint` tells the operator what to do next. */
 void change_fail(struct cluster_change_state *st, int code, const char *hint, const char *fmt, ...)
 {
     struct error e;
@@ -44,7 +42,6 @@ void change_fail(struct cluster_change_state *st, int code, const char *hint, co
     (void)snprintf(st->hint, sizeof st->hint, "%s", hint);
 }
 
-/* Writes the members' addresses as a comma-separated list. */
 static void format_members(const struct cluster *c, char *out, size_t cap)
 {
     size_t used = 0;
@@ -56,7 +53,6 @@ static void format_members(const struct cluster *c, char *out, size_t cap)
     }
 }
 
-/* If no member has this address, sets `st` to a failure and returns true. */
 static bool reject_if_not_member(const struct cluster *c, const char *address,
                                  struct cluster_change_state *st)
 {
@@ -248,7 +244,6 @@ static void respond_to_transfer(struct cluster *c, const char *address,
     if (address[0] != '\0' && reject_if_not_member(c, address, st)) {
         return;
     }
-    /* `target` is NULL if the request does not name a node. */
     const struct raft_server *target = address[0] != '\0' ? member_by_address(c, address) : NULL;
     if (target != NULL && target->id == c->raft.id) {
         st->stage = STAGE_DONE; /* The requested node already leads. */
@@ -302,7 +297,7 @@ static void begin_operation(struct cluster *c, struct member_op *op,
                             const struct wire_change *request, struct cluster_change_state *st)
 {
     char command[COMMAND_BYTES];
-    st->stage = STAGE_LOGGING; /* `st` is the progress that is reported to the client. */
+    st->stage = STAGE_LOGGING;
     st->text[0] = '\0';
     op->kind = request->kind;
     op->step = MEMBER_RUNNING;
@@ -319,7 +314,6 @@ static void begin_operation(struct cluster *c, struct member_op *op,
     c->members_state->due = true; /* Have member_run() perform the first step. */
 }
 
-/* Reports that the request has to wait for the running change `op`. */
 static void report_other_change(const struct member_op *op, struct cluster_change_state *st)
 {
     char command[COMMAND_BYTES];
@@ -356,9 +350,6 @@ static int check_change(struct cluster *c, const struct wire_change *request, co
     }
 }
 
-/* Handles a request for a membership change, a leadership transfer or a test commit. Stores the
- * request's progress in `st`. If this node cannot act as the leader now, the function only sets
- * st->stage to STAGE_ASKING. The requester then sends the request again. */
 void member_respond(struct cluster *c, const struct wire_change *request,
                     struct cluster_change_state *st)
 {

@@ -60,6 +60,9 @@ struct members_state {
 
 /* ---- The leader's response to a change request (member_response.c) --------------------------- */
 
+/* Handles a request for a membership change, a leadership transfer or a test commit. Stores the
+ * request's progress in `st`. If this node cannot act as the leader now, the function only sets
+ * st->stage to STAGE_ASKING. The requester then sends the request again. */
 void member_respond(struct cluster *c, const struct wire_change *request,
                     struct cluster_change_state *st);
 /* Sets `st` to STAGE_DONE with the given error code, hint and message. */

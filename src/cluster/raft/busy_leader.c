@@ -13,8 +13,6 @@
 #include "cluster/core/peers.h"
 #include "cluster/raft/raft_state.h"
 
-/* If a heartbeat is overdue, tells the followers that this node is still the leader. This keeps
- * them from starting an election while the leader's event loop is blocked. */
 void cluster_still_busy(struct cluster *c)
 {
     if (!raft_is_running(c) || !cluster_is_leader(c)) {
@@ -47,8 +45,6 @@ void cluster_still_busy(struct cluster *c)
     }
 }
 
-/* Restarts this follower's election timer after its leader has reported that it is alive but
- * busy. */
 void busy_leader_on_frame(struct cluster *c, struct cluster_peer *p, uint64_t term)
 {
     if (raft_is_running(c) && c->raft.state == RAFT_FOLLOWER && c->raft.current_term == term &&

@@ -9,8 +9,6 @@
 
 #include "cluster/raft/raft_state.h"
 
-/* Records the commit index that the leader of `term` has announced. The announcements are used to
- * measure how far this node's state lags behind the leader's. */
 void caught_up_on_commit(struct cluster *c, uint64_t term, uint64_t commit)
 {
     struct driver_state *state = c->driver_state;
@@ -27,9 +25,6 @@ void caught_up_on_commit(struct cluster *c, uint64_t term, uint64_t commit)
     caught_up_recheck(c);
 }
 
-/* Sets required_index to the leader's commit index, once the local log has an entry of the current
- * term at that index. Does nothing if required_index is already known. After startup, this node
- * serves no local reads until it has applied the log up to required_index. */
 void caught_up_recheck(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;
@@ -40,8 +35,6 @@ void caught_up_recheck(struct cluster *c)
     }
 }
 
-/* Records that this node's state is current, because it is the leader and has applied its whole
- * log. */
 void caught_up_as_leader(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;
@@ -57,11 +50,8 @@ void caught_up_as_leader(struct cluster *c)
     state->current_ms = state->goal_ms = now_ms(c);
 }
 
-/* Forgets the commit index that this node learned from a leader, so that this node serves no local
- * reads until it has caught up again. */
 void caught_up_reset(struct cluster *c) { c->driver_state->knows_required_index = false; }
 
-/* Returns the milliseconds since this node last knew that it had applied all committed entries. */
 uint64_t caught_up_age_ms(const struct cluster *c)
 {
     const struct driver_state *state = c->driver_state;
@@ -78,8 +68,6 @@ uint64_t caught_up_age_ms(const struct cluster *c)
     return now_ms(c) - up_to_date_ms;
 }
 
-/* Returns true if, since startup, a leader has told this node its commit index and this node has
- * applied the log up to that index. Returns false while a received snapshot is being installed. */
 bool has_caught_up(const struct cluster *c)
 {
     return c->driver_state->knows_required_index && c->applied >= c->driver_state->required_index &&

@@ -17,7 +17,6 @@
 
 #define NOTICE_DELAY_MS 1
 
-/* Sends the commit index to each follower that has not been sent it yet. */
 static void on_timer(void *arg)
 {
     struct cluster *c = arg;
@@ -38,14 +37,12 @@ static void on_timer(void *arg)
     }
 }
 
-/* Creates the timer that sends the commit index to followers. Returns 0 or ERR_NOMEM. */
 int notice_open(struct cluster *c)
 {
     c->driver_state->notice_timer = c->env->ops->timer_new(c->env, on_timer, c);
     return c->driver_state->notice_timer != NULL ? 0 : ERR_NOMEM;
 }
 
-/* Frees the timer that sends the commit index to followers, if the timer was created. */
 void notice_close(struct cluster *c)
 {
     if (c->driver_state->notice_timer != NULL) {
@@ -53,8 +50,6 @@ void notice_close(struct cluster *c)
     }
 }
 
-/* Schedules a message that tells the followers the leader's new commit index, unless one is already
- * scheduled. */
 void commit_advanced(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;
@@ -64,9 +59,6 @@ void commit_advanced(struct cluster *c)
     }
 }
 
-/* Handles the commit index `index` that peer `p` has announced. The announcement is ignored unless
- * `p` is this follower's leader in the current term. The follower's commit index advances to
- * `index`, but not past the last entry that is known to match the leader's log. */
 void commit_on_notice(struct cluster *c, struct cluster_peer *p, uint64_t term, uint64_t index)
 {
     if (!raft_is_running(c) || c->installing || c->raft.state != RAFT_FOLLOWER ||

@@ -8,9 +8,11 @@
 
 /* ---- Initializing, starting and closing libraft (raft_start.c) ------------------------------- */
 
+/* Allocates the private state of the submodule that drives libraft. Returns 0 or ERR_NOMEM. */
 int driver_state_open(struct cluster *c);
 void driver_state_close(struct cluster *c);
 
+/* Initializes libraft and configures its timeouts, but does not start it. */
 int driver_open(struct cluster *c, struct error *e);
 /* Starts libraft with the given term and vote. The log and the Raft configuration must already be
  * loaded into `c`. */
@@ -36,7 +38,7 @@ void driver_check(struct cluster *c, int rv, const char *what);
 int driver_submit(struct cluster *c, uint8_t type, struct log_payload *payload, const void *data,
                   size_t len);
 /* Submits a barrier, which is a log entry that changes neither the store nor the store's checksum.
- * Returns 0 or a libraft error code. */
+ * Returns 0 or a libraft error code. Any error other than RAFT_NOTLEADER also stops the node. */
 int driver_submit_barrier(struct cluster *c);
 
 /* ---- Receiving Raft messages (raft_receive.c) ------------------------------------------------ */
@@ -83,7 +85,8 @@ void appends_invalidate(struct cluster *c);
 int pacing_open(struct cluster *c);
 void pacing_close(struct cluster *c);
 /* Sends a libraft message, either now or within PACE_MS. `stale` is true if `m` is the response to
- * a request from an older term. */
+ * a request from an older term. Entries are delayed only if the leader can commit without their
+ * follower. */
 void pacing_send(struct cluster *c, struct raft_message *m, bool stale);
 /* Sends all entries that are being delayed for batching. Call this before removing entries from the
  * log. */
@@ -101,11 +104,16 @@ void pacing_on_clients(struct cluster *c, struct cluster_peer *p);
 void caught_up_on_commit(struct cluster *c, uint64_t term, uint64_t commit);
 /* Tries to determine how far this node must apply the log before it may serve reads from its own
  * store. The target is the commit index that the leader last announced. The target is accepted only
- * if this node's log entry at that index has the current term. */
+ * if this node's log entry at that index has the current term. Does nothing once the target is
+ * known. */
 void caught_up_recheck(struct cluster *c);
 /* Marks this node as caught up because it is the leader and has applied its whole log. */
 void caught_up_as_leader(struct cluster *c);
+/* Forgets the commit index that this node learned from a leader, so that this node serves no local
+ * reads until it has caught up again. */
 void caught_up_reset(struct cluster *c);
+/* Returns true if, since startup, a leader has told this node its commit index and this node has
+ * applied the log up to that index. Returns false while a received snapshot is being installed. */
 bool has_caught_up(const struct cluster *c);
 /* Returns how far this node's state may be out of date, in milliseconds. The time is counted from
  * the last moment at which the node is known to have been up to date. */
@@ -113,13 +121,21 @@ uint64_t caught_up_age_ms(const struct cluster *c);
 
 /* ---- Announcing commits to followers early (commit_notice.c) --------------------------------- */
 
+/* Creates the timer that sends the commit index to followers. Returns 0 or ERR_NOMEM. */
 int notice_open(struct cluster *c);
 void notice_close(struct cluster *c);
+/* Schedules a message that tells the followers the leader's new commit index, unless one is already
+ * scheduled. */
 void commit_advanced(struct cluster *c);
+/* Handles the commit index `index` that peer `p` has announced. The announcement is ignored unless
+ * `p` is this follower's leader in the current term. The follower's commit index advances to
+ * `index`, but not past the last entry that is known to match the leader's log. */
 void commit_on_notice(struct cluster *c, struct cluster_peer *p, uint64_t term, uint64_t index);
 
 /* ---- "Still leading" frames (busy_leader.c) -------------------------------------------------- */
 
+/* Restarts this follower's election timer after its leader has reported that it is alive but
+ * busy. */
 void busy_leader_on_frame(struct cluster *c, struct cluster_peer *p, uint64_t term);
 
 #endif

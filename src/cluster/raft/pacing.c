@@ -81,7 +81,6 @@ static void send_held(struct cluster *c, struct cluster_peer *p)
     }
 }
 
-/* Returns the total payload size of the entries in an AppendEntries message. */
 static size_t entries_bytes(const struct cluster *c, const struct raft_append_entries *a)
 {
     size_t bytes = 0;
@@ -145,7 +144,6 @@ static void arm_timer(struct cluster *c)
     }
 }
 
-/* Sends every follower the log entries that have been delayed for batching. */
 void pacing_flush(struct cluster *c)
 {
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
@@ -155,9 +153,6 @@ void pacing_flush(struct cluster *c)
 
 static void on_timer(void *cluster) { pacing_flush(cluster); }
 
-/* Sends one of libraft's messages. If the leader can commit without a follower, that follower's
- * log entries can be delayed and then sent as one larger message. `stale` is true if `m` is the
- * response to a message from an older term. */
 void pacing_send(struct cluster *c, struct raft_message *m, bool stale)
 {
     struct cluster_peer *p = cluster_is_leader(c) ? peer_find(c, m->server_address) : NULL;
@@ -180,9 +175,8 @@ void pacing_send(struct cluster *c, struct raft_message *m, bool stale)
     }
 }
 
-/* Handles a follower's report that it has stored the log up to `index`. `progress_rank` records the
- * order in which followers advance. If two followers are at the same index, the one with the lower
- * rank got there first. */
+/* `progress_rank` records the order in which followers advance. If two followers are at the same
+ * index, the one with the lower rank got there first. */
 void pacing_on_stored(struct cluster *c, struct cluster_peer *p, uint64_t index)
 {
     if (index > match_index(c, p)) {
@@ -190,23 +184,18 @@ void pacing_on_stored(struct cluster *c, struct cluster_peer *p, uint64_t index)
     }
 }
 
-/* Sends a follower the log entries that were delayed for batching, and sends new entries without
- * delay for the next CLIENTS_MS. It is called when that follower has clients that are waiting for
- * entries. */
 void pacing_on_clients(struct cluster *c, struct cluster_peer *p)
 {
     p->pace.clients_until_ms = now_ms(c) + CLIENTS_MS;
     send_held(c, p);
 }
 
-/* Creates the timer that sends delayed Raft messages. Returns 0 or ERR_NOMEM. */
 int pacing_open(struct cluster *c)
 {
     c->driver_state->pace_timer = c->env->ops->timer_new(c->env, on_timer, c);
     return c->driver_state->pace_timer != NULL ? 0 : ERR_NOMEM;
 }
 
-/* Frees the timer that sends delayed Raft messages, if it was created. */
 void pacing_close(struct cluster *c)
 {
     if (c->driver_state->pace_timer != NULL) {

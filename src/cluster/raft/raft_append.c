@@ -24,8 +24,6 @@ static void append_free(struct append *a)
     mem_free(a);
 }
 
-/* Runs when the oldest pending log write is on disk. It reports the written entries to libraft, and
- * frees the write's state. */
 static void on_append_durable(void *arg, int status)
 {
     struct append *a = arg;
@@ -60,8 +58,6 @@ static void cut_appends(struct cluster *c, uint64_t index)
     }
 }
 
-/* Appends `n` entries to the in-memory log and the journal, replacing any existing entries from
- * `index` on. Once the entries are on disk, on_append_durable() reports that to libraft. */
 void persist_entries(struct cluster *c, uint64_t index, const struct raft_entry *entries, size_t n)
 {
     struct driver_state *state = c->driver_state;
@@ -114,14 +110,12 @@ void persist_entries(struct cluster *c, uint64_t index, const struct raft_entry 
     }
 }
 
-/* Returns how long the oldest pending log write has been waiting for the disk, or 0 if none is. */
 uint64_t appends_age_ms(const struct cluster *c)
 {
     const struct append *oldest = c->driver_state->appends.first;
     return oldest != NULL ? (c->env->ops->mono_ns(c->env) - oldest->since_ns) / 1000000 : 0;
 }
 
-/* Returns the first log index of the oldest pending disk write, or 0 if none is pending. */
 uint64_t appends_oldest(const struct cluster *c)
 {
     const struct append *oldest = c->driver_state->appends.first;
@@ -130,6 +124,4 @@ uint64_t appends_oldest(const struct cluster *c)
 
 uint64_t appends_bytes(const struct cluster *c) { return c->driver_state->unstored_bytes; }
 
-/* Marks the pending log writes as obsolete, so that their completion is not reported to libraft. It
- * is called when libraft has discarded its log. */
 void appends_invalidate(struct cluster *c) { cut_appends(c, /*index=*/0); }

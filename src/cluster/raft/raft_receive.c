@@ -196,7 +196,6 @@ static bool swap_own_role(struct cluster *c, int from, int to)
     return false;
 }
 
-/* Replaces libraft's current configuration with an empty one. */
 static void clear_conf(struct cluster *c)
 {
     raft_configuration_close(&c->raft.configuration);
@@ -295,7 +294,6 @@ static void deliver_parts(struct cluster *c, struct raft_message *m)
     }
 }
 
-/* Decodes and checks a Raft message from a peer, and passes it to libraft. */
 void receive_raft(struct cluster *c, const struct transport_peer *from, const uint8_t *data,
                   size_t len)
 {
@@ -328,14 +326,12 @@ void receive_raft(struct cluster *c, const struct transport_peer *from, const ui
     deliver_parts(c, &m);
 }
 
-/* Records that a leader has just contacted this node, and notifies the other submodules. */
 void record_leader_contact(struct cluster *c)
 {
     c->driver_state->leader_contact_ms = now_ms(c);
     c->announce->leader_contact(c);
 }
 
-/* Returns the milliseconds since a leader last contacted this node. */
 uint64_t leader_silent_ms(const struct cluster *c)
 {
     return now_ms(c) - c->driver_state->leader_contact_ms;

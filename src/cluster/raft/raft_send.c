@@ -61,8 +61,6 @@ static void on_vote_durable(void *arg, int status)
     }
 }
 
-/* Starts writing the current Raft term and vote to the journal. Outgoing messages are queued until
- * that write is durable. */
 void persist_vote(struct cluster *c)
 {
     c->driver_state->votes_started++;
@@ -123,9 +121,7 @@ static void fix_pre_vote_term(const struct cluster *c, struct raft_request_vote_
     }
 }
 
-/* Encodes and sends the libraft message `m`, after correcting the fields that libraft fills in
- * wrongly. `stale` is true if `m` is a response to a message from an older term. An InstallSnapshot
- * message is not sent, but starts a snapshot transfer. */
+/* Corrects the fields that libraft fills in wrongly. */
 void send_message(struct cluster *c, struct raft_message *m, bool stale)
 {
     struct driver_state *state = c->driver_state;

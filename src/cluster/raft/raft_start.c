@@ -13,7 +13,6 @@
 #include "cluster/core/core.h"
 #include "cluster/raft/raft_state.h"
 
-/* Allocates the private state of the submodule that drives libraft. Returns 0 or ERR_NOMEM. */
 int driver_state_open(struct cluster *c)
 {
     c->driver_state = mem_zalloc(sizeof *c->driver_state);
@@ -23,7 +22,6 @@ int driver_state_open(struct cluster *c)
     return pacing_open(c);
 }
 
-/* Initializes libraft and configures its timeouts, but does not start it. */
 int driver_open(struct cluster *c, struct error *e)
 {
     struct driver_state *state = c->driver_state;
@@ -123,8 +121,6 @@ static int fill_start_entries(const struct cluster *c, struct raft_event *event)
     return 0;
 }
 
-/* Starts libraft with the stored term and vote, and with the snapshot and log that have been loaded
- * into `c`. */
 int driver_start(struct cluster *c, uint64_t term, uint64_t vote, struct error *e)
 {
     if (advance_term_if_sole_voter(c, &term, &vote, e) != 0) {
@@ -166,13 +162,11 @@ int driver_start(struct cluster *c, uint64_t term, uint64_t vote, struct error *
     return 0;
 }
 
-/* Returns true if the log already reached `index` when libraft was started. */
 bool driver_had_entry_at_start(const struct cluster *c, uint64_t index)
 {
     return index <= c->driver_state->started_last;
 }
 
-/* Closes libraft, and frees the driver's timers, unsent messages and private state. */
 void driver_state_close(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;
@@ -184,9 +178,9 @@ void driver_state_close(struct cluster *c)
         buf_free(&o->frame);
         mem_free(o);
     }
-    notice_close(c); /* Frees the timer that notifies followers of commits. */
-    pacing_close(c); /* Frees the timer that sends delayed Raft messages. */
-    timer_close(c);  /* Frees the timer for elections and heartbeats. */
+    notice_close(c);
+    pacing_close(c);
+    timer_close(c);
     if (state->opened) {
         raft_close(&c->raft, NULL);
     }

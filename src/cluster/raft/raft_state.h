@@ -95,7 +95,7 @@ struct driver_state {
  * in a queue until the write is on disk. */
 void persist_vote(struct cluster *c);
 /* Encodes and sends one of libraft's messages. `stale` is true if it responds to a message from an
- * older term. */
+ * older term. An InstallSnapshot message is not sent, but starts a snapshot transfer. */
 void send_message(struct cluster *c, struct raft_message *m, bool stale);
 
 /* ---- libraft's timer (raft_timer.c) ---------------------------------------------------------- */
@@ -105,6 +105,7 @@ void send_message(struct cluster *c, struct raft_message *m, bool stale);
  * incoming message, hundreds of times a second. */
 void timer_arm(struct cluster *c);
 
+/* Creates the timer for libraft's timeouts. Returns 0 or ERR_NOMEM. */
 int timer_open(struct cluster *c);
 void timer_close(struct cluster *c);
 

@@ -66,7 +66,6 @@ static bool event_is_stale(const struct cluster *c, const struct raft_event *eve
            (m->type == RAFT_INSTALL_SNAPSHOT && m->install_snapshot.term < c->raft.current_term);
 }
 
-/* Records libraft's new role and term, and announces the change to the other submodules. */
 static void state_changed(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;
@@ -78,8 +77,6 @@ static void state_changed(struct cluster *c)
     c->announce->state_changed(c, was_leader, new_term);
 }
 
-/* Passes one event to libraft and performs the updates that it returns. Returns 0 or a libraft
- * error code. */
 static int run_step(struct cluster *c, struct raft_event *event)
 {
     struct driver_state *state = c->driver_state;
@@ -87,7 +84,7 @@ static int run_step(struct cluster *c, struct raft_event *event)
     memset(&update, 0, sizeof update);
     event->time = now_ms(c);
     event->capacity = 0; /* libraft's own check for free disk space is not used. */
-    bool stale = event_is_stale(c, event); /* True for a message from an earlier term's leader. */
+    bool stale = event_is_stale(c, event);
     limit_inflight(c);
     /* Clear the flag. It is set again if this step rejects an AppendEntries message. */
     state->step_rejected = false;
@@ -126,18 +123,14 @@ static int run_step(struct cluster *c, struct raft_event *event)
     return 0;
 }
 
-/* Passes one event to libraft and performs the resulting writes and sends. Returns 0 or a libraft
- * error code. */
 int driver_step(struct cluster *c, struct raft_event *event)
 {
-    /* The profiler counts the time of this step under STAGE_ENCODE. */
     enum stage before = stage_enter(STAGE_ENCODE);
     int rv = run_step(c, event);
     stage_leave(before);
     return rv;
 }
 
-/* Stops the node with a fatal error if `rv`, libraft's result for the event `what`, is not 0. */
 void driver_check(struct cluster *c, int rv, const char *what)
 {
     if (rv != 0) {
@@ -146,15 +139,11 @@ void driver_check(struct cluster *c, int rv, const char *what)
     }
 }
 
-/* Passes an event to libraft, and stops the node if libraft rejects it. `what` names the event in
- * the error message. */
 void driver_must_step(struct cluster *c, struct raft_event *event, const char *what)
 {
     driver_check(c, driver_step(c, event), what);
 }
 
-/* Submits one entry to the Raft log. `data` points into `payload`. Returns 0 or a libraft error
- * code. On success, this function takes ownership of `payload`. */
 int driver_submit(struct cluster *c, uint8_t type, struct log_payload *payload, const void *data,
                   size_t len)
 {
@@ -172,12 +161,10 @@ int driver_submit(struct cluster *c, uint8_t type, struct log_payload *payload, 
     return rv;
 }
 
-/* Submits a barrier, which is a log entry that changes no state. Returns 0 or a libraft error code.
- * If libraft rejects the entry with any error other than RAFT_NOTLEADER, the node also stops. */
 int driver_submit_barrier(struct cluster *c)
 {
     struct buf b = BUF_INIT;
-    buf_put_u64(&b, 0); /* The barrier's payload is 8 zero bytes. */
+    buf_put_u64(&b, 0);
     if (b.failed) {
         return RAFT_NOMEM;
     }

@@ -16,8 +16,6 @@ static uint64_t timeout_at(const struct cluster *c)
     return c->raft.state == RAFT_LEADER && at < earliest ? earliest : at;
 }
 
-/* Sets the timer to fire at libraft's next election or heartbeat deadline. Does nothing if the
- * timer is already set to fire at or before that deadline. */
 void timer_arm(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;
@@ -73,7 +71,6 @@ static bool fired_late(struct cluster *c, uint64_t due, uint64_t now)
     return late;
 }
 
-/* Delivers a timeout event to libraft when an election or heartbeat is due. */
 static void on_timer(void *arg)
 {
     struct cluster *c = arg;
@@ -91,13 +88,11 @@ static void on_timer(void *arg)
         c->env->ops->timer_start(state->timer, 1);
         return;
     }
-    /* If the deadline has moved since the timer was set, wait for the new deadline. */
     if (timeout_at(c) > now) {
         timer_arm(c);
         return;
     }
     if (c->raft.state == RAFT_LEADER) {
-        /* The leader's next timeout must be at least one heartbeat interval after this time. */
         state->leader_timeout_ms = now;
     }
     /* If this follower is the only voter, the timeout makes it the leader. Start a new term first,
@@ -127,14 +122,12 @@ static void on_timer(void *arg)
     cluster_wake(c);
 }
 
-/* Creates the timer for libraft's timeouts. Returns 0 or ERR_NOMEM. */
 int timer_open(struct cluster *c)
 {
     c->driver_state->timer = c->env->ops->timer_new(c->env, on_timer, c);
     return c->driver_state->timer != NULL ? 0 : ERR_NOMEM;
 }
 
-/* Frees the timer for libraft's timeouts, if it was created. */
 void timer_close(struct cluster *c)
 {
     if (c->driver_state->timer != NULL) {

@@ -16,7 +16,6 @@
 #include "base/mem.h"
 #include "cluster/core/core.h"
 
-/* Orders the heap of waits by log index. */
 static bool has_lower_index(const void *context, const void *a, const void *b)
 {
     (void)context;
@@ -29,7 +28,6 @@ static const struct heap_rules by_index = { sizeof(struct index_wait), has_lower
 static void push_wait(struct index_waits *h, struct index_wait w)
 {
     h->count++;
-    /* Put `w` at the end of the array, and restore the heap order. */
     heap_put(&by_index, NULL, h->wait, h->count, h->count - 1, &w);
 }
 
@@ -38,13 +36,11 @@ static struct index_wait pop_wait(struct index_waits *h)
 {
     struct index_wait first = h->wait[0], last = h->wait[--h->count];
     if (h->count > 0) {
-        /* Move the last item into the freed slot 0, and restore the heap order. */
         heap_put(&by_index, NULL, h->wait, h->count, 0, &last);
     }
     return first;
 }
 
-/* Completes the requests that were waiting for a log index that has now been applied. */
 void index_waits_run(struct cluster *c)
 {
     struct index_waits *h = &c->reads_state->waits;
@@ -54,8 +50,6 @@ void index_waits_run(struct cluster *c)
     }
 }
 
-/* Checks the requests that are waiting for a log index to be applied. Each request that is past its
- * deadline fails with ERR_UNKNOWN. */
 void index_waits_expire(struct cluster *c, uint64_t now)
 {
     struct index_waits *h = &c->reads_state->waits;
@@ -71,7 +65,6 @@ void index_waits_expire(struct cluster *c, uint64_t now)
     }
 }
 
-/* Fails all pending cluster_wait_index() calls with ERR_CANCELED, and frees the heap. */
 void index_waits_cancel(struct cluster *c)
 {
     struct index_waits *h = &c->reads_state->waits;
@@ -101,9 +94,6 @@ static int reserve_slot(struct index_waits *h)
     return 0;
 }
 
-/* Calls `cb` with 0 once the log entry at `index` is applied, or with ERR_UNKNOWN after timeout_ms.
- * `cb` receives ERR_CANCELED if the node has halted, and ERR_BUSY or ERR_NOMEM if the request
- * cannot be queued. It is never called before this function returns. */
 void cluster_wait_index(struct cluster *c, uint64_t index, uint64_t timeout_ms, cluster_read_cb cb,
                         void *arg)
 {

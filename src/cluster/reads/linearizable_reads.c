@@ -44,7 +44,6 @@ static void send_round(struct cluster *c)
     }
 }
 
-/* Starts a new round of asking the voters to confirm that this node is still the leader. */
 static void open_round(struct cluster *c)
 {
     c->reads_state->round++;
@@ -52,8 +51,6 @@ static void open_round(struct cluster *c)
     send_round(c);
 }
 
-/* Returns true if a majority of the voters has confirmed this node's leadership in the current
- * round. */
 static bool round_has_majority(const struct cluster *c)
 {
     unsigned n = is_voter(c, c->raft.id) ? 1 : 0;
@@ -64,8 +61,6 @@ static bool round_has_majority(const struct cluster *c)
     return n > voters_count(c) / 2;
 }
 
-/* Handles the leader's request for confirmation that it is still the leader, which a linearizable
- * read needs. This node confirms only if it is in the same term. */
 void reads_on_round(struct cluster *c, struct cluster_peer *p, uint64_t term, uint64_t round)
 {
     if (!raft_is_running(c) || term != c->raft.current_term) {
@@ -76,8 +71,6 @@ void reads_on_round(struct cluster *c, struct cluster_peer *p, uint64_t term, ui
     peer_send(c, p, &b);
 }
 
-/* Records that a peer has confirmed this node's leadership. For linearizable reads, the leader
- * sends numbered requests for confirmation. `round` is the number that the peer sent back. */
 void reads_on_echo(struct cluster *c, struct cluster_peer *p, uint64_t term, uint64_t round)
 {
     if (cluster_is_leader(c) && term == c->raft.current_term && round <= c->reads_state->round &&
@@ -86,7 +79,6 @@ void reads_on_echo(struct cluster *c, struct cluster_peer *p, uint64_t term, uin
     }
 }
 
-/* Removes and returns the oldest pending read. The queue must not be empty. */
 static struct pending_read *pop_read(struct cluster *c)
 {
     struct reads_state *state = c->reads_state;
@@ -114,7 +106,6 @@ static void reads_fail(struct cluster *c, int status)
 static void mark_confirmed_reads(struct cluster *c)
 {
     struct reads_state *state = c->reads_state;
-    /* True if a round of leadership checks is in progress and a majority has responded to it. */
     bool confirmed = state->round_open && round_has_majority(c);
     if (confirmed) {
         state->round_open = false;
@@ -130,10 +121,6 @@ static void mark_confirmed_reads(struct cluster *c)
     }
 }
 
-/* Completes each linearizable read for which this node's leadership has been confirmed and the
- * required log index has been applied. If unconfirmed reads remain, it asks the voters to confirm
- * leadership again. If this node has lost leadership, the reads fail with ERR_NOTLEADER. This
- * function also completes the cluster_wait_index() calls whose index has been applied. */
 void reads_run(struct cluster *c)
 {
     struct reads_state *state = c->reads_state;
@@ -156,7 +143,6 @@ void reads_run(struct cluster *c)
         cluster_defer_callback(c, w->cb, w->arg, 0);
         mem_free(w);
     }
-    /* Start a new round of leadership checks if the newest read is still unconfirmed. */
     if (!state->round_open && state->reads.first != NULL && !state->reads.last->confirmed) {
         open_round(c);
         if (round_has_majority(c)) { /* A node that is the only voter has a majority at once. */
@@ -165,8 +151,6 @@ void reads_run(struct cluster *c)
     }
 }
 
-/* Checks the timeouts of reads, read index requests and cluster_wait_index() calls. If this node
- * is still waiting for its followers to confirm its leadership, it asks them again. */
 void reads_tick(struct cluster *c)
 {
     struct reads_state *state = c->reads_state;
@@ -184,8 +168,6 @@ void reads_tick(struct cluster *c)
     index_waits_expire(c, now);
 }
 
-/* Fails all pending linearizable reads, read index requests and cluster_wait_index() calls with
- * ERR_CANCELED. */
 void reads_cancel(struct cluster *c)
 {
     reads_fail(c, ERR_CANCELED);
@@ -193,9 +175,6 @@ void reads_cancel(struct cluster *c)
     index_waits_cancel(c);
 }
 
-/* Starts a linearizable read. `cb` is called once this node has confirmed that it is still the
- * leader and has applied all entries that were committed before this call. If the read fails, for
- * example because this node is not the leader, `cb` gets an error code. */
 void cluster_read(struct cluster *c, cluster_read_cb cb, void *arg)
 {
     struct reads_state *state = c->reads_state;
@@ -244,8 +223,6 @@ static int explain_not_serving(const struct cluster *c, struct error *e)
     return ERR_NOTREADY;
 }
 
-/* Returns 0 if this node may serve reads from its own state, and otherwise ERR_NOTREADY with the
- * reason in `e`. */
 int cluster_local_ready(const struct cluster *c, struct error *e)
 {
     if (is_quarantined(c)) {
@@ -265,12 +242,10 @@ int cluster_local_ready(const struct cluster *c, struct error *e)
     return 0;
 }
 
-/* Allocates the private state for linearizable reads. Returns 0 or ERR_NOMEM. */
 int reads_state_open(struct cluster *c)
 {
     c->reads_state = mem_zalloc(sizeof *c->reads_state);
     return c->reads_state != NULL ? 0 : ERR_NOMEM;
 }
 
-/* Frees the private state for linearizable reads. */
 void reads_state_close(struct cluster *c) { mem_free(c->reads_state); }

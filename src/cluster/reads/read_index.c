@@ -58,7 +58,6 @@ static void complete_request(void *arg, int status)
     mem_free(request);
 }
 
-/* Removes a request from the pending list, and schedules its callback with `status`. */
 static void finish_request(struct index_request *request, int status)
 {
     request->status = status;
@@ -66,7 +65,6 @@ static void finish_request(struct index_request *request, int status)
     cluster_defer_callback(request->c, complete_request, request, status);
 }
 
-/* Finishes a request when its read index has been applied locally or the wait has failed. */
 static void on_applied(void *arg, int status)
 {
     struct index_request *request = arg;
@@ -120,8 +118,6 @@ static void request_from_leader(struct index_request *request)
     }
 }
 
-/* Queries the leader for the log index that a linearizable read must wait for. `cb` is called
- * later from the event loop, once this node has applied that index or the request has failed. */
 void cluster_read_index(struct cluster *c, cluster_index_cb cb, void *arg)
 {
     struct index_request *request = mem_must_alloc(sizeof *request);
@@ -137,7 +133,6 @@ void cluster_read_index(struct cluster *c, cluster_index_cb cb, void *arg)
     }
 }
 
-/* Retries or times out the requests for a read index that the leader has not answered yet. */
 void read_index_tick(struct cluster *c)
 {
     uint64_t now = now_ms(c);
@@ -156,9 +151,6 @@ void read_index_tick(struct cluster *c)
     }
 }
 
-/* Fails the pending read index requests with ERR_CANCELED. A request that is waiting for a
- * leadership check or for an entry to be applied is skipped here, because it fails when that wait
- * is canceled. */
 void read_index_cancel(struct cluster *c)
 {
     for (struct index_request *request = c->reads_state->index_requests, *next; request != NULL;
@@ -185,8 +177,6 @@ static void on_read_for_peer(void *arg, int status)
     mem_free(request);
 }
 
-/* Handles a follower's request for a read index, which is a log index that covers all acknowledged
- * writes. The leader responds once it has confirmed its leadership. */
 void read_index_on_request(struct cluster *c, struct cluster_peer *p, uint64_t serial)
 {
     struct peer_index_request *request =
@@ -203,8 +193,6 @@ void read_index_on_request(struct cluster *c, struct cluster_peer *p, uint64_t s
     cluster_read(c, on_read_for_peer, request);
 }
 
-/* Handles the leader's response to the read index request with the number `serial`. The request
- * then waits until this node has applied the log up to `index`. */
 void read_index_on_response(struct cluster *c, struct cluster_peer *p, uint64_t serial,
                             uint64_t index)
 {

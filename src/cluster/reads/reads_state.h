@@ -49,7 +49,10 @@ struct reads_state {
 
 /* ---- Waiting until an index is applied (index_wait.c) ---------------------------------------- */
 
+/* Completes the requests that were waiting for a log index that has now been applied. */
 void index_waits_run(struct cluster *c);
+/* Checks the requests that are waiting for a log index to be applied. Each request that is past its
+ * deadline fails with ERR_UNKNOWN. */
 void index_waits_expire(struct cluster *c, uint64_t now);
 /* Fails all pending cluster_wait_index() calls with ERR_CANCELED, and frees their memory. */
 void index_waits_cancel(struct cluster *c);

@@ -10,8 +10,6 @@
 
 /* ---- Names ---- */
 
-/* Formats the name of an archive file as NUMBER-CLUSTER-INDEX-TIME plus an extension. The extension
- * is .usher for a full backup, and .log for a log file. */
 void archive_name(const struct archive_file *f, char out[ARCHIVE_NAME_BYTES])
 {
     (void)snprintf(out, ARCHIVE_NAME_BYTES,
@@ -19,8 +17,6 @@ void archive_name(const struct archive_file *f, char out[ARCHIVE_NAME_BYTES])
                    f->cluster_id, f->index, f->time_ms, f->base ? ".usher" : ".log");
 }
 
-/* Parses a name of the form NUMBER-CLUSTER-INDEX-TIME.usher or .log. Returns false for any other
- * name. */
 bool archive_name_parse(struct span name, struct archive_file *out)
 {
     char text[ARCHIVE_NAME_BYTES + 4] = "", reformatted[ARCHIVE_NAME_BYTES], *at = text;
@@ -41,7 +37,6 @@ bool archive_name_parse(struct span name, struct archive_file *out)
     return span_is(name, reformatted) && out->index != 0;
 }
 
-/* Formats the path of an archive file: its folder, a slash and its name. */
 void archive_path(const struct archive_file *f, char out[ARCHIVE_PATH_BYTES])
 {
     char name[ARCHIVE_NAME_BYTES];
@@ -54,7 +49,6 @@ struct folder_listing {
     const char *folder;
 };
 
-/* Adds the directory entry `name` to the listing `arg` if it is an archive file. */
 static void add_file(void *arg, const char *name)
 {
     const struct folder_listing *l = arg;
@@ -66,15 +60,12 @@ static void add_file(void *arg, const char *name)
     }
 }
 
-/* Orders archive files by ascending sequence number, for qsort(). */
 static int compare_numbers(const void *a, const void *b)
 {
     const struct archive_file *x = a, *y = b;
     return x->number < y->number ? -1 : x->number > y->number;
 }
 
-/* Appends the archive files in `folder` to `list`, and sorts the appended files by sequence
- * number. */
 int archive_list_folder(struct env *env, const char *folder, struct archive_list *list,
                         struct error *e)
 {
@@ -90,15 +81,12 @@ int archive_list_folder(struct env *env, const char *folder, struct archive_list
 
 /* ---- Log files ---- */
 
-/* Starts a frame (a block of consecutive entries) of an archive's log file. `first` is the log
- * index of the frame's first entry. */
 void archive_frame_begin(struct buf *out, uint64_t cluster_id, uint64_t first)
 {
     buf_put_u64(out, cluster_id);
     buf_put_u64(out, first);
 }
 
-/* Appends one log entry to the frame that archive_frame_begin() has started in `out`. */
 void archive_frame_add(struct buf *out, uint64_t term, struct span data)
 {
     buf_put_varint(out, term);
@@ -136,8 +124,6 @@ static bool has_no_header(const struct buf *bytes)
            (bytes->len == sizeof zeros && memcmp(bytes->data, zeros, sizeof zeros) == 0);
 }
 
-/* Calls `cb` for each entry of the archive's log file `f`, whose contents are `bytes`. `keys` lists
- * the decryption keys, and may be NULL. A file whose header was never written counts as empty. */
 int archive_parse_log(const struct archive_file *f, struct buf *bytes, const char *const *keys,
                       archive_entry_cb cb, void *arg, struct error *e)
 {
@@ -161,8 +147,6 @@ int archive_parse_log(const struct archive_file *f, struct buf *bytes, const cha
     return rc != 0 ? rc : e->code;
 }
 
-/* Reads the archive's log file `f` from disk, and calls `cb` for each of its entries. The file's
- * path is prepended to a parsing error. */
 int archive_read_log(struct env *env, const struct archive_file *f, const char *const *keys,
                      archive_entry_cb cb, void *arg, struct error *e)
 {

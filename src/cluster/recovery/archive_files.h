@@ -26,6 +26,8 @@ struct archive_list {
     size_t count;
 };
 
+/* Formats the name of an archive file as NUMBER-CLUSTER-INDEX-TIME plus an extension. The extension
+ * is .usher for a full backup, and .log for a log file. */
 void archive_name(const struct archive_file *f, char out[ARCHIVE_NAME_BYTES]);
 /* Parses a name that archive_name() wrote. Returns false for any other name. */
 bool archive_name_parse(struct span name, struct archive_file *out);
@@ -49,7 +51,8 @@ void archive_frame_add(struct buf *out, uint64_t term, struct span data);
 typedef int (*archive_entry_cb)(void *arg, const struct archive_entry *entry, struct error *e);
 /* Calls `cb` for each entry of the log file `f`, whose contents are `bytes`. An incomplete last
  * frame is ignored. Returns 0 on success, a nonzero result of `cb`, ERR_CORRUPT, or ERR_BADARG if
- * none of the keys decrypts the file. */
+ * none of the keys decrypts the file. `keys` may be NULL. A file whose header was never written
+ * counts as empty. */
 int archive_parse_log(const struct archive_file *f, struct buf *bytes, const char *const *keys,
                       archive_entry_cb cb, void *arg, struct error *e);
 /* Like archive_parse_log(), but reads the file. An error names the file. */

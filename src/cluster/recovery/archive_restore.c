@@ -50,7 +50,6 @@ static void add_subfolder(void *arg, const char *name)
     }
 }
 
-/* Lists the archive files in `dir` and in its direct subfolders. */
 int archive_open(struct env *env, const char *dir, const char *const *keys, struct archive **out,
                  struct error *e)
 {
@@ -290,7 +289,7 @@ static int roll_forward(const struct archive *a, struct restore_point until,
     store_stats(store, &result->stats);
     uint64_t next_backup_index = next_base_index(a, head);
     if (p.passed || head->index == until.index) {
-        return 0; /* The restore point was reached. */
+        return 0;
     }
     if (problem.code != 0) {
         *e = problem;
@@ -352,7 +351,6 @@ bool archive_is_ambiguous(const struct archive *a, struct restore_point until)
     return false;
 }
 
-/* Returns true if the backup with the header `head` is newer than the restore point `until`. */
 static bool is_after(const struct backup_head *head, struct restore_point until)
 {
     return head->index > until.index || head->time_ms > until.time_ms;
@@ -394,8 +392,6 @@ static int load_base(const struct archive *a, uint64_t cluster_id, struct restor
     return e->code;
 }
 
-/* Loads the state as of `until`, by loading a backup and applying the archived entries after it.
- * The backup is `file`, or one from the archive if `file` is NULL. */
 int archive_load(struct archive *a, const char *file, struct restore_point until,
                  struct restore_result *result, struct store **store, struct error *e)
 {
@@ -430,9 +426,8 @@ int archive_load(struct archive *a, const char *file, struct restore_point until
     return rc != 0 ? rc : store_check(*store, e);
 }
 
-/* Loads a cluster's newest state from the archive. restored->cluster_id selects the cluster.
- * Loading normally starts from the archive's newest usable backup. The optional backup `file` is
- * used instead if the archive's backup is missing or older than log index restored->index. */
+/* Loading normally starts from the archive's newest usable backup. `file` is used instead if the
+ * archive's backup is missing or older than restored->index. */
 int archive_load_newest(struct archive *a, const char *file, const struct backup_head *restored,
                         struct restore_result *result, struct store **store, struct error *e)
 {

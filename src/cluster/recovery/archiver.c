@@ -99,7 +99,6 @@ static void queue_release(struct entry_queue *q)
 
 /* ---- On the worker thread: scanning ---------------------------------------------------------- */
 
-/* Records the highest entry index seen so far in the uint64_t that `arg` points to. */
 static int note_last(void *arg, const struct archive_entry *entry, struct error *e)
 {
     (void)e;
@@ -237,7 +236,6 @@ static int append_durably(struct archiver *a, const struct buf *bytes)
     return rc == 0 && create ? env->ops->sync_dir(env, a->folder, &a->error) : rc;
 }
 
-/* Increments the size_t that `arg` points to if the file `name` is a full backup (a base). */
 static void count_base(void *arg, const char *name)
 {
     struct archive_file f;
@@ -277,7 +275,6 @@ static void run_write(struct env_job *job)
 {
     struct archiver *a = job->arg;
     struct buf payload = BUF_INIT, frame = BUF_INIT;
-    /* Start a new file if there is no current one, or if it is full. */
     int rc = a->file_bytes == 0 || a->file_bytes >= FILE_BYTES_MAX ? start_log_file(a) : 0;
     archive_frame_begin(&payload, a->cluster_id, a->writing.first);
     for (size_t i = 0; i < a->writing.count; i++) {
@@ -304,7 +301,6 @@ static void fail(struct archiver *a, const struct error *e)
     if (a->failure.code == 0 && !is_halted(a->c)) {
         log_warn("cannot archive the log, and will keep trying: %s", e->message);
     }
-    /* The pause doubles with each consecutive failure, up to RETRY_MS_MAX. */
     a->retry_ms = a->failure.code == 0 ? RETRY_MS_MIN : a->retry_ms * 2;
     a->retry_ms = a->retry_ms < RETRY_MS_MAX ? a->retry_ms : RETRY_MS_MAX;
     a->failure = *e;
@@ -322,8 +318,6 @@ static void clear_failure(struct archiver *a)
     }
 }
 
-/* Marks the archiver as busy with a scan, a backup or a log write. Records the start time and the
- * ID of the cluster that is being archived. */
 static void begin_activity(struct archiver *a)
 {
     a->busy = true;
@@ -358,7 +352,6 @@ static void end_job(struct archiver *a)
     cluster_wake(a->c);
 }
 
-/* Handles a finished scan of the archive folder, by deciding which log entry to archive next. */
 static void on_scanned(struct env_job *job)
 {
     struct archiver *a = job->arg;
@@ -405,7 +398,6 @@ static void on_written(struct env_job *job)
     end_job(a);
 }
 
-/* Starts writing the queued log entries to the archive on a worker thread. */
 static void start_write(struct archiver *a)
 {
     a->writing = a->queue;
@@ -415,8 +407,6 @@ static void start_write(struct archiver *a)
     start_job(a, run_write, on_written);
 }
 
-/* Builds the file name of the archive's next full backup (base), and stores it in the buffer
- * `name`. */
 static void name_base(void *arg, const struct backup_head *head, char *name)
 {
     const struct archiver *a = arg;
@@ -505,8 +495,6 @@ static bool is_base_due(const struct archiver *a)
     return age >= BASE_INTERVAL_MS || age >= a->c->o.archive_keep_ms;
 }
 
-/* Queues newly applied entries for the archive, and starts a scan, a full backup or a log write if
- * one is due. */
 void archiver_run(struct cluster *c)
 {
     struct archiver *a = c->archiver;
@@ -535,9 +523,8 @@ void archiver_run(struct cluster *c)
     }
 }
 
-/* Starts writing the queued log entries to the archive during a shutdown. If the archive folder has
- * not been scanned yet, starts that scan instead. Does nothing while the archiver is busy with a
- * job. The archiver calls this function again after each job. */
+/* If the archive folder has not been scanned yet, this starts the scan instead. The archiver calls
+ * this function again after each job. */
 void archiver_stop(struct cluster *c)
 {
     struct archiver *a = c->archiver;
@@ -551,8 +538,6 @@ void archiver_stop(struct cluster *c)
     }
 }
 
-/* Creates the archiver if an archive directory is configured. This node's files go into a subfolder
- * that is named after the node's address. */
 int archiver_open(struct cluster *c, struct error *e)
 {
     if (c->o.archive_dir == NULL) {
@@ -574,7 +559,6 @@ void archiver_close(struct cluster *c)
     }
 }
 
-/* Reports how far the log has been archived, and the last error. */
 void cluster_archive_status(const struct cluster *c, struct archive_status *out)
 {
     const struct archiver *a = c->archiver;

@@ -17,7 +17,8 @@ struct archive_status {
  * iteration. */
 void cluster_archive_status(const struct cluster *c, struct archive_status *out);
 
-/* Creates the archiver if c->o.archive_dir is set. Returns 0 or ERR_BADARG. */
+/* Creates the archiver if c->o.archive_dir is set. Returns 0 or ERR_BADARG. This node's files go
+ * into a subfolder that is named after the node's address. */
 int archiver_open(struct cluster *c, struct error *e);
 /* Queues the log entries that were applied since the last call for archiving, and starts any work
  * that is due. Call it each time the cluster processes its pending work, before log compaction can

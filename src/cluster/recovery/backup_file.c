@@ -184,13 +184,11 @@ static void run_job(struct env_job *job)
 
 static void on_piece(void *arg, int status, const struct error *e, struct buf *b, bool last);
 
-/* Requests the next piece of the backup after a write, or ends the backup after the last piece or
- * an error. */
 static void on_job_done(struct env_job *job)
 {
     struct backup_file *f = job->arg;
     struct cluster *c = f->c;
-    c->jobs--; /* A shutdown no longer has to wait for this job. */
+    c->jobs--;
     if (f->status != 0 || f->last) {
         end_backup(f, f->status, &f->error);
     } else {
@@ -199,7 +197,6 @@ static void on_job_done(struct env_job *job)
     cluster_wake(c);
 }
 
-/* Starts the background job that writes the current piece of the backup. */
 static void start_job(struct backup_file *f)
 {
     f->c->jobs++; /* A shutdown waits until this count is 0. */
@@ -207,8 +204,6 @@ static void start_job(struct backup_file *f)
     f->c->env->ops->job(f->c->env, &f->job);
 }
 
-/* Sets the paths of the final file and of the temporary .part file, given the backup's file
- * name. */
 static void set_name(struct backup_file *f, struct span name)
 {
     (void)snprintf(f->path, sizeof f->path, "%s/%.*s", f->dir, SPAN_ARG(name));
@@ -256,7 +251,6 @@ static bool name_ok(struct span name)
                    memcmp(name.data + name.len - suffix_len, ".part", suffix_len) == 0);
 }
 
-/* Allocates the state for writing one backup into `dir`. `cb` will receive the result. */
 static struct backup_file *backup_file_new(struct cluster *c, const char *dir,
                                            cluster_backup_file_cb cb, void *arg)
 {
@@ -278,10 +272,6 @@ static void start_backup(struct backup_file *f, bool local)
     cluster_backup_next(f->b, on_piece, f);
 }
 
-/* Starts writing a backup to backups/NAME in the data directory. If `local` is true, the backup
- * holds the state that this node has applied, and no leader is contacted. If `keep` is not 0, only
- * the newest `keep` backups remain among those whose names differ from `name` only in digits. `cb`
- * receives the result, and is called immediately if `name` is invalid. */
 void cluster_backup_file(struct cluster *c, bool local, unsigned keep, struct span name,
                          cluster_backup_file_cb cb, void *arg)
 {
@@ -304,8 +294,6 @@ void cluster_backup_file(struct cluster *c, bool local, unsigned keep, struct sp
     start_backup(f, local);
 }
 
-/* Writes a backup of this node's applied state into `dir`. The callback passed as `name` chooses
- * the file name. */
 void cluster_backup_into(struct cluster *c, const char *dir, cluster_backup_name_cb name,
                          cluster_backup_file_cb cb, void *arg)
 {

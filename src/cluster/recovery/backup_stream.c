@@ -86,7 +86,6 @@ static bool destroy_if_freed(struct cluster_backup *b)
     return false;
 }
 
-/* Ends the backup, and passes the error to the waiting callback if there is one. */
 static void deliver_error(struct cluster_backup *b, int code, const struct error *e)
 {
     cluster_backup_cb cb = b->cb;
@@ -255,7 +254,6 @@ static void on_job_done(struct env_job *job)
     cluster_wake(c);
 }
 
-/* Starts a background job that reads the next piece of the backup from the snapshot file. */
 static void read_piece(struct cluster_backup *b)
 {
     struct cluster *c = b->c;
@@ -307,7 +305,6 @@ static void get_recent_snapshot(struct cluster_backup *b)
     cluster_snapshot(b->c, on_snapshot, b);
 }
 
-/* Continues the backup when the snapshot that it waited for has been written or has failed. */
 static void on_snapshot(void *arg, int status)
 {
     struct cluster_backup *b = arg;
@@ -344,7 +341,6 @@ static void on_index(void *arg, int status, uint64_t index)
  * date. `status` is the result of check_local(). If it is an error, the backup fails. */
 static void begin_local(void *arg, int status)
 {
-    /* The backup must include the last log entry that this node has applied. */
     on_index(arg, status, ((struct cluster_backup *)arg)->c->applied);
 }
 
@@ -359,8 +355,6 @@ static int check_local(const struct cluster *c, struct error *e)
     return cluster_local_ready(c, e); /* This call always fails here, and puts the reason in `e`. */
 }
 
-/* Creates a backup stream, or returns NULL if memory runs out. If `local` is true, the backup holds
- * the state that this node has applied, and no leader is contacted. */
 struct cluster_backup *cluster_backup_new(struct cluster *c, bool local)
 {
     struct cluster_backup *b = mem_zalloc(sizeof *b);
@@ -371,9 +365,6 @@ struct cluster_backup *cluster_backup_new(struct cluster *c, bool local)
     return b;
 }
 
-/* Requests the next piece of a backup, which is passed to `cb`. The first call also determines the
- * log index that the backup must include. A local backup uses this node's applied index. Any other
- * backup gets the index from the leader. */
 void cluster_backup_next(struct cluster_backup *b, cluster_backup_cb cb, void *arg)
 {
     ASSERT(!b->busy && b->cb == NULL && (b->state == BACKUP_NEW || b->state == BACKUP_READING));
@@ -397,8 +388,7 @@ void cluster_backup_next(struct cluster_backup *b, cluster_backup_cb cb, void *a
 const struct backup_head *cluster_backup_head(const struct cluster_backup *b) { return &b->head; }
 uint64_t cluster_backup_bytes(const struct cluster_backup *b) { return b->bytes; }
 
-/* Cancels the backup's callback and frees the backup. If a job is pending, the memory is released
- * when that job completes. */
+/* If a job is pending, the memory is released when that job completes. */
 void cluster_backup_free(struct cluster_backup *b)
 {
     b->freed = true;
@@ -408,7 +398,6 @@ void cluster_backup_free(struct cluster_backup *b)
     }
 }
 
-/* Records the current time as that of the cluster's newest backup. */
 void cluster_backup_completed(const struct cluster_backup *b)
 {
     cluster_note_backup(b->c, b->c->env->ops->wall_ms(b->c->env));

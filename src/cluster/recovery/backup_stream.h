@@ -21,7 +21,8 @@ typedef void (*cluster_backup_cb)(void *arg, int status, const struct error *e, 
 /* Creates a backup stream, or returns NULL if memory runs out. If `local` is true, it does not
  * contact a leader, and backs up the state that this node has applied so far. */
 struct cluster_backup *cluster_backup_new(struct cluster *c, bool local);
-/* Requests the next piece of the backup. Wait for `cb` before calling this again. */
+/* Requests the next piece of the backup. Wait for `cb` before calling this again. The first call
+ * determines the log index that the backup must include. */
 void cluster_backup_next(struct cluster_backup *b, cluster_backup_cb cb, void *arg);
 /* Returns the backup's header. It is valid once cluster_backup_next() has delivered some data. */
 const struct backup_head *cluster_backup_head(const struct cluster_backup *b);
@@ -39,14 +40,15 @@ typedef void (*cluster_backup_file_cb)(void *arg, int status, const struct error
                                        uint64_t bytes);
 /* Writes a backup to the file `name` in backups/ in this node's data directory. `name` must be a
  * plain file name, and an existing file causes ERR_CONFLICT. If `keep` is not 0, older backups
- * whose names differ from `name` only in digits are deleted until `keep` files remain. */
+ * whose names differ from `name` only in digits are deleted until `keep` files remain. `local` is
+ * as for cluster_backup_new(). `cb` is called immediately if `name` is invalid. */
 void cluster_backup_file(struct cluster *c, bool local, unsigned keep, struct span name,
                          cluster_backup_file_cb cb, void *arg);
 
 /* Writes the file name for the backup with the header `head` into `name`, a buffer of 200 bytes. */
 typedef void (*cluster_backup_name_cb)(void *arg, const struct backup_head *head, char *name);
 /* Like cluster_backup_file(), but writes the file into `dir`. It backs up this node's applied state
- * without contacting the leader. */
+ * without contacting the leader. The callback `name` chooses the file name. */
 void cluster_backup_into(struct cluster *c, const char *dir, cluster_backup_name_cb name,
                          cluster_backup_file_cb cb, void *arg);
 

@@ -83,8 +83,6 @@ static int next_piece(void *arg, const uint8_t **data, size_t *len, struct error
     return rc == 0 && p->piece.failed ? error_set(e, ERR_NOMEM, "out of memory") : rc;
 }
 
-/* Writes the snapshot from which a restored or recovered one-node cluster starts, and stores its
- * log index in *index. */
 int first_snapshot_write(struct env *env, struct journal *j, const struct first_snapshot *o,
                          uint64_t *index, struct error *e)
 {

@@ -28,7 +28,6 @@
 /* How many frame numbers has_later_frame() tries after an invalid frame. */
 #define LATER_FRAMES_MAX 256
 
-/* Reads the little-endian 64-bit integer at `p`. */
 static uint64_t get_u64(const uint8_t *p)
 {
     struct reader r;
@@ -36,7 +35,6 @@ static uint64_t get_u64(const uint8_t *p)
     return reader_u64(&r);
 }
 
-/* Writes `v` at `p` as a little-endian 64-bit integer. */
 static void set_u64(uint8_t *p, uint64_t v)
 {
     for (size_t i = 0; i < 8; i++) {
@@ -82,8 +80,6 @@ void frame_file_close(struct frame_file *f)
 
 /* ---- Writing ---- */
 
-/* Starts a new frame file and appends its header to `out`. The first of `keys`, if there is one,
- * encrypts the file. */
 int frame_file_create(struct frame_file *f, enum frame_file_kind kind, const char *const *keys,
                       const uint8_t salt[FRAME_FILE_SALT_BYTES], struct buf *out, struct error *e)
 {
@@ -101,7 +97,6 @@ int frame_file_create(struct frame_file *f, enum frame_file_kind kind, const cha
     return rc == 0 && out->failed ? error_set(e, ERR_NOMEM, "out of memory") : rc;
 }
 
-/* Appends `payload` to `out` as one checksummed frame, which is encrypted if the file has a key. */
 int frame_file_put(struct frame_file *f, struct span payload, struct buf *out, struct error *e)
 {
     uint32_t len = (uint32_t)payload.len + (f->cipher != NULL ? MAC_BYTES : 0);
@@ -127,7 +122,6 @@ int frame_file_put(struct frame_file *f, struct span payload, struct buf *out, s
 
 /* ---- Reading ---- */
 
-/* Returns true if the bytes start with the magic number of a frame file. */
 bool frame_file_detect(const void *data, size_t len)
 {
     return len >= 8 && memcmp(data, MAGIC, 8) == 0;
@@ -149,8 +143,6 @@ static int find_key(struct frame_file *f, const char *const *keys, struct error 
     return ERR_BADARG;
 }
 
-/* Validates the header of the frame file in `data`, and prepares `f` for reading its frames. If
- * `keys` is NULL, the frames of an encrypted file will be verified but not decrypted. */
 int frame_file_open(struct frame_file *f, enum frame_file_kind kind, const char *const *keys,
                     uint8_t *data, size_t len, struct error *e)
 {
@@ -206,10 +198,6 @@ static bool has_later_frame(const struct frame_file *f)
     return false;
 }
 
-/* Reads, verifies and decrypts the next frame of a file. Returns false in three cases:
- * - The end of the file has been reached.
- * - The last frame is incomplete. f->torn is then set.
- * - The file is damaged. `e` is then set. */
 bool frame_file_next(struct frame_file *f, struct span *payload, struct error *e)
 {
     uint32_t len = 0;
@@ -247,7 +235,6 @@ bool frame_file_next(struct frame_file *f, struct span *payload, struct error *e
     return true;
 }
 
-/* Replaces the encrypted backup in `file` with its decrypted contents. */
 int frame_file_decrypt_backup(struct buf *file, const char *const *keys, struct error *e)
 {
     struct frame_file f = { 0 };
@@ -271,8 +258,6 @@ int frame_file_decrypt_backup(struct buf *file, const char *const *keys, struct 
     return rc;
 }
 
-/* Reads a file into the empty buffer `out`. If the file is longer than `bytes_max`, only that many
- * bytes are read, which is not an error. */
 int read_whole_file(struct env *env, const char *path, size_t bytes_max, struct buf *out,
                     struct error *e)
 {

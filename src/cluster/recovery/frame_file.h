@@ -51,7 +51,8 @@ bool frame_file_detect(const void *data, size_t len);
 int frame_file_open(struct frame_file *f, enum frame_file_kind kind, const char *const *keys,
                     uint8_t *data, size_t len, struct error *e);
 /* Reads the next frame. Returns false at the end of the file, or if the last frame is incomplete.
- * If the file is damaged, it returns false and also sets e->code to ERR_CORRUPT. */
+ * If the file is damaged, it returns false and also sets e->code to ERR_CORRUPT. An incomplete last
+ * frame sets f->torn. */
 bool frame_file_next(struct frame_file *f, struct span *payload, struct error *e);
 void frame_file_close(struct frame_file *f);
 

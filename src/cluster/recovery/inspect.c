@@ -40,7 +40,6 @@ static void record_damage(struct journal_inspection *in, const char *fmt, uint64
     journal_inspection_damaged(in, &e);
 }
 
-/* Remembers an encoded Raft configuration and its log index as the newest one found. */
 static void store_conf(struct cluster_inspection *out, uint64_t index, const void *data, size_t len)
 {
     buf_clear(&out->conf);
@@ -170,9 +169,6 @@ static int load_starting_state(struct journal_inspection *in, struct cluster_ins
     return rc;
 }
 
-/* Rebuilds the state of a stopped node by replaying its log. Whenever the replay reaches the index
- * of a snapshot, the rebuilt state is compared with that snapshot. Inconsistencies are added to the
- * damage list of `in`. */
 int cluster_inspect(struct journal_inspection *in, struct cluster_inspection *out, struct error *e)
 {
     const struct journal_recovery *found = &in->found;
@@ -205,7 +201,6 @@ int cluster_inspect(struct journal_inspection *in, struct cluster_inspection *ou
     return rc;
 }
 
-/* Frees the store and the configuration that cluster_inspect() loaded, and zeroes `out`. */
 void cluster_inspection_free(struct cluster_inspection *out)
 {
     store_free(out->store);

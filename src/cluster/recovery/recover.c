@@ -112,7 +112,6 @@ static int read_facts(struct journal_inspection *in, struct cluster_inspection *
     return read_members(state, out, e);
 }
 
-/* Reads the data directory `dir` without changing it, and describes it in *out. */
 int recover_inspect(struct env *env, const char *dir, struct recover_facts *out, struct error *e)
 {
     struct journal_inspection in;
@@ -125,8 +124,6 @@ int recover_inspect(struct env *env, const char *dir, struct recover_facts *out,
     return rc;
 }
 
-/* Compares two logs by last term, and then by last index. Returns -1 if `a` is older than `b`, 1 if
- * it is newer, and 0 if they end at the same entry. */
 int recover_compare(const struct recover_facts *a, const struct recover_facts *b)
 {
     if (a->last_term != b->last_term) {
@@ -155,7 +152,6 @@ static void on_closed(void *arg)
     done(done_arg);
 }
 
-/* Stores a fatal journal error in the recovery's result. */
 static void on_fatal(void *arg, const struct error *e)
 {
     struct recover_write *w = arg;
@@ -208,9 +204,6 @@ static int write_all(struct env *env, struct recover_write *w, const struct reco
     return rc;
 }
 
-/* Rewrites the data directory that `facts` describes into a new one-node cluster. Sets *pending to
- * true if work continues on the event loop. If *pending is true, `done` is called once `result` is
- * complete, even if this function returns an error. */
 int recover_write(struct env *env, const char *dir, const struct recover_facts *facts,
                   struct recover_result *result, void (*done)(void *arg), void *arg, bool *pending,
                   struct error *e)

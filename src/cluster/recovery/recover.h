@@ -30,7 +30,7 @@ struct recover_facts {
 
 /* Reads a data directory and describes it in *out. Returns ERR_CONFLICT if a node is using it,
  * ERR_NOTFOUND if it is not a data directory, ERR_CORRUPT if it is damaged, or ERR_NOTREADY if its
- * node never was a member or has been removed. */
+ * node never was a member or has been removed. The directory is not changed. */
 int recover_inspect(struct env *env, const char *dir, struct recover_facts *out, struct error *e);
 /* Compares how up to date two logs are, by last term and then by last index, as Raft does. Returns
  * a negative number if `a` is older, a positive one if it is newer, and 0 if they are equal. */
@@ -44,8 +44,8 @@ struct recover_result {
 };
 /* Rewrites the data directory that `facts` describes into a new one-node cluster. Sets *pending to
  * true if the work continues after this function returns, which is always the case if it returns 0.
- * If *pending is true, the caller must run the event loop until `done` is called. `result` must
- * stay valid until then, and receives the outcome. */
+ * If *pending is true, even after an error, the caller must run the event loop until `done` is
+ * called. `result` must stay valid until then, and receives the outcome. */
 int recover_write(struct env *env, const char *dir, const struct recover_facts *facts,
                   struct recover_result *result, void (*done)(void *arg), void *arg, bool *pending,
                   struct error *e);

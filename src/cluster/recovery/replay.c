@@ -8,9 +8,6 @@
 #include "cluster/core/core.h"
 #include "cluster/snapshot/cluster_snapshot.h"
 
-/* Prepares a replay, which runs past requests again starting from a snapshot. It chooses the newest
- * snapshot at or before log index `index`, or else the oldest one. The replay ends at out->commit,
- * which is the last entry that this node has applied. */
 void cluster_replay_begin(const struct cluster *c, uint64_t index, struct cluster_replay *out)
 {
     struct snapshot_id id = replay_window_find(c, index);
@@ -19,9 +16,6 @@ void cluster_replay_begin(const struct cluster *c, uint64_t index, struct cluste
                                     .commit = c->applied };
 }
 
-/* Appends the command entries after log index *at to `out`, and advances *at. Each is written as a
- * varint index and length-prefixed data. Copying stops at index r->commit, or once at least `bytes`
- * bytes were appended. Returns ERR_NOTFOUND if compaction has removed the next entry. */
 int cluster_replay_copy(const struct cluster *c, const struct cluster_replay *r, uint64_t *at,
                         size_t bytes, struct buf *out)
 {
@@ -106,7 +100,6 @@ static void run_job(struct env_job *job)
     mem_free(piece);
 }
 
-/* Passes the loaded store or the error to the callback, and frees the job. */
 static void on_job_done(struct env_job *job)
 {
     struct state_job *s = job->arg;
@@ -115,8 +108,6 @@ static void on_job_done(struct env_job *job)
     mem_free(s);
 }
 
-/* Loads the snapshot that `r` identifies into a new store on a background thread, and passes that
- * store to `cb`. */
 void cluster_replay_state(struct cluster *c, const struct cluster_replay *r, cluster_replay_cb cb,
                           void *arg)
 {
@@ -147,8 +138,6 @@ struct replay_reader {
     char part[PART_BYTES];
 };
 
-/* Creates a reader for the snapshot file of the replay `r`, which cluster_replay_begin() has filled
- * in. Aborts if memory runs out. */
 struct replay_reader *replay_reader_new(const struct cluster_replay *r)
 {
     struct replay_reader *reader = mem_must_alloc(sizeof *reader);
@@ -156,8 +145,6 @@ struct replay_reader *replay_reader_new(const struct cluster_replay *r)
     return reader;
 }
 
-/* Frees the reader, which may be NULL. If a read is pending, the reader is freed when that read
- * completes. */
 void replay_reader_free(struct replay_reader *r)
 {
     if (r != NULL && r->c != NULL) { /* r->c is set only while a read is pending. */
@@ -186,7 +173,6 @@ static void read_part(struct env_job *job)
     }
 }
 
-/* Passes the part that was read to the callback. */
 static void on_part_read(struct env_job *job)
 {
     struct replay_reader *r = job->arg;
@@ -200,7 +186,6 @@ static void on_part_read(struct env_job *job)
     cluster_wake(c);
 }
 
-/* Reads the next part of the snapshot on a worker thread, and then passes that part to `cb`. */
 void replay_reader_next(struct cluster *c, struct replay_reader *r, replay_reader_cb cb, void *arg)
 {
     r->c = c;

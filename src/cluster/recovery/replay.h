@@ -16,7 +16,8 @@ struct cluster_replay {
 };
 /* Chooses the snapshot from which a replay starts: the newest one at or before log index `index`,
  * or else the oldest one. Pass 0 to replay all requests that are kept, and UINT64_MAX to reach the
- * current state quickly. */
+ * current state quickly. The replay ends at out->commit, the last entry that this node has
+ * applied. */
 void cluster_replay_begin(const struct cluster *c, uint64_t index, struct cluster_replay *out);
 
 /* Appends the log entries after index *at to `out`, and advances *at. It stops at r->commit, or
@@ -32,6 +33,8 @@ int cluster_replay_copy(const struct cluster *c, const struct cluster_replay *r,
  * once on the event loop, after cluster_replay_state() has returned. */
 typedef void (*cluster_replay_cb)(void *arg, int status, struct store *store,
                                   const struct error *e);
+/* Loads the snapshot that `r` identifies into a new store on a background thread, and passes that
+ * store to `cb`. */
 void cluster_replay_state(struct cluster *c, const struct cluster_replay *r, cluster_replay_cb cb,
                           void *arg);
 
@@ -42,6 +45,8 @@ struct replay_reader;
  * replay_reader_next(). `bytes` is empty at the end and after an error, and is valid only during
  * the callback. e->code is 0 unless the read failed. */
 typedef void (*replay_reader_cb)(void *arg, struct span bytes, const struct error *e);
+/* Creates a reader for the snapshot file of the replay `r`, which cluster_replay_begin() has filled
+ * in. Aborts if memory runs out. */
 struct replay_reader *replay_reader_new(const struct cluster_replay *r);
 /* Reads the next chunk of bytes from the reader's snapshot, and calls `cb` exactly once with the
  * result. Do not call this function again until `cb` has been called. */

@@ -28,7 +28,6 @@ struct restore {
 
 /* ---- Reading ------------------------------------------------------------------------------ */
 
-/* Loads the contents of a backup into a new store. `r` has already read the backup's header. */
 static int load_store(struct backup_reader *r, struct store **out, struct error *e)
 {
     struct store_loader *loader = store_load_begin();
@@ -89,15 +88,12 @@ static int decrypt_backup(struct env *env, const char *file, const char *const *
     }
     rc = read_whole_file(env, file, SIZE_MAX, plain, e);
     rc = rc != 0 ? rc : frame_file_decrypt_backup(plain, keys, e);
-    /* Add the file name to an error about a missing key or an unsupported format. */
     if (rc == ERR_BADARG) {
         error_prefix(e, "%s", file);
     }
     return rc;
 }
 
-/* Loads the backup `file` into a new store and verifies it. If the file is encrypted and `keys` is
- * NULL, it verifies only the checksums and creates no store. */
 int restore_load(struct env *env, const char *file, const char *const *keys,
                  struct restore_result *result, struct store **store, struct error *e)
 {
@@ -112,7 +108,6 @@ int restore_load(struct env *env, const char *file, const char *const *keys,
         rc = backup_open(env, file, result->encrypted ? &contents : NULL, &r, &result->head, e);
         rc = rc != 0 ? rc : load_store(r, store, e);
     }
-    /* If a corruption error has no hint yet, add one and put the file name in the message. */
     if (rc == ERR_CORRUPT && e->hint[0] == '\0') {
         error_prefix(e, "%s", file);
         error_hint(e, "use another copy of the file, or an older backup; nothing was changed");
@@ -125,8 +120,6 @@ int restore_load(struct env *env, const char *file, const char *const *keys,
     return rc;
 }
 
-/* Verifies a backup file without a decryption key. An unencrypted backup is loaded and fully
- * checked. For an encrypted backup, only the checksums are verified. */
 int restore_verify(struct env *env, const char *file, struct restore_result *result,
                    struct error *e)
 {
@@ -138,7 +131,6 @@ int restore_verify(struct env *env, const char *file, struct restore_result *res
 
 /* ---- The directory -------------------------------------------------------------------------- */
 
-/* Adds 1 to the size_t that `arg` points to. It is called for each entry of a directory. */
 static void count_name(void *arg, const char *name)
 {
     (void)name;
@@ -194,7 +186,6 @@ static int fill_directory(struct restore *restore, struct store *store, const ch
     return rc != 0 ? rc : journal_set_identity(restore->journal, id, e);
 }
 
-/* Continues the restore once the journal has closed. */
 static void on_closed(void *arg)
 {
     struct restore *restore = arg;
@@ -204,7 +195,6 @@ static void on_closed(void *arg)
 
 static void on_fatal(void *arg, const struct error *e) { (void)arg, (void)e; }
 
-/* Returns `a` followed by `b` as a new string, without adding a separator. */
 static char *concatenate(const char *a, const char *b)
 {
     size_t len = strlen(a) + strlen(b) + 1;
@@ -213,7 +203,6 @@ static char *concatenate(const char *a, const char *b)
     return s;
 }
 
-/* Allocates the state of a restore into `dir`, which is built in DIR.restoring first. */
 static struct restore *restore_new(struct env *env, const char *dir)
 {
     struct restore *restore = mem_must_alloc(sizeof *restore);
@@ -265,7 +254,6 @@ static int create_temp_journal(struct restore *restore, struct journal_recovery 
     return rc;
 }
 
-/* Checks that both `dir` and the temporary directory DIR.restoring are empty or absent. */
 int restore_check_directory(struct env *env, const char *dir, struct error *e)
 {
     struct restore *restore = restore_new(env, dir);
@@ -275,9 +263,6 @@ int restore_check_directory(struct env *env, const char *dir, struct error *e)
     return rc;
 }
 
-/* Builds a new data directory from `store`, under the temporary name DIR.restoring. If *out is not
- * NULL on return, the caller must wait until `closed` is called, even after an error. The caller
- * must then call restore_finish() if this function returned 0, or restore_abandon() otherwise. */
 int restore_write(struct env *env, struct store *store, const char *dir, const char *address,
                   struct restore_result *result, struct restore **out, void (*closed)(void *arg),
                   void *arg, struct error *e)
@@ -319,8 +304,6 @@ static int sync_parent(struct restore *restore, struct error *e)
     return rc;
 }
 
-/* Completes a restore by renaming the temporary directory to the data directory. Frees `restore`,
- * even on failure. */
 int restore_finish(struct restore *restore, struct error *e)
 {
     /* The rename is atomic, so the data directory never appears half written (invariant RS2). It
@@ -335,7 +318,6 @@ int restore_finish(struct restore *restore, struct error *e)
     return rc;
 }
 
-/* Removes the partially restored directory and frees `restore`. */
 void restore_abandon(struct restore *restore)
 {
     remove_temp_dir(restore);

@@ -43,6 +43,8 @@ int restore_check_directory(struct env *env, const char *dir, struct error *e);
 int restore_write(struct env *env, struct store *store, const char *dir, const char *address,
                   struct restore_result *result, struct restore **out, void (*closed)(void *arg),
                   void *arg, struct error *e);
+/* Completes a restore by renaming the temporary directory to the data directory. Frees `restore`,
+ * even on failure. */
 int restore_finish(struct restore *restore, struct error *e);
 /* Removes the partially restored directory and frees `restore`. */
 void restore_abandon(struct restore *restore);

@@ -9,9 +9,12 @@
 
 /* ---- Taking and loading this node's own snapshots (snapshot_take.c) -------------------------- */
 
-void snapshot_run(struct cluster *c); /* Starts a snapshot if one is due or has been requested. */
-/* Abandons the snapshot in progress, so that the store can be replaced or freed. Callers that wait
- * for it get ERR_CANCELED. */
+/* Starts a snapshot if a caller has requested one, the log has grown enough, or the last snapshot
+ * is too old or damaged. It also starts one if cluster_purge() needs a snapshot before it can
+ * delete old entries. */
+void snapshot_run(struct cluster *c);
+/* Abandons the snapshot in progress, if any, so that the store can be replaced or freed. All
+ * callers that wait for a snapshot get ERR_CANCELED, even if theirs has not started yet. */
 void snapshot_abandon(struct cluster *c);
 
 /* Handles the error `status` from reading the snapshot at `index`. Returns true if the file is
@@ -22,7 +25,10 @@ bool snapshot_unreadable(struct cluster *c, uint64_t index, int status, const st
 /* Returns true if the newest snapshot file is unreadable and has not been replaced yet. */
 bool snapshot_is_damaged(const struct cluster *c);
 
+/* Allocates the private state of the snapshot submodule. Returns 0 or ERR_NOMEM. */
 int snapshot_state_open(struct cluster *c);
+/* Frees the snapshot submodule's state. That includes any snapshot that was received from the
+ * leader and loaded into memory, but not installed yet. */
 void snapshot_state_close(struct cluster *c);
 
 /* Loads a snapshot into c->store and c->conf at startup. The call blocks. */
@@ -48,15 +54,21 @@ struct snapshot_id replay_window_find(const struct cluster *c, uint64_t index);
 /* ---- Removing erased data from the log and the snapshots (log_purge.c) ----------------------- */
 
 /* Returns true if a snapshot should start now so that cluster_purge() can delete old log entries.
- * The snapshot must wait until this node has applied all of those entries. */
+ * The snapshot must wait until this node has applied all of those entries. No snapshot is needed if
+ * the log is already compacted that far. */
 bool purge_wants_snapshot(const struct cluster *c);
 
 /* ---- Sending snapshots to followers that are too far behind (snapshot_send.c) ---------------- */
 
-/* Starts sending the snapshot that libraft's InstallSnapshot message `m` describes. */
+/* Starts sending the snapshot that libraft's InstallSnapshot message `m` describes. No transfer
+ * starts if one is already running for that follower, the follower is disconnected, this node is
+ * halted, the snapshot is damaged, or the delay after a failed transfer has not passed. */
 void snapshot_send_start(struct cluster *c, const struct raft_message *m);
+/* Handles a follower's acknowledgement of `offset` bytes of the snapshot that is being sent to it.
+ * `state`, an enum snap_ack, says whether the transfer continues, is complete or has failed. */
 void snapshot_send_ack(struct cluster *c, struct cluster_peer *p, uint64_t transfer,
                        uint64_t offset, uint64_t state);
+/* Aborts outgoing snapshot transfers whose peer has disconnected or stopped acknowledging. */
 void snapshot_send_tick(struct cluster *c);
 /* Clears the backoff from failed transfers to this peer, for example after it has reconnected. */
 void snapshot_send_reset_backoff(struct cluster_peer *p);
@@ -67,6 +79,7 @@ void snapshot_send_abort_all(struct cluster *c, const char *why);
 /* Aborts all transfers because this node has lost leadership. */
 void snapshot_send_stop_leading(struct cluster *c);
 
+/* Returns true if a snapshot is being sent to any peer. */
 bool snapshot_send_active(const struct cluster *c);
 /* Sets *sent to the bytes of the snapshot that `p` has acknowledged, and *total to the snapshot's
  * size. Both are 0 if no snapshot is being sent to `p`. */
@@ -74,10 +87,20 @@ void snapshot_send_progress(const struct cluster_peer *p, uint64_t *sent, uint64
 
 /* ---- Receiving and installing the leader's snapshot (snapshot_receive.c) --------------------- */
 
+/* Starts receiving the snapshot that a leader has announced, in place of any current transfer. The
+ * snapshot is rejected if it is outdated or this node cannot install it now. If memory runs out,
+ * the announcement is ignored. */
 void snapshot_receive_begin(struct cluster *c, struct cluster_peer *p,
                             const struct wire_snapshot *s);
+/* Queues a received snapshot chunk for writing. A chunk that belongs to another transfer is
+ * ignored. If the chunk's offset or size is unexpected, the transfer fails. */
 void snapshot_receive_chunk(struct cluster *c, struct cluster_peer *p, struct reader *r);
+/* Checks an incoming snapshot transfer periodically. While this node is busy processing the data,
+ * it repeats its last acknowledgement so that the sender does not time out. Otherwise, the transfer
+ * fails if the sender has gone silent. */
 void snapshot_receive_tick(struct cluster *c);
+/* Abandons the incoming snapshot transfer, if any. If a background job is still using the
+ * transfer's state, that state is freed later. */
 void snapshot_receive_abort(struct cluster *c);
 
 /* Starts replacing the log and the store with a snapshot that libraft has accepted. Takes ownership

@@ -20,7 +20,6 @@ static void on_new_segment(void *arg, int status)
     p->step = status == 0 ? PURGE_SNAPSHOT : PURGE_NEW_SEGMENT;
 }
 
-/* Completes a purge once the old segments and snapshots are deleted, or schedules a retry. */
 static void on_deleted(void *arg, int status)
 {
     struct cluster *c = arg;
@@ -40,17 +39,12 @@ static bool is_compacted(const struct cluster *c)
     return c->log.snapshot_index >= boundary && c->log.first >= boundary;
 }
 
-/* Returns true if a purge needs a snapshot now. The log entries up to p->boundary must have been
- * applied first. No snapshot is needed if the log is already compacted up to that index. */
 bool purge_wants_snapshot(const struct cluster *c)
 {
     const struct log_purge *p = &c->snapshot_state->purge;
     return p->step == PURGE_SNAPSHOT && c->applied >= p->boundary && !is_compacted(c);
 }
 
-/* Performs the next step of a purge, which deletes from this node's disk the log entries up to
- * `index` and the snapshots with a lower index. Call it repeatedly until it returns true, which
- * means that the files are gone. */
 bool cluster_purge(struct cluster *c, uint64_t index)
 {
     struct log_purge *p = &c->snapshot_state->purge;

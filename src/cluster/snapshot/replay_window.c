@@ -15,8 +15,6 @@
 
 #define DEFAULT_BYTES (32ull * 1024 * 1024)
 
-/* Returns how many bytes of log entries from before the newest snapshot may be kept so that past
- * requests can be replayed. */
 uint64_t cluster_replay_bytes(const struct cluster *c)
 {
     if (c->o.replay_bytes != 0) {
@@ -42,7 +40,6 @@ static bool log_follows(const struct cluster *c, struct snapshot_id id)
 static uint64_t lowest_index_that_fits(const struct cluster *c, uint64_t last)
 {
     uint64_t bytes = 0, bytes_max = cluster_replay_bytes(c);
-    /* Move `last` backward until the size limit or the start of the log is reached. */
     for (const struct log_entry *e; (e = log_cache_get(&c->log, last)) != NULL; last--) {
         bytes += e->len;
         if (bytes > bytes_max) {
@@ -69,7 +66,6 @@ static bool precedes_window(const struct cluster *c, uint64_t index)
     return true; /* The search found no entry with a timestamp in the in-memory log. */
 }
 
-/* Orders snapshots by ascending log index, for qsort(). */
 static int compare_indexes(const void *a, const void *b)
 {
     const struct snapshot_id *x = a, *y = b;
@@ -114,9 +110,8 @@ static void choose_snapshots(struct cluster *c, struct snapshot_id *ids, size_t 
     journal_keep_snapshots(c->journal, state->older, state->older_count);
 }
 
-/* Chooses, at startup, which of the snapshots on disk to keep for replaying past requests. A replay
- * can also start from the empty state of a new cluster, so ids[0] represents that state as a
- * snapshot with index 0. */
+/* A replay can also start from the empty state of a new cluster, so ids[0] represents that state as
+ * a snapshot with index 0. */
 void replay_window_open(struct cluster *c, const struct journal_recovery *rec)
 {
     struct snapshot_id ids[JOURNAL_SNAPSHOTS_LISTED + 1] = { { 0, 0 } };
@@ -127,39 +122,29 @@ void replay_window_open(struct cluster *c, const struct journal_recovery *rec)
     c->snapshot_state->began_ms = now_ms(c);
 }
 
-/* Chooses which of the existing snapshots to keep for replaying past requests. Call it when the
- * node starts writing a new snapshot, which covers the log up to `index`. */
 void replay_window_advance(struct cluster *c, uint64_t index)
 {
     struct snapshot_state *state = c->snapshot_state;
-    /* List the existing snapshots. ids[0] is the newest, and the older snapshots follow. */
     struct snapshot_id ids[JOURNAL_OLDER_SNAPSHOTS + 1] = { { c->log.snapshot_index,
                                                               c->log.snapshot_term } };
     for (size_t i = 0; i < state->older_count; i++) {
         ids[i + 1] = state->older[i];
     }
-    /* Leave out the newest snapshot, ids[0], if its file is damaged. */
     size_t skipped = snapshot_is_damaged(c) ? 1 : 0;
     choose_snapshots(c, ids + skipped, state->older_count + 1 - skipped, index);
     state->began_ms = now_ms(c);
 }
 
-/* Returns true if a new snapshot is due because the previous snapshot was started at least
- * replay_window_ms ago. */
 bool replay_window_wants_snapshot(const struct cluster *c)
 {
     return c->o.replay_window_ms != 0 &&
            now_ms(c) - c->snapshot_state->began_ms >= c->o.replay_window_ms;
 }
 
-/* Returns the snapshot from which to replay past requests: the newest one whose log index is at
- * most `index`, or else the oldest one. An older snapshot is considered only if the log entries
- * that follow it are still in memory. */
 struct snapshot_id replay_window_find(const struct cluster *c, uint64_t index)
 {
     const struct snapshot_state *state = c->snapshot_state;
     struct snapshot_id found = { c->log.snapshot_index, c->log.snapshot_term };
-    /* Go from newer to older snapshots until one is old enough. */
     for (size_t i = state->older_count; i > 0 && found.index > index; i--) {
         if (log_follows(c, state->older[i - 1])) {
             found = state->older[i - 1];

@@ -6,8 +6,6 @@
 
 #define META_VERSION 1
 
-/* Encodes a snapshot's metadata. `conf` is the encoded Raft configuration, and conf_index is the
- * log index of that configuration. */
 void snapshot_meta_put(struct buf *b, uint64_t conf_index, const void *conf, size_t len)
 {
     buf_put_u8(b, META_VERSION);
@@ -15,8 +13,6 @@ void snapshot_meta_put(struct buf *b, uint64_t conf_index, const void *conf, siz
     buf_put_bytes(b, conf, len);
 }
 
-/* Decodes a snapshot's metadata. Sets *conf to the encoded Raft configuration, and *conf_index to
- * the log index of that configuration. */
 int snapshot_meta_get(struct span meta, uint64_t *conf_index, struct span *conf, struct error *e)
 {
     struct reader r;

@@ -78,7 +78,6 @@ struct snapshot_receiving {
     uint64_t heard_ms, ack_sent_ms;
 };
 
-/* Frees the state of an incoming snapshot transfer, and discards its partial file and store. */
 static void receiving_free(struct snapshot_receiving *r)
 {
     if (r->writer != NULL) {
@@ -116,8 +115,6 @@ static void send_ack(struct snapshot_receiving *r, enum snap_ack state)
     }
 }
 
-/* Abandons the incoming snapshot transfer, if any. If a background job is still using the
- * transfer's state, that state is freed later. */
 void snapshot_receive_abort(struct cluster *c)
 {
     struct snapshot_receiving *r = c->snapshot_state->receiving;
@@ -213,14 +210,12 @@ static void on_restarted(void *arg, int status)
         event.persisted_snapshot.metadata = state->install_meta;
         event.persisted_snapshot.last = true;
         memset(&state->install_meta, 0, sizeof state->install_meta);
-        /* Switch to the received store. */
         store_free(c->store);
         c->store = state->install_store;
         state->install_store = NULL;
         c->applied = index;
         mismatch_end(c);
         c->installing = false;
-        /* Report the installed snapshot to libraft, and then to the rest of the node. */
         driver_must_step(c, &event, "snapshot persisted");
         caught_up_recheck(c);
         peers_sync(c);
@@ -233,9 +228,8 @@ static void on_restarted(void *arg, int status)
     cluster_wake(c);
 }
 
-/* Starts replacing the log and the store with a received snapshot. This runs inside driver_step(),
- * after libraft has accepted the snapshot and discarded its own view of the log. No entries are
- * applied until on_restarted() has finished the replacement (invariant SR3). */
+/* This runs inside driver_step(), after libraft has discarded its own view of the log. No entries
+ * are applied until on_restarted() has finished the replacement (invariant SR3). */
 void snapshot_install(struct cluster *c, struct raft_snapshot_metadata *meta)
 {
     struct snapshot_state *state = c->snapshot_state;
@@ -296,7 +290,6 @@ static void on_step_done(struct snapshot_receiving *r)
     cluster_wake(c);
 }
 
-/* Continues the transfer after a chunk has been written to the file. */
 static void on_written(void *arg, int status)
 {
     struct snapshot_receiving *r = arg;
@@ -328,19 +321,17 @@ static void run_feed(struct env_job *job)
     }
 }
 
-/* Continues the transfer after the background job has parsed a chunk. */
 static void on_feed_done(struct env_job *job)
 {
     struct snapshot_receiving *r = job->arg;
     r->feeding = false;
-    if (r->feed.failed) { /* The job reports a failure through this flag. */
+    if (r->feed.failed) {
         r->status = r->error.code != 0 ? r->error.code : ERR_CORRUPT;
         r->feed.failed = false;
     }
     on_step_done(r);
 }
 
-/* Starts the background job that feeds the current chunk to the store loader. */
 static void start_feed(struct snapshot_receiving *r)
 {
     r->feeding = true;
@@ -382,8 +373,6 @@ static void process_next_chunk(struct snapshot_receiving *r)
     journal_snapshot_write(r->writer, &chunk.bytes, on_written, r);
 }
 
-/* Queues a received snapshot chunk for writing. A chunk that belongs to another transfer is
- * ignored. If the chunk's offset or size is unexpected, the transfer fails. */
 void snapshot_receive_chunk(struct cluster *c, struct cluster_peer *p, struct reader *in)
 {
     struct snapshot_receiving *r = c->snapshot_state->receiving;
@@ -414,9 +403,6 @@ void snapshot_receive_chunk(struct cluster *c, struct cluster_peer *p, struct re
     process_next_chunk(r);
 }
 
-/* Starts receiving the snapshot that a leader has announced, in place of any current transfer. The
- * snapshot is rejected if it is outdated or this node cannot install it now. If memory runs out,
- * the announcement is ignored. */
 void snapshot_receive_begin(struct cluster *c, struct cluster_peer *p,
                             const struct wire_snapshot *s)
 {
@@ -464,9 +450,6 @@ void snapshot_receive_begin(struct cluster *c, struct cluster_peer *p,
              (unsigned long long)s->index, (unsigned long long)s->bytes, p->address);
 }
 
-/* Checks an incoming snapshot transfer periodically. While this node is busy processing the data,
- * it repeats its last acknowledgement so that the sender does not time out. Otherwise, the transfer
- * fails if the sender has gone silent. */
 void snapshot_receive_tick(struct cluster *c)
 {
     struct snapshot_receiving *r = c->snapshot_state->receiving;

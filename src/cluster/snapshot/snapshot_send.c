@@ -51,7 +51,6 @@ struct snapshot_sending {
     struct error error;
 };
 
-/* Frees the state of an outgoing snapshot transfer. */
 static void send_free(struct snapshot_sending *s)
 {
     if (s->reader != NULL) {
@@ -62,7 +61,6 @@ static void send_free(struct snapshot_sending *s)
     mem_free(s);
 }
 
-/* Ends the snapshot transfer to `p`, if there is one. Logs `why` unless it is NULL. */
 void snapshot_send_abort(struct cluster_peer *p, const char *why)
 {
     struct snapshot_sending *s = p->send;
@@ -79,7 +77,6 @@ void snapshot_send_abort(struct cluster_peer *p, const char *why)
     }
 }
 
-/* Aborts every outgoing snapshot transfer, giving `why` as the reason. */
 void snapshot_send_abort_all(struct cluster *c, const char *why)
 {
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
@@ -87,7 +84,6 @@ void snapshot_send_abort_all(struct cluster *c, const char *why)
     }
 }
 
-/* Aborts all outgoing snapshot transfers because this node has lost leadership. */
 void snapshot_send_stop_leading(struct cluster *c)
 {
     snapshot_send_abort_all(c, "this node is no longer the leader");
@@ -110,7 +106,6 @@ void snapshot_send_reset_backoff(struct cluster_peer *p)
     p->send_retry_ms = p->send_pause_ms = 0;
 }
 
-/* Returns true if a snapshot is being sent to any peer. */
 bool snapshot_send_active(const struct cluster *c)
 {
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
@@ -166,7 +161,6 @@ static void run_job(struct env_job *job)
 
 static void start_job(struct snapshot_sending *s);
 
-/* Sends the frame that announces the snapshot to the follower. */
 static void send_begin(struct snapshot_sending *s)
 {
     struct buf b = BUF_INIT;
@@ -249,9 +243,6 @@ static void start_job(struct snapshot_sending *s)
 
 /* ---- From libraft and from the follower ---------------------------------------------- */
 
-/* Starts sending the snapshot that is named in libraft's InstallSnapshot message `m`. No transfer
- * starts if one is already running for that follower, the follower is disconnected, this node is
- * halted, the snapshot is damaged, or the delay after a failed transfer has not passed. */
 void snapshot_send_start(struct cluster *c, const struct raft_message *m)
 {
     struct cluster_peer *p = peer_get(c, m->server_address);
@@ -280,8 +271,6 @@ void snapshot_send_start(struct cluster *c, const struct raft_message *m)
     start_job(s);
 }
 
-/* Handles a follower's acknowledgement of `offset` bytes of the snapshot that is being sent to it.
- * `state`, an enum snap_ack, says whether the transfer continues, is complete or has failed. */
 void snapshot_send_ack(struct cluster *c, struct cluster_peer *p, uint64_t transfer,
                        uint64_t offset, uint64_t state)
 {
@@ -303,7 +292,6 @@ void snapshot_send_ack(struct cluster *c, struct cluster_peer *p, uint64_t trans
     }
 }
 
-/* Aborts outgoing snapshot transfers whose peer has disconnected or stopped acknowledging. */
 void snapshot_send_tick(struct cluster *c)
 {
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {

@@ -67,13 +67,11 @@ static uint64_t trigger_bytes(const struct cluster *c)
     return c->snapshot_state->size > TRIGGER_BYTES ? c->snapshot_state->size : TRIGGER_BYTES;
 }
 
-/* Returns the total size of the log entries that were applied since the last snapshot started. */
 static uint64_t bytes_since_snapshot(const struct cluster *c)
 {
     return applied_bytes(c) - c->snapshot_state->bytes_before;
 }
 
-/* Schedules the callbacks of all callers that are waiting for a snapshot, with `status`. */
 static void complete_waiters(struct cluster *c, int status)
 {
     struct snapshot_state *state = c->snapshot_state;
@@ -85,7 +83,6 @@ static void complete_waiters(struct cluster *c, int status)
     }
 }
 
-/* Frees the state of a snapshot that was being written. */
 static void taking_free(struct snapshot_taking *s)
 {
     buf_free(&s->meta);
@@ -107,7 +104,6 @@ static uint64_t last_index_to_drop(const struct cluster *c, uint64_t index)
     if (bytes_to_keep < TRAILING_BYTES_MIN && c->o.snapshot_bytes == 0) {
         bytes_to_keep = TRAILING_BYTES_MIN;
     }
-    /* Move first_kept back until the kept entries exceed bytes_to_keep. */
     while (first_kept > c->log.first) {
         const struct log_entry *e = log_cache_get(&c->log, first_kept);
         bytes += e->len;
@@ -173,7 +169,6 @@ static void compact_log(struct cluster *c, struct snapshot_taking *s)
              (unsigned long long)s->index, (unsigned long long)s->bytes, c->log.count);
 }
 
-/* Schedules another attempt at a failed snapshot. The attempt is due RETRY_MS from now. */
 static void schedule_retry(struct cluster *c, const struct snapshot_taking *s)
 {
     /* Undo begin_snapshot()'s reset of bytes_since_snapshot(), so that a snapshot is still due.
@@ -230,7 +225,6 @@ static void fail_snapshot(struct snapshot_taking *s, int status)
     snapshot_abandon(s->c);
 }
 
-/* Continues with the next slice of the snapshot after the journal has accepted one. */
 static void on_written(void *arg, int status)
 {
     struct snapshot_taking *s = arg;
@@ -318,8 +312,6 @@ static int begin_snapshot(struct cluster *c)
     return 0;
 }
 
-/* Cancels the snapshot that is being written, if any. All callers that are waiting for a snapshot
- * get ERR_CANCELED, even if their snapshot has not started yet. */
 void snapshot_abandon(struct cluster *c)
 {
     struct snapshot_taking *s = c->snapshot_state->taking;
@@ -351,7 +343,6 @@ static bool can_begin(const struct cluster *c)
            log_cache_term(&c->log, c->applied) != 0;
 }
 
-/* Returns true if the newest snapshot file is unreadable and has not been replaced yet. */
 bool snapshot_is_damaged(const struct cluster *c)
 {
     /* damaged_index is the index of the last snapshot that was found damaged, or 0. It no longer
@@ -360,9 +351,6 @@ bool snapshot_is_damaged(const struct cluster *c)
            c->snapshot_state->damaged_index == c->log.snapshot_index;
 }
 
-/* Handles an error from reading the snapshot at `index`. Returns true if the file is damaged or
- * missing, and false for a temporary error. If the newest snapshot is damaged or missing, the
- * function also schedules a replacement. */
 bool snapshot_unreadable(struct cluster *c, uint64_t index, int status, const struct error *e)
 {
     if (status != ERR_CORRUPT && status != ERR_IO && status != ERR_NOTFOUND) {
@@ -375,9 +363,6 @@ bool snapshot_unreadable(struct cluster *c, uint64_t index, int status, const st
     return true;
 }
 
-/* Starts a snapshot if a caller has requested one, the log has grown enough, or the last snapshot
- * is too old or damaged. It also starts one if cluster_purge() needs a snapshot before it can
- * delete old entries. */
 void snapshot_run(struct cluster *c)
 {
     struct snapshot_state *state = c->snapshot_state;
@@ -411,9 +396,6 @@ void snapshot_run(struct cluster *c)
     }
 }
 
-/* Requests a snapshot, which starts asynchronously. `cb` is called later with 0 or an error. The
- * error is ERR_NOTREADY if the node is halted, belongs to no cluster, or has no memory to queue the
- * request. */
 void cluster_snapshot(struct cluster *c, cluster_read_cb cb, void *arg)
 {
     cluster_schedule(c);
@@ -462,7 +444,6 @@ static int load_store_from_snapshot(struct cluster *c, struct journal_snapshot_r
     return rv;
 }
 
-/* Loads the store and the Raft configuration from a snapshot file at startup. */
 int snapshot_restore(struct cluster *c, uint64_t index, uint64_t term, struct error *e)
 {
     struct journal_snapshot_reader *r = NULL;
@@ -491,15 +472,12 @@ uint64_t cluster_snapshot_bytes(const struct cluster *c) { return c->snapshot_st
 
 /* ---- Setup and teardown ---------------------------------------------------------------------- */
 
-/* Allocates the private state of the snapshot submodule. Returns 0 or ERR_NOMEM. */
 int snapshot_state_open(struct cluster *c)
 {
     c->snapshot_state = mem_zalloc(sizeof *c->snapshot_state);
     return c->snapshot_state != NULL ? 0 : ERR_NOMEM;
 }
 
-/* Frees the snapshot submodule's state. That includes any snapshot that was received from the
- * leader and loaded into memory, but not installed yet. */
 void snapshot_state_close(struct cluster *c)
 {
     struct snapshot_state *state = c->snapshot_state;

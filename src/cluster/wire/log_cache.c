@@ -27,7 +27,6 @@ static struct log_payload *payload_new(void *base, bool of_raft)
 
 struct log_payload *payload_of_raft(void *base) { return payload_new(base, /*of_raft=*/true); }
 
-/* Moves the memory of `b` into a new reference-counted payload, and leaves `b` empty. */
 struct log_payload *payload_of_buf(struct buf *b)
 {
     struct log_payload *p = payload_new(b->data, /*of_raft=*/false);
@@ -35,15 +34,12 @@ struct log_payload *payload_of_buf(struct buf *b)
     return p;
 }
 
-/* Adds a reference to the payload and returns the payload. */
 struct log_payload *payload_ref(struct log_payload *p)
 {
     p->refs++;
     return p;
 }
 
-/* Releases a reference to the payload, and frees the payload if that was the last reference. `p`
- * may be NULL. */
 void payload_unref(struct log_payload *p)
 {
     if (p == NULL || --p->refs > 0) {
@@ -57,7 +53,6 @@ void payload_unref(struct log_payload *p)
     mem_free(p);
 }
 
-/* Initializes an empty cache whose first entry will have index 1. */
 void log_cache_init(struct log_cache *l)
 {
     memset(l, 0, sizeof *l);
@@ -80,7 +75,6 @@ static void drop_all(struct log_cache *l)
     l->bytes = 0;
 }
 
-/* Releases all entries and leaves the cache empty. */
 void log_cache_free(struct log_cache *l)
 {
     drop_all(l);
@@ -88,7 +82,6 @@ void log_cache_free(struct log_cache *l)
     log_cache_init(l);
 }
 
-/* Discards all entries, so that the log continues after a snapshot at `index` and `term`. */
 void log_cache_restart(struct log_cache *l, uint64_t index, uint64_t term)
 {
     drop_all(l);
@@ -97,7 +90,6 @@ void log_cache_restart(struct log_cache *l, uint64_t index, uint64_t term)
     l->snapshot_term = term;
 }
 
-/* Sets the index that the first entry of an empty cache will get. */
 void log_cache_begin(struct log_cache *l, uint64_t first)
 {
     ASSERT(l->count == 0);
@@ -138,8 +130,6 @@ const struct log_entry *log_cache_get(const struct log_cache *l, uint64_t index)
     return slot_at(l, (size_t)(index - l->first));
 }
 
-/* Returns the term of the entry at `index`, or 0 if it is unknown. The term of the snapshot's last
- * entry stays known after that entry has been removed. */
 uint64_t log_cache_term(const struct log_cache *l, uint64_t index)
 {
     const struct log_entry *e = log_cache_get(l, index);
@@ -149,7 +139,6 @@ uint64_t log_cache_term(const struct log_cache *l, uint64_t index)
     return index != 0 && index == l->snapshot_index ? l->snapshot_term : 0;
 }
 
-/* Removes the entry at `index` and all later entries. */
 void log_cache_truncate(struct log_cache *l, uint64_t index)
 {
     ASSERT(index >= l->first);
@@ -161,8 +150,6 @@ void log_cache_truncate(struct log_cache *l, uint64_t index)
     }
 }
 
-/* Records a new snapshot at `index` and `term`, and removes the entries up to and including
- * `drop_to`. */
 void log_cache_snapshot(struct log_cache *l, uint64_t index, uint64_t term, uint64_t drop_to)
 {
     l->snapshot_index = index;

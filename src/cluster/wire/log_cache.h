@@ -59,7 +59,8 @@ void log_cache_append(struct log_cache *l, const struct log_entry *e);
 /* Returns the entry at `index`, or NULL if it is not in memory. The pointer is valid until the
  * cache changes. */
 const struct log_entry *log_cache_get(const struct log_cache *l, uint64_t index);
-/* Returns the term of the entry at `index`, or 0 if it is unknown. */
+/* Returns the term of the entry at `index`, or 0 if it is unknown. The term of the snapshot's last
+ * entry stays known after that entry has been removed. */
 uint64_t log_cache_term(const struct log_cache *l, uint64_t index);
 /* Removes the entry at `index` and all later ones. */
 void log_cache_truncate(struct log_cache *l, uint64_t index);

@@ -6,7 +6,6 @@
 #define CHANGE_FLAG_FORCE  1
 #define CHANGE_FLAG_CANCEL 2
 
-/* Encodes a WIRE_HELLO message, including its type byte. */
 void wire_put_hello(struct buf *b, const struct wire_hello *h)
 {
     buf_put_u8(b, WIRE_HELLO);
@@ -21,8 +20,6 @@ void wire_put_hello(struct buf *b, const struct wire_hello *h)
     }
 }
 
-/* Decodes a WIRE_HELLO message. The caller has already read the type byte. Returns 0 or
- * ERR_CORRUPT. */
 int wire_get_hello(struct reader *r, struct wire_hello *h)
 {
     h->state = reader_u8(r);
@@ -45,7 +42,6 @@ int wire_get_hello(struct reader *r, struct wire_hello *h)
     return reader_left(r) == 0 ? 0 : ERR_CORRUPT;
 }
 
-/* Encodes the message that starts a snapshot transfer, including its type byte. */
 void wire_put_snapshot(struct buf *b, const struct wire_snapshot *s)
 {
     buf_put_u8(b, WIRE_SNAP_BEGIN);
@@ -57,8 +53,6 @@ void wire_put_snapshot(struct buf *b, const struct wire_snapshot *s)
     buf_put_span(b, s->meta);
 }
 
-/* Decodes a WIRE_SNAP_BEGIN message. The caller has already read the type byte. Returns 0 or
- * ERR_CORRUPT. */
 int wire_get_snapshot(struct reader *r, struct wire_snapshot *s)
 {
     s->transfer = reader_u64(r);
@@ -75,7 +69,6 @@ int wire_get_snapshot(struct reader *r, struct wire_snapshot *s)
     return 0;
 }
 
-/* Encodes a request for a membership change, including its type byte. */
 void wire_put_change(struct buf *b, const struct wire_change *change)
 {
     buf_put_u8(b, WIRE_CHANGE_REQUEST);
@@ -88,8 +81,6 @@ void wire_put_change(struct buf *b, const struct wire_change *change)
     buf_put_span(b, change->other);
 }
 
-/* Decodes a request for a membership change. The caller has already read the type byte. Returns 0
- * or ERR_CORRUPT. */
 int wire_get_change(struct reader *r, struct wire_change *change)
 {
     change->id = reader_u64(r);
@@ -106,7 +97,6 @@ int wire_get_change(struct reader *r, struct wire_change *change)
     return valid ? 0 : ERR_CORRUPT;
 }
 
-/* Encodes a progress report on a membership change, including its type byte. */
 void wire_put_change_state(struct buf *b, const struct wire_change_state *s)
 {
     buf_put_u8(b, WIRE_CHANGE_STATE);
@@ -121,8 +111,6 @@ void wire_put_change_state(struct buf *b, const struct wire_change_state *s)
     buf_put_span(b, s->hint);
 }
 
-/* Decodes a progress report on a membership change. The caller has already read the type byte.
- * Returns 0 or ERR_CORRUPT. */
 int wire_get_change_state(struct reader *r, struct wire_change_state *s)
 {
     s->id = reader_u64(r);
@@ -137,7 +125,6 @@ int wire_get_change_state(struct reader *r, struct wire_change_state *s)
     return !r->failed && reader_left(r) == 0 ? 0 : ERR_CORRUPT;
 }
 
-/* Encodes a frame that consists of its kind and the first `n` of the numbers w0, w1 and w2. */
 void wire_put_words(struct buf *b, enum wire_kind kind, unsigned n, uint64_t w0, uint64_t w1,
                     uint64_t w2)
 {
@@ -153,8 +140,6 @@ void wire_put_words(struct buf *b, enum wire_kind kind, unsigned n, uint64_t w0,
     }
 }
 
-/* Reads `n` 64-bit numbers into `w`. Returns false if the frame is too short, or if bytes remain
- * after the numbers. */
 bool wire_get_words(struct reader *r, unsigned n, uint64_t *w)
 {
     for (unsigned i = 0; i < n; i++) {

@@ -86,13 +86,25 @@ struct wire_change_state {
 
 enum snap_ack { SNAP_OK, SNAP_DONE, SNAP_FAILED };
 
+/* Encodes a WIRE_HELLO message, including its type byte. */
 void wire_put_hello(struct buf *b, const struct wire_hello *h);
+/* Decodes a WIRE_HELLO message. The caller has already read the type byte. Returns 0 or
+ * ERR_CORRUPT. */
 int wire_get_hello(struct reader *r, struct wire_hello *h);
+/* Encodes the message that starts a snapshot transfer, including its type byte. */
 void wire_put_snapshot(struct buf *b, const struct wire_snapshot *s);
+/* Decodes a WIRE_SNAP_BEGIN message. The caller has already read the type byte. Returns 0 or
+ * ERR_CORRUPT. */
 int wire_get_snapshot(struct reader *r, struct wire_snapshot *s);
+/* Encodes a request for a membership change, including its type byte. */
 void wire_put_change(struct buf *b, const struct wire_change *change);
+/* Decodes a request for a membership change. The caller has already read the type byte. Returns 0
+ * or ERR_CORRUPT. */
 int wire_get_change(struct reader *r, struct wire_change *change);
+/* Encodes a progress report on a membership change, including its type byte. */
 void wire_put_change_state(struct buf *b, const struct wire_change_state *s);
+/* Decodes a progress report on a membership change. The caller has already read the type byte.
+ * Returns 0 or ERR_CORRUPT. */
 int wire_get_change_state(struct reader *r, struct wire_change_state *s);
 /* Encodes a frame that consists of its kind and `n` 64-bit words, at most three. */
 void wire_put_words(struct buf *b, enum wire_kind kind, unsigned n, uint64_t w0, uint64_t w1,

@@ -46,7 +46,6 @@ _Static_assert(ENTRY_BYTES_MAX <= PAYLOAD_BYTES_MAX, "one entry of any size fits
 
 /* ---- Encoding ------------------------------------------------------------------- */
 
-/* Appends two boolean fields as one byte. */
 static void put_flags(struct buf *out, bool a, bool b)
 {
     buf_put_u8(out, (uint8_t)((a ? FLAG_A : 0) | (b ? FLAG_B : 0)));
@@ -105,7 +104,6 @@ static int put_install_snapshot(const struct raft_install_snapshot *m, struct bu
     return 0;
 }
 
-/* Encodes the fields of a Raft message that follow its version and type. */
 static int put_body(const struct raft_message *m, struct buf *out)
 {
     switch (m->type) {
@@ -157,7 +155,6 @@ int message_encode(const struct raft_message *m, struct buf *out)
 
 /* ---- Checks ------------------------------------------------------------------------- */
 
-/* Returns true if a Raft term from a peer is in the valid range. */
 static bool term_ok(uint64_t term) { return term >= 1 && term <= MESSAGE_TERM_MAX; }
 static bool index_ok(uint64_t index) { return index <= MESSAGE_TERM_MAX; }
 
@@ -193,9 +190,8 @@ static bool read_server(struct reader *r, uint64_t *id, struct span *address, ui
     return *role == RAFT_STANDBY || *role == RAFT_VOTER || *role == RAFT_SPARE;
 }
 
-/* Validates an encoded Raft configuration: the format version 1, the number of servers, the
- * servers, and zero padding to a multiple of 8 bytes. IDs and addresses must be unique, and at
- * least one server must be a voter. Returns 0 or ERR_CORRUPT. */
+/* The encoding is the format version 1, the number of servers, the servers, and zero padding to a
+ * multiple of 8 bytes. */
 int message_check_configuration(const void *data, size_t len, struct error *e)
 {
     struct {
@@ -254,7 +250,6 @@ static bool get_flags(struct reader *r, bool *a, bool *b)
     return (flags & ~(FLAG_A | FLAG_B)) == 0;
 }
 
-/* Decodes and validates a RequestVote message. */
 static int get_request_vote(struct reader *r, struct raft_request_vote *m, struct error *e)
 {
     m->version = VERSION_REQUEST_VOTE;
@@ -272,7 +267,6 @@ static int get_request_vote(struct reader *r, struct raft_request_vote *m, struc
     return 0;
 }
 
-/* Decodes and validates the response to a RequestVote message. */
 static int get_vote_result(struct reader *r, struct raft_request_vote_result *m, struct error *e)
 {
     m->version = VERSION_VOTE_RESULT;
@@ -285,7 +279,6 @@ static int get_vote_result(struct reader *r, struct raft_request_vote_result *m,
     return term_ok(m->term) ? 0 : malformed(e, "invalid term in a vote result");
 }
 
-/* Decodes and validates the response to an AppendEntries message. */
 static int get_append_result(struct reader *r, struct raft_append_entries_result *m,
                              struct error *e)
 {
@@ -433,8 +426,6 @@ static int get_install_snapshot(struct reader *r, struct raft_install_snapshot *
     return 0;
 }
 
-/* Decodes and validates a Raft message of exactly `len` bytes. On success, the caller owns the
- * contents of `out`. After an error, there is nothing to free. */
 int message_decode(const uint8_t *data, size_t len, struct raft_message *out, struct error *e)
 {
     struct reader r;
@@ -469,11 +460,6 @@ int message_decode(const uint8_t *data, size_t len, struct raft_message *out, st
 
 /* ---- Splitting and freeing ------------------------------------------------------------------- */
 
-/* Splits an AppendEntries before the first configuration entry that follows other entries. `m`
- * keeps the earlier entries, and `rest` gets a copy of the others. Returns false if nothing was
- * split. *status is then ERR_NOMEM if memory ran out, and 0 if no split was needed. The split is
- * necessary because libraft handles a configuration entry correctly only at the start of a
- * message. */
 bool message_split(struct raft_message *m, struct raft_message *rest, int *status)
 {
     *status = 0;
@@ -519,8 +505,6 @@ bool message_split(struct raft_message *m, struct raft_message *rest, int *statu
     return true;
 }
 
-/* Frees the parts of a message that libraft does not take over. Call it after raft_step() has
- * processed the message. */
 void message_consumed(struct raft_message *m)
 {
     if (m->type == RAFT_APPEND_ENTRIES) {
@@ -530,7 +514,6 @@ void message_consumed(struct raft_message *m)
     }
 }
 
-/* Frees everything that a decoded message owns, for a message that is not passed to raft_step(). */
 void message_release(struct raft_message *m)
 {
     if (m->type == RAFT_APPEND_ENTRIES && m->append_entries.n_entries > 0) {

@@ -48,7 +48,10 @@ int message_decode(const uint8_t *data, size_t len, struct raft_message *out, st
  * unchanged. *status is set to 0 or ERR_NOMEM. */
 bool message_split(struct raft_message *m, struct raft_message *rest, int *status);
 
+/* Frees the parts of a message that libraft does not take over. Call it after raft_step() has
+ * processed the message. */
 void message_consumed(struct raft_message *m);
+/* Frees everything that a decoded message owns, for a message that is not passed to raft_step(). */
 void message_release(struct raft_message *m);
 
 /* Validates an encoded configuration, because raft_configuration_decode() does not check lengths.
