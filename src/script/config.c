@@ -128,12 +128,10 @@ static void push_environment(lua_State *L, int module)
         lua_getglobal(L, *name);
         lua_setfield(L, -2, *name);
     }
-    /* In Lua terms: globals.env = module.env(l_getenv). */
     lua_getfield(L, module, "env");
     lua_pushcfunction(L, l_getenv);
     lua_call(L, 1, 1);
     lua_setfield(L, -2, "env");
-    /* In Lua terms: globals.file = module.file(l_read_file). */
     lua_getfield(L, module, "file");
     lua_pushcfunction(L, l_read_file);
     lua_call(L, 1, 1);
@@ -185,7 +183,6 @@ static int l_require(lua_State *L)
     return 1;
 }
 
-/* Pops a string and returns its hash. */
 static uint64_t pop_hash(lua_State *L)
 {
     uint64_t hash = hash64(lua_tostring(L, -1), lua_rawlen(L, -1));
@@ -198,7 +195,6 @@ static uint64_t pop_hash(lua_State *L)
  * of all the file's profiles at index 2. MAY_RAISE */
 static void resolve_profile(lua_State *L, struct config_source *source)
 {
-    /* Prepare the call module.resolve(profiles, options), and fill the options table. */
     lua_getfield(L, 1, "resolve");
     lua_pushvalue(L, 2);
     lua_newtable(L);
@@ -271,7 +267,7 @@ static void run_file(lua_State *L, const struct config_source *source)
     }
     lua_remove(L, CHUNK_NAME_INDEX);
     push_environment(L, MODULE_INDEX);
-    lua_setupvalue(L, -2, 1); /* Set the _ENV of the chunk. */
+    lua_setupvalue(L, -2, 1);
     lua_sethook(L, over_budget, LUA_MASKCOUNT, CONFIG_INSTRUCTIONS_MAX);
     lua_call(L, 0, 1);
 }
@@ -425,7 +421,6 @@ static int load(struct config_source source, struct config *out, struct error *e
     return code;
 }
 
-/* Loads a profile from the configuration file. No setting is overridden. */
 int config_load(const char *file, const char *profile, struct config *out, struct error *e)
 {
     return config_load_changed(file, profile, (struct config_changes){ 0 }, out, e);
@@ -438,8 +433,6 @@ int config_load_changed(const char *file, const char *profile, struct config_cha
                 e);
 }
 
-/* Reads the configuration file again. `out` becomes a copy of `running`, except that the keys that
- * belong to `part` have their new values. */
 int config_reload(const struct config *running, enum config_part part, struct config *out,
                   struct error *e)
 {
@@ -451,14 +444,12 @@ int config_reload(const struct config *running, enum config_part part, struct co
     return load(source, out, e);
 }
 
-/* Returns the cluster secret number `i`, which must be 0 or 1, or an empty span if it is not set.
- * The list `secrets` ends with NULL, so secrets[1] may be read only if secrets[0] is set. */
+/* The list `secrets` ends with NULL, so secrets[1] may be read only if secrets[0] is set. */
 struct span config_secret(const struct config *c, size_t i)
 {
     return c->secrets[0] != NULL && c->secrets[i] != NULL ? span_of(c->secrets[i]) : span_of("");
 }
 
-/* Frees the contents of a loaded configuration and zeroes the struct. */
 void config_free(struct config *c)
 {
     config_fields_free(c);
@@ -466,8 +457,6 @@ void config_free(struct config *c)
     memset(c, 0, sizeof *c);
 }
 
-/* Returns true if the node must accept only local connections. That is the case unless its
- * configuration has both a cluster secret and at least one user. */
 bool config_loopback_only(const struct config *c)
 {
     return c->secrets[0] == NULL || c->users_count == 0;

@@ -176,8 +176,8 @@ static void push_path(lua_State *L, const char *path)
         } else {
             lua_pushnil(L);
         }
-        lua_remove(L, -2); /* Remove the parent, and keep the value that was just pushed. */
-        path += len + (path[len] == '.'); /* Skip this key, and the dot after it if there is one. */
+        lua_remove(L, -2);
+        path += len + (path[len] == '.');
     }
 }
 
@@ -248,7 +248,6 @@ static void copy_record(lua_State *L, const struct config_field *fields, char *r
     }
 }
 
-/* Frees the strings and lists that `record` points to. */
 static void free_record(const struct config_field *fields, char *record)
 {
     for (const struct config_field *field = fields; field->path != NULL; field++) {

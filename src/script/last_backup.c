@@ -10,7 +10,6 @@
 
 #define FILE_NAME "last-backup"
 
-/* Reads the saved time of the last backup, if there is one, and reports it to the cluster. */
 void last_backup_load(struct scripts *s)
 {
     if (s->cluster != NULL && file_queue_read_number(s->out, FILE_NAME, &s->saved_backup_ms)) {
@@ -18,8 +17,6 @@ void last_backup_load(struct scripts *s)
     }
 }
 
-/* Writes the time of the cluster's last backup to its file, if that time has changed. Does nothing
- * if no backup is known or the scripts are being halted. */
 void last_backup_save(struct scripts *s)
 {
     char text[32];

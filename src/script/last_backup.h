@@ -7,7 +7,8 @@
 /* Reads the saved time of the last backup, and passes it to the cluster. It blocks, so call it only
  * at startup. */
 void last_backup_load(struct scripts *s);
-/* Queues a write of the time of the last backup, if that time has changed. */
+/* Queues a write of the time of the last backup, if that time has changed. Does nothing if no
+ * backup is known or the scripts are being halted. */
 void last_backup_save(struct scripts *s);
 
 #endif

@@ -44,8 +44,6 @@ struct file_queue {
     char dir[4096]; /* The node's data directory. */
 };
 
-/* Creates a write queue for the files under `dir`. A file is rotated before it would exceed
- * `rotate_bytes`. Returns NULL if memory runs out. */
 struct file_queue *file_queue_new(struct scripts *s, const char *dir, uint64_t rotate_bytes)
 {
     struct file_queue *q = mem_zalloc(sizeof *q);
@@ -62,8 +60,6 @@ void file_queue_set_limit(struct file_queue *q, uint64_t rotate_bytes)
     q->rotate_bytes = rotate_bytes;
 }
 
-/* Reads a non-negative integer from the first line of the file `name` in the data directory.
- * Returns false if the file cannot be read or holds no such number. */
 bool file_queue_read_number(const struct file_queue *q, const char *name, uint64_t *out)
 {
     char path[4400], text[32] = "";
@@ -92,14 +88,12 @@ static void op_free(struct file_op *op)
     mem_free(op);
 }
 
-/* Frees a queue of file operations, which must be empty. */
 void file_queue_free(struct file_queue *q)
 {
     ASSERT(q->ops.first == NULL);
     mem_free(q);
 }
 
-/* Returns true if no file operation is pending. */
 bool file_queue_idle(const struct file_queue *q) { return q->ops.first == NULL; }
 
 /* ---- On the background thread ------------------------------------------------------- */
@@ -112,7 +106,7 @@ static int rotate_files(const struct file_queue *q, const char *path, struct err
     for (int i = APPEND_FILES_KEPT; i > 0; i--) {
         (void)snprintf(to, sizeof to, "%s.%d", path, i);
         (void)snprintf(from, sizeof from, "%s.%d", path, i - 1);
-        bool is_current_file = i == 1; /* The last step renames PATH itself. */
+        bool is_current_file = i == 1;
         int code = ops->rename(q->env, is_current_file ? path : from, to, e);
         /* Ignore a missing file, and any failure to rename a numbered file. */
         if (code != 0 && code != ERR_NOTFOUND && is_current_file) {
@@ -246,7 +240,6 @@ static bool put_op(struct file_queue *q, const char *name, bool replace, struct 
     return true;
 }
 
-/* Queues a write that replaces the content of the file `name` with `text`. */
 void file_queue_replace(struct file_queue *q, const char *name, struct span text)
 {
     (void)put_op(q, name, /*replace=*/true, text, /*await=*/NULL);
@@ -278,8 +271,6 @@ static int append_done(lua_State *L, int status, lua_KContext context)
     return await_true(L, await_end(L));
 }
 
-/* Implements append(name, text), which appends text to an output file. The calling task waits for
- * the write. */
 int host_append(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;

@@ -15,8 +15,11 @@ bool file_queue_idle(const struct file_queue *q);
 /* Queues an atomic replacement of a file in the data directory. */
 void file_queue_replace(struct file_queue *q, const char *name, struct span text);
 /* Reads a number that was saved in a file of the data directory. Returns false if the file is
- * missing or does not contain a valid number. It blocks, so call it only at startup. */
+ * missing or does not contain a valid number. It blocks, so call it only at startup. The number is
+ * the non-negative integer on the file's first line. */
 bool file_queue_read_number(const struct file_queue *q, const char *name, uint64_t *out);
-int host_append(lua_State *L); /* Implements append(file, text). */
+/* Implements append(name, text), which appends text to an output file. The calling task waits for
+ * the write. */
+int host_append(lua_State *L);
 
 #endif

@@ -71,13 +71,18 @@ struct route_output {
  * `allow`. */
 int route_call_new(struct scripts *s, struct span plugin, struct span method, struct span path,
                    struct route_call **out, char allow[ROUTE_ALLOW_BYTES]);
+/* Returns the settings that the plugin declared for the route, such as its access level. */
 const struct route_terms *route_call_terms(const struct route_call *c);
 /* Returns true if the plugin is already serving PLUGIN_REQUESTS_MAX requests. The call can then run
- * only by using the extra capacity that is reserved for preferred callers. */
+ * only by using the extra capacity that is reserved for preferred callers. The caller requests that
+ * with route_request.reserve. */
 bool route_call_needs_reserve(const struct route_call *c);
-/* Runs the route with a copy of `r`. The callbacks may run before this function returns. */
+/* Runs the route with a copy of `r`. The callbacks may run before this function returns. Fails the
+ * request with status 503 if the plugin has stopped or is serving too many requests. */
 void route_call_run(struct route_call *c, const struct route_request *r,
                     const struct route_output *output, void *arg);
+/* Resumes a streaming route that was paused because its client was slow, and restarts the route's
+ * timeout. */
 void route_call_resume(struct route_call *c);
 /* Counts, for the route's metrics, a response that the HTTP server sent without running the
  * route. */

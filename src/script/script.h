@@ -40,14 +40,18 @@ struct scripts_options {
 };
 /* Returns whether `path` names a script that is built into the binary. */
 bool script_is_shipped(const char *path);
+/* Creates the scripting runtime, registers the built-in node commands and loads the profile's
+ * scripts. */
 int scripts_new(const struct scripts_options *o, struct scripts **out, struct error *e);
-/* Frees all scripts. Call it only when no background work (struct env_job) is in progress. */
+/* Frees all scripts. Call it only when no background work (struct env_job) is in progress. `s` may
+ * be only partly initialized. */
 void scripts_free(struct scripts *s);
 /* Returns the number of errors in scripts, hooks and timers so far. */
 uint64_t scripts_errors(const struct scripts *s);
 /* Appends the metrics of jobs, in the Prometheus text format. */
 void scripts_metrics(const struct scripts *s, struct buf *out);
-/* Connects the scripts to the service and the cluster. Call it before any task runs. */
+/* Connects the scripts to the service and the cluster. Call it before any task runs. It also loads
+ * the time of the last backup. */
 void scripts_attach(struct scripts *s, const struct request_sink *sink, struct cluster *cluster);
 /* Returns a nonzero hash of the source text of the running scripts, except the built-in ones. */
 uint64_t scripts_hash(const struct scripts *s);
@@ -83,20 +87,26 @@ struct script_tap {
 };
 void scripts_tap(struct scripts *s, const struct script_tap *tap);
 
-/* Fires the `start` hook and starts the timers. Call this function when the node begins serving,
- * before notifying the scripts of any commit or any change of the node's Raft role. */
+/* Fires the `start` hook and starts the timers and jobs. Call this function when the node begins
+ * serving, before notifying the scripts of any commit or any change of the node's Raft role. */
 void scripts_begin(struct scripts *s);
 /* Starts the scripts' timers. It does not fire the `start` hook, so it works without a cluster.
  * Loading a script does not start its timers, because they must not run on a node that fails to
  * start. */
 void scripts_start_timers(struct scripts *s);
-/* Fires the `commit` hook. `mine` is true if this node proposed the entry. Call this function from
- * the callback service_events.committed, because the hook needs store_changes(), which is valid
- * during that callback. */
+/* Fires the `commit` hook and a pending `leader` hook, and lets the job runner look for due jobs.
+ * `mine` is true if this node proposed the entry. Call this function from the callback
+ * service_events.committed, because the hook needs store_changes(), which is valid during that
+ * callback. */
 void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct span entry,
                        bool mine);
+/* Handles a change of this node's Raft role or of the leader, and fires the `leader` hook. If this
+ * node is the new leader, the hook is delayed until the first entry of its term has committed. */
 void scripts_role(struct scripts *s, int role, const char *leader, uint64_t term);
+/* Fires the `restore` hook after a snapshot has replaced the store. */
 void scripts_restored(struct scripts *s, const struct store *store);
+/* Fires the `policy` hook after the policy `version` has become active on this node. s->policy
+ * holds the previous version until this function updates it. */
 void scripts_policy(struct scripts *s, uint32_t version);
 /* Records, for `doctor`, that a client resent a write without a request ID after losing its
  * connection. */
@@ -104,13 +114,15 @@ void scripts_resent(struct scripts *s);
 /* Stores a JSON list of files for the `purge` command to report. That command removes erased
  * personal data from disk, but leaves the listed files, such as backups, in place. */
 void scripts_kept_files(struct scripts *s, struct span list);
-/* Handles SIGHUP: runs the commands `reload` and `scripts reload`, and logs their outcomes. */
+/* Handles SIGHUP: runs the commands `reload` and `scripts reload`, and logs their outcomes. If an
+ * earlier SIGHUP is still being handled, the new reload starts when that one has finished. */
 void scripts_reload(struct scripts *s);
 /* Fires a hook that has no function of its own in this header, such as "member", with a JSON
  * payload. */
 void scripts_event(struct scripts *s, const char *hook, struct span json);
 /* Fires the `stop` hook and waits at most HOOK_STOP_MS for the handlers and for pending append()
- * writes. Then it calls `cb`, possibly before returning. */
+ * writes. Then it calls `cb`, possibly before returning. It also saves the time of the last
+ * backup. */
 void scripts_stop(struct scripts *s, void (*cb)(void *arg), void *arg);
 /* Kills all tasks and prevents new ones. Call it after scripts_stop(). `cb` is called once the
  * scripts no longer use the cluster, possibly before this function returns. Commits that a handler
@@ -154,14 +166,15 @@ struct task *scripts_statement(struct session *x, struct span line, struct span 
                                const struct task_events *on, void *arg);
 /* Starts a task that computes tab completions. `line` is the console input up to the cursor. The
  * task outputs one JSON object that lists the completions (see USHER.COMPLETE in
- * docs/reference/resp.md). */
+ * docs/reference/resp.md). Returns NULL if the task cannot be created. If its setup fails, the task
+ * is returned and reports the error through `on`. */
 struct task *scripts_complete(struct session *x, struct span line, const struct task_events *on,
                               void *arg);
 /* Appends the JSON that a console prompt shows about this node:
  * {"node","role","profile","address","commands"}. */
 void scripts_prompt(struct scripts *s, struct buf *out);
 /* Runs a whole script with arguments. An @FILE argument must already be replaced by the file's
- * contents. */
+ * contents. Returns NULL on failure. */
 struct task *scripts_run(struct session *x, struct span name, struct span text,
                          const struct span *args, size_t args_count, const struct task_events *on,
                          void *arg);
@@ -174,7 +187,8 @@ struct client_script {
     size_t args_count;
     bool dry_run; /* Run the script against a copy of the store. */
 };
-/* Like scripts_run(), but the script can also require its modules and `usher.script`. */
+/* Like scripts_run(), but the script can also require its modules and `usher.script`. It runs as a
+ * dry run if script->dry_run is set. */
 struct task *scripts_run_client(struct session *x, const struct client_script *script,
                                 const struct task_events *on, void *arg);
 /* Kills a task. Its done() callback runs later. */

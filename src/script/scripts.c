@@ -47,7 +47,6 @@ static int load_shipped(lua_State *L)
     return 0;
 }
 
-/* Loads the built-in node commands, which are the embedded files in commands/node/. */
 static int load_commands(struct scripts *s, struct error *e)
 {
     for (const struct embed_file *f = embed_files; f->name != NULL; f++) {
@@ -109,8 +108,6 @@ static int set_up(struct scripts *s, const struct scripts_options *o, struct err
     return 0;
 }
 
-/* Creates the scripting runtime, registers the built-in node commands and loads the profile's
- * scripts. */
 int scripts_new(const struct scripts_options *o, struct scripts **out, struct error *e)
 {
     struct scripts *s = mem_zalloc(sizeof *s);
@@ -132,10 +129,8 @@ int scripts_new(const struct scripts_options *o, struct scripts **out, struct er
     return 0;
 }
 
-/* Returns the number of script errors so far. */
 uint64_t scripts_errors(const struct scripts *s) { return s->errors; }
 
-/* Frees the scripting runtime with all its tasks and VMs. `s` may be only partly initialized. */
 void scripts_free(struct scripts *s)
 {
     while (s->tasks != NULL) {
@@ -145,7 +140,7 @@ void scripts_free(struct scripts *s)
     if (s->own != NULL) {
         scripts_session_free(s->own); /* The internal session for reloads on SIGHUP. */
     }
-    vm_sweep(s, /*all=*/true); /* Close every VM. */
+    vm_sweep(s, /*all=*/true);
     plugin_host_free(s);
     s->env->ops->undefer(s->env, &s->skip_pause);
     if (s->turn != NULL) {
@@ -172,7 +167,6 @@ void scripts_free(struct scripts *s)
     mem_free(s);
 }
 
-/* Connects the scripts to the service and the cluster, and loads the time of the last backup. */
 void scripts_attach(struct scripts *s, const struct request_sink *sink, struct cluster *cluster)
 {
     s->sink = *sink;
@@ -180,15 +174,12 @@ void scripts_attach(struct scripts *s, const struct request_sink *sink, struct c
     last_backup_load(s);
 }
 
-/* Stores a JSON list of the files that a purge did not delete. The `purge` command reports it. */
 void scripts_kept_files(struct scripts *s, struct span list)
 {
     mem_free(s->kept_files);
     s->kept_files = mem_strndup(list.data, list.len);
 }
 
-/* Counts a write that has no request ID and that its client has sent a second time. The command
- * `doctor` reports such writes. */
 void scripts_resent(struct scripts *s)
 {
     s->resent++;

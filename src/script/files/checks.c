@@ -41,7 +41,6 @@ struct call_group {
     struct user_copy user;
 };
 
-/* Implements check(name, fn), which registers a `doctor` check. */
 int host_check(lua_State *L)
 {
     struct vm *vm = script_vm(L);
@@ -51,7 +50,6 @@ int host_check(lua_State *L)
         return luaL_error(L, "check() must be called at the top level of a node script: add the "
                              "file to the profile's `scripts`, then run `scripts reload`");
     }
-    /* Set checks[name] = fn, unless the name is already in use. */
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm->checks);
     lua_pushvalue(L, 1);
     if (lua_rawget(L, -2) != LUA_TNIL) {
@@ -246,8 +244,6 @@ static int start_checks(lua_State *L)
     return 0;
 }
 
-/* Implements node.checks(): runs the checks of all scripts and returns a list of {name, status,
- * text, advice}. */
 int node_checks(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;
@@ -287,9 +283,6 @@ static int find_complete(lua_State *L)
     return 0;
 }
 
-/* Implements node.complete(command, argument, prefix), which runs a script's tab completion
- * function for one argument of a command. Returns a list of strings, nothing if there is no such
- * function, or nil, message, code on failure. */
 int node_complete(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;

@@ -30,9 +30,6 @@ static const char *const shipped_scripts[] = { "scripts/classic-console" };
 
 bool script_is_shipped(const char *path) { return embed_find_path(path) != NULL; }
 
-/* Reads a node script's source into `out`. A built-in script is copied from the executable. Any
- * other script is read from disk and converted to UTF-8. If the file does not exist on disk, a
- * built-in file with the same path is used, if there is one. */
 int script_read(struct env *env, const struct script_file *file, struct buf *out, struct error *e)
 {
     const struct env_ops *ops = env->ops;
@@ -83,8 +80,8 @@ static int begin_protected(lua_State *L)
     push_script_globals(L);
     lua_setupvalue(L, -2, 1); /* A chunk's first upvalue is _ENV, its table of globals. */
     l->co = lua_newthread(L);
-    lua_setfield(L, LUA_REGISTRYINDEX, "loading"); /* Pop the new coroutine into the registry. */
-    lua_xmove(L, l->co, 1); /* Move the compiled chunk onto the coroutine's stack. */
+    lua_setfield(L, LUA_REGISTRYINDEX, "loading");
+    lua_xmove(L, l->co, 1);
     return 0;
 }
 
@@ -115,10 +112,10 @@ static int end_protected(lua_State *L)
     /* Register each command of the list. The stack is now: list, nil. */
     for (lua_Integer i = 1; lua_rawgeti(L, 1, i) != LUA_TNIL; i++) {
         lua_replace(L, 2);
-        lua_settop(L, 2); /* Stack: list, command. */
+        lua_settop(L, 2);
         command_register(L, l->vm->name);
         lua_settop(L, 1);
-        lua_pushnil(L); /* Stack: list, nil. */
+        lua_pushnil(L);
     }
     return 0;
 }
@@ -138,9 +135,6 @@ static int load_failed(struct script_load *l, struct error *e)
                      text != NULL ? text : "raised an error without a message");
 }
 
-/* Runs a loading script for one time slice, or to its end if `whole` is true. Sets l->done when the
- * script has finished or failed. Once the script has finished, registers the commands that it
- * returned. Returns 0 or an error code. */
 int script_load_step(struct script_load *l, bool whole, struct error *e)
 {
     struct sandbox *sb = &l->vm->sandbox;
@@ -169,7 +163,6 @@ int script_load_step(struct script_load *l, bool whole, struct error *e)
     return vm_budgeted(l->vm, end_protected, l, SCRIPT_LOAD_INSTRUCTIONS, e);
 }
 
-/* Creates a VM for a node script and compiles the script, so that script_load_step() can run it. */
 int script_load_begin(struct scripts *s, const struct script_file *file, struct span text,
                       struct script_load *l, struct error *e)
 {
@@ -191,12 +184,10 @@ int script_load_begin(struct scripts *s, const struct script_file *file, struct 
 
 /* ---- Loading at startup ---------------------------------------------------------------------- */
 
-/* Returns a new array of *count scripts: the built-in ones, followed by those in `paths`. Returns
- * NULL if memory runs out. */
 struct script_file *script_files_new(const char *const *paths, size_t *count)
 {
     size_t built_in_count = sizeof shipped_scripts / sizeof *shipped_scripts;
-    size_t path_count = 0; /* `paths` is NULL or a NULL-terminated array. */
+    size_t path_count = 0;
     while (paths != NULL && paths[path_count] != NULL) {
         path_count++;
     }
@@ -215,7 +206,6 @@ struct script_file *script_files_new(const char *const *paths, size_t *count)
     return files;
 }
 
-/* Frees an array of `count` script files and their paths. */
 void script_files_free(struct script_file *files, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
@@ -261,8 +251,6 @@ static void load_at_startup(struct scripts *s, struct script_file *file)
     buf_free(&text);
 }
 
-/* Loads the profile's script files at startup. It returns an error only if memory runs out, and not
- * if a script fails to load. */
 int files_load(struct scripts *s, const char *const *paths, struct error *e)
 {
     s->files = script_files_new(paths, &s->files_count);
@@ -275,10 +263,8 @@ int files_load(struct scripts *s, const char *const *paths, struct error *e)
     return 0;
 }
 
-/* Frees the list of the profile's script files. */
 void files_free(struct scripts *s) { script_files_free(s->files, s->files_count); }
 
-/* Returns a nonzero hash of the source text of the running scripts, except the built-in ones. */
 uint64_t scripts_hash(const struct scripts *s)
 {
     uint64_t hash = 0;
@@ -292,7 +278,6 @@ uint64_t scripts_hash(const struct scripts *s)
 
 /* ---- Listing --------------------------------------------------------------------------------- */
 
-/* Pushes a table that describes a node script for the `scripts` command. */
 static void push_script(lua_State *L, const struct script_file *file)
 {
     const struct vm *vm = file->vm;
@@ -324,7 +309,6 @@ static void push_script(lua_State *L, const struct script_file *file)
     lua_setfield(L, -2, "handlers");
 }
 
-/* Implements node.scripts(): returns the node's scripts in load order. */
 int node_scripts(lua_State *L)
 {
     const struct scripts *s = script_vm(L)->scripts;

@@ -43,7 +43,6 @@ struct reload {
     struct error error;
 };
 
-/* Frees a heap-allocated configuration and its contents. `config` may be NULL. */
 void profile_free(struct config *config)
 {
     if (config != NULL) {
@@ -52,7 +51,6 @@ void profile_free(struct config *config)
     mem_free(config);
 }
 
-/* Returns the node's current profile: the last reloaded one, or else the one from startup. */
 const struct config *scripts_profile(const struct scripts *s)
 {
     return s->reloaded != NULL ? s->reloaded : s->config;
@@ -96,7 +94,6 @@ static void reload_drop(struct reload *r)
     mem_free(r);
 }
 
-/* Discards the current reload, if there is one. The reload's background job must not be running. */
 void reload_free(struct scripts *s)
 {
     struct reload *r = s->reload;
@@ -149,7 +146,6 @@ static void reload_run(struct env_job *job)
     }
 }
 
-/* Resumes the reloading task after the background job has read the scripts. */
 static void on_scripts_read(struct env_job *job)
 {
     struct reload *r = job->arg;
@@ -304,7 +300,7 @@ static int reload_step(lua_State *L, struct scripts *s)
     struct error e;
     int code = 0;
     error_clear(&e);
-    if (r->at == r->count) { /* All scripts are loaded. */
+    if (r->at == r->count) {
         lua_pushboolean(L, 1);
         return 1;
     }
@@ -473,8 +469,6 @@ static void start_settings_reload(struct scripts *s)
     run_for_sighup(s, "usher:reload", &events);
 }
 
-/* Handles SIGHUP by reloading the settings and then the scripts. If an earlier SIGHUP is still
- * being handled, the new reload starts when the earlier one has finished. */
 void scripts_reload(struct scripts *s)
 {
     if (s->reload_signals++ == 0) {
@@ -482,11 +476,6 @@ void scripts_reload(struct scripts *s)
     }
 }
 
-/* Implements node.reload(step). The command `reload` passes "settings", which reads and applies the
- * settings. The command `scripts reload` passes these values in turn:
- * 1. "read" reads the script files.
- * 2. "step" loads the new scripts for one time slice. It is repeated until it returns true.
- * 3. "swap" replaces the running scripts with the new ones. */
 int node_reload(lua_State *L)
 {
     static const char *const steps[] = { "read", "step", "swap", "settings", NULL };

@@ -14,8 +14,6 @@
 #include "script/files/node_scripts.h"
 #include "script/tasks/task.h"
 
-/* Pops a command{...} table and adds it to the node commands of the script that is loading. `file`
- * is used in error messages. */
 void command_register(lua_State *L, const char *file)
 {
     struct vm *vm = script_vm(L);
@@ -34,11 +32,9 @@ void command_register(lua_State *L, const char *file)
     }
     vm->defs = defs;
     vm->defs[vm->defs_count++] = def; /* The VM now owns it, so an error below cannot leak it. */
-    /* A plugin's command records the name of its plugin. */
     if (vm->kind == VM_PLUGIN && (def->plugin = mem_strndup(vm->name, strlen(vm->name))) == NULL) {
         luaL_error(L, "%s: out of memory", file);
     }
-    /* In Lua terms: commands[name] = runtime.functions(definition). */
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm->commands);
     push_runtime(L, "functions");
     lua_pushvalue(L, definition);
@@ -54,7 +50,6 @@ static bool provides_commands(const struct vm *vm)
     return !vm->retired && !vm->loading && vm->kind != VM_SESSION;
 }
 
-/* Returns the script VM that provides a command, or NULL. */
 struct vm *command_vm(const struct scripts *s, const struct command_def *def)
 {
     for (struct vm *vm = s->vms; vm != NULL; vm = vm->next) {
@@ -94,7 +89,6 @@ static int publish_vm(struct scripts *s, const struct vm *vm, struct error *e)
     return 0;
 }
 
-/* Replaces the registry's node commands with the built-in ones and those of scripts and plugins. */
 int commands_publish(struct scripts *s, struct error *e)
 {
     registry_remove_kind(s->registry, COMMAND_NODE);
@@ -139,7 +133,7 @@ static void push_request(lua_State *L, const struct call *call)
 {
     lua_newtable(L);
     int table = lua_gettop(L);
-    int key = table + 1, list = table + 2; /* Stack indexes of the loop's temporary values. */
+    int key = table + 1, list = table + 2;
     for (size_t i = 0; i < call->values_count; i++) {
         const struct call_value *v = &call->values[i];
         luaL_gsub(L, v->def->name, "-", "_"); /* Pushes the key. */
@@ -155,11 +149,11 @@ static void push_request(lua_State *L, const struct call *call)
             lua_newtable(L);
             lua_pushvalue(L, key);
             lua_pushvalue(L, list);
-            lua_settable(L, table); /* table[key] = list */
+            lua_settable(L, table);
         }
         push_value(L, v);
         lua_rawseti(L, list, (lua_Integer)lua_rawlen(L, list) + 1);
-        lua_pop(L, 2); /* Pop the key and the list. */
+        lua_pop(L, 2);
     }
 }
 
@@ -172,7 +166,6 @@ static int build_command(lua_State *L)
     /* The coroutine calls the runtime's node_command(run, ctx, req), where `run` is the command's
      * function. */
     push_runtime(L, "node_command");
-    /* Push commands[name].run. Each lua_remove() drops the table that was just indexed. */
     lua_rawgeti(L, LUA_REGISTRYINDEX, t->vm->commands);
     lua_getfield(L, -1, t->node_call->def->name);
     lua_remove(L, -2);
@@ -186,20 +179,17 @@ static int build_command(lua_State *L)
         lua_setfield(L, -2, "request");
     }
     push_request(L, t->node_call);
-    lua_xmove(L, t->co, 4); /* Move node_command and its three arguments. */
+    lua_xmove(L, t->co, 4);
     t->args = 3;
     return 0;
 }
 
-/* Starts a task that runs a node command (a command that a script implements) for the request
- * `r`. */
 void scripts_node_command(void *arg, struct request *r, const struct call *call)
 {
     struct scripts *s = arg;
     struct error e;
     struct vm *vm = command_vm(s, call->def);
     struct task *t = vm != NULL ? task_new(vm, NULL, call->def->name, &r->user) : NULL;
-    /* Either no task could be created, or no VM provides the command any longer. */
     if (t == NULL) {
         (void)error_set(&e, vm != NULL ? ERR_BUSY : ERR_NOTFOUND,
                         vm != NULL ? "too many scripts are running on this node"
@@ -218,7 +208,6 @@ void scripts_node_command(void *arg, struct request *r, const struct call *call)
     }
 }
 
-/* Kills the task that runs the node command of the request `r`, whose client has disconnected. */
 void scripts_node_cancel(void *arg, struct request *r)
 {
     struct scripts *s = arg;

@@ -44,7 +44,6 @@ static void put_effects(struct buf *b, struct span effects, uint32_t active_vers
     json_field_int(b, "policy", policy);
 }
 
-/* Appends one transaction of a log entry as a JSON object, with its effects. */
 static void put_transaction(struct buf *b, const struct entry_tx *tx, uint32_t active_policy,
                             struct buf *scratch)
 {
@@ -132,7 +131,6 @@ static void put_change(void *arg, const struct change *c)
     buf_put_u8(b, '}');
 }
 
-/* Appends the JSON that on("commit") handlers receive for a committed log entry. */
 void hook_commit_json(struct store *store, uint64_t index, uint64_t term, struct span entry,
                       struct buf *out)
 {

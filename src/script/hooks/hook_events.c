@@ -73,10 +73,8 @@ static enum audience audience_of_event(const struct scripts *s)
     return s->role == ROLE_LEADER ? EVERY_HANDLER : ALL_BUT_LEADER_ONLY;
 }
 
-/* Installs a copy of `tap`, the callbacks through which C code observes hook events. */
 void scripts_tap(struct scripts *s, const struct script_tap *tap) { s->hooks->tap = *tap; }
 
-/* Returns true if the program that embeds this node listens to `hook`. */
 static bool tap_wants(const struct scripts *s, const char *hook)
 {
     const struct script_tap *tap = &s->hooks->tap;
@@ -122,7 +120,6 @@ static void deliver_event(struct scripts *s, const char *hook, struct span json,
     hook_payload_unref(p);
 }
 
-/* Fires the scripts' `hook` with a JSON payload. */
 void scripts_event(struct scripts *s, const char *hook, struct span json)
 {
     enum audience to = audience_of_event(s);
@@ -141,7 +138,6 @@ static void deliver_json(struct scripts *s, const char *hook, struct buf *json)
     buf_free(json);
 }
 
-/* Delivers the `leader` event for the last reported leader and term. */
 static void announce_leader(struct scripts *s)
 {
     struct hook_state *x = s->hooks;
@@ -157,8 +153,6 @@ static void announce_leader(struct scripts *s)
 
 /* ---- Commits -------------------------------------------------------------------------------- */
 
-/* Handles a committed log entry. Lets the job runner look for due jobs, fires the `leader` hook if
- * that is pending, and fires the `commit` hook. `mine` is true if this node proposed the entry. */
 void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct span entry,
                        bool mine)
 {
@@ -166,7 +160,7 @@ void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct 
     /* x->cursor is the last log index that the commit hooks handled before this node restarted. */
     bool replayed = index <= x->cursor;
     enum audience to = mine ? EVERY_HANDLER : ALL_BUT_LEADER_ONLY;
-    x->seen = index > x->seen ? index : x->seen; /* The highest log index so far. */
+    x->seen = index > x->seen ? index : x->seen;
     if (x->jobs != NULL) {
         job_runner_committed(x->jobs);
     }
@@ -230,8 +224,6 @@ static void save_cursor(struct scripts *s)
 
 /* ---- Other events ---------------------------------------------------------------------------- */
 
-/* Handles a change of this node's Raft role or of the leader, and fires the `leader` hook. If this
- * node is the new leader, the hook is delayed until the first entry of its term has committed. */
 void scripts_role(struct scripts *s, int role, const char *leader, uint64_t term)
 {
     struct hook_state *x = s->hooks;
@@ -242,7 +234,6 @@ void scripts_role(struct scripts *s, int role, const char *leader, uint64_t term
     }
     /* A node that is no longer the leader drops its delayed `leader` hook. */
     x->leader_hook_pending = x->leader_hook_pending && is_leader;
-    /* Do not fire the hook if no leader is known, or if this leader was already reported. */
     if (leader[0] == 0 || (term == x->reported_term && is_leader == x->reported_self &&
                            strcmp(leader, x->reported_leader) == 0)) {
         return;
@@ -256,7 +247,6 @@ void scripts_role(struct scripts *s, int role, const char *leader, uint64_t term
     }
 }
 
-/* Fires the `restore` hook after a snapshot has replaced the store. */
 void scripts_restored(struct scripts *s, const struct store *store)
 {
     struct buf json = BUF_INIT;
@@ -275,8 +265,6 @@ void scripts_restored(struct scripts *s, const struct store *store)
     deliver_json(s, "restore", &json);
 }
 
-/* Fires the `policy` hook after the policy `version` has become active on this node. s->policy
- * holds the previous version until this function updates it. */
 void scripts_policy(struct scripts *s, uint32_t version)
 {
     struct buf json = BUF_INIT;
@@ -294,7 +282,6 @@ void scripts_policy(struct scripts *s, uint32_t version)
     deliver_json(s, "policy", &json);
 }
 
-/* Delivers the `snapshot` event if this node has a new snapshot. */
 static void poll_for_snapshot(struct scripts *s)
 {
     struct cluster_status st;
@@ -322,7 +309,6 @@ void scripts_start_timers(struct scripts *s)
     }
 }
 
-/* Starts the scripts' timers and jobs and fires the `start` hook, when the node begins serving. */
 void scripts_begin(struct scripts *s)
 {
     struct buf json = BUF_INIT;
@@ -386,8 +372,6 @@ static void stop_if_idle(struct scripts *s)
     }
 }
 
-/* Saves the time of the last backup and fires the `stop` hook. Calls `cb` when the handlers have
- * finished or the deadline has passed. */
 void scripts_stop(struct scripts *s, void (*cb)(void *arg), void *arg)
 {
     last_backup_save(s);
@@ -402,7 +386,6 @@ void scripts_stop(struct scripts *s, void (*cb)(void *arg), void *arg)
     }
 }
 
-/* Kills all script tasks and prevents new ones. Calls `cb` once no task is left. */
 void scripts_halt(struct scripts *s, void (*cb)(void *arg), void *arg)
 {
     save_cursor(s);
@@ -422,11 +405,9 @@ void scripts_metrics(const struct scripts *s, struct buf *out)
     }
 }
 
-/* Runs periodically to detect new snapshots, and to save the log position that the commit hooks
- * have reached. During shutdown, it only checks whether the hook handlers have finished. */
 void hooks_tick(struct scripts *s)
 {
-    if (s->hooks->stopped != NULL) { /* The node is stopping. */
+    if (s->hooks->stopped != NULL) {
         s->env->ops->timer_start(s->tick, STOP_POLL_MS);
         stop_if_idle(s);
         return;

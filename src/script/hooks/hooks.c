@@ -36,8 +36,6 @@ static const char *const hook_names[] = { "commit", "leader",  "member",   "star
 
 /* ---- Event queues ------------------------------------------------------------------------ */
 
-/* Copies the text of a hook event into a new reference-counted payload, whose count is 1. Returns
- * NULL if memory runs out. */
 struct hook_payload *hook_payload_new(struct span text, uint64_t index)
 {
     struct hook_payload *p = mem_zalloc(sizeof *p + text.len);
@@ -50,8 +48,6 @@ struct hook_payload *hook_payload_new(struct span text, uint64_t index)
     return p;
 }
 
-/* Releases a reference to a hook event's payload, and frees the payload if that was the last
- * reference. `p` may be NULL. */
 void hook_payload_unref(struct hook_payload *p)
 {
     if (p != NULL && --p->refs == 0) {
@@ -81,9 +77,6 @@ static void start_runner(struct handler *h)
     }
 }
 
-/* Queues an event for a handler, and starts or wakes the handler's task. Does nothing during
- * shutdown. If the queue is full or memory runs out, the event is dropped. h->missed counts all
- * dropped events, and h->missed_now counts those dropped since an event was last queued. */
 void handler_enqueue(struct handler *h, struct hook_payload *p)
 {
     if (h->vm->scripts->halting) {
@@ -127,7 +120,6 @@ static void finish_item(struct handler *h)
     }
 }
 
-/* Removes and returns a handler's oldest queued event, or NULL. */
 static struct hook_item *take_item(struct handler *h)
 {
     struct hook_item *it = h->events.first;
@@ -139,7 +131,6 @@ static struct hook_item *take_item(struct handler *h)
     return it;
 }
 
-/* Returns true if a hook handler is not running and has no queued events. */
 bool handler_idle(const struct handler *h) { return h->working == NULL && h->events.first == NULL; }
 
 /* ---- The handler's coroutine -------------------------------------------------------------- */
@@ -166,8 +157,6 @@ static int next_continue(lua_State *L, int status, lua_KContext context)
     return 2;
 }
 
-/* Implements host.next(): waits for the handler's next event. Returns its JSON payload ("" for a
- * timer) and the number of events dropped before it. */
 int host_next(lua_State *L)
 {
     struct task *t = task_current(L);
@@ -189,14 +178,11 @@ static void note_failure(struct handler *h, const char *message)
     h->failed_now = h->working != NULL;
     (void)snprintf(h->last_error, sizeof h->last_error, "%s", message);
     vm_redact(h->vm, h->last_error, strlen(h->last_error));
-    /* Log at most one error per second for each handler. */
     if (log_allowed(&h->error_log_limit, s->env->ops->mono_ms(s->env), 1000)) {
         log_error("%s: on %s: %s", h->where, h->name, h->last_error);
     }
 }
 
-/* Calls `fn` for each of the VM's handlers whose last call failed. `label` identifies the handler,
- * usually as FILE:LINE, and `error` is the error message. */
 void hooks_each_failing(const struct vm *vm,
                         void (*fn)(void *arg, const char *label, const char *error), void *arg)
 {
@@ -207,7 +193,6 @@ void hooks_each_failing(const struct vm *vm,
     }
 }
 
-/* Implements host.failed(message), which records an error that a handler raised. */
 int host_failed(lua_State *L)
 {
     struct task *t = task_current(L);
@@ -222,8 +207,6 @@ int host_failed(lua_State *L)
     return 0;
 }
 
-/* Writes a handler's output to the node's log, without trailing newlines and cut off at 2,000
- * bytes. `arg` is the struct handler. */
 void handler_log_output(void *arg, const char *kind, struct span text, struct span columns)
 {
     const struct handler *h = arg;
@@ -284,8 +267,6 @@ static bool leader_option(lua_State *L, int index)
     return leader;
 }
 
-/* Raises an error unless a node script's top-level code is running. `what` is the function name to
- * show in the error message. */
 void handler_require_loading(lua_State *L, const char *what)
 {
     if (script_vm(L)->kind == VM_SESSION) {
@@ -299,7 +280,6 @@ void handler_require_loading(lua_State *L, const char *what)
     }
 }
 
-/* Registers the Lua function at stack index 2 as a handler for the hook or timer `name`. */
 struct handler *handler_new(lua_State *L, const char *name, bool leader_only)
 {
     struct vm *vm = script_vm(L);
@@ -310,7 +290,6 @@ struct handler *handler_new(lua_State *L, const char *name, bool leader_only)
     }
     ASSERT(h != NULL);
     (void)snprintf(h->where, sizeof h->where, "%s", lua_tostring(L, -1));
-    /* Remove the trailing ": " from "FILE:LINE: ". */
     size_t n = strlen(h->where);
     while (n > 0 && (h->where[n - 1] == ' ' || h->where[n - 1] == ':')) {
         h->where[--n] = 0;
@@ -332,8 +311,6 @@ struct handler *handler_new(lua_State *L, const char *name, bool leader_only)
     return h;
 }
 
-/* Implements on(name, fn, options), which registers a handler, and on(name), which lists the hook's
- * handlers. */
 int host_on(lua_State *L)
 {
     const char *name = luaL_checkstring(L, 1);
@@ -359,9 +336,6 @@ int host_on(lua_State *L)
     return 0;
 }
 
-/* Implements every(ms, fn, options, at_ms, zone), which registers a timer that calls `fn` every
- * `ms` milliseconds. If `at_ms` is given, `fn` instead runs daily, `at_ms` milliseconds after
- * midnight in the time zone `zone`. The Lua caller has checked that the zone exists. */
 int host_every(lua_State *L)
 {
     lua_Integer ms = luaL_checkinteger(L, 1);
@@ -385,8 +359,6 @@ int host_every(lua_State *L)
     return 0;
 }
 
-/* Appends a description of each of the VM's handlers for `hook` to the Lua list on top of the
- * stack. If `hook` is NULL, all handlers are included. */
 void push_handlers(lua_State *L, const struct vm *vm, const char *hook)
 {
     for (const struct handler *h = vm->handlers; h != NULL; h = h->next) {
@@ -499,7 +471,6 @@ static void on_every(void *arg)
     }
 }
 
-/* Starts a timer for each of the VM's periodic handlers that does not have one yet. */
 void hooks_activate(struct vm *vm)
 {
     struct env *env = vm->scripts->env;
@@ -513,7 +484,6 @@ void hooks_activate(struct vm *vm)
     }
 }
 
-/* Frees the VM's hook handlers, including their timers and their queued events. */
 void hooks_free_vm(struct vm *vm)
 {
     while (vm->handlers != NULL) {
@@ -551,8 +521,6 @@ static struct handler *find_successor(const struct vm *old_vm, const struct hand
     return NULL;
 }
 
-/* Moves the unprocessed events of the old VM's handlers to the new VM's handlers during a
- * reload. */
 void hooks_move(struct vm *old, struct vm *new_vm)
 {
     for (struct handler *h = old->handlers; h != NULL; h = h->next) {
@@ -570,7 +538,6 @@ void hooks_move(struct vm *old, struct vm *new_vm)
         if (h->working != NULL) {
             handler_enqueue(to, h->working->payload);
         }
-        /* Move the queued events, and carry over the counts of events that were dropped. */
         for (struct hook_item *it = take_item(h); it != NULL; it = take_item(h)) {
             to->missed_now += it->missed;
             handler_enqueue(to, it->payload);

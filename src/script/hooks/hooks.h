@@ -7,25 +7,42 @@
 /* Allocates the private data that hook_events.c keeps for a node. Returns NULL if memory runs out.
  * Free the result with mem_free(). */
 struct hook_state *hook_state_new(void);
+/* Runs periodically to detect new snapshots, and to save the log position that the commit hooks
+ * have reached. During shutdown, it only checks whether the hook handlers have finished. */
 void hooks_tick(struct scripts *s);
+/* Frees the VM's hook handlers, including their timers and their queued events. */
 void hooks_free_vm(struct vm *vm);
 void hooks_activate(struct vm *vm); /* Starts the VM's timers. */
 /* Moves the unprocessed events of the old VM's handlers to the new VM's handlers during a
  * reload. */
 void hooks_move(struct vm *old, struct vm *new_vm);
 
-/* Calls `fn` with the label and the error of each hook or timer whose last call failed. */
+/* Calls `fn` with the label and the error of each hook or timer whose last call failed. The label
+ * is usually FILE:LINE. */
 void hooks_each_failing(const struct vm *vm,
                         void (*fn)(void *arg, const char *label, const char *error), void *arg);
 
-/* [-0, +n] The Lua functions host.on, host.every, host.next and host.failed. MAY_RAISE */
+/* Implements on(name, fn, options), which registers a handler, and on(name), which lists the hook's
+ * handlers. [-0, +n] MAY_RAISE */
 int host_on(lua_State *L);
+/* Implements every(ms, fn, options, at_ms, zone), which registers a timer that calls `fn` every
+ * `ms` milliseconds. If `at_ms` is given, `fn` instead runs daily, `at_ms` milliseconds after
+ * midnight in the time zone `zone`. The Lua caller has checked that the zone exists. [-0, +n]
+ * MAY_RAISE */
 int host_every(lua_State *L);
+/* Implements host.next(): waits for the handler's next event. Returns its JSON payload ("" for a
+ * timer) and the number of events dropped before it. [-0, +n] MAY_RAISE */
 int host_next(lua_State *L);
+/* Implements host.failed(message), which records an error that a handler raised. [-0, +n]
+ * MAY_RAISE */
 int host_failed(lua_State *L);
-/* The Lua functions host.on_job(), which registers a job handler, and node.jobs(), which lists the
- * job queues. [-0, +n] MAY_RAISE */
+/* Implements on_job(name, fn), which registers the handler for the jobs with this name. [-0, +n]
+ * MAY_RAISE */
 int host_on_job(lua_State *L);
+/* Implements node.jobs(), which lists the job queues from this node's store, even without a leader.
+ * Each queue has the field `handled`, which is true if this node has a handler for its jobs. The
+ * second result is a table with the limits on the number and total size of the jobs that one owner
+ * (a plugin or the policy) may have. [-0, +n] MAY_RAISE */
 int node_jobs(lua_State *L);
 /* [-0, +0] Describes the handlers that the VM has registered for `hook`, or all of its handlers if
  * `hook` is NULL. Appends one table per handler to the list on top of the stack. MAY_RAISE */

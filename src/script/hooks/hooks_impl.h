@@ -48,16 +48,25 @@ struct handler {
     char last_error[ERROR_MESSAGE_BYTES];
 };
 
+/* Copies the text of a hook event into a new reference-counted payload, whose count is 1. Returns
+ * NULL if memory runs out. */
 struct hook_payload *hook_payload_new(struct span text, uint64_t index);
+/* Releases a reference to a hook event's payload, and frees the payload if that was the last
+ * reference. `p` may be NULL. */
 void hook_payload_unref(struct hook_payload *p);
+/* Queues an event for a handler, and starts or wakes the handler's task. Does nothing during
+ * shutdown. If the queue is full or memory runs out, the event is dropped. h->missed counts all
+ * dropped events, and h->missed_now counts those dropped since an event was last queued. */
 void handler_enqueue(struct handler *h, struct hook_payload *p);
+/* Returns true if a hook handler is not running and has no queued events. */
 bool handler_idle(const struct handler *h);
 /* Registers the Lua function at stack index 2 as a new handler of the VM. MAY_RAISE */
 struct handler *handler_new(lua_State *L, const char *name, bool leader_only);
 /* Raises an error unless a script is being loaded. `what` names the Lua function that the script
  * has called, such as "on()", and appears in the error message. */
 void handler_require_loading(lua_State *L, const char *what);
-/* Writes a handler's output to the node's log. `arg` is the struct handler. */
+/* Writes a handler's output to the node's log, without trailing newlines and cut off at 2,000
+ * bytes. `arg` is the struct handler. */
 void handler_log_output(void *arg, const char *kind, struct span text, struct span columns);
 
 /* Creates the runner that passes due jobs to the handlers of on_job(). */

@@ -31,7 +31,6 @@ static struct span owner_of(const struct vm *vm)
     return span_of(vm->kind == VM_PLUGIN ? vm->name : JOB_OWNER_POLICY);
 }
 
-/* Returns a VM's handler for the job `name`, or NULL. */
 static struct handler *handler_in(const struct vm *vm, struct span name)
 {
     struct handler *h = vm->handlers;
@@ -55,7 +54,6 @@ static void *find_handler(void *arg, const struct job_queue *q)
     return found;
 }
 
-/* Implements on_job(name, fn), which registers the handler for the jobs with this name. */
 int host_on_job(lua_State *L)
 {
     const struct vm *this_vm = script_vm(L);
@@ -171,7 +169,6 @@ static void cancel_job(void *arg, void *handle)
     mem_free(j);
 }
 
-/* Creates the job runner that passes due jobs to the handlers registered with on_job(). */
 struct job_runner *job_handlers_start(struct scripts *s)
 {
     static const struct job_executor executor = { find_handler, start_job, cancel_job };
@@ -184,10 +181,6 @@ struct job_runner *job_handlers_start(struct scripts *s)
     return job_runner_new(&o);
 }
 
-/* Implements node.jobs(), which lists the job queues from this node's store, even without a leader.
- * Each queue has the field `handled`, which is true if this node has a handler for its jobs. The
- * second result is a table with the limits on the number and total size of the jobs that one owner
- * (a plugin or the policy) may have. */
 int node_jobs(lua_State *L)
 {
     struct vm *vm = script_vm(L);
@@ -202,12 +195,11 @@ int node_jobs(lua_State *L)
         const char *queue = lua_tostring(L, -1), *slash = strchr(queue, '/');
         const struct job_queue q = { .owner = span_make(queue, (size_t)(slash - queue)),
                                      .name = span_of(slash + 1) };
-        /* Stack: the list, the queue's table, the "OWNER/NAME" string. */
         lua_pushboolean(L, find_handler(s, &q) != NULL);
         lua_setfield(L, -3, "handled");
-        lua_pop(L, 2); /* Leave only the list. */
+        lua_pop(L, 2);
     }
-    lua_pop(L, 1); /* Pop the nil that ended the loop. The list is the first result. */
+    lua_pop(L, 1);
     lua_createtable(L, 0, 2);
     script_set_integer(L, "jobs", JOBS_PER_OWNER_MAX);
     script_set_integer(L, "bytes", JOBS_BYTES_PER_OWNER_MAX);

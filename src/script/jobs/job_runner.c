@@ -79,7 +79,6 @@ static uint64_t cluster_time_ms(const struct job_runner *r)
     return wall > logged ? wall : logged;
 }
 
-/* Makes the leader look for due jobs soon, unless that is already scheduled. */
 static void schedule_pass(struct job_runner *r)
 {
     if (r->leads && !r->pass_soon) {
@@ -204,7 +203,6 @@ static void encode_outcome(struct job_attempt *a, const struct job_outcome *outc
     buf_put_u8(out, '}');
 }
 
-/* Handles the end of one attempt of a job, and schedules recording its outcome in the log. */
 void job_attempt_finish(struct job_attempt *a, const struct job_outcome *outcome)
 {
     struct job_runner *r = a->runner;
@@ -246,7 +244,6 @@ struct due_queue {
     bool has_next[JOB_DEAD];
 };
 
-/* Makes sure that the next search for due jobs runs within `ms` milliseconds. */
 static void wake_after(struct job_pass *p, uint64_t ms)
 {
     p->wait_ms = ms < p->wait_ms ? ms : p->wait_ms;
@@ -274,7 +271,6 @@ static void find_next(struct job_pass *p, struct due_queue *q, enum job_state st
     while (found && is_attempted(p->runner, job->id)) {
         found = jobs_next_due(p->store, &q->queue, state, job, job);
     }
-    /* If the job is not due yet, make sure that the runner searches again when it is. */
     if (found && job->due_ms > p->now_ms) {
         wake_after(p, job->due_ms - p->now_ms);
         found = false;
@@ -303,11 +299,9 @@ static bool collect_queue(void *arg, const struct job_queue *queue)
     return true;
 }
 
-/* Returns whether the limits on concurrency allow another job of this queue. */
 static bool has_capacity(const struct job_runner *r, const struct job_queue *q)
 {
     size_t of_owner = 0, of_queue = 0;
-    /* Count the running jobs of the queue's owner and of the queue. a->queue is "OWNER/NAME". */
     for (const struct job_attempt *a = r->attempts; a != NULL; a = a->next) {
         if (a->state == ATTEMPT_RUNNING && span_eq(q->owner, span_make(a->queue, a->owner_len))) {
             of_owner++;
@@ -381,7 +375,6 @@ static void start_due_jobs(struct job_pass *p)
     }
 }
 
-/* Stops the attempts that have exceeded the time limit, and records them as failed. */
 static void stop_overdue(struct job_runner *r)
 {
     uint64_t now = mono_ms(r);
@@ -425,8 +418,6 @@ static void run_pass(void *arg)
     }
 }
 
-/* Schedules a search for due jobs after a commit, because the commit may have added jobs. Does
- * nothing unless this node is the leader and the store contains jobs. */
 void job_runner_committed(struct job_runner *r)
 {
     if (r->leads && !r->pass_soon && jobs_exist(cluster_store(r->o.cluster))) {
@@ -434,8 +425,6 @@ void job_runner_committed(struct job_runner *r)
     }
 }
 
-/* Handles a change of this node's Raft role. A leader schedules a search for due jobs. Any other
- * node cancels its running jobs and stops looking for new ones. */
 void job_runner_role(struct job_runner *r, int role)
 {
     r->leads = role == ROLE_LEADER;
@@ -484,7 +473,6 @@ static bool put_lateness(void *arg, const struct job_queue *q)
     return true;
 }
 
-/* Appends the metrics of all job queues in the Prometheus text format. */
 void job_runner_metrics(const struct job_runner *r, struct buf *out)
 {
     struct job_metrics m = { cluster_store(r->o.cluster), cluster_time_ms(r), out };

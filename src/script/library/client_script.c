@@ -75,15 +75,12 @@ static int insert_preparation(lua_State *L)
     (void)lua_getupvalue(co, 2, 1);
     lua_xmove(co, L, 1);
     lua_setfield(L, -2, "globals");
-    /* Move `prepare` and the context to the bottom of the coroutine's stack. */
     lua_xmove(L, co, 2);
     lua_rotate(co, 1, 2);
     p->t->args += 2; /* `prepare` gets two more arguments: the context and `run`. */
     return 0;
 }
 
-/* Starts a task for a script that a client has sent, with its modules and optionally as a dry
- * run. */
 struct task *scripts_run_client(struct session *x, const struct client_script *script,
                                 const struct task_events *on, void *arg)
 {

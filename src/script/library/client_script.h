@@ -8,8 +8,9 @@
 /* The registry key of a VM's `host` table. */
 #define SCRIPT_HOST_KEY "usher.script.host"
 
-/* Implements copy_state(), which copies this node's committed state for a dry run. Lua receives the
- * copy, or on failure nil, message, code. */
+/* Implements copy_state(), which returns a copy of this node's committed state for a dry run. The
+ * task waits while the copy is made. On failure, or if COPIES_MAX copies already exist, returns
+ * nil, message, code, hint. */
 int dry_run_copy_state(lua_State *L);
 /* Implements copy_call(copy, arg, ...), which runs a command against `copy`, a result of
  * copy_state(). On success, Lua receives a table with the field `response`. If the command modified

@@ -43,9 +43,6 @@ static int build_completion(lua_State *L)
     return 0;
 }
 
-/* Starts a task that computes the tab completions for a console line. Returns NULL if the task
- * cannot be created. If its setup fails, the task is returned and reports the error through
- * `on`. */
 struct task *scripts_complete(struct session *x, struct span line, const struct task_events *on,
                               void *arg)
 {
@@ -90,7 +87,6 @@ static int find_node_position(lua_State *L)
     return 0;
 }
 
-/* Appends the JSON object that describes this node for a console's prompt. */
 void scripts_prompt(struct scripts *s, struct buf *out)
 {
     struct cluster_status st;
@@ -101,8 +97,6 @@ void scripts_prompt(struct scripts *s, struct buf *out)
         return;
     }
     cluster_status(s->cluster, &st);
-    /* Look up this node's index in the configured list of nodes. The index stays -1 if the node is
-     * not listed. */
     struct node_position p = { s->config_json, st.address, -1 };
     (void)vm_protected(s->shipped, find_node_position, &p, &e);
     (void)snprintf(name, sizeof name, "node%d", (int)p.index);

@@ -31,7 +31,6 @@ struct dry_run {
     size_t argc;
 };
 
-/* Runs `run` on a background thread, and then `done` on the event loop. */
 static void start_job(struct dry_run *d, void (*run)(struct env_job *job),
                       void (*done)(struct env_job *job))
 {
@@ -197,9 +196,6 @@ static int return_copy(lua_State *L, int status, lua_KContext context)
     return 1;
 }
 
-/* Implements copy_state(), which returns a copy of this node's committed state for a dry run. The
- * task waits while the copy is made. On failure, or if COPIES_MAX copies already exist, returns
- * nil, message, code, hint. */
 int dry_run_copy_state(lua_State *L)
 {
     struct task *t = task_current(L);
@@ -273,7 +269,6 @@ static int return_outcome(lua_State *L, int status, lua_KContext context)
     return await_json(L, await_end(L), "null");
 }
 
-/* Implements copy_call(copy, arg, ...), which runs a command on a dry run's copy of the state. */
 int dry_run_call(lua_State *L)
 {
     struct dry_run *d = *(struct dry_run **)luaL_checkudata(L, 1, COPY_TYPE);
@@ -290,7 +285,7 @@ int dry_run_call(lua_State *L)
     for (int i = 0; i < argc; i++) {
         size_t len;
         const char *word = luaL_checklstring(L, i + 2, &len);
-        buf_put(&d->words, word, len + 1); /* Include the terminating NUL. */
+        buf_put(&d->words, word, len + 1);
     }
     struct await *a = d->words.failed ? NULL : await_new(t);
     if (a == NULL) {

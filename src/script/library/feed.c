@@ -31,7 +31,6 @@ struct script_feed {
     size_t at; /* The offset in `items` of the first unread item. */
 };
 
-/* Unsubscribes a feed from the service, if it is still subscribed. */
 static void close_feed(struct script_feed *f)
 {
     if (f->watch != NULL) {
@@ -81,7 +80,6 @@ static void on_item(void *arg, uint64_t index, struct span json)
     }
 }
 
-/* Closes and frees all feeds of a task. */
 static void end_feeds(struct task *t)
 {
     while (t->feeds != NULL) {
@@ -231,8 +229,6 @@ static int feed_new(lua_State *L)
     return 1;
 }
 
-/* Registers the metatable of feed objects, and adds the function `feed` to the `node` table on top
- * of the stack. */
 void feed_open_lib(lua_State *L)
 {
     static const luaL_Reg methods[] = { { "next", feed_next }, { NULL, NULL } };

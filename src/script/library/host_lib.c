@@ -23,7 +23,6 @@
 
 /* ---- host.call -------------------------------------------------------------------------- */
 
-/* Stores a command's result, and resumes the task that called it. */
 static void on_response(struct request *r, const struct answer *answer)
 {
     struct await *a = r->arg;
@@ -54,7 +53,6 @@ static bool accepts_output(struct request *r)
 
 static int call_done(lua_State *L, int status, lua_KContext context);
 
-/* Sends the task's command to the service. The response arrives through the request's callback. */
 static void submit_call(struct task *t, struct await *a)
 {
     struct request_sink *sink = &t->vm->scripts->sink;
@@ -290,9 +288,9 @@ static int host_emit(lua_State *L)
     columns.data = luaL_optlstring(L, 3, "", &columns.len);
     /* Count the output against the script's instruction budget: one instruction per 16 bytes. */
     sandbox_charge(L, text.len / 16);
-    if (t->on != NULL) { /* The task's owner, such as a console session, has an output callback. */
+    if (t->on != NULL) {
         t->on->output(t->arg, kind, text, columns);
-    } else if (t->node_request != NULL) { /* The task runs a command for a client. */
+    } else if (t->node_request != NULL) {
         return emit_to_caller(L, t, kind, text);
     }
     /* The task is paused if its client is not keeping up with the output. */
@@ -377,7 +375,6 @@ static int host_define(lua_State *L)
     return 1;
 }
 
-/* Pushes a command's definition as a Lua table. */
 void script_push_definition(lua_State *L, const struct command_def *def)
 {
     struct buf *json = &script_vm(L)->scratch;
@@ -394,11 +391,10 @@ static int guard_message(lua_State *L)
     if (!lua_istable(L, 1)) {
         sandbox_tostring(L, 1, NULL);
         luaL_traceback(L, L, NULL, /*level=*/1); /* Level 1 leaves out this handler. */
-        /* Pack the message and the traceback, the top two values, into a list. */
         lua_createtable(L, 2, 0);
-        lua_insert(L, -3);     /* The stack now ends with: list, message, traceback. */
-        lua_rawseti(L, -3, 2); /* list[2] = traceback */
-        lua_rawseti(L, -2, 1); /* list[1] = message */
+        lua_insert(L, -3);
+        lua_rawseti(L, -3, 2);
+        lua_rawseti(L, -2, 1);
     }
     return 1;
 }
@@ -411,11 +407,11 @@ static int guard_done(lua_State *L, int status, lua_KContext context)
     /* LUA_YIELD means that the guarded function yielded and later returned without an error. */
     if (status == LUA_OK || status == LUA_YIELD) {
         lua_pushboolean(L, 1);
-        lua_replace(L, 1); /* Put `true` at index 1, in place of the message handler. */
+        lua_replace(L, 1);
         return lua_gettop(L);
     }
     lua_pushboolean(L, 0);
-    lua_insert(L, -2); /* Move `false` below the error. */
+    lua_insert(L, -2);
     return 2;
 }
 
@@ -433,7 +429,6 @@ static int host_guard(lua_State *L)
     return guard_done(L, status, /*context=*/0);
 }
 
-/* Pushes the `host` table, which holds the C functions that the Lua script runtime calls. */
 int script_push_host(lua_State *L)
 {
     static const luaL_Reg functions[] = {

@@ -26,7 +26,6 @@ static void on_reply(void *arg, const struct http_reply *r)
     await_ready(a);
 }
 
-/* Cancels the HTTP request that a task was waiting for. */
 static void cancel_call(struct scripts *s, struct await *a)
 {
     s->outgoing.cancel(s->outgoing.arg, a->number);
@@ -98,13 +97,11 @@ static int start_call(const struct vm *vm, struct http_call *call, struct await 
     return sink->call(sink->arg, call, &a->number, &a->error);
 }
 
-/* Implements host.http(method, url, timeout_ms, body or nil, header, ...), which sends an HTTP
- * request and suspends the task until the response arrives. */
 int host_http(lua_State *L)
 {
     struct task *t = task_current(L);
     const char *headers[OUTGOING_HEADERS_MAX + 1] = { NULL };
-    int header_count = lua_gettop(L) - 4; /* The headers are the Lua arguments from 5 onward. */
+    int header_count = lua_gettop(L) - 4;
     luaL_argcheck(L, header_count <= OUTGOING_HEADERS_MAX, 5, "too many headers");
     for (int i = 0; i < header_count; i++) {
         headers[i] = secret_or_string(L, 5 + i).data;
@@ -134,7 +131,6 @@ int host_http(lua_State *L)
 
 void scripts_outgoing(struct scripts *s, const struct outgoing_sink *sink) { s->outgoing = *sink; }
 
-/* Implements node.webhooks(), which returns the list of webhooks for the `webhooks` command. */
 int node_webhooks(lua_State *L)
 {
     struct vm *vm = script_vm(L);
@@ -149,8 +145,6 @@ int node_webhooks(lua_State *L)
     return 1;
 }
 
-/* Implements node.sign_webhook(name, id, seconds, body), which returns the signatures of a webhook
- * message, or nil if there is no such webhook. */
 int node_sign_webhook(lua_State *L)
 {
     struct vm *vm = script_vm(L);

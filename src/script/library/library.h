@@ -20,17 +20,43 @@ void log_open_lib(lua_State *L);           /* Adds `entry` and `log_range` (log_
 
 /* Implements node.call_within(timeout_ms, word, ...), which is host.call() with a time limit. */
 int node_call_within(lua_State *L);
+/* Implements host.http(method, url, timeout_ms, body or nil, header, ...), which sends an HTTP
+ * request and suspends the task until the response arrives. */
 int host_http(lua_State *L);
+/* Implements host.mail(message, user or nil, password or nil, sender, recipient, ...), which sends
+ * a mail and suspends the task until the relay has replied. */
 int host_mail(lua_State *L);
+/* Implements host.mail_sender(), which returns the profile's mail.from, or nil if no mail relay is
+ * configured. */
 int host_mail_sender(lua_State *L);
+/* Implements node.backup(name, local, keep), which writes a backup to backups/NAME in this node's
+ * data directory. If `local` is true, the node backs up the state that it has applied, without
+ * contacting the leader. Backups whose names differ only in digits form a series. If `keep` is not
+ * 0, the node keeps the newest `keep` backups of this series and deletes the older ones. */
 int node_backup(lua_State *L);
+/* Implements node.snapshot(): writes a snapshot now. */
 int node_snapshot(lua_State *L);
+/* Implements node.snapshot_bytes(): returns the size of the newest snapshot. */
 int node_snapshot_bytes(lua_State *L);
+/* Implements node.archive(): returns the state of the log archive, or nothing if this node does not
+ * archive its log. */
 int node_archive(lua_State *L);
+/* node.later_changes(archive, backup, cluster, index, order_prefix) returns the lines of
+ * later_changes_read() as a callable object, or nil, message, code, hint. `backup` may be nil. */
 int node_later_changes(lua_State *L);
+/* Implements node.rehearse(options), which replays past requests against another policy. The
+ * calling task waits, and then receives the report. The options are:
+ * - `bundle`: the source files of the policy.
+ * - `users`: the configured users.
+ * - `last`: replay only this many of the newest requests.
+ * - `since`: replay only the requests from this time on, in milliseconds.
+ * - `profile`: a positive number adds a profile of the policy's source lines to the report. */
 int node_rehearse(lua_State *L);
 void node_push_replay(lua_State *L); /* Pushes the table node.replay. [-0, +1] */
+/* Implements node.sign_webhook(name, id, seconds, body), which returns the signatures of a webhook
+ * message, or nil if there is no such webhook. */
 int node_sign_webhook(lua_State *L);
+/* Implements node.webhooks(), which returns the list of webhooks for the `webhooks` command. */
 int node_webhooks(lua_State *L);
 
 /* [-0, +0] Adds `feed` to the `node` table on top of the stack. MAY_RAISE */

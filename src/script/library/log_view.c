@@ -37,7 +37,6 @@ static const char *effect_name(int kind)
     }
 }
 
-/* Sets the field `key` of the table on top of the stack to the string `s`. */
 static void set_span(lua_State *L, const char *key, struct span s)
 {
     lua_pushlstring(L, s.data != NULL ? s.data : "", s.len);
@@ -117,7 +116,6 @@ static void push_effect(lua_State *L, const struct effect *f)
     if (address.len > 0) {
         id = text_beginning(id, (size_t)(address.data - id.data));
     }
-    /* Append a space and the ID, if there is one. Add "..." if the ID was shortened. */
     const char *space = f->id.len > 0 ? " " : "";
     const char *ellipsis = id.len < f->id.len ? "..." : "";
     (void)snprintf(text + n, sizeof text - n, "%s%.*s%s", space, (int)id.len,
@@ -151,7 +149,6 @@ static void set_effects(lua_State *L, struct span effects)
     lua_setfield(L, -2, "effects");
 }
 
-/* Pushes a table that describes one transaction of a log entry. */
 static void push_transaction(lua_State *L, const struct entry_tx *tx)
 {
     lua_createtable(L, 0, 6);
@@ -241,7 +238,6 @@ static int node_log_range(lua_State *L)
     return 2;
 }
 
-/* Adds the functions `entry` and `log_range` to the table on top of the stack. */
 void log_open_lib(lua_State *L)
 {
     lua_pushcfunction(L, node_entry);

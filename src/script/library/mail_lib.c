@@ -37,14 +37,12 @@ static const char *optional_text(lua_State *L, int index)
     return lua_isnil(L, index) ? NULL : secret_or_string(L, index).data;
 }
 
-/* Implements host.mail(message, user or nil, password or nil, sender, recipient, ...), which sends
- * a mail and suspends the task until the relay has replied. */
 int host_mail(lua_State *L)
 {
     struct task *t = task_current(L);
     const struct mail_sink *sink = &t->vm->scripts->mail;
     const char *recipients[MAIL_RECIPIENTS_MAX + 1] = { NULL };
-    int count = lua_gettop(L) - 4; /* The recipients follow the four fixed arguments. */
+    int count = lua_gettop(L) - 4;
     if (sink->send == NULL || count < 1 || count > MAIL_RECIPIENTS_MAX) {
         return luaL_error(L, "mail needs a relay and 1 to %d recipients", MAIL_RECIPIENTS_MAX);
     }
@@ -71,8 +69,6 @@ int host_mail(lua_State *L)
     return a->code != 0 ? await_error(L, a) : await_yield(L, a, mail_done);
 }
 
-/* Implements host.mail_sender(), which returns the profile's mail.from, or nil if no mail relay is
- * configured. */
 int host_mail_sender(lua_State *L)
 {
     /* Without a relay, the sender is NULL, which lua_pushstring() pushes as nil. */

@@ -20,7 +20,6 @@ static struct await *new_await(lua_State *L)
     return a;
 }
 
-/* Appends the field `key` to a JSON object, with `v` as a string of 16 hex digits. */
 static void field_hex(struct buf *b, const char *key, uint64_t v)
 {
     char text[24];
@@ -28,7 +27,6 @@ static void field_hex(struct buf *b, const char *key, uint64_t v)
     json_field_string(b, key, span_of(text));
 }
 
-/* Writes the JSON object that describes a finished backup. */
 static void put_backup_info(struct buf *b, const struct backup_head *h, const char *path,
                             uint64_t bytes)
 {
@@ -43,7 +41,6 @@ static void put_backup_info(struct buf *b, const struct backup_head *h, const ch
     buf_put_str(b, "}");
 }
 
-/* Resumes the waiting task with the backup's description or its error. */
 static void on_backup(void *arg, int status, const struct error *e, const struct backup_head *head,
                       const char *path, uint64_t bytes)
 {
@@ -58,7 +55,6 @@ static void on_backup(void *arg, int status, const struct error *e, const struct
     await_ready(a);
 }
 
-/* Resumes the waiting task when the snapshot has been written or has failed. */
 static void on_snapshot(void *arg, int status)
 {
     struct await *a = arg;
@@ -83,10 +79,6 @@ static int finish_backup(lua_State *L, int status, lua_KContext context)
     return await_json(L, await_end(L), "null");
 }
 
-/* Implements node.backup(name, local, keep), which writes a backup to backups/NAME in this node's
- * data directory. If `local` is true, the node backs up the state that it has applied, without
- * contacting the leader. Backups whose names differ only in digits form a series. If `keep` is not
- * 0, the node keeps the newest `keep` backups of this series and deletes the older ones. */
 int node_backup(lua_State *L)
 {
     struct cluster *c = script_cluster(L);
@@ -101,7 +93,6 @@ int node_backup(lua_State *L)
     return await_yield(L, a, finish_backup);
 }
 
-/* Implements node.snapshot(): writes a snapshot now. */
 int node_snapshot(lua_State *L)
 {
     struct cluster *c = script_cluster(L);
@@ -110,15 +101,12 @@ int node_snapshot(lua_State *L)
     return await_yield(L, a, finish_backup);
 }
 
-/* Implements node.snapshot_bytes(): returns the size of the newest snapshot. */
 int node_snapshot_bytes(lua_State *L)
 {
     lua_pushinteger(L, (lua_Integer)cluster_snapshot_bytes(script_cluster(L)));
     return 1;
 }
 
-/* Implements node.archive(): returns the state of the log archive, or nothing if this node does not
- * archive its log. */
 int node_archive(lua_State *L)
 {
     struct archive_status s;

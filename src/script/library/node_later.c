@@ -113,8 +113,6 @@ static int return_lines(lua_State *L, int status, lua_KContext context)
     return 1;
 }
 
-/* node.later_changes(archive, backup, cluster, index, order_prefix) returns the lines of
- * later_changes_read() as a callable object, or nil, message, code, hint. `backup` may be nil. */
 int node_later_changes(lua_State *L)
 {
     const struct scripts *s = script_vm(L)->scripts;

@@ -17,7 +17,6 @@
 #include "script/tasks/task.h"
 #include "store/order_fields.h"
 
-/* Pushes a list that describes each member of the cluster. */
 static void push_members(lua_State *L, const struct cluster_status *s)
 {
     lua_createtable(L, (int)s->members_count, 0);
@@ -313,7 +312,6 @@ static int node_read(lua_State *L)
     return await_yield(L, a, cluster_done);
 }
 
-/* Pushes the `node` table, whose functions the built-in node commands use. */
 int script_push_node(lua_State *L)
 {
     static const luaL_Reg functions[] = {
@@ -354,7 +352,7 @@ int script_push_node(lua_State *L)
      * uses it to suggest a topic for a misspelled name. */
     lua_codecs_open(L);
     lua_getfield(L, -1, "distance");
-    lua_setfield(L, -3, "distance"); /* The stack ends with: node, codecs, the function. */
+    lua_setfield(L, -3, "distance");
     lua_pop(L, 1);
     lua_pushliteral(L, LUA_RELEASE);
     lua_setfield(L, -2, "lua_release");

@@ -95,7 +95,7 @@ static void set_fingerprints(lua_State *L, const struct cluster_vitals *v)
 static void push_vitals(lua_State *L, const struct cluster_member *m)
 {
     const struct cluster_vitals *v = &m->vitals;
-    lua_createtable(L, 0, 27); /* The number of fields is only a hint for preallocation. */
+    lua_createtable(L, 0, 27);
     script_set_integer(L, "age_ms", m->vitals_ms);
     script_set_string(L, "role", cluster_role_name((int)v->role));
     script_set_integer(L, "term", v->term);
@@ -225,7 +225,6 @@ static int node_internal_value(lua_State *L)
     return 1;
 }
 
-/* Adds the functions for cluster membership to the `node` table on top of the stack. */
 void script_add_node_member(lua_State *L)
 {
     static const luaL_Reg functions[] = {

@@ -96,7 +96,6 @@ static void run_free(struct run *r)
 
 /* ---- Finishing ---------------------------------------------------------------------------- */
 
-/* Orders uint32_t values from lowest to highest, for qsort(). */
 static int by_value(const void *a, const void *b)
 {
     uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
@@ -159,7 +158,6 @@ static void finish_run(struct run *r)
     await_ready(a);
 }
 
-/* Ends the rehearsal with an error. */
 static void fail_run(struct run *r, int code, const char *why)
 {
     r->status = error_set(&r->error, code, "%s", why);
@@ -245,7 +243,6 @@ static void job_run(struct env_job *job)
     buf_free(&r->refusals);
 }
 
-/* Records how long the replay took, and ends the rehearsal. */
 static void job_done(struct env_job *job)
 {
     struct run *r = job->arg;
@@ -277,7 +274,7 @@ static void begin_log_copy(struct run *r)
     buf_clear(&r->entries);
     /* Start at the oldest snapshot (argument 0), to replay as many requests as possible. */
     cluster_replay_begin(r->c, 0, &r->from);
-    r->at = r->from.snapshot_index; /* Copy the log entries after this index. */
+    r->at = r->from.snapshot_index;
     r->env->ops->timer_start(r->slice, 0);
 }
 
@@ -293,7 +290,7 @@ static void on_slice(void *arg)
         fail_run(r, ERR_CANCELED, "the rehearsal was cancelled");
         return;
     }
-    if (r->attempts == 0) { /* This is the first call. */
+    if (r->attempts == 0) {
         begin_log_copy(r);
         return;
     }
@@ -359,8 +356,8 @@ static void read_bundle(lua_State *L, struct buf *out)
     policy_bundle_begin(out);
     for (lua_Integer i = 1;; i += 2) {
         struct span name, text;
-        lua_rawgeti(L, -1, i);     /* Stack: list, name. */
-        lua_rawgeti(L, -2, i + 1); /* Stack: list, name, text. */
+        lua_rawgeti(L, -1, i);
+        lua_rawgeti(L, -2, i + 1);
         if (lua_type(L, -2) != LUA_TSTRING || lua_type(L, -1) != LUA_TSTRING) {
             break;
         }
@@ -372,7 +369,6 @@ static void read_bundle(lua_State *L, struct buf *out)
     lua_pop(L, 3); /* Pop the list and the last name and text, which `break` left behind. */
 }
 
-/* Returns a heap copy of the Lua string at `index`, or NULL. */
 static char *copy_string(lua_State *L, int index)
 {
     size_t len;
@@ -394,11 +390,11 @@ static void read_roles(lua_State *L, struct run *r, size_t i)
             if (r->roles[i][n] != NULL) {
                 n++;
             }
-            lua_pop(L, 1); /* Pop the role name. */
+            lua_pop(L, 1);
         }
         lua_settop(L, ROLE_LIST_INDEX); /* Pop the value that ended the loop, if any. */
     }
-    lua_settop(L, USER_INDEX); /* Pop `roles`. */
+    lua_settop(L, USER_INDEX);
     r->users[i].roles = r->roles[i];
 }
 
@@ -498,13 +494,6 @@ static struct run *run_new(lua_State *L)
     return r;
 }
 
-/* Implements node.rehearse(options), which replays past requests against another policy. The
- * calling task waits, and then receives the report. The options are:
- * - `bundle`: the source files of the policy.
- * - `users`: the configured users.
- * - `last`: replay only this many of the newest requests.
- * - `since`: replay only the requests from this time on, in milliseconds.
- * - `profile`: a positive number adds a profile of the policy's source lines to the report. */
 int node_rehearse(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;
@@ -527,10 +516,10 @@ int node_rehearse(lua_State *L)
     r->probe_until_ms = r->env->ops->mono_ms(r->env) + PROBE_BEFORE_MS;
     r->env->ops->timer_start(r->probe_timer, PROBE_EVERY_MS);
     /* Collect the recently rejected requests, which are not in the log. */
-    if (s->sink.refusals != NULL) { /* The service can list rejected requests. */
+    if (s->sink.refusals != NULL) {
         s->sink.refusals(s->sink.service, on_rejections, r);
     } else {
-        r->gathered = true; /* There is nothing to collect. */
+        r->gathered = true;
     }
     return await_yield(L, a, return_report);
 }

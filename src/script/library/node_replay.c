@@ -109,7 +109,6 @@ static int replay_rejections(lua_State *L)
     return await_yield(L, a, return_bytes);
 }
 
-/* Resumes the waiting task with a part of the snapshot, or with the error. */
 static void on_part(void *arg, struct span bytes, const struct error *e)
 {
     struct await *a = arg;
@@ -164,7 +163,6 @@ static int replay_snapshot(lua_State *L)
     return 1;
 }
 
-/* Pushes a table of the functions that read the data for replaying requests. [-0, +1] */
 void node_push_replay(lua_State *L)
 {
     static const luaL_Reg functions[] = { { "window", replay_window },

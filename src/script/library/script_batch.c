@@ -29,7 +29,7 @@ static void on_response(struct request *r, const struct answer *answer)
         buf_put(&a->json, answer->json.data, answer->json.len);
     }
     buf_put_u8(&a->json, '}');
-    if (--b->open > 0) { /* Some requests have no response yet. */
+    if (--b->open > 0) {
         return;
     }
     buf_put_u8(&a->json, ']');
@@ -45,7 +45,7 @@ static void cancel_batch(struct scripts *s, struct await *a)
     /* batch_send() stored the batch in a->argv. */
     struct script_batch *b = (void *)a->argv;
     for (size_t i = 0; i < b->count; i++) {
-        if (b->requests[i].impl != NULL) { /* The request is still pending. */
+        if (b->requests[i].impl != NULL) {
             s->sink.cancel(s->sink.service, &b->requests[i]);
         }
     }
@@ -79,8 +79,6 @@ static int return_responses(lua_State *L, int status, lua_KContext context)
     return await_json(L, await_end(L), "[]");
 }
 
-/* Implements send_batch(commands), which submits several commands of a client script at once and
- * waits for all responses. */
 int batch_send(lua_State *L)
 {
     struct task *t = task_current(L);
@@ -100,7 +98,6 @@ int batch_send(lua_State *L)
         mem_free(b);
         return luaL_error(L, "out of memory");
     }
-    /* `open` counts the requests that have no response yet. */
     *b = (struct script_batch){ .await = a, .count = count, .open = count };
     a->argv = (void *)b; /* await_free() frees a->argv, and therefore the whole batch. */
     a->cancel = cancel_batch;
@@ -108,7 +105,7 @@ int batch_send(lua_State *L)
     struct span *argv = (void *)(b->requests + count);
     /* The argument strings stay alive on the Lua stack until all responses have arrived. */
     for (size_t i = 0; i < count; i++) {
-        lua_rawgeti(L, 1, (lua_Integer)i + 1); /* Push the command, which is a list of strings. */
+        lua_rawgeti(L, 1, (lua_Integer)i + 1);
         b->requests[i] = (struct request){ .argv = argv,
                                            .argc = lua_rawlen(L, -1),
                                            .user = t->user,

@@ -29,7 +29,6 @@
 
 /* ---- Loading one plugin ---------------------------------------------------------------------- */
 
-/* Frees a plugin instance and its routes. */
 void plugin_instance_free(struct plugin_instance *p)
 {
     for (size_t i = 0; i < p->routes_count; i++) {
@@ -67,8 +66,8 @@ static void read_route(lua_State *L, const char *plugin, struct plugin_route *ro
     route->terms.guest = strcmp(luaL_checkstring(L, -1), "guest") == 0;
     route->terms.access =
         route->terms.guest ? ACCESS_PUBLIC : access_parse(span_of(lua_tostring(L, -1)));
-    lua_getfield(L, -2, "method"); /* Stack: route table, access, method. */
-    lua_getfield(L, -3, "path");   /* Stack: route table, access, method, path. */
+    lua_getfield(L, -2, "method");
+    lua_getfield(L, -3, "path");
     /* The label is the method and the full path, such as "GET /x/crm/orders/:id". */
     const char *label =
         lua_pushfstring(L, "%s /x/%s%s", luaL_checkstring(L, -2), plugin, luaL_checkstring(L, -1));
@@ -77,7 +76,7 @@ static void read_route(lua_State *L, const char *plugin, struct plugin_route *ro
         luaL_error(L, "out of memory");
     }
     route->terms.key = hash64(label, strlen(label));
-    lua_pop(L, 4); /* Pop the route's `access`, `method` and `path` fields, and its label. */
+    lua_pop(L, 4);
 }
 
 /* Implements native.loaded(instance). It registers the routes and commands of a plugin that has
@@ -183,7 +182,7 @@ static int begin_load(lua_State *L)
     lua_json_decode(L, l->text); /* Pushes `record`. */
     plugin_push_files(L, cluster_store(l->vm->scripts->cluster), span_of(l->vm->name),
                       (int64_t)integer_field(L, "revision"));
-    lua_setfield(L, -2, "files"); /* record.files = the plugin's files */
+    lua_setfield(L, -2, "files");
     push_native(L, l->vm);
     lua_call(L, 2, 1);
     lua_xmove(L, l->co, 1);
@@ -277,7 +276,6 @@ static void load_slot(struct scripts *s, struct plugin_slot *slot, struct span r
 
 /* ---- Following the store --------------------------------------------------------------------- */
 
-/* Returns the plugin host's record for the plugin with this name, or NULL. */
 struct plugin_slot *plugin_slot_find(const struct scripts *s, struct span name)
 {
     struct plugin_slot *slot = s->plugins->slots;
@@ -348,7 +346,6 @@ static void synchronize(void *arg)
             changed = true;
             continue;
         }
-        /* Load the plugin if it is new, or if its stored record has changed. */
         if (slot->fingerprint != hash64(record.data, record.len)) {
             load_slot(s, slot, record);
             changed = true;
@@ -362,7 +359,6 @@ static void synchronize(void *arg)
     }
 }
 
-/* Schedules a reload of the plugins if the plugins in the store have changed. */
 void scripts_update_plugins(struct scripts *s)
 {
     /* The `sync` timer reloads the plugins, but ignores uncommitted changes. Such a change is
@@ -390,9 +386,6 @@ static void restart_exhausted(struct scripts *s, uint64_t now_ms)
     }
 }
 
-/* Enforces the timeouts of plugin routes, and restarts plugins that ran out of memory. It also
- * kills the idle hook and timer tasks of each replaced plugin version, so that the old version's VM
- * can close. */
 void plugin_host_tick(struct scripts *s)
 {
     uint64_t now_ms = s->env->ops->mono_ms(s->env);
@@ -410,7 +403,6 @@ void plugin_host_tick(struct scripts *s)
     restart_exhausted(s, now_ms);
 }
 
-/* Creates the plugin host and its timer, but loads no plugin. Returns NULL if memory runs out. */
 struct plugin_host *plugin_host_new(struct scripts *s, const struct config *profile)
 {
     struct plugin_host *host = mem_zalloc(sizeof *host);
@@ -422,7 +414,6 @@ struct plugin_host *plugin_host_new(struct scripts *s, const struct config *prof
     return host;
 }
 
-/* Frees the plugin host, its timer and its records of plugins, if the host was created. */
 void plugin_host_free(struct scripts *s)
 {
     struct plugin_host *host = s->plugins;

@@ -74,6 +74,7 @@ void plugin_instance_free(struct plugin_instance *p);
 /* Does the periodic work for plugins. It enforces the timeouts of their routes, closes the VMs of
  * replaced plugin versions, and restarts plugins that ran out of memory. */
 void plugin_host_tick(struct scripts *s);
+/* Returns the plugin host's record for the plugin with this name, or NULL. */
 struct plugin_slot *plugin_slot_find(const struct scripts *s, struct span name);
 
 /* ---- route_call.c ---------------------------------------------------------------------------- */

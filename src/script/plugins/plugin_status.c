@@ -32,13 +32,11 @@ __attribute__((format(printf, 3, 4))) static void report(const struct problem_vi
     v->fn(v->arg, v->plugin, kind, text);
 }
 
-/* Reports a plugin's failing timer as a problem. */
 static void report_timer(void *arg, const char *label, const char *error)
 {
     report(arg, PLUGIN_FAILING, "%s failed: %s", label, error);
 }
 
-/* Reports the problems of a plugin that has loaded. */
 static void report_running(struct problem_visit *v, const struct vm *vm, uint64_t now_ms)
 {
     const struct plugin_instance *p = vm->plugin;
@@ -60,7 +58,6 @@ static void report_running(struct problem_visit *v, const struct vm *vm, uint64_
     hooks_each_failing(vm, report_timer, v);
 }
 
-/* Calls `fn` for each problem of each enabled plugin. */
 static void each_problem(const struct scripts *s, problem_fn fn, void *arg)
 {
     uint64_t now_ms = s->env->ops->mono_ms(s->env);
@@ -77,14 +74,12 @@ static void each_problem(const struct scripts *s, problem_fn fn, void *arg)
     }
 }
 
-/* Adds the kind of a plugin's problem to the bit set that `arg` points to. */
 static void add_flag(void *arg, const char *plugin, unsigned kind, const char *text)
 {
     (void)plugin, (void)text;
     *(uint64_t *)arg |= kind;
 }
 
-/* Returns a bit set of the kinds of problem that this node's plugins have. */
 uint64_t scripts_plugin_flags(const struct scripts *s)
 {
     uint64_t flags = 0;
@@ -107,8 +102,6 @@ static void append_problem(void *arg, const char *plugin, unsigned kind, const c
     lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
 }
 
-/* Implements node.plugin_problems(), which returns a list of the problems that plugins have on this
- * node. */
 int node_plugin_problems(lua_State *L)
 {
     lua_newtable(L);

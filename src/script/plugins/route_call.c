@@ -71,9 +71,6 @@ static int match_protected(lua_State *L)
     return 0;
 }
 
-/* Finds the plugin's route for an HTTP request, and creates a call for it in *out. Returns 0,
- * ERR_NOTFOUND or ERR_NOTREADY. If only the method does not match, `allow` receives the methods
- * that the path supports. */
 int route_call_new(struct scripts *s, struct span plugin, struct span method, struct span path,
                    struct route_call **out, char allow[ROUTE_ALLOW_BYTES])
 {
@@ -88,7 +85,6 @@ int route_call_new(struct scripts *s, struct span plugin, struct span method, st
         slot->vm->exhausted = true; /* Matching can fail only for lack of memory. */
         return ERR_NOTREADY;
     }
-    /* `position` is the 1-based index of the matching route, or 0 if none matches. */
     if (q.position == 0) {
         return ERR_NOTFOUND;
     }
@@ -103,7 +99,6 @@ int route_call_new(struct scripts *s, struct span plugin, struct span method, st
     return 0;
 }
 
-/* Returns the settings that the plugin declared for the route, such as its access level. */
 const struct route_terms *route_call_terms(const struct route_call *c) { return &c->route->terms; }
 
 void route_call_count(struct route_call *c, int status) { c->route->responses[status / 100 - 2]++; }
@@ -171,7 +166,6 @@ static void ignore_output(void *arg, const char *kind, struct span text, struct 
 
 static const struct task_events call_events = { ignore_output, on_done };
 
-/* Kills the plugin's HTTP route calls that have exceeded their timeout. */
 void route_calls_expire(struct plugin_instance *p, uint64_t now_ms)
 {
     for (struct route_call *c = p->calls; c != NULL; c = c->next) {
@@ -187,8 +181,6 @@ void route_calls_expire(struct plugin_instance *p, uint64_t now_ms)
     }
 }
 
-/* Drops the HTTP server's reference to a route call, and kills the route if it is still
- * streaming. */
 void route_call_release(struct route_call *c)
 {
     c->released = true;
@@ -226,7 +218,7 @@ static int output_respond(lua_State *L)
     luaL_argcheck(L, r.body.len <= PLUGIN_RESPONSE_BYTES_MAX, 4,
                   "the body is too large; use a stream");
     c->status = r.status;
-    if (!c->released) { /* The HTTP server still wants the response. */
+    if (!c->released) {
         c->output->respond(c->arg, &r);
     }
     c->streams = r.streams && !c->released;
@@ -234,7 +226,6 @@ static int output_respond(lua_State *L)
     return 1;
 }
 
-/* Restarts the route's timeout from now. */
 static void extend_deadline(struct route_call *c)
 {
     c->deadline_ms = env_of(c)->ops->mono_ms(env_of(c)) + c->route->timeout_ms;
@@ -269,8 +260,6 @@ static int output_write(lua_State *L)
     return lua_yield(L, 0);
 }
 
-/* Resumes a streaming route that was paused because its client was slow, and restarts the route's
- * timeout. */
 void route_call_resume(struct route_call *c)
 {
     if (c->task != NULL && c->task->paused) {
@@ -279,7 +268,6 @@ void route_call_resume(struct route_call *c)
     }
 }
 
-/* Pushes the table of functions with which a plugin's route sends its HTTP response. */
 void route_output_push(lua_State *L)
 {
     static const luaL_Reg functions[] = {
@@ -351,15 +339,11 @@ static int build_route_task(lua_State *L)
     return 0;
 }
 
-/* Returns true if the plugin has reached its normal limit of concurrent requests. The caller can
- * raise the limit for one request by setting route_request.reserve. */
 bool route_call_needs_reserve(const struct route_call *c)
 {
     return c->plugin->calls_count >= PLUGIN_REQUESTS_MAX;
 }
 
-/* Starts the route's task for the HTTP request `r`. Fails the request with status 503 if the plugin
- * has stopped or is serving too many requests. */
 void route_call_run(struct route_call *c, const struct route_request *r,
                     const struct route_output *output, void *arg)
 {

@@ -50,7 +50,6 @@ static struct stored_row *stored_row_at(const struct row_table *t, uint32_t at)
     return (struct stored_row *)(void *)t->rows.data + at;
 }
 
-/* Decodes the table's row number `at`, counted from 0, into `out`. */
 void row_table_read(const struct row_table *t, uint32_t at, struct report_row *out)
 {
     const struct stored_row *row = stored_row_at(t, at);
@@ -63,7 +62,6 @@ void row_table_read(const struct row_table *t, uint32_t at, struct report_row *o
     memcpy(out->sums, row->sums, sizeof out->sums);
 }
 
-/* Frees a table of ledger totals and leaves it empty. */
 void row_table_close(struct row_table *t)
 {
     buf_free(&t->keys);
@@ -72,7 +70,6 @@ void row_table_close(struct row_table *t)
     *t = (struct row_table){ 0 };
 }
 
-/* Inserts the row at position `at` into its hash bucket. */
 static void link_row(struct row_table *t, uint32_t at)
 {
     struct stored_row *row = stored_row_at(t, at);
@@ -180,7 +177,7 @@ static int visit_money(const struct ledger_entry *entry, report_row_cb cb, void 
     }
     struct report_row row = row_for_entry(entry);
     row.fields[REPORT_METHOD] = entry->method;
-    row.sums[SUM_PAYMENTS] = entry->kind == LEDGER_PAYMENT; /* Counts 1 for a payment, else 0. */
+    row.sums[SUM_PAYMENTS] = entry->kind == LEDGER_PAYMENT;
     row.sums[entry->kind == LEDGER_PAYMENT ? SUM_RECEIVED : SUM_REFUNDED] = entry->amount;
     return cb(arg, &row, e);
 }
@@ -214,7 +211,7 @@ static int visit_sales(struct ledger_entry *entry, report_row_cb cb, void *arg, 
 
 /* ---- Summaries of blocks ---- */
 
-/* Returns the number of committed ledger entries, by temporarily undoing uncommitted changes. */
+/* Temporarily undoes the uncommitted changes. */
 uint32_t ledger_committed_count(struct store *s)
 {
     store_rewind(s);
@@ -223,7 +220,6 @@ uint32_t ledger_committed_count(struct store *s)
     return count;
 }
 
-/* Frees the cached totals of all blocks of ledger entries. */
 void ledger_summaries_close(struct ledger_summaries *all)
 {
     for (uint32_t i = 0; i < all->blocks_count; i++) {
@@ -259,7 +255,6 @@ static uint32_t minute_of(uint64_t time_ms)
     return time_ms / MINUTE_MS < UINT32_MAX ? (uint32_t)(time_ms / MINUTE_MS) : UINT32_MAX;
 }
 
-/* Adds a row to the totals of the block summary `arg`. */
 static int add_to_block(void *arg, struct report_row *row, struct error *e)
 {
     struct block_summary *block = arg;
@@ -284,8 +279,6 @@ static void summarize_entry(struct block_summary *block, const struct store *s, 
     }
 }
 
-/* Adds committed ledger entries to the precomputed block totals, until the current block is
- * complete or the time slice is over. Returns true if more work may be left. */
 bool ledger_summaries_update(struct ledger_summaries *all, struct store *s, struct work_slice slice)
 {
     uint32_t block_number = all->entries / BLOCK_ENTRIES;
@@ -298,11 +291,9 @@ bool ledger_summaries_update(struct ledger_summaries *all, struct store *s, stru
     if (all->committed < block_end) {
         all->committed = ledger_committed_count(s);
     }
-    /* Stop if the block is not fully committed, or if its summary cannot be allocated. */
     if (all->committed < block_end || (block_number == all->blocks_count && !add_block(all))) {
         return false;
     }
-    /* After every ENTRIES_PER_CHECK entries, stop if the time slice is over. */
     do {
         summarize_entry(all->blocks[block_number], s, ++all->entries);
     } while (all->entries < block_end &&
@@ -399,7 +390,6 @@ static int add_to_report(void *arg, struct report_row *row, struct error *e)
     const struct interval_target *target = arg;
     struct report_run *run = target->run;
     bool is_payment_row = row->sums[SUM_RECEIVED] != 0 || row->sums[SUM_REFUNDED] != 0;
-    /* Skip payment rows in a sales report, and sales rows in a payments report. */
     bool is_sales_report = run->sales;
     if (is_sales_report ? is_payment_row : !is_payment_row) {
         return 0;
@@ -413,7 +403,6 @@ static int add_to_report(void *arg, struct report_row *row, struct error *e)
         if (run->only[i].data != NULL && !span_eq(run->only[i], row->fields[i])) {
             return 0;
         }
-        /* Empty the field unless the report groups by it. */
         row->fields[i].len = run->group_by[i] ? row->fields[i].len : 0;
     }
     row->interval = target->interval;
@@ -507,7 +496,6 @@ static int report_step(const struct ledger_summaries *all, const struct store *s
                                    &block->totals, e);
 }
 
-/* Continues adding up a ledger report for one time slice, and sets *done when it is complete. */
 int report_continue(const struct ledger_summaries *all, const struct store *s,
                     struct report_run *run, struct work_slice slice, bool *done, struct error *e)
 {

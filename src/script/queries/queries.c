@@ -45,8 +45,6 @@ static bool is_slice_over(void *arg)
     return env->ops->mono_ns(env) >= q->slice_end_ns;
 }
 
-/* Starts a time slice of `length_ns`. The result has a callback that returns true once the time is
- * used up. */
 static struct work_slice begin_slice(struct queries *q, uint64_t length_ns)
 {
     struct env *env = q->scripts->env;
@@ -102,7 +100,6 @@ static void update_one_slice(void *arg)
     }
 }
 
-/* Starts updating the search index and the ledger's summaries, unless that is in progress. */
 void queries_tick(struct queries *q)
 {
     if (!q->catching_up) {
@@ -110,7 +107,6 @@ void queries_tick(struct queries *q)
     }
 }
 
-/* Creates the state for order searches and ledger reports. Returns NULL if memory runs out. */
 struct queries *queries_new(struct scripts *s)
 {
     struct queries *q = mem_zalloc(sizeof *q);
@@ -126,7 +122,6 @@ struct queries *queries_new(struct scripts *s)
     return q;
 }
 
-/* Frees the search index, the cached ledger totals and `q` itself, which may be NULL. */
 void queries_free(struct queries *q)
 {
     if (q != NULL) {
@@ -200,7 +195,6 @@ static int search_one_slice(lua_State *L, int status, lua_KContext context)
     return done ? push_hits(L, store, run) : await_next_iteration(L, 0, search_one_slice);
 }
 
-/* The __gc metamethod of a running search. */
 static int free_search(lua_State *L)
 {
     struct search_run *run = lua_touserdata(L, 1);
@@ -208,8 +202,6 @@ static int free_search(lua_State *L)
     return 0;
 }
 
-/* Implements node.search(text, limit, event, after, discreet), which finds the newest matching
- * orders. */
 int node_search(lua_State *L)
 {
     struct span text, event_id, after;
@@ -259,7 +251,7 @@ static const char *const sum_names[REPORT_SUMS] = { "payments", "received",     
 static void push_report_row(lua_State *L, const struct report_row *row)
 {
     lua_createtable(L, 0, 1 + REPORT_FIELDS + REPORT_SUMS);
-    script_set_integer(L, "interval", row->interval + 1); /* Lua counts from 1. */
+    script_set_integer(L, "interval", row->interval + 1);
     for (int i = 0; i < REPORT_FIELDS; i++) {
         if (row->fields[i].len > 0) {
             lua_pushlstring(L, row->fields[i].data, row->fields[i].len);
@@ -313,7 +305,6 @@ static int report_one_slice(lua_State *L, int status, lua_KContext context)
     return convert_one_slice(L, LUA_OK, 0);
 }
 
-/* The __gc metamethod of a running report. */
 static int free_report(lua_State *L)
 {
     struct report_run *run = lua_touserdata(L, 1);
@@ -332,16 +323,15 @@ static uint32_t push_bounds(lua_State *L)
     luaL_argcheck(L, count >= 2, AT_OPTIONS, "a period needs two bounds");
     uint64_t *bounds = lua_newuserdatauv(L, sizeof *bounds * count, 0);
     for (uint32_t i = 0; i < count; i++) {
-        lua_rawgeti(L, -2, i + 1); /* The Lua list is just below the new userdata. */
+        lua_rawgeti(L, -2, i + 1);
         lua_Integer time_ms = luaL_checkinteger(L, -1);
         bounds[i] = time_ms > 0 ? (uint64_t)time_ms : 0;
         lua_pop(L, 1);
     }
-    lua_remove(L, -2); /* Remove the Lua list and keep the userdata. */
+    lua_remove(L, -2);
     return count;
 }
 
-/* Implements node.totals{...}, which adds up ledger entries for a report. See queries.h. */
 int node_totals(lua_State *L)
 {
     luaL_checktype(L, AT_OPTIONS, LUA_TTABLE);

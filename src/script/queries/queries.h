@@ -14,9 +14,10 @@ void queries_tick(struct queries *q);
 /* The functions below yield between slices of work. On failure they return nil, message, code.
  * MAY_RAISE */
 
-/* Implements node.search(text, limit, event, after), which searches for orders. Returns the IDs of
- * the newest `limit` matches as a list, and whether there are more. `event` is nil, or the ID of
- * the only event to search. `after` is nil, or the ID of an order; then only older orders match. */
+/* Implements node.search(text, limit, event, after, discreet), which searches for orders. Returns
+ * the IDs of the newest `limit` matches as a list, and whether there are more. `event` is nil, or
+ * the ID of the only event to search. `after` is nil, or the ID of an order; then only older orders
+ * match. For `discreet`, see struct search_document. */
 int node_search(lua_State *L);
 /* Implements node.totals(options), which computes a report from the ledger. The options `sales`,
  * `bounds`, `by` and `only` set the members `sales`, `bounds`, `group_by` and `only` of struct

@@ -256,7 +256,6 @@ static size_t put_ascii_run(struct buf *out, struct span text)
     return count;
 }
 
-/* Appends the words of `text` in lower case and without accents, each preceded by a space. */
 void search_fold(struct span text, struct buf *out)
 {
     struct word_writer w = { out, false };
@@ -277,9 +276,6 @@ void search_fold(struct span text, struct buf *out)
     }
 }
 
-/* Copies `text` to `out`, and returns the length of the copy. Unicode spaces and control characters
- * become an ASCII space, and dashes become a hyphen. Invisible formatting characters are
- * dropped. */
 size_t search_plain_separators(struct span text, char *out)
 {
     size_t len = 0;
@@ -302,7 +298,6 @@ size_t search_plain_separators(struct span text, char *out)
     return len;
 }
 
-/* Appends the digits of a phone number to `out`, without the "(0)" in "+44 (0)20". */
 void search_digits(struct span text, struct buf *out)
 {
     size_t start = out->len;

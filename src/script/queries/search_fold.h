@@ -10,9 +10,9 @@
 void search_fold(struct span text, struct buf *out);
 
 /* Copies `text` to `out`, which must have text.len bytes, and returns the length of the copy.
- * Unicode spaces and dashes become ASCII spaces and hyphens, and invisible formatting characters
- * are removed. Text that was copied from an email or an address book often contains such
- * characters. */
+ * Unicode spaces and control characters become ASCII spaces, dashes become hyphens, and invisible
+ * formatting characters are removed. Text that was copied from an email or an address book often
+ * contains such characters. */
 size_t search_plain_separators(struct span text, char *out);
 
 /* Appends the digits of a phone number, except for a "(0)" as in "+44 (0)20", which is dialed only

@@ -33,7 +33,6 @@ static void free_pages(struct search_index *index)
     index->pages_count = 0;
 }
 
-/* Frees the memory of the search index, but not the struct itself. */
 void search_index_close(struct search_index *index)
 {
     free_pages(index);
@@ -137,13 +136,11 @@ static bool index_changes(struct search_index *index, struct store *s, uint32_t 
     return true;
 }
 
-/* Indexes changed orders until the time slice ends. Sets *done if no changed order is left. */
 int search_index_update(struct search_index *index, struct store *s, struct work_slice slice,
                         bool *done, struct error *e)
 {
     uint32_t next = 0, end = store_slot_end(s);
-    follow_store(index, s); /* Discards the index if a snapshot has replaced the store. */
-    /* Index the changed orders. `next` reaches `end` once all order slots have been checked. */
+    follow_store(index, s);
     bool ok = index_changes(index, s, &next, end, slice);
     *done = next == end;
     return ok ? 0 : fail_no_memory(e);
@@ -159,7 +156,6 @@ static bool require_bits(const struct signature_page *page, const struct search_
     /* For each bit that is set in `required`, intersect `slots` with the page's row for that bit.
      * The row marks the orders whose signature has the bit. */
     for (size_t i = 0; i < SIGNATURE_BITS / 64; i++) {
-        /* __builtin_ctzll() finds the lowest set bit, and `left &= left - 1` clears that bit. */
         for (uint64_t left = required->words[i]; left != 0; left &= left - 1) {
             const struct slot_set *row = &page->rows[i * 64 + (size_t)__builtin_ctzll(left)];
             uint64_t any = 0;
@@ -282,7 +278,6 @@ static bool scan_page(struct search_index *index, const struct store *s, struct 
     return true;
 }
 
-/* Continues a search for orders for one time slice, and sets *done when it is complete. */
 int search_continue(struct search_index *index, struct store *s, struct search_run *run,
                     struct work_slice slice, bool *done, struct error *e)
 {

@@ -93,7 +93,6 @@ static void sign_id(struct search_signature *sig, struct span folded)
     }
 }
 
-/* Adds an event number to a signature (a Bloom filter). */
 static void sign_event(struct search_signature *sig, uint32_t event)
 {
     set_bits(sig, hash_mix(event, 0), BITS_PER_LABEL);
@@ -109,7 +108,6 @@ static struct span next_line(struct span *lines)
     return line;
 }
 
-/* Returns the signature (a Bloom filter) of the order `o`, whose searchable text is `d`. */
 struct search_signature search_document_sign(const struct search_document *d, const struct order *o)
 {
     struct search_signature sig = { 0 };
@@ -147,7 +145,6 @@ static void add_words(struct search_document *d, struct span text)
     add_line(whole_only ? &d->labels : &d->words, text);
 }
 
-/* Adds the digits of a phone number to an order's searchable text. */
 static void add_phone(struct search_document *d, struct span phone)
 {
     if (phone.len > 0 && !d->discreet) {
@@ -253,7 +250,6 @@ static bool add_metadata(struct search_document *d, struct span metadata)
     return !failed;
 }
 
-/* Extracts the searchable text of the order `o` into `d`. Returns false if memory runs out. */
 bool search_document_read(struct search_document *d, const struct store *s, const struct order *o)
 {
     buf_clear(&d->words);
@@ -273,7 +269,6 @@ bool search_document_read(struct search_document *d, const struct store *s, cons
            !d->id.failed;
 }
 
-/* Frees the buffers that hold an order's searchable text. */
 void search_document_free(struct search_document *d)
 {
     buf_free(&d->words);
@@ -398,13 +393,11 @@ static int add_terms(struct search_query *q, struct span text, struct error *e)
         if (add_term(q, span_make(rest.data, term_len), phone_len > 0, e) != 0) {
             return e->code;
         }
-        at += term_len + 1; /* Also skip the separator. */
+        at += term_len + 1;
     }
     return 0;
 }
 
-/* Parses a search text into `q`. If `event` is not 0, the query matches only orders for that event.
- * Returns 0 or an error code. */
 int search_query_parse(struct search_query *q, struct span text, uint32_t event, struct error *e)
 {
     char plain[SEARCH_QUERY_BYTES_MAX];
@@ -412,7 +405,6 @@ int search_query_parse(struct search_query *q, struct span text, uint32_t event,
         return error_set(e, ERR_BADARG, "a search text can have at most %d bytes",
                          SEARCH_QUERY_BYTES_MAX);
     }
-    /* Copy the text to `plain`, replacing Unicode spaces and dashes with ASCII ones. */
     size_t plain_len = search_plain_separators(text, plain);
     if (add_terms(q, span_make(plain, plain_len), e) != 0) {
         return e->code;
@@ -427,7 +419,6 @@ int search_query_parse(struct search_query *q, struct span text, uint32_t event,
     return 0;
 }
 
-/* Frees the terms of a search query and leaves the query empty. */
 void search_query_free(struct search_query *q)
 {
     for (size_t i = 0; i < q->terms_count; i++) {
@@ -486,8 +477,6 @@ static bool term_matches(const struct search_term *t, const struct search_docume
            (contains(buf_span(&d->phones), digits) || has_phone(d, significant_digits(digits)));
 }
 
-/* Returns true if the order `o`, whose searchable text is `d`, matches all terms of the query. If
- * the query names an event, the order must also have a ticket for that event. */
 bool search_query_matches(const struct search_query *q, const struct search_document *d,
                           const struct order *o)
 {

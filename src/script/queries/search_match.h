@@ -69,10 +69,12 @@ struct search_signature search_document_sign(const struct search_document *d,
                                              const struct order *o);
 
 /* Parses a search text into `q`, which must be zeroed. Returns 0, ERR_BADARG or ERR_NOMEM. The
- * error never quotes the text. Call search_query_free() in every case. */
+ * error never quotes the text. Call search_query_free() in every case. If `event` is not 0, the
+ * query matches only orders for that event. */
 int search_query_parse(struct search_query *q, struct span text, uint32_t event, struct error *e);
 void search_query_free(struct search_query *q);
-/* Returns whether the query matches the order `o`, whose document is `d`. */
+/* Returns true if the order `o`, whose searchable text is `d`, matches all terms of the query. If
+ * the query names an event, the order must also have a ticket for that event. */
 bool search_query_matches(const struct search_query *q, const struct search_document *d,
                           const struct order *o);
 

@@ -7,8 +7,6 @@
 #include "sandbox/lua_json.h"
 #include "script/tasks/task.h"
 
-/* Creates the record of an asynchronous operation that task `t` will wait for. Returns NULL if
- * memory runs out. */
 struct await *await_new(struct task *t)
 {
     struct await *a = mem_zalloc(sizeof *a);
@@ -19,21 +17,17 @@ struct await *await_new(struct task *t)
     return a;
 }
 
-/* Suspends the current task until the operation `a` has completed. The task then resumes in the Lua
- * continuation function `k`. */
 int await_yield(lua_State *L, struct await *a, lua_KFunction k)
 {
     struct task *t = task_current(L);
     t->await = a;
-    if (!a->pending) { /* The operation has already completed. */
+    if (!a->pending) {
         return k(L, LUA_OK, 0);
     }
     t->state = TASK_CALLING;
     return lua_yieldk(L, 0, 0, k);
 }
 
-/* Suspends the current task so that the event loop can run. The task then resumes in the Lua
- * continuation function `k`. */
 int await_next_iteration(lua_State *L, lua_KContext context, lua_KFunction k)
 {
     (void)task_current(L);        /* Raises an error unless the caller is a task. */
@@ -41,7 +35,6 @@ int await_next_iteration(lua_State *L, lua_KContext context, lua_KFunction k)
     return lua_yieldk(L, 0, context, k);
 }
 
-/* Marks an operation as complete and wakes its task. If the task was killed, frees `a` instead. */
 void await_ready(struct await *a)
 {
     a->pending = false;
@@ -52,7 +45,6 @@ void await_ready(struct await *a)
     }
 }
 
-/* Detaches the completed operation from the current task and returns it. Clears the Lua stack. */
 struct await *await_end(lua_State *L)
 {
     struct task *t = task_current(L);
@@ -62,8 +54,6 @@ struct await *await_end(lua_State *L)
     return a;
 }
 
-/* Frees a failed operation and pushes nil, the message, the error code and any hint. Returns the
- * number of values pushed. */
 int await_error(lua_State *L, struct await *a)
 {
     struct error e = a->error;
@@ -79,8 +69,6 @@ int await_error(lua_State *L, struct await *a)
     return 4;
 }
 
-/* Frees a finished operation and pushes true or, if the operation failed, the values of
- * await_error(). Returns the number of values pushed. */
 int await_true(lua_State *L, struct await *a)
 {
     if (a->code != 0) {
@@ -91,8 +79,6 @@ int await_true(lua_State *L, struct await *a)
     return 1;
 }
 
-/* Frees a finished operation, and returns the operation's decoded JSON result or its error to Lua.
- * The parameter `none` is the JSON text to decode if the result is empty. */
 int await_json(lua_State *L, struct await *a, const char *none)
 {
     if (a->code != 0) {

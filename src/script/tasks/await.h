@@ -37,7 +37,9 @@ struct await {
     uint64_t number; /* Identifies the operation for `cancel`, or holds a numeric result. */
 };
 
-struct await *await_new(struct task *t); /* Returns NULL if memory runs out. */
+/* Creates the record of an asynchronous operation that task `t` will wait for. Returns NULL if
+ * memory runs out. */
+struct await *await_new(struct task *t);
 static inline void await_free(struct await *a)
 {
     buf_free(&a->json);

@@ -11,7 +11,6 @@
 
 /* ---- Creating and freeing ------------------------------------------------------------- */
 
-/* Pushes a new table of globals that inherits from the VM's shared globals. */
 void push_script_globals(lua_State *L)
 {
     struct vm *vm = script_vm(L);
@@ -76,8 +75,7 @@ struct session *scripts_session_new(struct scripts *s, const struct policy_user 
     return x;
 }
 
-/* Frees a session and ends its tasks without calling their callbacks. A task that is running at
- * this moment cannot be freed yet, so it is only marked as killed. */
+/* A task that is running at this moment cannot be freed yet, so it is only marked as killed. */
 void scripts_session_free(struct session *x)
 {
     struct scripts *s = x->vm->scripts;
@@ -278,10 +276,9 @@ static int remember_value(lua_State *L)
     lua_setfield(L, VM_GLOBALS, "_2");
     lua_pushvalue(L, VALUE);
     lua_setfield(L, VM_GLOBALS, "_1");
-    /* Assign the value to `_` in the session's globals (upvalue 1). */
     lua_settop(L, VALUE);
     lua_pushliteral(L, "_");
-    lua_insert(L, VALUE); /* Move the key below the value. */
+    lua_insert(L, VALUE);
     lua_rawset(L, lua_upvalueindex(1));
     return 0;
 }
@@ -318,7 +315,6 @@ static int compile_text(lua_State *L, const char *prefix, struct span text, cons
     const char *whole = lua_tolstring(L, -1, &len);
     /* The mode "t" accepts only source text, not bytecode. */
     int rc = luaL_loadbufferx(L, whole, len, lua_tostring(L, -2), "t");
-    /* The stack holds the chunk name, the source and the result. Keep only the result. */
     lua_replace(L, -3);
     lua_pop(L, 1);
     return rc;
@@ -345,7 +341,7 @@ static void push_statement(lua_State *L, struct build *b)
     /* `incomplete` is true if the last attempt to compile failed because the code ends too soon. */
     bool incomplete = b->expression && is_incomplete_syntax(L);
     if (!b->expression) {
-        lua_pop(L, 1); /* Drop the error message, and compile the line as a statement instead. */
+        lua_pop(L, 1);
         if (compile_text(L, "", b->line, b->name) == LUA_OK) {
             return;
         }
@@ -426,7 +422,6 @@ static int build_protected(lua_State *L)
         for (int i = 0; i < b->words; i++) {
             lua_pushstring(L, word);
             word += strlen(word) + 1;
-            /* Insert the request ID right after the command name. */
             if (i == 0 && b->request.len > 0) {
                 lua_pushliteral(L, "--request");
                 lua_pushlstring(L, b->request.data, b->request.len);
@@ -443,7 +438,6 @@ static int build_protected(lua_State *L)
         check_name_defined(L, b);
         push_runtime(L, "statement");
         push_statement(L, b);
-        /* Make the compiled statement use the session's globals. */
         lua_rawgeti(L, LUA_REGISTRYINDEX, b->x->env);
         lua_setupvalue(L, -2, 1);
         push_remember(L, b->x);
@@ -523,10 +517,9 @@ static struct task *start_statement(struct build *b)
     const char *text = lua_tostring(L, -1);
     (void)error_set(&e, ERR_BADARG, "%s", text != NULL ? text : "cannot be compiled");
     lua_pop(L, 1);
-    if (b->incomplete) { /* An incomplete statement is not an error. */
+    if (b->incomplete) {
         error_clear(&e);
     } else if (!b->syntax_error || !starts_like_lua(b)) {
-        /* The line might be a misspelled command instead of Lua code. */
         suggest_command(b, &e);
     }
     if (b->syntax_error && e.code == ERR_BADARG) {
@@ -536,7 +529,6 @@ static struct task *start_statement(struct build *b)
     return b->t;
 }
 
-/* Starts a task that runs one console line, which is either a command or Lua. */
 struct task *scripts_line(struct session *x, struct span line, const struct task_events *on,
                           void *arg)
 {
@@ -556,9 +548,6 @@ static bool has_request(const char *word, int word_count)
     return false;
 }
 
-/* Starts a task that runs one console line. If the line is a transaction command without its own
- * request ID, `request` is used as the ID. `again` is true if the client resends the line after a
- * lost connection. */
 struct task *scripts_statement(struct session *x, struct span line, struct span request, bool again,
                                const struct task_events *on, void *arg)
 {
@@ -605,7 +594,6 @@ struct task *scripts_statement(struct session *x, struct span line, struct span 
     return t;
 }
 
-/* Starts a task that runs a client's script with these arguments. Returns NULL on failure. */
 struct task *scripts_run(struct session *x, struct span name, struct span text,
                          const struct span *args, size_t args_count, const struct task_events *on,
                          void *arg)
@@ -641,7 +629,6 @@ struct task *scripts_run(struct session *x, struct span name, struct span text,
 
 void scripts_kill(struct task *t, const char *why) { task_kill(t, why); }
 
-/* Sets whether the task's output is paused. Unpausing wakes a task that was waiting to print. */
 void scripts_pause(struct task *t, bool paused)
 {
     t->paused = paused;

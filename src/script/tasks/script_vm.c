@@ -20,13 +20,11 @@
 #include "sandbox/lua_time_zone.h"
 #include "script/tasks/await.h"
 
-/* Returns the script VM that owns a Lua state. */
 struct vm *script_vm(lua_State *L)
 {
     return (struct vm *)(void *)sandbox_of(L); /* The sandbox is the first member of struct vm. */
 }
 
-/* Supplies 64 random bits for the sandbox's math.random. */
 static int random_word(lua_State *L, uint64_t *out)
 {
     struct scripts *s = script_vm(L)->scripts;
@@ -75,7 +73,7 @@ static void push_builtin(lua_State *L, const char *name, int loaded)
     if (file == NULL || sandbox_compile(L, span_make(file->text, file->len), file_name, &e) != 0) {
         luaL_error(L, "%s: %s", file_name, file != NULL ? e.message : "missing");
     }
-    lua_remove(L, -2); /* Remove the file name from the stack. */
+    lua_remove(L, -2);
     lua_pushvalue(L, loaded);
     lua_pushcclosure(L, require_builtin, 1);
     /* The new `require` is on top of the stack, and the compiled file is just below it. */
@@ -88,10 +86,8 @@ static int require_builtin(lua_State *L)
 {
     const char *module = luaL_checkstring(L, 1);
     if (lua_getfield(L, lua_upvalueindex(1), module) == LUA_TNIL) {
-        /* The module is not cached yet. Compile and run its file. */
         push_builtin(L, luaL_gsub(L, module, ".", "/"), lua_upvalueindex(1));
         lua_call(L, 0, 1);
-        /* Cache the file's result, and leave a copy on the stack as the return value. */
         lua_pushvalue(L, -1);
         lua_setfield(L, lua_upvalueindex(1), module);
     }
@@ -139,8 +135,6 @@ static int open_runtime(lua_State *L)
     return 0;
 }
 
-/* Calls `f` in protected mode with `arg` as a light userdata. Returns 0, or ERR_BADARG and sets
- * `e`. */
 int vm_protected(struct vm *vm, lua_CFunction f, void *arg, struct error *e)
 {
     lua_State *L = vm->sandbox.L;
@@ -160,8 +154,6 @@ int vm_protected(struct vm *vm, lua_CFunction f, void *arg, struct error *e)
  * instructions are unusually slow. */
 #define BUDGETED_CPU_MS 500
 
-/* Calls `f` like vm_protected(), but limits the call to `budget` Lua instructions and to
- * BUDGETED_CPU_MS of CPU time. Returns ERR_LIMIT if the call exceeds a limit. */
 int vm_budgeted(struct vm *vm, lua_CFunction f, void *arg, uint64_t budget, struct error *e)
 {
     struct sandbox *sb = &vm->sandbox;
@@ -175,8 +167,6 @@ int vm_budgeted(struct vm *vm, lua_CFunction f, void *arg, uint64_t budget, stru
     return sb->over ? vm_budget_error(vm, e) : code;
 }
 
-/* Sets `e` to the error for a script that has exceeded its instruction budget. Returns
- * ERR_LIMIT. */
 int vm_budget_error(const struct vm *vm, struct error *e)
 {
     return error_set(e, ERR_LIMIT, "%s: the %s exceeded its instruction budget", vm->sandbox.where,
@@ -200,7 +190,6 @@ static void vm_free(struct vm *vm)
     mem_free(vm);
 }
 
-/* Returns the number of bytes that all script VMs use, excluding those of plugins. */
 size_t vm_memory_total(const struct scripts *s)
 {
     size_t sum = 0;
@@ -210,8 +199,6 @@ size_t vm_memory_total(const struct scripts *s)
     return sum;
 }
 
-/* Sets a VM's memory limit. A plugin has a fixed limit. Any other VM gets the per-script limit, or
- * less if the memory that all scripts share is nearly used up. */
 void vm_update_memory_limit(struct vm *vm)
 {
     struct scripts *s = vm->scripts;
@@ -227,7 +214,6 @@ void vm_update_memory_limit(struct vm *vm)
         used_by_vm + available < s->memory_max ? used_by_vm + available : s->memory_max;
 }
 
-/* Creates a sandboxed script VM and adds it to s->vms. Returns NULL and sets `e` on failure. */
 struct vm *vm_new(struct scripts *s, enum vm_kind kind, const char *name, struct error *e)
 {
     struct vm *vm = mem_zalloc(sizeof *vm);
@@ -255,7 +241,6 @@ struct vm *vm_new(struct scripts *s, enum vm_kind kind, const char *name, struct
     return vm;
 }
 
-/* Marks a VM to be closed once no task or HTTP request uses it. */
 void vm_retire(struct vm *vm)
 {
     vm->retired = true;
@@ -263,8 +248,6 @@ void vm_retire(struct vm *vm)
     schedule_tasks(vm->scripts);
 }
 
-/* Closes the VMs that vm_retire() has marked and that are no longer in use. If `all` is true,
- * closes every VM, whether marked or not. */
 void vm_sweep(struct scripts *s, bool all)
 {
     s->sweep = false;
@@ -290,8 +273,7 @@ static void mask_secret(char *text, size_t len, struct span secret)
     }
 }
 
-/* Overwrites each occurrence of one of the plugin's secrets in `text` with asterisks. Longer
- * secrets are masked first, because one secret may contain another. */
+/* Longer secrets are masked first, because one secret may contain another. */
 void vm_redact(const struct vm *vm, char *text, size_t len)
 {
     /* A secret of fewer than `shortest` bytes is not masked, because it could match ordinary
@@ -312,7 +294,6 @@ void vm_redact(const struct vm *vm, char *text, size_t len)
     }
 }
 
-/* Pushes the function `name` of the script runtime (lua/node/script_runtime.lua). */
 void push_runtime(lua_State *L, const char *name)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, script_vm(L)->runtime);
@@ -320,7 +301,6 @@ void push_runtime(lua_State *L, const char *name)
     lua_remove(L, -2);
 }
 
-/* Returns the node's cluster, or raises an error if the node is still starting. */
 struct cluster *script_cluster(lua_State *L)
 {
     struct cluster *c = script_vm(L)->scripts->cluster;
@@ -330,28 +310,24 @@ struct cluster *script_cluster(lua_State *L)
     return c;
 }
 
-/* Sets a string field in the table on top of the stack. A NULL `value` is stored as "". */
 void script_set_string(lua_State *L, const char *key, const char *value)
 {
     lua_pushstring(L, value != NULL ? value : "");
     lua_setfield(L, -2, key);
 }
 
-/* Sets an integer field in the table on top of the stack. */
 void script_set_integer(lua_State *L, const char *key, uint64_t value)
 {
     lua_pushinteger(L, (lua_Integer)value);
     lua_setfield(L, -2, key);
 }
 
-/* Sets a boolean field in the table on top of the stack. */
 void script_set_bool(lua_State *L, const char *key, bool value)
 {
     lua_pushboolean(L, value);
     lua_setfield(L, -2, key);
 }
 
-/* Sets a field in the table on top of the stack to `value` as a string of 16 hex digits. */
 void script_set_hex(lua_State *L, const char *key, uint64_t value)
 {
     char text[17];

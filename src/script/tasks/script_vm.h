@@ -55,6 +55,7 @@ struct vm {
     bool exhausted; /* A task has reached the memory limit. */
 };
 
+/* Creates a sandboxed script VM and adds it to s->vms. Returns NULL and sets `e` on failure. */
 struct vm *vm_new(struct scripts *s, enum vm_kind kind, const char *name, struct error *e);
 void vm_retire(struct vm *vm); /* Closes the VM once nothing uses it. */
 /* Closes the retired VMs that are no longer in use, or every VM if `all` is true. No task may be
@@ -65,13 +66,16 @@ struct vm *script_vm(lua_State *L);
  * error in `e`. The call has no budget, so `f` must not run a script's code. */
 int vm_protected(struct vm *vm, lua_CFunction f, void *arg, struct error *e);
 /* Like vm_protected(), but for a function that may trigger a script's metamethods. Returns
- * ERR_LIMIT if the call exceeds `budget` instructions. No script may be running in the VM. */
+ * ERR_LIMIT if the call exceeds `budget` instructions or BUDGETED_CPU_MS of CPU time. No script may
+ * be running in the VM. */
 int vm_budgeted(struct vm *vm, lua_CFunction f, void *arg, uint64_t budget, struct error *e);
 /* Sets `e` to the error for a run that has exceeded its budget, and returns ERR_LIMIT. */
 int vm_budget_error(const struct vm *vm, struct error *e);
-/* Sets the VM's memory limit. It is normally the per-script limit, and is lower if the memory that
- * all scripts share is nearly used up. Call it before each time slice. */
+/* Sets the VM's memory limit. A plugin has a fixed limit. Any other VM gets the per-script limit,
+ * or less if the memory that all scripts share is nearly used up. Call it before each time
+ * slice. */
 void vm_update_memory_limit(struct vm *vm);
+/* Returns the number of bytes that all script VMs use, excluding those of plugins. */
 size_t vm_memory_total(const struct scripts *s);
 /* Overwrites each of the plugin's secrets that occurs in `text` with asterisks. Lua code must not
  * be able to read a secret, but the response of a remote host may contain one. */

@@ -25,10 +25,8 @@
 static const char *const state_names[] = { "ready",    "running", "calling",
                                            "sleeping", "blocked", "done" };
 
-/* Returns the name of a task state (a TASK_ constant). */
 const char *task_state_name(int state) { return state_names[state]; }
 
-/* Appends a task to the run queue. */
 static void make_ready(struct task *t)
 {
     struct scripts *s = t->vm->scripts;
@@ -49,9 +47,6 @@ static bool below_task_limit(const struct vm *vm)
                                  : vm->scripts->script_tasks < SCRIPT_TASKS_MAX;
 }
 
-/* Creates a task that has not started yet. In a plugin's VM, the task runs as the plugin and `user`
- * is ignored. Returns NULL if the node is stopping, there are too many tasks, or memory runs
- * out. */
 struct task *task_new(struct vm *vm, struct session *session, const char *name,
                       const struct policy_user *user)
 {
@@ -73,12 +68,10 @@ struct task *task_new(struct vm *vm, struct session *session, const char *name,
     t->ref = LUA_NOREF;
     LIST_PUSH(&s->tasks, t);
     vm->tasks++;
-    s->script_tasks += vm->kind != VM_PLUGIN; /* The tasks of plugins are not counted. */
+    s->script_tasks += vm->kind != VM_PLUGIN;
     return t;
 }
 
-/* Frees a task without calling done(), and cancels the operation that the task is waiting for. The
- * task must not be running. */
 void task_drop(struct task *t)
 {
     struct vm *vm = t->vm;
@@ -108,7 +101,7 @@ void task_drop(struct task *t)
         }
     }
     if (t->end_feeds != NULL) {
-        t->end_feeds(t); /* Closes the change feeds that the task has opened. */
+        t->end_feeds(t);
     }
     LIST_UNLINK(&s->tasks, t);
     if (t->timer != NULL) {
@@ -119,7 +112,6 @@ void task_drop(struct task *t)
     luaL_unref(vm->sandbox.L, LUA_REGISTRYINDEX, t->ref);
     ASSERT(vm->tasks > 0);
     vm->tasks--;
-    /* The tasks of plugins are not counted in `script_tasks`. */
     s->script_tasks -= vm->kind != VM_PLUGIN;
     /* Close the VM later, because the caller may still be using its Lua state. */
     if (vm->retired && vm->tasks == 0) {
@@ -129,10 +121,8 @@ void task_drop(struct task *t)
     mem_free(t);
 }
 
-/* Schedules a new task for its first run. */
 void task_start(struct task *t) { make_ready(t); }
 
-/* Makes a waiting task ready to run. A task in any other state is unaffected. */
 void task_wake(struct task *t)
 {
     if (t->state == TASK_CALLING || t->state == TASK_SLEEPING || t->state == TASK_BLOCKED) {
@@ -170,7 +160,7 @@ static void finish_task(struct task *t, int status, const struct error *e, struc
     if (status != 0 && e != NULL && e->code != 0 && t->session == NULL) {
         note_error(t->vm, e);
     }
-    if (t->node_request != NULL) { /* The task ran a node command, so send the response. */
+    if (t->node_request != NULL) {
         struct span json = span_make("", 0);
         struct error exit_error;
         if (status != 0 && e == NULL) { /* exit(n) provides a status but no error, so create one. */
@@ -203,7 +193,6 @@ static void report_exit(struct task *t)
     }
 }
 
-/* Ends a task with an error and no traceback. */
 static void finish_error(struct task *t, struct error *e)
 {
     finish_task(t, /*status=*/1, e, /*traceback=*/span_make("", 0));
@@ -243,7 +232,6 @@ static void hint_at_command(const struct scripts *s, const char *raised, struct 
     static const char prefix[] = "attempt to call a nil value (global '";
     char command_name[64] = "", lua_name[64] = "";
     const char *at = strstr(raised, prefix);
-    /* Read the identifier that follows the prefix. */
     if (at == NULL || sscanf(at + sizeof prefix - 1, "%63[A-Za-z0-9_]", command_name) != 1) {
         return;
     }
@@ -390,8 +378,6 @@ static void finish_raised(struct task *t)
     lua_pop(L, 1);
 }
 
-/* Ends a task that could not be set up. The scheduler reports `status` and the error `e` on its
- * next pass. */
 void task_fail(struct task *t, int status, const struct error *e)
 {
     t->failed_early = true;
@@ -400,8 +386,6 @@ void task_fail(struct task *t, int status, const struct error *e)
     make_ready(t);
 }
 
-/* Marks a task as killed. The scheduler ends the task on its next pass and reports ERR_CANCELED
- * with the message `why`. A task that is waiting is put into the run queue for that purpose. */
 void task_kill(struct task *t, const char *why)
 {
     (void)snprintf(t->kill_reason, sizeof t->kill_reason, "%s", why);
@@ -423,7 +407,7 @@ static void finish_slice(struct task *t, int rc, int results)
     t->used += sb->spent;
     if (rc == LUA_OK) {
         finish_task(t, 0, NULL, span_make("", 0));
-    } else if (rc == LUA_YIELD && t->exited) { /* The script called exit(). */
+    } else if (rc == LUA_YIELD && t->exited) {
         report_exit(t);
         finish_task(t, t->exit_status, NULL, span_make("", 0));
     } else if (sb->over) { /* The instruction budget is used up. */
@@ -521,7 +505,6 @@ static void unthrottle_tasks(void *arg)
     }
 }
 
-/* Creates the timer that resumes throttled tasks. */
 struct env_timer *task_unthrottle_timer(struct scripts *s)
 {
     return s->env->ops->timer_new(s->env, unthrottle_tasks, s);
@@ -538,7 +521,7 @@ static void run_slice(struct task *t)
         finish_task(t, t->exit_status, &e, span_make("", 0));
         return;
     }
-    if (t->ending) { /* The task was killed. */
+    if (t->ending) {
         (void)error_set(&e, ERR_CANCELED, "%s", t->kill_reason);
         finish_error(t, &e);
         return;
@@ -560,8 +543,6 @@ static void run_slice(struct task *t)
     finish_slice(t, rc, results);
 }
 
-/* Runs the first time slice of `t` immediately. If another task is running, or if the plugin of `t`
- * has used up its CPU allowance, `t` is queued instead. */
 void task_start_now(struct task *t)
 {
     if (t->vm->scripts->running != NULL || must_wait(t)) {
@@ -571,7 +552,6 @@ void task_start_now(struct task *t)
     }
 }
 
-/* If no task is left, calls the callback that was passed to scripts_halt(). */
 static void halted_if_done(struct scripts *s)
 {
     void (*cb)(void *arg) = s->halted;
@@ -581,7 +561,6 @@ static void halted_if_done(struct scripts *s)
     }
 }
 
-/* Kills all tasks. The callback of scripts_halt() runs once none is left. */
 void tasks_kill_all(struct scripts *s)
 {
     for (struct task *t = s->tasks; t != NULL; t = t->next) {
@@ -640,7 +619,6 @@ static void run_ready_tasks(void *arg)
     for (; ready > 0 && s->run_queue.first != NULL; ready--) {
         struct task *t = s->run_queue.first;
         QUEUE_POP(&s->run_queue, queue_next);
-        /* Set the task aside if its plugin has used up its CPU allowance. */
         if (must_wait(t)) {
             throttle(t);
             continue;
@@ -652,7 +630,7 @@ static void run_ready_tasks(void *arg)
             break;
         }
     }
-    if (s->sweep) { /* A VM that is no longer needed may be ready to be closed. */
+    if (s->sweep) {
         vm_sweep(s, false);
     }
     s->computing = s->run_queue.first != NULL;
@@ -660,16 +638,14 @@ static void run_ready_tasks(void *arg)
         s->activity = node_activity(s);
         schedule_next_turn(s);
     }
-    halted_if_done(s); /* Completes a pending scripts_halt() if no task is left. */
+    halted_if_done(s);
 }
 
-/* Creates the timer that runs the tasks that are ready. */
 struct env_timer *task_scheduler_timer(struct scripts *s)
 {
     return s->env->ops->timer_new(s->env, run_ready_tasks, s);
 }
 
-/* Returns the running task. Raises an error if `L` is not that task's own coroutine. */
 struct task *task_current(lua_State *L)
 {
     struct task *t = script_vm(L)->scripts->running;
@@ -707,10 +683,6 @@ static int build_call(lua_State *L)
     return 0;
 }
 
-/* Starts a task that calls runtime[name](fn, text, ctx), where `runtime` is the table of the script
- * runtime's functions. `fn` is given as a Lua registry reference to a function, and `ctx` describes
- * `user`. The task runs as `user`, and its output goes to the callbacks in `on`. Returns NULL if no
- * task can be created. */
 struct task *task_call(struct vm *vm, const char *task_name, const char *name, int fn,
                        struct span text, const struct policy_user *user,
                        const struct task_events *on, void *arg)
@@ -733,7 +705,6 @@ struct task *task_call(struct vm *vm, const char *task_name, const char *name, i
 
 /* ---- Users ----------------------------------------------------------------------------------- */
 
-/* Makes a deep copy of a user's name and roles, which the caller frees with user_copy_free(). */
 void user_copy_init(struct user_copy *copy, const struct policy_user *user)
 {
     size_t n = 0;
@@ -751,7 +722,6 @@ void user_copy_init(struct user_copy *copy, const struct policy_user *user)
     copy->user.roles = (const char *const *)copy->roles;
 }
 
-/* Frees the name and the roles that user_copy_init() copied. */
 void user_copy_free(struct user_copy *copy)
 {
     for (char **role = copy->roles; *role != NULL; role++) {
@@ -761,8 +731,6 @@ void user_copy_free(struct user_copy *copy)
     mem_free(copy->name);
 }
 
-/* Pushes the `ctx` table of a node command, which describes the calling user: { user = { name,
- * access, staff_role, roles } }. */
 void push_context(lua_State *L, const struct policy_user *user)
 {
     lua_newtable(L);

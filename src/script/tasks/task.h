@@ -66,24 +66,33 @@ struct task {
     const struct call *node_call;
 };
 
-/* Creates a task. Returns NULL if there are too many tasks, the node is stopping or memory runs
+/* Creates a task that has not started yet. In a plugin's VM, the task runs as the plugin and `user`
+ * is ignored. Returns NULL if the node is stopping, there are too many tasks, or memory runs
  * out. */
 struct task *task_new(struct vm *vm, struct session *session, const char *name,
                       const struct policy_user *user);
 void task_start(struct task *t); /* t->co must hold the function and its t->args arguments. */
 /* Like task_start(), but runs the first time slice immediately if possible. The task's done()
- * callback may therefore be called before this function returns. */
+ * callback may therefore be called before this function returns. `t` is queued instead if another
+ * task is running or its plugin has used up its CPU allowance. */
 void task_start_now(struct task *t);
 void task_wake(struct task *t); /* Makes a CALLING, SLEEPING or BLOCKED task READY. */
 /* Ends a task that could not be set up, and reports `status` and the error `e` as its result. Call
- * it instead of task_start(). */
+ * it instead of task_start(). The scheduler reports them on its next pass. */
 void task_fail(struct task *t, int status, const struct error *e);
+/* Marks a task as killed. The scheduler ends the task on its next pass and reports ERR_CANCELED
+ * with the message `why`. A task that is waiting is put into the run queue for that purpose. */
 void task_kill(struct task *t, const char *why);
-void task_drop(struct task *t); /* Frees the task without calling done(). */
-/* Returns the task whose Lua code called the current C function. MAY_RAISE */
+/* Frees a task without calling done(), and cancels the operation that the task is waiting for. The
+ * task must not be running. */
+void task_drop(struct task *t);
+/* Returns the task whose Lua code called the current C function. Raises an error if `L` is not that
+ * task's own coroutine. MAY_RAISE */
 struct task *task_current(lua_State *L);
 const char *task_state_name(int state);
+/* Creates the timer that runs the tasks that are ready. */
 struct env_timer *task_scheduler_timer(struct scripts *s);
+/* Creates the timer that resumes throttled tasks. */
 struct env_timer *task_unthrottle_timer(struct scripts *s);
 /* Kills all tasks, and calls s->halted once they have ended. */
 void tasks_kill_all(struct scripts *s);
@@ -103,6 +112,7 @@ struct user_copy {
     char *name, **roles;
 };
 
+/* Makes a deep copy of a user's name and roles, which the caller frees with user_copy_free(). */
 void user_copy_init(struct user_copy *kept, const struct policy_user *user);
 void user_copy_free(struct user_copy *kept);
 /* [-0, +1] Pushes a command's `ctx` table: { user = { name, access, staff_role, roles } }.
