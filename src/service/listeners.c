@@ -33,46 +33,37 @@ void service_listen(struct service *s, const struct service_events *on, void *ar
     all->count++;
 }
 
-/* Notifies the service's listeners of this node's role, the leader and the term. */
 void notify_role(struct service *s, int role, const char *leader, uint64_t term)
 {
     /* The first `role` names the callback, and the second is its argument. */
     NOTIFY(s, role, role, leader, term);
 }
 
-/* Notifies the service's listeners that a log entry has been committed. */
 void notify_committed(struct service *s, uint64_t index, uint64_t term, struct span entry,
                       bool mine)
 {
     NOTIFY(s, committed, index, term, entry, mine);
 }
 
-/* Notifies the service's listeners that the store was restored from a snapshot. */
 void notify_restored(struct service *s, struct store *store) { NOTIFY(s, restored, store); }
 
-/* Notifies the service's listeners of a membership change. */
 void notify_member(struct service *s, const struct cluster_member_change *m)
 {
     NOTIFY(s, member, m);
 }
 
-/* Notifies the service's listeners that a policy version has become active. */
 void notify_policy(struct service *s, uint32_t version) { NOTIFY(s, policy, version); }
 
-/* Notifies the service's listeners of a fatal error. */
 void notify_fatal(struct service *s, const struct error *e, bool stop_process)
 {
     NOTIFY(s, fatal, e, stop_process);
 }
 
-/* Notifies the listeners that a request has finished. `code` is its result code and `took_ns` is
- * its duration. */
 void notify_answered(struct service *s, const char *command, int code, uint64_t took_ns)
 {
     NOTIFY(s, answered, command, code, took_ns);
 }
 
-/* Reports to the service's listeners how long an entry took to commit. */
 void notify_entry_committed(struct service *s, uint64_t took_ns)
 {
     NOTIFY(s, entry_committed, took_ns);

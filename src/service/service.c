@@ -61,7 +61,6 @@ static void respond_to_transaction(struct pending *p, const struct answer *a)
 
 static const struct pending_origin from_exec = { .respond = respond_to_transaction };
 
-/* Sets the error for a request that is rejected because the node is stopping. */
 static void error_closing(struct error *e)
 {
     (void)error_set(e, ERR_NOTREADY, "this node is stopping; nothing was done");
@@ -130,7 +129,6 @@ static int accept_request(struct pending *p, struct error *e)
     if (def->kind == COMMAND_NODE) {
         return node_command_run(p, e);
     }
-    /* Check that this node can accept the request in its current state. */
     int rc = check_role(p->service, /*local_read=*/def->read == READ_LOCAL, e);
     if (rc == 0) {
         p->is_read = def->read != READ_NONE;
@@ -183,7 +181,6 @@ static void submit(struct service *s, struct request *r, bool transaction)
     }
 }
 
-/* Reports a client's request to any observers and submits it for execution. */
 void service_submit(struct service *s, struct request *r)
 {
     service_report_request(s, r);
@@ -192,8 +189,6 @@ void service_submit(struct service *s, struct request *r)
 
 void service_submit_transaction(struct service *s, struct request *r) { submit(s, r, true); }
 
-/* Cancels a request, so that its callback is never called. A write that is already in the Raft log
- * still takes effect. */
 void service_cancel(struct service *s, struct request *r)
 {
     struct pending *p = r->impl;
@@ -236,8 +231,6 @@ static bool create_submodules(struct service *s, const struct service_options *o
            s->commands != NULL;
 }
 
-/* Creates the service, and attaches it to o->cluster if that is set. Returns ERR_NOMEM on
- * failure. */
 int service_new(const struct service_options *o, struct service **out, struct error *e)
 {
     struct service *s = mem_zalloc(sizeof *s);
@@ -261,7 +254,6 @@ int service_new(const struct service_options *o, struct service **out, struct er
     return 0;
 }
 
-/* Connects the service to its cluster, and schedules loading the stored policy. */
 void service_attach(struct service *s, struct cluster *c)
 {
     struct cluster_status st;
@@ -275,7 +267,6 @@ void service_attach(struct service *s, struct cluster *c)
     service_wake(s);
 }
 
-/* Disconnects the service from its cluster, which has closed, and stops the service's timers. */
 void service_detach(struct service *s)
 {
     s->cluster = NULL;
@@ -321,7 +312,6 @@ static void fail_all_at_shutdown(struct service *s)
     buf_free(&all);
 }
 
-/* Fails all pending requests and frees the service. `s` may be NULL or only partly constructed. */
 void service_free(struct service *s)
 {
     if (s == NULL) {
@@ -363,7 +353,6 @@ static uint64_t count_activity(struct service *s)
     return s->counters.requests + (s->cluster != NULL ? store_index(cluster_store(s->cluster)) : 0);
 }
 
-/* Fills in the callbacks through which scripts submit requests to the service. */
 void service_sink(struct service *s, struct request_sink *out)
 {
     *out = (struct request_sink){ .service = s,
@@ -378,14 +367,12 @@ void service_sink(struct service *s, struct request_sink *out)
                                   .activity = count_activity };
 }
 
-/* Copies the service's counters to `out`, including the current number of pending requests. */
 void service_counters(const struct service *s, struct service_counters *out)
 {
     *out = s->counters;
     out->queue = pending_count(s);
 }
 
-/* Returns 0 if this node's state can be considered up to date, and otherwise an error. */
 int service_check_current(struct service *s, struct error *e)
 {
     if (is_outside_cluster(s)) {
@@ -397,11 +384,8 @@ int service_check_current(struct service *s, struct error *e)
 
 uint64_t service_admin_index(const struct service *s) { return s->admin_index; }
 
-/* Returns the service's cluster, or NULL while the node is starting. */
 struct cluster *service_cluster(struct service *s) { return s->cluster; }
 
-/* Returns the service's policy engine. */
 struct policy *service_policy(struct service *s) { return s->policy; }
 
-/* Returns the service's registry of commands. */
 struct registry *service_registry(struct service *s) { return s->registry; }

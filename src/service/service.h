@@ -48,11 +48,13 @@ struct service_options {
 
 /* Creates the service. Call this before creating the cluster, because the cluster sends its events
  * to the service. Free the service only after the network listener, the cluster and the scripts, so
- * that none of them can still call it. */
+ * that none of them can still call it. It attaches the service to o->cluster if that is set.
+ * Returns ERR_NOMEM on failure. */
 int service_new(const struct service_options *o, struct service **out, struct error *e);
 /* Stops the service's timers after the cluster has closed. Background jobs may still complete. */
 void service_detach(struct service *s);
-/* Frees the service. Pending requests fail with UNKNOWN or NOTREADY. */
+/* Frees the service. Pending requests fail with UNKNOWN or NOTREADY. `s` may be NULL or only partly
+ * constructed. */
 void service_free(struct service *s);
 /* Connects the service to its cluster and schedules loading the stored policy. Call it before the
  * event loop runs. */
@@ -88,6 +90,7 @@ void service_listen(struct service *s, const struct service_events *on, void *ar
 /* Fills `out` with the callbacks through which scripts submit requests and subscribe to changes. */
 void service_sink(struct service *s, struct request_sink *out);
 
+/* Reports a client's request to any observers and submits it for execution. */
 void service_submit(struct service *s, struct request *r);
 /* Reports a request to the subscribers of FEED_REQUESTS. service_submit() does this itself. */
 void service_report_request(struct service *s, const struct request *r);
@@ -97,7 +100,8 @@ void service_submit_transaction(struct service *s, struct request *r);
  * takes effect. */
 void service_cancel(struct service *s, struct request *r);
 /* Completes the request `r` for a command that ran as a script on this node (see service_node_cb),
- * and sends the script's result to the client. */
+ * and sends the script's result to the client. `r` is the copy of the request that the script
+ * received. */
 void service_answer(struct service *s, struct request *r, int code, const struct error *e,
                     struct span json);
 
@@ -106,8 +110,12 @@ void service_answer(struct service *s, struct request *r, int code, const struct
  * because a snapshot replaced the state or memory ran out. The watcher must read `seats` again. */
 struct watch;
 typedef void (*watch_cb)(void *arg, struct span event, uint64_t index, struct span json);
+/* Subscribes `cb` to an event's changes until service_unwatch() is called. Returns NULL on
+ * failure. */
 struct watch *service_watch(struct service *s, struct span event /* empty for all events */,
                             watch_cb cb, void *arg);
+/* Ends a subscription. It may be called from a watch callback, in which case the watch is freed
+ * later. */
 void service_unwatch(struct watch *w);
 
 struct service_counters {
@@ -130,6 +138,7 @@ uint64_t service_admin_index(const struct service *s);
  * `index`. The deletion runs in the background, so call this function again until it returns true.
  * The caller must then sync the data directory. */
 bool service_purge(struct service *s, uint64_t index);
+/* Returns the service's cluster, or NULL while the node is starting. */
 struct cluster *service_cluster(struct service *s);
 struct registry *service_registry(struct service *s);
 struct policy *service_policy(struct service *s);

@@ -101,6 +101,7 @@ void notify_restored(struct service *s, struct store *store);
 void notify_member(struct service *s, const struct cluster_member_change *m);
 void notify_policy(struct service *s, uint32_t version);
 void notify_fatal(struct service *s, const struct error *e, bool stop_process);
+/* `code` is the request's result code and `took_ns` is its duration. */
 void notify_answered(struct service *s, const char *command, int code, uint64_t took_ns);
 void notify_entry_committed(struct service *s, uint64_t took_ns);
 

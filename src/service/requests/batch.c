@@ -60,11 +60,8 @@ struct batches {
     struct buf entry;                /* The log entry being filled. */
 };
 
-/* Creates the state for batching writes. Returns NULL if memory runs out. */
 struct batches *batches_new(void) { return mem_zalloc(sizeof(struct batches)); }
 
-/* Frees the state for batching writes, including responses that are still waiting for their log
- * entry to commit. `b` may be NULL. */
 void batches_free(struct batches *b)
 {
     if (b != NULL) {
@@ -335,9 +332,6 @@ static bool should_wait_for_more(const struct service *s)
     return p == NULL;
 }
 
-/* Builds log entries from the leader's queued requests and from background work that is due. Stops
- * when no work is left or no batch can run. Postpones the work to a later event loop iteration if
- * waiting for more requests is worthwhile, or if this iteration has used up its time. */
 void batch_run(struct service *s)
 {
     move_reads(s); /* Reads at the front of the queue need no batch, so move them to s->reads. */
@@ -359,8 +353,6 @@ void batch_run(struct service *s)
 
 /* ---- Outcomes ------------------------------------------------------------------ */
 
-/* Releases the responses that were waiting for the log entry at `index`, which has just committed,
- * and records how long the commit took. */
 void batch_committed(struct service *s, uint64_t index)
 {
     /* Find this log entry's responses in `flight`, the list of responses that must still wait. */
@@ -420,8 +412,6 @@ static void retry_or_fail_group(struct response_group *g)
     }
 }
 
-/* Retries or fails the requests of the log entries that were undone when this node lost leadership.
- * `first` is the index of the oldest such entry. */
 void batch_undone(struct service *s, uint64_t first)
 {
     struct response_groups old = s->batches->flight;

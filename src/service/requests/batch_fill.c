@@ -13,7 +13,6 @@
 /* Upper bound on the bytes that encoding a transaction adds to the size of its fields. */
 #define TX_OVERHEAD_BYTES 1024
 
-/* Replaces a policy response with an error. */
 static void set_rejection(struct policy_response *response, int code, const char *message,
                           const char *hint)
 {
@@ -281,12 +280,9 @@ static void look_ahead(struct service *s)
     policy_look_ahead(s->policy, cluster_store(s->cluster), calls, count);
 }
 
-/* Runs queued writes and adds them to the batch, until the queue is empty or the batch is full.
- * Moves queued reads to s->reads. */
 void batch_fill(struct service *s, struct batch *b)
 {
     for (size_t taken = 0; s->queue.first != NULL && !is_full(s, b); taken++) {
-        /* Prefetch the data for the next few requests. */
         if (taken % POLICY_LOOK_AHEAD == 0) {
             look_ahead(s);
         }
@@ -298,7 +294,6 @@ void batch_fill(struct service *s, struct batch *b)
             pending_push(&s->reads, p);
         } else {
             pending_set_state(p, PENDING_FLIGHT);
-            /* For profiling, record how long the request has waited in the queue. */
             if (stages_measured && p->begun_ns != 0) {
                 stage_waited(WAIT_TURN, s->env->ops->mono_ns(s->env) - p->begun_ns, 1);
             }

@@ -118,7 +118,6 @@ static void on_fatal(void *arg, const struct error *e, bool stop_process)
     notify_fatal(s, e, stop_process);
 }
 
-/* Fills in the callbacks through which the cluster notifies the service. */
 void service_cluster_events(struct cluster_events *on)
 {
     *on = (struct cluster_events){

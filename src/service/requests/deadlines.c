@@ -106,10 +106,9 @@ static void fail_overdue(const struct sweep *w, struct pending *p)
     }
 }
 
-/* Sends an error to every overdue request. It collects the overdue requests first, because a
- * response callback may free another request and so change the list of all requests. The collected
- * pointers stay valid: a callback can free only a request that runs as a script on this node, and
- * such a request is never overdue. */
+/* It collects the overdue requests first, because a response callback may free another request and
+ * so change the list of all requests. The collected pointers stay valid: a callback can free only a
+ * request that runs as a script on this node, and such a request is never overdue. */
 void deadlines_check(struct service *s)
 {
     struct sweep w = { .now = service_now(s) };
@@ -131,8 +130,6 @@ void deadlines_check(struct service *s)
 
 /* ---- Explaining why there is no leader ------------------------------------------------------- */
 
-/* Returns true if this node is not a working member of a cluster. In that case, there is no point
- * in waiting for a leader. */
 bool is_outside_cluster(const struct service *s)
 {
     return s->cluster == NULL || s->role == ROLE_FOUNDING || s->role == ROLE_QUARANTINED ||
@@ -179,7 +176,6 @@ static void hint_unreachable(const struct cluster_status *st, struct error *e)
     }
 }
 
-/* Sets `e` to the reason why this node cannot serve requests now, with a hint on what to do. */
 void error_no_leader(struct service *s, struct error *e)
 {
     struct cluster_status st;

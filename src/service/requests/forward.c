@@ -56,7 +56,6 @@ struct forwarding {
     uint64_t frame; /* Sequence number of the frame in `out`. */
 };
 
-/* Creates the state for forwarding requests to the leader. Returns NULL if memory runs out. */
 struct forwarding *forwarding_new(struct env *env)
 {
     struct forwarding *f = mem_zalloc(sizeof *f);
@@ -67,7 +66,6 @@ struct forwarding *forwarding_new(struct env *env)
     return f;
 }
 
-/* Frees the state for forwarding requests to the leader. `f` may be NULL. */
 void forwarding_free(struct forwarding *f)
 {
     if (f != NULL) {
@@ -115,7 +113,6 @@ static bool acquire_slot(struct forwarding *f, struct pending *p)
     return true;
 }
 
-/* Removes a request from the table of forwarded requests. */
 static void release_slot(struct pending *p)
 {
     struct forwarding *f = p->service->forwarding;
@@ -228,8 +225,6 @@ static void fail_unsent(struct pending *p, const struct error *e)
     pending_free(p);
 }
 
-/* Adds a request to the next frame for the leader, and keeps the request until the leader responds.
- * If the request cannot be forwarded, the request is rejected and freed. */
 void forward_send(struct pending *p)
 {
     struct service *s = p->service;
@@ -257,8 +252,6 @@ void forward_send(struct pending *p)
     put_request(s->forwarding, p);
 }
 
-/* Sends the frame of buffered requests to the leader. If sending fails, the requests are marked to
- * be sent again. */
 void forward_flush(struct service *s)
 {
     struct forwarding *f = s->forwarding;
@@ -268,7 +261,6 @@ void forward_flush(struct service *s)
     bool sent = !f->out.failed && s->leader[0] != 0 && cluster_send(s->cluster, s->leader, &f->out);
     buf_clear(&f->out);
     f->out.failed = false;
-    /* If the frame could not be sent, mark each request in it as unsent. */
     for (uint32_t i = 0; !sent && i < f->slots_count; i++) {
         if (f->slots[i] != NULL && f->slots[i]->frame == f->frame) {
             f->slots[i]->sent = false;
@@ -283,8 +275,6 @@ static void mark_if_sent(struct pending *p)
     p->may_be_in_log = p->may_be_in_log || (p->sent && !p->is_read);
 }
 
-/* Moves all requests that were forwarded to the leader back to s->queue, after the leader has
- * changed. */
 void forward_requeue_all(struct service *s)
 {
     struct forwarding *f = s->forwarding;
@@ -305,8 +295,6 @@ void forward_requeue_all(struct service *s)
     buf_clear(&f->out);
 }
 
-/* Sends forwarded requests to the leader again if they could not be sent or their response is
- * overdue. It also frees the requests that have already failed or were cancelled. */
 void forward_resend(struct service *s, uint64_t now)
 {
     struct forwarding *f = s->forwarding;
@@ -445,8 +433,6 @@ static void handle_response(struct service *s, const struct leader_response *a)
     pending_free(p);
 }
 
-/* Processes a frame with the leader's responses to forwarded requests. Returns false if the frame
- * is malformed. */
 bool forward_receive_responses(struct service *s, const uint8_t *data, size_t len)
 {
     struct reader r;

@@ -38,7 +38,6 @@ static void send_responses(struct service *s, struct forwarding_peer *to)
     to->responses.failed = false;
 }
 
-/* Sends the buffered responses to each node that has forwarded requests. */
 void forwarded_flush(struct service *s)
 {
     for (struct forwarding_peer *n = s->forwarding_peers; n != NULL; n = n->next) {
@@ -46,7 +45,6 @@ void forwarded_flush(struct service *s)
     }
 }
 
-/* Frees the response buffers for all peers that have forwarded requests to this node. */
 void forwarded_free(struct service *s)
 {
     while (s->forwarding_peers != NULL) {
@@ -100,7 +98,6 @@ static struct buf *begin_with_facts(struct pending *p, const struct answer *a)
     /* The record with the response's metadata (`facts`) has OUTCOME_OK even for a failure. */
     buf_put_u8(b, OUTCOME_OK);
     buf_put_span(b, buf_span(facts));
-    /* Write the request's number. The caller appends the result or the error after it. */
     buf_put_varint(b, p->number);
     return b;
 }
@@ -275,9 +272,8 @@ static void accept_request(struct service *s, struct forwarding_peer *from,
     pending_route(p);
 }
 
-/* Queues the requests in a frame from the node at `address`. Returns false if the frame is
- * malformed. The first pass over the frame validates it and counts the arguments and roles. The
- * second pass fills arrays of those sizes. */
+/* The first pass over the frame validates it and counts the arguments and roles. The second pass
+ * fills arrays of those sizes. */
 bool forwarded_receive(struct service *s, const char *address, const uint8_t *data, size_t len)
 {
     struct reader r;

@@ -78,8 +78,6 @@ static struct node_run *node_run_new(const struct request *r)
     return run;
 }
 
-/* Passes a request to the Lua script that runs its command on this node. The script responds with
- * service_answer(). */
 int node_command_run(struct pending *p, struct error *e)
 {
     const struct node_commands *c = p->service->commands;
@@ -113,7 +111,6 @@ void node_command_cancel(struct pending *p)
     }
 }
 
-/* Frees the state of a running node command at shutdown, without a response. */
 void node_command_drop(struct pending *p)
 {
     if (p->run != NULL) {
@@ -122,8 +119,6 @@ void node_command_drop(struct pending *p)
     }
 }
 
-/* Sends the result of a node command to the client, and frees the command's state. `r` is the copy
- * of the request that the script received. */
 void service_answer(struct service *s, struct request *r, int code, const struct error *e,
                     struct span json)
 {
@@ -163,9 +158,6 @@ static struct request *streaming_client(struct request *r)
     return to != NULL && to->output != NULL ? to : NULL;
 }
 
-/* Sends the intermediate output of a command that runs as a script to the command's client. Returns
- * false if the command should wait because the client is not keeping up. If text.data is NULL,
- * nothing is sent, and the call only checks whether the command should wait. */
 bool node_command_output(struct service *s, struct request *r, const char *kind, struct span text)
 {
     struct request *client = streaming_client(r);
@@ -179,7 +171,6 @@ bool node_command_output(struct service *s, struct request *r, const char *kind,
     return client == NULL || client->room == NULL || client->room(client);
 }
 
-/* Returns true if a client is receiving the streamed output of this request. */
 bool node_command_has_reader(struct service *s, struct request *r)
 {
     (void)s;

@@ -68,8 +68,6 @@ static void put_index(struct buf *facts, struct span json)
     }
 }
 
-/* Appends to `facts` the metadata of a successful response, which is recovered from the response's
- * JSON. A leader older than version 0.3.0 sends no separate metadata. */
 void old_leader_result(struct buf *facts, struct span json)
 {
     char next[NEXT_BYTES_MAX];
@@ -83,8 +81,8 @@ void old_leader_result(struct buf *facts, struct span json)
     put_index(facts, json);
 }
 
-/* Appends to `facts` the metadata of an error. A leader older than version 0.3.0 sends errors only
- * as text, so the metadata is recovered from that text. */
+/* A leader older than version 0.3.0 sends errors only as text, so the metadata is recovered from
+ * that text. */
 void old_leader_error(struct buf *facts, int code, struct span message, struct span hint,
                       struct span fields)
 {

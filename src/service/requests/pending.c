@@ -62,7 +62,6 @@ static const unsigned transitions[PENDING_STATES] = {
     [PENDING_NODE] = TO(PENDING_FREE),
 };
 
-/* Changes the state of a pending request, and asserts that the transition is allowed. */
 void pending_set_state(struct pending *p, enum pending_state to)
 {
     ASSERT((transitions[p->state] & TO(to)) != 0);
@@ -71,7 +70,6 @@ void pending_set_state(struct pending *p, enum pending_state to)
 
 /* ---- The pool ------------------------------------------------------------------- */
 
-/* Creates an empty pool with a random prefix for request IDs. Returns NULL if memory runs out. */
 struct pending_pool *pending_pool_new(struct env *env)
 {
     struct pending_pool *pool = mem_zalloc(sizeof *pool);
@@ -81,7 +79,6 @@ struct pending_pool *pending_pool_new(struct env *env)
     return pool;
 }
 
-/* Frees the pool and all pending requests that were allocated from it. `pool` may be NULL. */
 void pending_pool_free(struct pending_pool *pool)
 {
     if (pool == NULL) {
@@ -98,7 +95,6 @@ void pending_pool_free(struct pending_pool *pool)
     mem_free(pool);
 }
 
-/* Returns the number of requests that the service has not finished. */
 size_t pending_count(const struct service *s) { return s->pool->count; }
 
 struct pending *pending_newest(const struct service *s) { return s->pool->all.last; }
@@ -119,7 +115,6 @@ static bool add_block(struct pending_pool *pool)
     return true;
 }
 
-/* Returns a new pending request from the pool, or NULL if memory runs out. */
 struct pending *pending_new(struct service *s, const struct pending_origin *origin)
 {
     struct pending_pool *pool = s->pool;
@@ -137,7 +132,6 @@ struct pending *pending_new(struct service *s, const struct pending_origin *orig
     return p;
 }
 
-/* Returns `p` to the pool, after clearing the link to it in the client's request. */
 void pending_free(struct pending *p)
 {
     struct pending_pool *pool = p->service->pool;
@@ -160,10 +154,8 @@ void pending_free(struct pending *p)
 
 /* ---- Lists ----------------------------------------------------------------------- */
 
-/* Appends a pending request to a list. */
 void pending_push(struct pending_list *l, struct pending *p) { QUEUE_PUSH(l, p, next); }
 
-/* Inserts a pending request at the front of a list. */
 void pending_push_front(struct pending_list *l, struct pending *p)
 {
     p->next = l->first;
@@ -173,7 +165,6 @@ void pending_push_front(struct pending_list *l, struct pending *p)
     }
 }
 
-/* Removes and returns the first request of a list, or returns NULL if the list is empty. */
 struct pending *pending_pop(struct pending_list *l)
 {
     struct pending *p = l->first;
@@ -184,7 +175,6 @@ struct pending *pending_pop(struct pending_list *l)
     return p;
 }
 
-/* Starts the timer that checks deadlines and resends forwarded requests, unless it is running. */
 void service_start_tick(struct service *s)
 {
     if (!s->ticking) {
@@ -193,11 +183,6 @@ void service_start_tick(struct service *s)
     }
 }
 
-/* Returns false if the request came directly from a local client. Otherwise rejects the request,
- * frees it and returns true. Call this function when this node is not the leader.
- *
- * If another node forwarded the request, that node retries it. If the request is part of a
- * transaction, the transaction is marked as interrupted. */
 bool pending_reject_if_forwarded(struct pending *p)
 {
     if (p->origin->reject_as_not_leader == NULL) {
@@ -211,9 +196,6 @@ bool pending_reject_if_forwarded(struct pending *p)
     return true;
 }
 
-/* Adds a request to the queue of reads or of writes. The exception is a request that another node
- * forwarded here although this node is not the leader. Such a request is rejected, so that its
- * sender retries. */
 void pending_route(struct pending *p)
 {
     struct service *s = p->service;
@@ -244,8 +226,6 @@ static int check_access(const struct pending *p, const struct command_def *def, 
     return user_check_command(user, def, e);
 }
 
-/* Parses a request's arguments into p->call and checks the user's access. A successful result is
- * cached until the command registry changes. */
 int pending_parse(struct pending *p, struct error *e)
 {
     const struct registry *r = p->service->registry;
@@ -265,8 +245,6 @@ int pending_parse(struct pending *p, struct error *e)
     return rc;
 }
 
-/* Returns the definition of the command that a request names, even if its arguments are invalid.
- * Returns NULL with `e` set if the command is unknown or the user may not run it. */
 const struct command_def *pending_find_command(struct pending *p, struct error *e)
 {
     if (pending_parse(p, e) == 0) {
@@ -280,8 +258,6 @@ const struct command_def *pending_find_command(struct pending *p, struct error *
 
 /* ---- Responses -------------------------------------------------------------------- */
 
-/* Delivers a response to the request's sender and updates the statistics. Does nothing if the
- * request already has a response. */
 void pending_respond(struct pending *p, const struct answer *a)
 {
     struct service *s = p->service;
@@ -308,13 +284,11 @@ void pending_respond(struct pending *p, const struct answer *a)
     p->origin->respond(p, a);
 }
 
-/* Responds to a pending request with an error. */
 void pending_reject(struct pending *p, const struct error *e)
 {
     pending_respond(p, &(struct answer){ .code = e->code, .error = e });
 }
 
-/* Responds with ERR_UNKNOWN, which means that the request may or may not have taken effect. */
 void pending_respond_unknown(struct pending *p, const char *why)
 {
     struct error e;
@@ -325,8 +299,6 @@ void pending_respond_unknown(struct pending *p, const char *why)
     pending_reject(p, &e);
 }
 
-/* Gives the request the ID "PREFIX.COUNTER" in base 32, unless it already has an ID. The prefix is
- * chosen at random when the node starts. */
 void pending_make_id(struct pending *p)
 {
     static const char digits[] = "0123456789abcdefghjkmnpqrstvwxyz";
@@ -350,8 +322,6 @@ void pending_make_id(struct pending *p)
 
 /* ---- Copied arguments ----------------------------------------------------------------- */
 
-/* Creates a reference-counted copy of a request's encoded arguments, with space for the given
- * numbers of argument spans and user roles. Returns NULL if memory runs out. */
 struct shared_args *shared_args_new(const uint8_t *data, size_t len, size_t spans, size_t roles)
 {
     struct shared_args *args = mem_zalloc(sizeof *args);
@@ -370,7 +340,6 @@ struct shared_args *shared_args_new(const uint8_t *data, size_t len, size_t span
     return args;
 }
 
-/* Releases a reference to shared arguments, and frees them if that was the last reference. */
 void shared_args_unref(struct shared_args *args)
 {
     if (--args->refs == 0) {

@@ -45,6 +45,7 @@ struct shared_args {
  * argument spans and user roles. Returns the copy with one reference, or NULL if memory runs
  * out. */
 struct shared_args *shared_args_new(const uint8_t *data, size_t len, size_t spans, size_t roles);
+/* Releases a reference to shared arguments, and frees them if that was the last reference. */
 void shared_args_unref(struct shared_args *w);
 
 /* The callbacks that deliver a request's outcome to its sender. */
@@ -115,6 +116,7 @@ struct pending {
 /* Creates the pool of requests, or returns NULL if memory runs out. Free the pool only after every
  * request has its response. */
 struct pending_pool *pending_pool_new(struct env *env);
+/* Also frees all pending requests that were allocated from the pool. `pool` may be NULL. */
 void pending_pool_free(struct pending_pool *pool);
 size_t pending_count(const struct service *s); /* Returns the number of unfinished requests. */
 /* Returns the newest unfinished request. Its `older` link leads to the other unfinished
@@ -123,7 +125,9 @@ struct pending *pending_newest(const struct service *s);
 
 /* Allocates a request from the pool. Returns NULL if memory runs out. */
 struct pending *pending_new(struct service *s, const struct pending_origin *origin);
+/* Returns `p` to the pool, after clearing the link to it in the client's request. */
 void pending_free(struct pending *p);
+/* Changes the state of a pending request, and asserts that the transition is allowed. */
 void pending_set_state(struct pending *p, enum pending_state to);
 void pending_push(struct pending_list *l, struct pending *p);
 void pending_push_front(struct pending_list *l, struct pending *p);
@@ -137,18 +141,21 @@ int pending_parse(struct pending *p, struct error *e);
  * command is unknown or not permitted. Invalid arguments are not an error here, because the leader
  * or a newer policy may accept options that this node does not know. */
 const struct command_def *pending_find_command(struct pending *p, struct error *e);
-/* Generates a request ID unless the request already has one. */
+/* Gives the request the ID "PREFIX.COUNTER" in base 32, unless it already has an ID. The prefix is
+ * chosen at random when the node starts. */
 void pending_make_id(struct pending *p);
 
 /* Puts the request into s->queue or s->reads to be evaluated. If this node is not the leader, a
  * forwarded request is rejected instead, so that its sender retries. */
 void pending_route(struct pending *p);
 /* If another node forwarded this request, the function tells that node to retry, frees the request
- * and returns true. For a local client's request, the function does nothing and returns false. */
+ * and returns true. For a local client's request, the function does nothing and returns false. Call
+ * this function when this node is not the leader. If the request is part of a transaction, the
+ * transaction is marked as interrupted. */
 bool pending_reject_if_forwarded(struct pending *p);
 
 /* These functions send the response or error, but do not free the request. The queue or group that
- * holds the request frees it later. */
+ * holds the request frees it later. They do nothing if the request already has a response. */
 void pending_respond(struct pending *p, const struct answer *a);
 void pending_reject(struct pending *p, const struct error *e);
 /* Responds with UNKNOWN, the reason `why`, and a hint on how to retry safely. */

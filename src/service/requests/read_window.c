@@ -45,11 +45,8 @@ struct window {
     bool open;
 };
 
-/* Creates the state for batching reads. Returns NULL if memory runs out. */
 struct read_windows *read_windows_new(void) { return mem_zalloc(sizeof(struct read_windows)); }
 
-/* Frees the state for batching reads, including responses that are still waiting for a leadership
- * check. `w` may be NULL. */
 void read_windows_free(struct read_windows *w)
 {
     if (w != NULL) {
@@ -69,7 +66,6 @@ static void open_window(struct window *w)
     }
 }
 
-/* Rejects a read because this node did not reach the required log index in time. */
 void reject_index_timeout(struct pending *p)
 {
     struct error e;
@@ -318,8 +314,6 @@ static void close_window(struct service *s, struct window *w)
     }
 }
 
-/* Evaluates the reads that are queued in s->reads. It stops early once it has used READS_TIME_NS or
- * the responses exceed WINDOW_BYTES_MAX. */
 void read_window_run(struct service *s)
 {
     if (s->reads.first == NULL) {
@@ -337,7 +331,7 @@ void read_window_run(struct service *s)
         }
         if (w.responses->text.len > WINDOW_BYTES_MAX ||
             (s->reads.first != NULL && s->env->ops->mono_ns(s->env) >= stop_ns)) {
-            service_resume(s); /* Continue in a later event loop iteration. */
+            service_resume(s);
             break;
         }
     }

@@ -12,22 +12,27 @@
 
 /* Processes pending requests at the end of an event loop iteration. */
 void service_turn(void *service);
-/* Checks deadlines and resends forwarded requests. Runs periodically while any request is
- * pending. */
+/* Checks deadlines and resends forwarded requests. Runs periodically while any request is pending.
+ * It also resumes evaluation after a failed leadership check. */
 void service_tick(void *service);
 
 /* ---- Writing log entries (batch.c) ----------------------------------------------------------- */
 
 struct batches *batches_new(void); /* Returns NULL if memory runs out. */
+/* Frees the state for batching writes, including responses that are still waiting for their log
+ * entry to commit. `b` may be NULL. */
 void batches_free(struct batches *b);
 
 /* Evaluates the requests in s->queue until the time budget is used up or the cluster accepts no
- * more entries. */
+ * more entries. It also runs background work that is due. It postpones the work to a later event
+ * loop iteration if waiting for more requests is worthwhile, or if this iteration has used up its
+ * time. */
 void batch_run(struct service *s);
 /* Releases the responses that were waiting for the log entry at `index`, so that they are sent.
  * Call this when an entry that this node proposed has been committed. */
 void batch_committed(struct service *s, uint64_t index);
-/* Handles a loss of leadership: this node will not commit the entries from index `first` onward. */
+/* Retries or fails the requests of the log entries that were undone when this node lost leadership.
+ * `first` is the index of the oldest such entry. */
 void batch_undone(struct service *s, uint64_t first);
 
 /* ---- Evaluating requests into a batch (batch_fill.c) ----------------------------------------- */
@@ -50,9 +55,12 @@ void batch_fill(struct service *s, struct batch *b);
 /* ---- Reading the committed state (read_window.c) --------------------------------------------- */
 
 struct read_windows *read_windows_new(void); /* Returns NULL if memory runs out. */
+/* Frees the state for batching reads, including responses that are still waiting for a leadership
+ * check. `w` may be NULL. */
 void read_windows_free(struct read_windows *w);
 
-/* Evaluates the reads in s->reads until the time budget is used up. */
+/* Evaluates the reads that are queued in s->reads. It stops early once it has used READS_TIME_NS or
+ * the responses exceed WINDOW_BYTES_MAX. */
 void read_window_run(struct service *s);
 /* Rejects a read because this node did not reach the required log index in time. */
 void reject_index_timeout(struct pending *p);
@@ -84,14 +92,18 @@ enum { OUTCOME_OK, OUTCOME_ERROR, OUTCOME_NOT_LEADER };
 #define FORWARD_SHARE_MARK '\3'
 
 struct forwarding *forwarding_new(struct env *env); /* Returns NULL if memory runs out. */
-void forwarding_free(struct forwarding *f);
+void forwarding_free(struct forwarding *f);         /* `f` may be NULL. */
 
-/* Adds the request to the next frame and keeps it until the leader responds. */
+/* Adds the request to the next frame and keeps it until the leader responds. If the request cannot
+ * be forwarded, the request is rejected and freed. */
 void forward_send(struct pending *p);
-void forward_flush(struct service *s); /* Sends the frame of buffered requests to the leader. */
+/* Sends the frame of buffered requests to the leader. If sending fails, the requests are marked to
+ * be sent again. */
+void forward_flush(struct service *s);
 /* Moves all forwarded requests back to s->queue. Called when the leader changes. */
 void forward_requeue_all(struct service *s);
-/* Sends requests again if they could not be sent or their response is overdue. */
+/* Sends requests again if they could not be sent or their response is overdue. It also frees the
+ * requests that have already failed or were cancelled. */
 void forward_resend(struct service *s, uint64_t now);
 /* Processes the body of a FRAME_RESPONSES frame. Returns false if it is malformed. */
 bool forward_receive_responses(struct service *s, const uint8_t *data, size_t len);
@@ -102,6 +114,7 @@ bool forward_receive_responses(struct service *s, const uint8_t *data, size_t le
  * malformed. */
 bool forwarded_receive(struct service *s, const char *address, const uint8_t *data, size_t len);
 void forwarded_flush(struct service *s); /* Sends the buffered responses to the other nodes. */
+/* Frees the response buffers for all peers that have forwarded requests to this node. */
 void forwarded_free(struct service *s);
 
 /* ---- Responses from an old leader (old_leader.c) ---------------------------------------- */
@@ -112,7 +125,7 @@ void forwarded_free(struct service *s);
  * response's JSON or error message. */
 
 /* Extracts the metadata from the JSON of an older leader's successful response, and appends it to
- * `facts`. */
+ * `facts`. A leader older than version 0.3.0 sends no separate metadata. */
 void old_leader_result(struct buf *facts, struct span json);
 /* Parses an error from a leader that runs an older version of Usher. Appends the error's details,
  * such as its reason and suggested seats, to `facts`. `code` is an enum error_code. */
@@ -146,7 +159,9 @@ void node_command_cancel(struct pending *p);
 void node_command_drop(struct pending *p);
 
 /* These functions let a script stream output to its client, and check whether the client is still
- * reading. They implement request_sink.output and request_sink.listens. */
+ * reading. They implement request_sink.output and request_sink.listens. If node_command_output()
+ * returns false, the command should wait because the client is not keeping up. If text.data is
+ * NULL, nothing is sent, and the call only checks whether the command should wait. */
 bool node_command_output(struct service *s, struct request *r, const char *kind, struct span text);
 bool node_command_has_reader(struct service *s, struct request *r);
 

@@ -20,15 +20,11 @@
 
 #define FORMAT "~%" PRIx64 ".%x.%" PRIx64 ".%" PRIx64
 
-/* Builds a request ID that lets the leader recognize a client's automatic retry. The ID holds the
- * four fields of `r` in hexadecimal. The leader decodes it with resend_read(). */
 void resend_id(const struct resend *r, char out[RESEND_ID_BYTES])
 {
     (void)snprintf(out, RESEND_ID_BYTES, FORMAT, r->window_ms, r->back, r->name, r->unique);
 }
 
-/* Decodes a request ID that resend_id() built. Returns false for any other ID. The leader uses the
- * decoded fields to detect a client's automatic retries. */
 bool resend_read(struct span id, struct resend *out)
 {
     char text[RESEND_ID_BYTES], reencoded[RESEND_ID_BYTES];
@@ -92,8 +88,6 @@ static uint64_t count_identical(const struct store *store, struct span user, con
     return low;
 }
 
-/* If the write `r` is a retry of an earlier write, returns the ID under which the earlier result is
- * stored. Otherwise returns an empty span. */
 struct span resend_of(const struct store *store, struct span user, const struct resend *r,
                       uint64_t args_digest, uint64_t time_ms, char out[RESEND_ID_BYTES])
 {
@@ -116,8 +110,6 @@ struct span resend_of(const struct store *store, struct span user, const struct 
     return span_make("", 0);
 }
 
-/* Returns the ID under which to store the result of a write that has no request ID. If the client
- * sends the write again, the stored result is looked up by this ID. */
 struct span resend_next(const struct store *store, struct span user, const struct resend *r,
                         uint64_t args_digest, uint64_t time_ms, char out[RESEND_ID_BYTES])
 {

@@ -22,6 +22,8 @@ struct resend {
     uint64_t unique; /* A value that is unique to this write. */
 };
 
+/* Builds a request ID that lets the leader recognize a client's automatic retry. The ID holds the
+ * four fields of `r` in hexadecimal. The leader decodes it with resend_read(). */
 void resend_id(const struct resend *r, char out[RESEND_ID_BYTES]);
 /* Decodes a request ID into `out`. Returns false if resend_id() did not make the ID. */
 bool resend_read(struct span id, struct resend *out);

@@ -13,8 +13,6 @@
 /* A freed group keeps its buffer for reuse, unless the buffer has grown beyond this size. */
 #define SPARE_BYTES_MAX ((size_t)1024 * 1024)
 
-/* Returns an empty group of responses, reusing a spare one if possible. Aborts if memory runs
- * out. */
 struct response_group *response_group_new(struct service *s, enum response_group_kind kind)
 {
     struct response_group *g = s->spare_groups;
@@ -24,7 +22,6 @@ struct response_group *response_group_new(struct service *s, enum response_group
         g = mem_must_alloc(sizeof *g);
         buf_init(&g->text);
     }
-    /* Reset the group, but keep the memory of its buffer. */
     struct buf text = g->text;
     memset(g, 0, sizeof *g);
     g->text = text;
@@ -34,7 +31,7 @@ struct response_group *response_group_new(struct service *s, enum response_group
     return g;
 }
 
-/* Keeps a group for reuse. The group must have no requests left. */
+/* Keeps the group for reuse. */
 void response_group_free(struct response_group *g)
 {
     struct service *s = g->service;
@@ -46,13 +43,11 @@ void response_group_free(struct response_group *g)
     s->spare_groups = g;
 }
 
-/* Appends a group of responses to a queue. */
 void response_groups_push(struct response_groups *l, struct response_group *g)
 {
     QUEUE_PUSH(l, g, next);
 }
 
-/* Removes and returns the first group of a queue, or returns NULL if the queue is empty. */
 struct response_group *response_groups_pop(struct response_groups *l)
 {
     struct response_group *g = l->first;
@@ -63,7 +58,6 @@ struct response_group *response_groups_pop(struct response_groups *l)
     return g;
 }
 
-/* Removes a group from a queue, without freeing the group. */
 void response_groups_remove(struct response_groups *l, struct response_group *g)
 {
     QUEUE_REMOVE(l, g, next);
@@ -96,8 +90,6 @@ static void store_response(struct response_group *g, struct pending *p, const st
     pending_push(&g->requests, p);
 }
 
-/* Adds a request to a group, with a copy of the policy's response. The response is sent later, with
- * the group's other responses. */
 void response_group_add(struct response_group *g, struct pending *p,
                         const struct policy_response *a)
 {
@@ -112,8 +104,6 @@ void response_group_add(struct response_group *g, struct pending *p,
     store_response(g, p, &kept);
 }
 
-/* Stores an error as the response to `p`. The error is delivered with the group's other
- * responses. */
 void response_group_reject(struct response_group *g, struct pending *p, const struct error *e)
 {
     store_response(g, p, &(struct answer){ .code = e->code, .error = e });
@@ -157,7 +147,6 @@ static void send_response(struct response_group *g, struct pending *p)
     pending_respond(p, &refused);
 }
 
-/* Sends all responses of a group, and then frees its requests and the group. */
 void response_group_send(struct response_group *g)
 {
     struct service *s = g->service;
@@ -171,7 +160,6 @@ void response_group_send(struct response_group *g)
     response_group_free(g);
 }
 
-/* Frees all groups in a queue, without sending their responses. */
 void response_groups_free(struct response_groups *l)
 {
     struct response_group *g;
@@ -181,7 +169,6 @@ void response_groups_free(struct response_groups *l)
     }
 }
 
-/* Frees the groups that were kept for reuse. */
 void response_groups_free_spare(struct service *s)
 {
     while (s->spare_groups != NULL) {

@@ -28,6 +28,8 @@ struct response_group {
     bool dead;
 };
 
+/* Returns an empty group of responses, reusing a spare one if possible. Aborts if memory runs
+ * out. */
 struct response_group *response_group_new(struct service *s, enum response_group_kind kind);
 void response_group_free(struct response_group *g); /* Frees a group, which must be empty. */
 /* These functions add a request to the group, with a copy of its response or error. */
@@ -40,7 +42,7 @@ void response_group_send(struct response_group *g);
 void response_groups_push(struct response_groups *l, struct response_group *g);
 /* Removes and returns the first group, or NULL if the list is empty. */
 struct response_group *response_groups_pop(struct response_groups *l);
-/* Removes a group, which must be in the list. */
+/* Removes a group, which must be in the list. The group is not freed. */
 void response_groups_remove(struct response_groups *l, struct response_group *g);
 /* These functions free the groups' memory at shutdown, after every request has its response. */
 void response_groups_free(struct response_groups *l);

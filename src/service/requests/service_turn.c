@@ -43,8 +43,6 @@ static void send_ready_responses(struct service *s)
     stage_leave(previous_stage);
 }
 
-/* Processes the pending requests at the end of an event loop iteration: sends responses, evaluates
- * or forwards writes, and serves reads. */
 void service_turn(void *arg)
 {
     struct service *s = arg;
@@ -66,12 +64,10 @@ void service_turn(void *arg)
     /* The response callbacks may submit new requests. A new request schedules another call of this
      * function immediately. */
     send_ready_responses(s);
-    forward_flush(s);   /* Send this node's requests to the leader. */
-    forwarded_flush(s); /* Send responses to the nodes that forwarded requests to this node. */
+    forward_flush(s);
+    forwarded_flush(s);
 }
 
-/* Periodically fails overdue requests and resends forwarded requests that have no response yet. It
- * also resumes evaluation after a failed leadership check. */
 void service_tick(void *arg)
 {
     struct service *s = arg;

@@ -34,8 +34,6 @@ struct transaction {
     struct part_result results[];
 };
 
-/* Returns true if the event has neither changed nor been removed since a client started watching
- * it. */
 bool event_guard_holds(struct event_guard guard, const struct store *store, struct span event)
 {
     const struct event *ev = store_event(store, event);
@@ -43,8 +41,6 @@ bool event_guard_holds(struct event_guard guard, const struct store *store, stru
     return ev != NULL ? ev->index <= guard.index : !guard.exists;
 }
 
-/* Appends a watched event to an encoded transaction, so that the transaction runs only if the event
- * is unchanged. */
 void transaction_put_guard(struct buf *b, struct span event, struct event_guard guard)
 {
     buf_put_u8(b, RECORD_GUARD);
@@ -53,7 +49,6 @@ void transaction_put_guard(struct buf *b, struct span event, struct event_guard 
     buf_put_u8(b, guard.exists);
 }
 
-/* Appends one command and its arguments to an encoded multi-command transaction. */
 void transaction_put_command(struct buf *b, const struct span *argv, size_t argc)
 {
     buf_put_u8(b, RECORD_COMMAND);
@@ -63,8 +58,6 @@ void transaction_put_command(struct buf *b, const struct span *argv, size_t argc
     }
 }
 
-/* Returns true if the request contains an encoded multi-command transaction that is not yet
- * unpacked. */
 bool pending_is_transaction(const struct pending *p)
 {
     return p->argc == 2 && p->transaction == NULL && span_is(p->argv[0], TRANSACTION_COMMAND);
@@ -298,12 +291,6 @@ static int start_parts(struct service *s, struct pending *p, const struct transa
     return 0;
 }
 
-/* Evaluates a WATCH or EXEC on the leader. If start_parts() queues the transaction's commands, the
- * response is sent after they have finished. Otherwise the response is added to the batch at once.
- * Unless that response is an error, it starts with one of these bytes:
- *
- * - TRANSACTION_HELD: the watched events are unchanged, and there are no commands.
- * - TRANSACTION_BROKEN: a watched event has changed. */
 void transaction_evaluate(struct service *s, struct batch *b, struct pending *p)
 {
     const struct store *store = cluster_store(s->cluster);

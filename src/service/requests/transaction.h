@@ -22,6 +22,8 @@ struct event_guard {
  * guard. */
 #define EVENT_GUARD_NONE ((struct event_guard){ UINT64_MAX, false })
 
+/* Returns true if the event has neither changed nor been removed since a client started watching
+ * it. */
 bool event_guard_holds(struct event_guard guard, const struct store *store, struct span event);
 
 /* These functions encode a transaction. Add all watched events (guards) before the first
@@ -51,10 +53,15 @@ static inline bool transaction_is_unsupported(int code)
 /* The rest of this header is internal to the service. */
 struct pending;
 struct batch;
+/* Returns true if the request contains an encoded multi-command transaction that is not yet
+ * unpacked. */
 bool pending_is_transaction(const struct pending *p);
 /* Evaluates the transaction `p` on the leader, as part of the batch of requests `b`. If the watched
  * events are unchanged, it puts the transaction's commands at the front of the request queue. The
- * response is sent once all of those commands have finished. */
+ * response is sent once all of those commands have finished. Otherwise the response is added to the
+ * batch at once. Unless that response is an error, it starts with one of these bytes:
+ * - TRANSACTION_HELD: the watched events are unchanged, and there are no commands.
+ * - TRANSACTION_BROKEN: a watched event has changed. */
 void transaction_evaluate(struct service *s, struct batch *b, struct pending *p);
 
 #endif

@@ -31,8 +31,6 @@ struct active_policy {
     struct policy_errors plugin_errors;
 };
 
-/* Creates the state that tracks the active policy. `first` is the policy bundle for a new cluster,
- * and `first_path` is its path. Returns NULL if memory runs out. */
 struct active_policy *active_policy_new(struct span first, const char *first_path)
 {
     struct active_policy *a = mem_zalloc(sizeof *a);
@@ -50,7 +48,6 @@ struct active_policy *active_policy_new(struct span first, const char *first_pat
     return a;
 }
 
-/* Frees the state that tracks the active policy. `a` may be NULL. */
 void active_policy_free(struct active_policy *a)
 {
     if (a != NULL) {
@@ -78,8 +75,6 @@ static const char *troubled_plugin(const struct service *s, uint64_t *state)
     return NULL;
 }
 
-/* Adds the health of the policy and the plugins, and the location of their last error, to this
- * node's status report. */
 void service_vitals(const struct service *s, struct cluster_vitals *v)
 {
     const struct active_policy *a = s->active;
@@ -103,7 +98,6 @@ void service_vitals(const struct service *s, struct cluster_vitals *v)
     }
 }
 
-/* Records and logs a runtime error of the policy, or of the plugin that raised it. */
 void active_policy_report_error(struct service *s, const struct error *e)
 {
     struct active_policy *a = s->active;
@@ -145,8 +139,6 @@ static bool first_compiles(const struct active_policy *a)
     return rc == 0;
 }
 
-/* Returns true if this node is configured with a policy for a new cluster, and the cluster is new.
- * A cluster is new if it has neither a policy nor events. */
 bool first_policy_is_due(const struct service *s, const struct store *store)
 {
     struct policy_record rec;
@@ -154,9 +146,6 @@ bool first_policy_is_due(const struct service *s, const struct store *store)
            store_event_total(store) == 0;
 }
 
-/* Fills `f` with the state change that deploys the cluster's first policy. That policy comes from
- * this node's configuration. Writes the policy's hash to `sha`, which must outlive `f`. If the
- * policy does not compile, discards the policy and returns false. */
 bool first_policy_effect(struct service *s, struct effect *f, char sha[SHA256_HEX_BYTES])
 {
     struct active_policy *a = s->active;
@@ -199,8 +188,6 @@ static void log_if_profile_differs(struct active_policy *a, const struct policy_
 
 uint32_t active_policy_failed_version(const struct service *s) { return s->active->failed_version; }
 
-/* Returns true if the cluster's policy failed to load on this node, and the node has no earlier
- * version to run instead. */
 bool active_policy_missing(const struct service *s)
 {
     return s->active->failed_version != 0 && policy_version(s->policy) == 0;
@@ -212,8 +199,6 @@ static bool plugins_differ(const struct service *s)
     return plugins_generation(cluster_store(s->cluster)) != policy_plugins_generation(s->policy);
 }
 
-/* Returns true if the store has a policy version or plugins that this node has yet to load. A
- * policy version that has already failed to load does not count. */
 bool active_policy_is_pending(const struct service *s)
 {
     struct policy_record rec;
@@ -224,8 +209,6 @@ bool active_policy_is_pending(const struct service *s)
 
 void active_policy_mark_stale(struct service *s) { s->active->stale = true; }
 
-/* Marks the loaded policy as stale if the store has a different policy version or different
- * plugins. */
 void active_policy_note_commit(struct service *s)
 {
     struct policy_record rec;
@@ -265,7 +248,7 @@ static void load_plugins(struct service *s, const struct store *store, bool relo
 {
     const struct error *why;
     if (!policy_load_plugins(s->policy, store, reload)) {
-        return; /* The plugins are unchanged. */
+        return;
     }
     if (!reload) {
         s->active->plugin_errors.failed_ms = 0; /* The errors belong to the previous plugins. */
@@ -279,8 +262,6 @@ static void load_plugins(struct service *s, const struct store *store, bool relo
     }
 }
 
-/* Loads the committed policy and plugins if they have changed, or if the running policy has run out
- * of memory. Returns whether the active version changed since the last call. */
 bool active_policy_update(struct service *s)
 {
     struct active_policy *a = s->active;

@@ -54,8 +54,6 @@ static void on_timer(void *arg)
     service_wake(h->service);
 }
 
-/* Creates the housekeeping state, or returns NULL if memory runs out. A `keep_ended_ms` of 0
- * selects the default retention time for released, cancelled and expired orders. */
 struct housekeeping *housekeeping_new(struct service *s, uint64_t keep_ended_ms)
 {
     struct housekeeping *h = mem_zalloc(sizeof *h);
@@ -71,7 +69,6 @@ struct housekeeping *housekeeping_new(struct service *s, uint64_t keep_ended_ms)
     return h;
 }
 
-/* Frees the housekeeping state and its timer. `h` may be NULL. */
 void housekeeping_free(struct housekeeping *h)
 {
     if (h != NULL) {
@@ -80,8 +77,6 @@ void housekeeping_free(struct housekeeping *h)
     }
 }
 
-/* Stops the timer for the leader's background work, and cancels any such work that is already
- * due. */
 void housekeeping_stop(struct service *s)
 {
     s->env->ops->timer_stop(s->housekeeping->timer);
@@ -323,8 +318,6 @@ static void advance_rooms(struct service *s, struct store *store, uint64_t index
     }
 }
 
-/* Runs the leader's background work that is due, such as expiring holds. Returns the number of
- * transactions that it added to the open log entry. */
 uint32_t housekeeping_run(struct service *s, struct buf *entry, uint64_t index, uint64_t time_ms)
 {
     struct housekeeping *h = s->housekeeping;
@@ -350,7 +343,6 @@ uint32_t housekeeping_run(struct service *s, struct buf *entry, uint64_t index, 
     return h->added;
 }
 
-/* Returns true if the leader has any background work to do at `time_ms`. */
 static bool anything_due(const struct service *s, const struct store *store, uint64_t time_ms)
 {
     return expiry_due(store, time_ms) || policy_waiting_due(store) || results_due(store, time_ms) ||
@@ -359,7 +351,6 @@ static bool anything_due(const struct service *s, const struct store *store, uin
            policy_rooms_due_ms(store) <= time_ms;
 }
 
-/* Sets the timer for the leader's next background work, or stops the timer on any other node. */
 void housekeeping_schedule(struct service *s)
 {
     struct housekeeping *h = s->housekeeping;

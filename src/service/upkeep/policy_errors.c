@@ -46,8 +46,6 @@ static struct span find_location(const char *message)
     return span_make(NULL, 0);
 }
 
-/* Stores an error's FILE:LINE in all->location. If FILE:LINE does not fit, the beginning of the
- * path is cut off, so that the file name and the line number are kept. */
 void policy_errors_set_location(struct policy_errors *all, const struct error *e)
 {
     struct span location = find_location(e->message);
@@ -58,7 +56,6 @@ void policy_errors_set_location(struct policy_errors *all, const struct error *e
     }
 }
 
-/* Records the time of a policy's runtime error, and logs its FILE:LINE at a limited rate. */
 void policy_errors_log(struct policy_errors *all, uint64_t now_ms, uint32_t version,
                        const struct error *e)
 {
@@ -74,8 +71,6 @@ void policy_errors_log(struct policy_errors *all, uint64_t now_ms, uint32_t vers
               location.data != NULL ? location.data : "");
 }
 
-/* Records a plugin's runtime error: the time in all->failed_ms, and the plugin's name in
- * all->location. Also logs the error's FILE:LINE, at most once per LOG_INTERVAL_MS. */
 void plugin_errors_log(struct policy_errors *all, uint64_t now_ms, const char *plugin,
                        const struct error *e)
 {
@@ -92,7 +87,6 @@ void plugin_errors_log(struct policy_errors *all, uint64_t now_ms, const char *p
               location.data != NULL ? location.data : "", plugin);
 }
 
-/* Returns true if the policy has failed within the last POLICY_FAILED_MS. */
 bool policy_errors_are_recent(const struct policy_errors *all, uint64_t now_ms)
 {
     return all->failed_ms != 0 && now_ms - all->failed_ms < POLICY_FAILED_MS;

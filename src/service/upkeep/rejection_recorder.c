@@ -74,12 +74,11 @@ struct recorder {
 
 static void start_job(struct recorder *r);
 
-/* Starts writing the buffered records. */
 static void on_timer(void *arg)
 {
     struct recorder *r = arg;
-    r->ticking = false; /* The timer is no longer running. */
-    r->due = true;      /* The next background job must write the buffered records. */
+    r->ticking = false;
+    r->due = true; /* The next background job must write the buffered records. */
     start_job(r);
 }
 
@@ -102,8 +101,6 @@ static void on_deadline(void *arg)
     }
 }
 
-/* Creates the recorder that saves rejected requests in `dir`. Returns NULL if `dir` is NULL or
- * memory runs out. */
 struct recorder *recorder_new(struct service *s, struct env *env, const char *dir)
 {
     struct recorder *r = dir != NULL ? mem_zalloc(sizeof *r) : NULL;
@@ -131,14 +128,12 @@ static void free_record_requests(struct record_request *w)
     }
 }
 
-/* Stops waiting for other nodes' recorded rejections, and starts writing the buffered records to
- * disk. `r` may be NULL. */
 void recorder_stop(struct recorder *r)
 {
     if (r != NULL) {
         r->env->ops->timer_stop(r->timer);
         on_deadline(r); /* Stops waiting, as if the timeout had expired. */
-        on_timer(r);    /* Starts the write. */
+        on_timer(r);
     }
 }
 
@@ -163,8 +158,6 @@ void recorder_free(struct recorder *r)
     mem_free(r);
 }
 
-/* Buffers a rejected request, and schedules writing it to disk. The record is dropped if the buffer
- * is full. */
 void recorder_add(struct recorder *r, const struct rejection_record *one)
 {
     if (r == NULL) {
@@ -357,7 +350,6 @@ static void start_job(struct recorder *r)
     r->env->ops->job(r->env, &r->job);
 }
 
-/* Completes the background job that deletes the files of rejected requests. */
 static void end_purge(struct env_job *job)
 {
     struct recorder *r = job->arg;
@@ -366,9 +358,6 @@ static void end_purge(struct env_job *job)
     end_job(job);
 }
 
-/* Starts deleting the files in which this node records rejected requests. `index` is the log index
- * of the `purge` command. Call this function repeatedly. It returns true once the files are
- * deleted. */
 bool service_purge(struct service *s, uint64_t index)
 {
     struct recorder *r = s->recorder;
@@ -402,9 +391,6 @@ static void add_record_request(struct recorder *r, const char *address, uint64_t
     }
 }
 
-/* Requests the recorded rejections of every node. `cb` later receives the records and the number of
- * nodes that did not respond. If recording is off or another collection is running, `cb` is called
- * at once, and receives no records and a count of 1. */
 void recorder_collect(struct service *s, request_refusals_cb cb, void *arg)
 {
     struct recorder *r = s->recorder;
@@ -437,8 +423,6 @@ void recorder_collect(struct service *s, request_refusals_cb cb, void *arg)
     add_record_request(r, "", r->number); /* An empty address means this node. */
 }
 
-/* Handles a frame from another node. The frame either requests this node's recorded rejections, or
- * delivers the sender's recorded rejections. */
 void recorder_frame(struct recorder *r, const struct transport_peer *peer, const uint8_t *data,
                     size_t len)
 {

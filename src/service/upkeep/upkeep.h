@@ -15,20 +15,21 @@
  * `first_path` is the bundle's path, which is used in messages and may be NULL. Both are copied.
  * Returns NULL if memory runs out. */
 struct active_policy *active_policy_new(struct span first, const char *first_path);
-void active_policy_free(struct active_policy *a);
+void active_policy_free(struct active_policy *a); /* `a` may be NULL. */
 
 /* Makes the next active_policy_update() check whether the committed policy has changed. */
 void active_policy_mark_stale(struct service *s);
 /* Checks whether a commit has changed the policy or the plugins. If so, the next
  * active_policy_update() loads them. Call it after each commit. */
 void active_policy_note_commit(struct service *s);
-/* Loads the committed policy if it has changed, or if the running policy has run out of memory. Do
- * not call it while a batch is open. Returns whether the active version changed since the last
- * call. */
+/* Loads the committed policy and plugins if they have changed, or if the running policy has run out
+ * of memory. Do not call it while a batch is open. Returns whether the active version changed since
+ * the last call. */
 bool active_policy_update(struct service *s);
 /* Returns whether the deployment of a new policy is in the log, but this node has not loaded that
  * policy yet. In the meantime the leader evaluates no requests. This ensures that the new policy
- * applies to every request that follows the deployment in the log. */
+ * applies to every request that follows the deployment in the log. A policy version that has
+ * already failed to load does not count. */
 bool active_policy_is_pending(const struct service *s);
 
 /* Returns the committed policy version that failed to load on this node, or 0. */
@@ -37,15 +38,17 @@ uint32_t active_policy_failed_version(const struct service *s);
  * policy no longer loads after an upgrade. The built-in commands would then run without the venue's
  * rules, so the leader accepts only `policy` commands. */
 bool active_policy_missing(const struct service *s);
-/* Records a runtime error of the policy and logs its location, at a limited rate. */
+/* Records a runtime error of the policy, or of the plugin that raised it, and logs its location, at
+ * a limited rate. */
 void active_policy_report_error(struct service *s, const struct error *e);
 
-/* Returns whether the cluster is new and has no policy, and this node's configuration provides
- * one. */
+/* Returns true if this node is configured with a policy for a new cluster, and the cluster is new.
+ * A cluster is new if it has neither a policy nor events. */
 bool first_policy_is_due(const struct service *s, const struct store *store);
-/* Fills `f` with the state change that deploys the cluster's first policy. The spans in `f` point
- * into `sha` and into memory that the service owns. Returns false if the policy does not compile.
- * That error is logged only once. */
+/* Fills `f` with the state change that deploys the cluster's first policy, and writes the policy's
+ * hash to `sha`. The spans in `f` point into `sha` and into memory that the service owns. Returns
+ * false if the policy does not compile. The policy is then discarded, so that error is logged only
+ * once. */
 bool first_policy_effect(struct service *s, struct effect *f, char sha[SHA256_HEX_BYTES]);
 
 /* ---- The leader's background work (housekeeping.c) ------------------------------------------- */
@@ -53,11 +56,13 @@ bool first_policy_effect(struct service *s, struct effect *f, char sha[SHA256_HE
 /* Creates the housekeeping state, or returns NULL if memory runs out. `keep_ended_ms` is how long
  * released, cancelled and expired orders are kept, or 0 for the default. */
 struct housekeeping *housekeeping_new(struct service *s, uint64_t keep_ended_ms);
-void housekeeping_free(struct housekeeping *h);
+void housekeeping_free(struct housekeeping *h); /* `h` may be NULL. */
 
 /* Sets the timer for the next background work, such as expiring a hold, or stops the timer if this
  * node is not the leader. */
 void housekeeping_schedule(struct service *s);
+/* Stops the timer for the leader's background work, and cancels any such work that is already
+ * due. */
 void housekeeping_stop(struct service *s);
 /* Returns whether background work is due. If so, the leader must start a log entry for that work
  * even if no request is queued. */
@@ -88,7 +93,8 @@ void recorder_free(struct recorder *r);
  * is dropped. */
 void recorder_add(struct recorder *r, const struct rejection_record *one);
 /* Collects the recorded rejections of all nodes that respond within two seconds, and passes them to
- * `cb` in one buffer. */
+ * `cb` in one buffer, with the number of nodes that did not respond. If recording is off or another
+ * collection is running, `cb` is called at once, and receives no records and a count of 1. */
 void recorder_collect(struct service *s, request_refusals_cb cb, void *arg);
 /* Network frame types. The first asks a node for its records of rejected requests, and the second
  * carries those records. recorder_frame() handles both types. */
@@ -105,6 +111,8 @@ struct policy_errors {
     char location[POLICY_PLACE_WORDS * 8]; /* FILE:LINE of the error, NUL-terminated. */
 };
 
+/* Stores an error's FILE:LINE in all->location. If FILE:LINE does not fit, the beginning of the
+ * path is cut off, so that the file name and the line number are kept. */
 void policy_errors_set_location(struct policy_errors *all, const struct error *e);
 /* Records that policy `version` failed and logs the location, at a limited rate. */
 void policy_errors_log(struct policy_errors *all, uint64_t now_ms, uint32_t version,
@@ -113,6 +121,7 @@ void policy_errors_log(struct policy_errors *all, uint64_t now_ms, uint32_t vers
  * all->location is set to the plugin's name instead of to FILE:LINE. */
 void plugin_errors_log(struct policy_errors *all, uint64_t now_ms, const char *plugin,
                        const struct error *e);
+/* Returns true if the policy has failed within the last POLICY_FAILED_MS. */
 bool policy_errors_are_recent(const struct policy_errors *all, uint64_t now_ms);
 
 /* ---- The outcomes of sales (sale_outcomes.c) ------------------------------------------------- */

@@ -37,7 +37,6 @@ struct change_history {
     bool known;
 };
 
-/* Creates an empty change history. Returns NULL if memory runs out. */
 struct change_history *history_new(void) { return mem_zalloc(sizeof(struct change_history)); }
 
 static size_t bytes_of(const struct stored_change *k)
@@ -134,9 +133,6 @@ static struct stored_change *copy_change(const struct event_change *c)
     return k;
 }
 
-/* Adds a copy of a change to the history, and drops the oldest changes if the history exceeds its
- * size limit. The copy fails if the change is too large or memory runs out. The function then
- * discards all changes up to and including the log index c->index. */
 void history_put(struct change_history *h, const struct event_change *c)
 {
     begin_history(h, c->index);
@@ -158,15 +154,12 @@ void history_put(struct change_history *h, const struct event_change *c)
     }
 }
 
-/* Records that the history covers the log up to `index`, without adding a change. */
 void history_advance(struct change_history *h, uint64_t index)
 {
     begin_history(h, index);
     h->reached = index;
 }
 
-/* Drops all stored changes, and records that the history covers only the log entries after
- * `index`. */
 void history_discard_through(struct change_history *h, uint64_t index)
 {
     begin_history(h, index); /* Initialize the history if this is its first use. */
@@ -174,15 +167,12 @@ void history_discard_through(struct change_history *h, uint64_t index)
     h->from = index;
 }
 
-/* Drops all stored changes, and forgets which range of log indexes the history covers. */
 void history_reset(struct change_history *h)
 {
     drop_all(h);
     h->known = false;
 }
 
-/* Gets the range of log indexes, (from, reached], for which the history has every change. Returns
- * false if the history has not started yet. */
 bool history_range(const struct change_history *h, uint64_t *from, uint64_t *reached)
 {
     *from = h->from;
@@ -242,8 +232,6 @@ static bool view_change(struct change_history *h, struct stored_change *k, struc
     return true;
 }
 
-/* Gets the first change to `event` that has a log index greater than `after`. `cursor` remembers
- * the position for the next call. Returns false if there is no such change or memory runs out. */
 bool history_next(struct change_history *h, struct span event, uint64_t after,
                   struct history_cursor *cursor, struct change_view *out)
 {
@@ -260,9 +248,6 @@ bool history_next(struct change_history *h, struct span event, uint64_t after,
     return true;
 }
 
-/* Returns the next change, to any event, that has a log index greater than `after`, and describes
- * it in `out`. Returns NULL at the end or if memory runs out. `k` is the previous result, or NULL
- * to start. */
 struct stored_change *history_next_of_all(struct change_history *h, struct stored_change *k,
                                           uint64_t after, struct change_view *out)
 {
@@ -273,14 +258,11 @@ struct stored_change *history_next_of_all(struct change_history *h, struct store
     return k != NULL && view_change(h, k, out) ? k : NULL;
 }
 
-/* Returns true if the history contains a change to the event after the log index `after`. */
 bool history_has(const struct change_history *h, struct span event, uint64_t after)
 {
     return find_first_after(h, event, after) != NULL;
 }
 
-/* Returns true if the changes to `event` since log index `after` would be larger than `bytes` when
- * encoded as JSON. The size is an estimate. */
 bool history_exceeds(const struct change_history *h, struct span event, uint64_t after,
                      size_t bytes)
 {
@@ -294,7 +276,6 @@ bool history_exceeds(const struct change_history *h, struct span event, uint64_t
     return sum > bytes;
 }
 
-/* Frees the history and all its changes. `h` may be NULL. */
 void history_free(struct change_history *h)
 {
     if (h != NULL) {

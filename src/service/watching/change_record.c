@@ -9,7 +9,6 @@
 
 #define AREA (1u << 4)
 
-/* Appends the status change of one seat or standing area to an encoded change record. */
 void change_record_put(struct buf *record, const struct place_change *c)
 {
     unsigned area = c->count > 0 ? AREA : 0;
@@ -60,7 +59,6 @@ void change_record_json(struct buf *out, struct span event, uint64_t index, stru
     buf_put_str(out, removed ? "],\"removed\":true}" : "]}");
 }
 
-/* Estimates the size of a change record as JSON, given the size of its binary encoding. */
 size_t change_text_bytes(size_t record_bytes)
 {
     /* A change is roughly RATIO times larger in JSON than in binary. The JSON object that encloses

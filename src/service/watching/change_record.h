@@ -13,6 +13,7 @@ struct place_change {
     uint8_t from, to;
 };
 
+/* Appends the status change of one seat or standing area to an encoded change record. */
 void change_record_put(struct buf *record, const struct place_change *c);
 /* Appends the record as JSON: {"event":"1","index":42,"changes":[...]} */
 void change_record_json(struct buf *out, struct span event, uint64_t index, struct span record,

@@ -65,8 +65,6 @@ static void on_change(void *arg, struct span event, uint64_t index, struct span 
     r->cb(r->arg);
 }
 
-/* Creates a reader that follows an event's seat changes after log index `after`, and calls `cb`
- * when an update may be available. Returns NULL on failure. */
 struct event_reader *event_reader_open(struct service *s, struct span event, uint64_t after,
                                        const struct policy_user *user, event_reader_cb cb,
                                        void *arg)
@@ -96,7 +94,6 @@ struct event_reader *event_reader_open(struct service *s, struct span event, uin
 
 /* ---- The full state ------------------------------------------------------------------------- */
 
-/* Adds the reader to the list of readers that are waiting for the event's full state to load. */
 static void start_waiting(struct event_reader *r)
 {
     r->waiting = true;
@@ -111,7 +108,6 @@ static void stop_waiting(struct event_reader *r)
     }
 }
 
-/* Notifies the owner of a waiting reader that the event's state has finished loading. */
 void event_reader_wake(struct event_reader *r)
 {
     stop_waiting(r);
@@ -280,8 +276,6 @@ static bool is_hidden(struct event_reader *r, struct event_update *out)
     return true;
 }
 
-/* Gets the reader's next update, which is a change or the event's full state, and returns its
- * kind. */
 enum event_update_kind event_reader_next(struct event_reader *r, struct event_update *out)
 {
     enum event_update_kind update = UPDATE_NONE;
@@ -311,7 +305,6 @@ enum event_update_kind event_reader_next(struct event_reader *r, struct event_up
     return update;
 }
 
-/* Stops watching the event, releases the cached event states and frees the reader. */
 void event_reader_close(struct event_reader *r)
 {
     stop_waiting(r);

@@ -42,13 +42,15 @@ typedef void (*event_reader_cb)(void *arg);
  * event_reader_next() before waiting for `cb`.
  *
  * `after` is the newest log index that the client has seen, or EVENT_READER_NEW. If `user` may not
- * run the `seats` command, reading the event's full state fails with NOPERM. */
+ * run the `seats` command, reading the event's full state fails with NOPERM. `cb` is called when an
+ * update may be available. */
 struct event_reader *event_reader_open(struct service *s, struct span event, uint64_t after,
                                        const struct policy_user *user, event_reader_cb cb,
                                        void *arg);
 /* Gets the next update. Call it until it returns UPDATE_NONE or UPDATE_LATER. Also call it once per
  * second, so that transient failures are retried. */
 enum event_update_kind event_reader_next(struct event_reader *r, struct event_update *out);
+/* Stops watching the event, releases the cached event states and frees the reader. */
 void event_reader_close(struct event_reader *r);
 
 #endif

@@ -11,7 +11,6 @@
 #include "service/watching/seat_watch.h"
 #include "store/event_catalog.h"
 
-/* Unlinks and frees the cached state that the list link `at` points to. */
 static void free_state(struct event_state **at)
 {
     struct event_state *st = *at;
@@ -126,10 +125,6 @@ static bool can_reuse(const struct event_state *st, struct span event, uint64_t 
            !history_exceeds(h, event, st->index, EVENT_BACKLOG_BYTES_MAX / 4);
 }
 
-/* Returns a reference to an event's full seat state as of log index `index` or later. The state may
- * still be loading. If `shared` is true, a state that another reader requested may be reused. If
- * `newest` is true, the state must come from a linearizable read. Returns NULL if memory runs
- * out. */
 struct event_state *event_state_get(struct service *s, struct span event, uint64_t index,
                                     bool newest, bool shared)
 {
@@ -155,8 +150,6 @@ struct event_state *event_state_get(struct service *s, struct span event, uint64
     return st;
 }
 
-/* Releases a reader's reference to a cached event state. A state without references may be
- * freed. */
 void event_state_release(struct event_state *st)
 {
     st->readers--;

@@ -116,7 +116,6 @@ void shared_maps_free(struct shared_maps *all)
     mem_free(all);
 }
 
-/* Removes a map from the list of cached maps that have no reader. */
 static void unlink_unused(struct shared_maps *all, struct shared_map *m)
 {
     DEQUE_UNLINK(&all->unused, m);
@@ -267,8 +266,6 @@ struct map_reader *map_reader_open(struct service *s, struct span event,
     return r;
 }
 
-/* Gets the reader's next update from the seat map that all readers of the event share. The update
- * reflects at least the log index `min_index`. */
 enum map_result map_reader_next(struct map_reader *r, uint64_t min_index, struct event_update *out)
 {
     struct shared_map *m = r->shared;

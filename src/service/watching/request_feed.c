@@ -56,7 +56,6 @@ static void put_arguments(struct buf *b, const struct registry *registry, const 
     buf_put_u8(b, ']');
 }
 
-/* Sends a request as JSON to the scripts that follow the request feed, if there are any. */
 void service_report_request(struct service *s, const struct request *r)
 {
     struct buf b = BUF_INIT;

@@ -160,8 +160,6 @@ static bool update_seats(struct seat_map *m, uint32_t stamp)
     return changed;
 }
 
-/* Reads the event's seats and standing areas into the map, and increments the map's version if
- * anything has changed. Returns false if memory runs out. */
 bool seat_map_update(struct seat_map *m, const struct store *s, const struct event *ev)
 {
     if (needs_restart(m, ev) && !restart(m, ev)) {
@@ -325,8 +323,7 @@ static struct span whole_text(struct seat_map *m)
     return build_text(m, &m->whole, runs ? "runs" : "bits", 0);
 }
 
-/* Returns the JSON that brings a client from the version `since` to the current one: either the
- * changes or the whole state. Recent results are cached. */
+/* Recent results are cached. */
 struct span seat_map_text(struct seat_map *m, uint64_t since)
 {
     if (since < m->first) { /* The map has been rebuilt since the client's version. */

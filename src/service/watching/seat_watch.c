@@ -60,7 +60,6 @@ struct watching {
     bool notifying, any_dead;
 };
 
-/* Creates the state for watches, with an empty change history. Returns NULL if memory runs out. */
 struct watching *watching_new(void)
 {
     struct watching *w = mem_zalloc(sizeof *w);
@@ -74,15 +73,12 @@ struct watching *watching_new(void)
     return w;
 }
 
-/* Returns the history of recent seat changes, from which watchers resume. */
 struct change_history *watch_history(const struct service *s) { return s->watching->history; }
 
 struct event_state **watch_states(struct service *s) { return &s->watching->states; }
 
 struct shared_maps **watch_maps(struct service *s) { return &s->watching->maps; }
 
-/* Gets the range of log indexes, (from, reached], for which the history has every seat change.
- * Returns false while the node is starting or stopping. */
 bool watch_range(const struct service *s, uint64_t *from, uint64_t *reached)
 {
     if (s->cluster == NULL) {
@@ -137,8 +133,6 @@ static struct watch *add_watch(struct service *s, int kind, struct span event, v
     return w;
 }
 
-/* Subscribes `cb` to an event's changes until service_unwatch() is called. Returns NULL on
- * failure. */
 struct watch *service_watch(struct service *s, struct span event, watch_cb cb, void *arg)
 {
     struct watch *w = add_watch(s, FEED_CHANGES, event, arg);
@@ -169,9 +163,6 @@ static void replay_missed(struct service *s, uint64_t after, feed_cb cb, void *a
     }
 }
 
-/* Subscribes a script to seat changes, requests or commits, depending on `kind`. If the script
- * subscribes to the changes of all events and `after` is not 0, it first receives the past changes
- * since that log index. */
 struct watch *feed_open(struct service *s, int kind, struct span event, uint64_t after, feed_cb cb,
                         void *arg)
 {
@@ -191,7 +182,6 @@ static void free_watch(struct watch *w)
     mem_free(w);
 }
 
-/* Pauses or resumes the notifications of a watch, by moving the watch to another list. */
 void watch_pause(struct watch *w, bool paused)
 {
     struct watching *all = w->service->watching;
@@ -205,8 +195,6 @@ void watch_pause(struct watch *w, bool paused)
 
 void watch_include_drafts(struct watch *w) { w->sees_drafts = true; }
 
-/* Ends a subscription. It may be called from a watch callback, in which case the watch is freed
- * later. */
 void service_unwatch(struct watch *w)
 {
     struct watching *all = w->service->watching;
@@ -262,14 +250,11 @@ static void notify_list(struct watching *all, size_t list, uint64_t index, struc
     }
 }
 
-/* Sends the JSON description of a request to the subscribers of the request feed. */
 void feed_notify_request(struct service *s, struct span json)
 {
     notify_list(s->watching, LIST_REQUESTS, /* index= */ 0, json);
 }
 
-/* Extends the change history to the committed log index, and notifies the scripts that follow
- * commits. */
 void feed_notify_commit(struct service *s, uint64_t index)
 {
     history_advance(s->watching->history, index);
@@ -278,15 +263,11 @@ void feed_notify_commit(struct service *s, uint64_t index)
     }
 }
 
-/* Returns true if a script has subscribed to the feed of incoming requests. */
 bool feed_has_requests(const struct service *s)
 {
     return s->watching->lists[LIST_REQUESTS] != NULL;
 }
 
-/* Called after a snapshot has replaced the state. It resets the change history and calls the
- * watchers with index 0, which tells them that they have missed changes. Paused watches and
- * subscribers to incoming requests are not called. */
 void watch_notify_gap(struct service *s)
 {
     history_reset(s->watching->history);
@@ -490,8 +471,6 @@ static void publish_event_changes(struct service *s, uint64_t index,
         s, &(struct event_change){ .event = ev->id, .index = index, .record = buf_span(record) });
 }
 
-/* Collects the seat changes of the log entry that has just committed, and publishes them to
- * watchers, grouped by event. It then announces the events that the entry removed. */
 void watch_notify_commit(struct service *s, uint64_t index)
 {
     struct watching *watching = s->watching;
@@ -504,7 +483,7 @@ void watch_notify_commit(struct service *s, uint64_t index)
     }
     /* The buffer's data comes from malloc(), so it is aligned correctly for this cast. */
     struct seat_change *changes = (struct seat_change *)(void *)list.all->data;
-    if (list.mixed) { /* The changes are not sorted by event yet. */
+    if (list.mixed) {
         qsort(changes, count, sizeof *changes, by_event);
     }
     watching->notifying = true;
@@ -526,8 +505,6 @@ void watch_notify_commit(struct service *s, uint64_t index)
     buf_recycle(&watching->text, WATCH_BUFFER_KEPT_BYTES);
 }
 
-/* Frees all watches, the cached event states and seat maps, and the change history. `w` may be
- * NULL. */
 void watching_free(struct watching *w)
 {
     if (w == NULL) {

@@ -9,6 +9,8 @@ struct event_state;
 struct shared_maps;
 
 struct watching *watching_new(void); /* Returns NULL if memory runs out. */
+/* Frees all watches, the cached event states and seat maps, and the change history. `w` may be
+ * NULL. */
 void watching_free(struct watching *w);
 
 struct change_history *watch_history(const struct service *s);
@@ -28,16 +30,22 @@ void watch_pause(struct watch *w, bool paused);
  * Those notifications have no JSON. */
 void watch_include_drafts(struct watch *w);
 
-/* Delivers the seat changes of the entry that has just committed. Call it from
- * cluster_events.committed. */
+/* Delivers the seat changes of the entry that has just committed, and then announces the events
+ * that it removed. Call it from cluster_events.committed. */
 void watch_notify_commit(struct service *s, uint64_t index);
-/* Notifies watchers that a snapshot replaced the state and that they have missed changes. */
+/* Called after a snapshot has replaced the state. It resets the change history and calls the
+ * watchers with index 0, which tells them that they have missed changes. Paused watches and
+ * subscribers to incoming requests are not called. */
 void watch_notify_gap(struct service *s);
 
 /* Subscribes a script to seat changes, requests or commits, depending on `kind`. Returns NULL if
- * memory runs out or the event ID is too long. This function is the request_sink.feed callback. */
+ * memory runs out or the event ID is too long. This function is the request_sink.feed callback. If
+ * the script subscribes to the changes of all events and `after` is not 0, it first receives the
+ * past changes since that log index. */
 struct watch *feed_open(struct service *s, int kind, struct span event, uint64_t after, feed_cb cb,
                         void *arg);
+/* Extends the change history to the committed log index, and notifies the scripts that follow
+ * commits. */
 void feed_notify_commit(struct service *s, uint64_t index);
 /* Returns whether FEED_REQUESTS has a subscriber. */
 bool feed_has_requests(const struct service *s);
