@@ -42,8 +42,6 @@ struct access {
     unsigned char key[DIGEST_BYTES];
 };
 
-/* Creates an empty set of accounts, with a random key for the HMACs of passwords. Returns NULL on
- * failure. */
 struct access *access_new(void)
 {
     struct access *a = mem_zalloc(sizeof *a);
@@ -74,7 +72,6 @@ static void accounts_free(struct account *list)
     }
 }
 
-/* Frees all accounts and `a` itself. `a` may be NULL. */
 void access_free(struct access *a)
 {
     if (a != NULL) {
@@ -84,7 +81,6 @@ void access_free(struct access *a)
     mem_free(a);
 }
 
-/* Computes the HMAC-SHA256 of a password with the key in `a`. */
 static void digest_of(const struct access *a, struct span password, unsigned char out[DIGEST_BYTES])
 {
     unsigned len = 0;
@@ -146,20 +142,16 @@ static struct account *find_account(const struct access *a, struct span name)
     return found;
 }
 
-/* Gives a user a staff role, which then replaces the user's access level. Does nothing if `role` is
- * STAFF_UNSET. */
 void access_set_staff_role(struct access *a, const char *name, int role)
 {
     for (struct account *account = a->accounts; account != NULL; account = account->next) {
         if (has_name(account, span_of(name)) && role != STAFF_UNSET) {
             account->staff_role = role;
-            account->level = ACCESS_PUBLIC; /* All further rights come from the role. */
+            account->level = ACCESS_PUBLIC;
         }
     }
 }
 
-/* Sets the time window for detecting resent writes. If the user `name` repeats a write on a new
- * connection within `ms` milliseconds, both writes are treated as the same request. */
 void access_set_resends(struct access *a, const char *name, uint64_t ms)
 {
     for (struct account *account = a->accounts; account != NULL; account = account->next) {
@@ -167,8 +159,6 @@ void access_set_resends(struct access *a, const char *name, uint64_t ms)
     }
 }
 
-/* Returns the user's resend window: the time within which a repeated write counts as a resend of
- * the earlier write. Returns 0 if resend detection is off for this user. */
 uint64_t access_resends_ms(const struct access *a, struct span name)
 {
     const struct account *account = a != NULL && name.len > 0 ? find_account(a, name) : NULL;
@@ -227,7 +217,6 @@ static int add_account(struct access *a, const char *name, const char *password,
     }
     account->next = a->accounts;
     a->accounts = account;
-    /* Count this user's hashed passwords, starting with the new account. */
     unsigned hashes = 0;
     for (; account != NULL; account = account->next) {
         hashes += account->hashed && has_name(account, span_of(name));
@@ -237,7 +226,6 @@ static int add_account(struct access *a, const char *name, const char *password,
     return 0;
 }
 
-/* Adds a user with a password, an access level and optional roles. Fails if the name is taken. */
 int access_add(struct access *a, const char *name, const char *password, int level,
                const char *const *roles, struct error *e)
 {
@@ -253,23 +241,18 @@ int access_add(struct access *a, const char *name, const char *password, int lev
     return code;
 }
 
-/* Gives the existing user `name` another password, by adding an account with the same rights and
- * settings. */
 int access_add_password(struct access *a, const char *name, const char *password, struct error *e)
 {
     const struct account *first = find_account(a, span_of(name));
     ASSERT(first != NULL);
     int code = add_account(a, name, password, first->level, (const char *const *)first->roles, e);
     if (code == 0) {
-        /* Copy the remaining settings to the new account, which add_account() has put at the front
-         * of the list. */
         a->accounts->staff_role = first->staff_role;
         a->accounts->resends_ms = first->resends_ms;
     }
     return code;
 }
 
-/* Creates an empty set of accounts to replace `a` in a reload. Returns NULL if out of memory. */
 struct access *access_new_like(const struct access *a)
 {
     struct access *next = mem_zalloc(sizeof *next);
@@ -280,7 +263,6 @@ struct access *access_new_like(const struct access *a)
     return next;
 }
 
-/* Returns true if two accounts have the same name, password and rights. */
 static bool same_account(const struct account *x, const struct account *y)
 {
     /* Advance `i` while the two NULL-terminated lists of roles match. They are equal if both have
@@ -297,8 +279,7 @@ static bool same_account(const struct account *x, const struct account *y)
            x->hashed == y->hashed && memcmp(x_password, y_password, DIGEST_BYTES) == 0;
 }
 
-/* Replaces the accounts of `a` with those of `next`, and frees `next`. An account that was removed
- * or changed moves to a->retired, because connections may still point to it. */
+/* A removed or changed account moves to a->retired, because connections may still point to it. */
 void access_replace(struct access *a, struct access *next)
 {
     while (a->accounts != NULL) {
@@ -328,9 +309,7 @@ void access_replace(struct access *a, struct access *next)
     mem_free(next);
 }
 
-/* Returns true if `user` logged in with an account that has since been removed or changed by a
- * reload. user->name points into the account, so the account is identified by comparing
- * pointers. */
+/* user->name points into the account, so the account is identified by comparing pointers. */
 bool access_is_retired(const struct access *a, const struct policy_user *user)
 {
     const struct account *account = a != NULL ? a->retired : NULL;
@@ -342,8 +321,6 @@ bool access_is_retired(const struct access *a, const struct policy_user *user)
 
 size_t access_count(const struct access *a) { return a != NULL ? a->count : 0; }
 
-/* Returns the user of a connection that has not logged in. It has admin access if no accounts
- * exist, and public access otherwise. */
 struct policy_user access_anonymous(const struct access *a)
 {
     return (struct policy_user){
@@ -362,8 +339,6 @@ static struct policy_user user_of(const struct account *account)
     };
 }
 
-/* Checks a password without blocking, by comparing its HMAC with the account's cached one. Returns
- * ACCESS_SLOW if only the PBKDF2 check in access_attempt_run() can decide. */
 enum access_result access_check(const struct access *a, struct span name, struct span password,
                                 struct policy_user *user)
 {
@@ -392,9 +367,8 @@ static bool pbkdf2(struct span password, const unsigned char *salt, size_t salt_
                              (int)salt_len, (int)iterations, EVP_sha256(), DIGEST_BYTES, out) == 1;
 }
 
-/* Prepares a background password check by collecting the accounts of the user `name` that have a
- * hashed password. t->hashes is the number of hashes to compute. It is the same for every user, so
- * that the duration of a failed check does not reveal whether the user exists. */
+/* t->hashes is the same for every user, so that the duration of a failed check does not reveal
+ * whether the user exists. */
 void access_attempt_begin(const struct access *a, struct span name, struct access_attempt *t)
 {
     size_t count = 0;
@@ -406,9 +380,8 @@ void access_attempt_begin(const struct access *a, struct span name, struct acces
     }
 }
 
-/* Checks the password against each account in t->candidates, and sets t->matched to the account
- * that matches. The list is padded with NULL to the length t->hashes. An overlong password matches
- * nothing. This function blocks, so it runs on a background thread. */
+/* t->candidates is padded with NULL to the length t->hashes. An overlong password matches
+ * nothing. */
 void access_attempt_run(struct access_attempt *t, struct span password)
 {
     static const unsigned char any_salt[16];
@@ -426,9 +399,6 @@ void access_attempt_run(struct access_attempt *t, struct span password)
     }
 }
 
-/* Completes a background password check. On success, caches the password's HMAC and fills `user`.
- * Returns ACCESS_SLOW if a configuration reload has removed or changed the account. The caller must
- * then repeat the check. */
 enum access_result access_attempt_end(const struct access *a, const struct access_attempt *t,
                                       struct span password, struct policy_user *user)
 {
@@ -451,7 +421,6 @@ static void put_hex(char *out, const unsigned char *bytes, size_t len)
     }
 }
 
-/* Hashes a password with PBKDF2 and a new salt, in the format that config.lua accepts. */
 int access_hash(struct span password, unsigned iterations, char out[ACCESS_HASH_BYTES],
                 struct error *e)
 {

@@ -34,8 +34,10 @@ struct account;
 int access_hash(struct span password, unsigned iterations, char out[ACCESS_HASH_BYTES],
                 struct error *e);
 
-/* Creates an empty set of accounts. Returns NULL if out of memory. */
+/* Creates an empty set of accounts. Returns NULL if out of memory or if no random key can be
+ * generated. */
 struct access *access_new(void);
+/* Frees all accounts and `a` itself. `a` may be NULL. */
 void access_free(struct access *a);
 /* Adds a user and copies all arguments. `roles` is a NULL-terminated list, or NULL. Returns
  * ERR_BADARG for a malformed hash, an empty password or a duplicate name. */
@@ -59,6 +61,8 @@ bool access_is_retired(const struct access *a, const struct policy_user *user);
  * write on a new connection within `ms` milliseconds, both writes are treated as the same request
  * (see service/requests/resend.h). The default, 0, disables resend detection. */
 void access_set_resends(struct access *a, const char *name, uint64_t ms);
+/* Returns the user's resend window: the time within which a repeated write counts as a resend of
+ * the earlier write. Returns 0 if resend detection is off for this user. */
 uint64_t access_resends_ms(const struct access *a, struct span name);
 /* Gives a user a staff role (enum staff_role). The user's access level is lowered to `public`, so
  * all further rights come from the role. Does nothing if `role` is STAFF_UNSET. */
@@ -66,7 +70,8 @@ void access_set_staff_role(struct access *a, const char *name, int role);
 /* Returns the number of users, or 0 if `a` is NULL. */
 size_t access_count(const struct access *a);
 
-/* Returns the identity of a connection that has not authenticated. */
+/* Returns the identity of a connection that has not authenticated. It has admin access if no
+ * accounts exist, and public access otherwise. */
 struct policy_user access_anonymous(const struct access *a);
 
 enum access_result { ACCESS_DENIED, ACCESS_GRANTED, ACCESS_SLOW };
@@ -92,7 +97,7 @@ void access_attempt_begin(const struct access *a, struct span name, struct acces
 void access_attempt_run(struct access_attempt *t, struct span password);
 /* Finishes a password check on the event loop, and caches a correct password. Returns ACCESS_SLOW
  * if a reload has meanwhile removed or changed the matching account. The login must then start
- * again. */
+ * again. On success, fills `user`. */
 enum access_result access_attempt_end(const struct access *a, const struct access_attempt *t,
                                       struct span password, struct policy_user *user);
 

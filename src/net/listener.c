@@ -74,9 +74,6 @@ static void on_pending_closed(uv_handle_t *h)
     listener_free_when_closed(l);
 }
 
-/* Ends protocol detection for a new connection. Once libuv has released the descriptor, the
- * connection is passed to the server for `protocol`. To close the connection instead, pass
- * SNIFF_MORE, which means that the protocol is still unknown. */
 void listener_finish_detection(struct pending_conn *conn, enum sniff protocol)
 {
     struct listener *l = conn->l;
@@ -90,8 +87,6 @@ void listener_finish_detection(struct pending_conn *conn, enum sniff protocol)
     uv_close((uv_handle_t *)&conn->poll, on_pending_closed);
 }
 
-/* Peeks at a new connection's first bytes to detect its protocol, and waits for more if they are
- * not enough. */
 static void on_readable(uv_poll_t *h, int status, int events)
 {
     struct pending_conn *conn = h->data;
@@ -101,7 +96,7 @@ static void on_readable(uv_poll_t *h, int status, int events)
     if (n < 0 && (errno == EAGAIN || errno == EINTR) && status == 0) {
         return;
     }
-    if (n <= 0) { /* The socket has failed, or the client has closed its side. */
+    if (n <= 0) {
         /* SNIFF_MORE here means that no protocol was detected, so the connection is closed. */
         listener_finish_detection(conn, SNIFF_MORE);
         return;
@@ -268,7 +263,6 @@ static bool accept_one(struct listener *l, int fd, const struct sockaddr_storage
      * from another node, so allow it to use half of that reserve. */
     bool low_on_fds = free_fds < reserved / 2;
     if (l->o.loopback_only && !listener_is_loopback(from)) {
-        /* Warn at most once every 10 seconds. */
         if (log_allowed(&l->remote_warning, uv_now(l->o.loop), 10000)) {
             log_warn("rejected a connection from another machine because the profile has neither "
                      "`users` nor `secret`");
@@ -287,7 +281,6 @@ static bool accept_one(struct listener *l, int fd, const struct sockaddr_storage
     return !low_on_fds;
 }
 
-/* Accepts the connections that are waiting on a listening socket, up to ACCEPTS_PER_ITERATION. */
 static void listener_on_connection(uv_poll_t *h, int status, int events)
 {
     struct socket *s = h->data;
@@ -309,7 +302,6 @@ static void listener_on_connection(uv_poll_t *h, int status, int events)
     }
 }
 
-/* Closes the connections whose protocol is still unknown after SILENT_MS. */
 static void on_sweep(uv_timer_t *t)
 {
     struct listener *l = t->data;
@@ -429,7 +421,6 @@ static int listener_bind(struct listener *l, const char *address, bool web, stru
          ai = ai->ai_next) {
         int error = bind_one(l, ai, web);
         last_error = error != 0 ? error : last_error;
-        /* An unsupported IP version is not fatal. Any other error ends the loop. */
         rc = error != 0 && !is_unsupported_family(error) ? error : 0;
     }
     freeaddrinfo(list);
@@ -494,7 +485,6 @@ static void on_tls_closed(void *arg)
     listener_free_when_closed(l);
 }
 
-/* Counts one server as drained, and calls the drain callback after the last one. */
 static void on_drained(void *arg)
 {
     struct listener *l = arg;
@@ -503,8 +493,6 @@ static void on_drained(void *arg)
     }
 }
 
-/* Makes the RESP and HTTP servers finish the requests that they have already read. Calls `cb` when
- * neither has a connection left. */
 void listener_drain(struct listener *l, void (*cb)(void *arg), void *arg)
 {
     l->drained = cb;
@@ -542,7 +530,6 @@ void listener_close(struct listener *l, void (*cb)(void *arg), void *arg)
     }
 }
 
-/* Creates the HTTP server and starts listening on its address. */
 static int start_http(struct listener *l, struct error *e)
 {
     const struct http_options ho = { .env = l->o.tls != NULL ? tls_env(l->o.tls) : l->o.env,
@@ -596,8 +583,6 @@ int listener_start(const struct listener_options *o, struct listener **out, stru
     return 0;
 }
 
-/* Applies a reloaded profile: sets the new limits for shop guests, and closes the connections of
- * users whose password or rights have changed. Returns the number of those connections. */
 size_t listener_reload(struct listener *l, const struct config_guest_limits *limits)
 {
     return resp_reload(l->resp) + (l->http != NULL ? http_reload(l->http, limits) : 0);

@@ -71,8 +71,6 @@ static void reject_misdirected_http(const struct listener *l, const struct new_c
     }
 }
 
-/* Sends a permission error to a new connection and closes it. The error is HTTP 403 if `web` is
- * true, and a RESP error otherwise. */
 void listener_reject_remote(int fd, bool web, const char *text)
 {
     const struct new_client client = { .fd = fd };
@@ -87,7 +85,6 @@ void listener_reject_remote(int fd, bool web, const char *text)
 
 /* ---- Descriptors --------------------------------------------------------------- */
 
-/* Logs that file descriptors are running out, at most once every 10 seconds. */
 void listener_warn_low_fds(struct listener *l)
 {
     if (log_allowed(&l->low_fds_warning, uv_now(l->o.loop), 10000)) {
@@ -114,7 +111,6 @@ static void reject_low_fds(const struct new_client *client)
                    "raise its `ulimit -n`\r\n");
 }
 
-/* Rejects and closes a new connection because few file descriptors are left. */
 void listener_reject_low_fds(int fd, bool web)
 {
     reject_low_fds(&(struct new_client){ .fd = fd, .web = web });
@@ -129,7 +125,6 @@ static size_t get_fd_limit(size_t *reserved)
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < SIZE_MAX) {
         fd_limit = (size_t)limit.rlim_cur;
     }
-    /* Reserve DESCRIPTORS_KEPT, but at most a quarter of the limit. */
     *reserved = fd_limit / 4 < DESCRIPTORS_KEPT ? fd_limit / 4 : DESCRIPTORS_KEPT;
     return fd_limit;
 }
@@ -148,9 +143,6 @@ static size_t count_http_fds(const struct listener *l)
     return fd_limit > others + reserved ? fd_limit - others : reserved;
 }
 
-/* Estimates the number of free file descriptors from the lowest unused descriptor number, which it
- * finds by duplicating `fd`. Sets *reserved to the number of descriptors that clients may not
- * use. */
 size_t listener_count_free_fds(int fd, size_t *reserved)
 {
     size_t fd_limit = get_fd_limit(reserved);
@@ -203,7 +195,6 @@ static void dispatch_to_cluster(struct listener *l, int fd)
     cluster_accept(l->o.cluster, stream);
 }
 
-/* Passes a connection to the RESP server, or rejects it if there are too many. */
 static void dispatch_to_resp(struct listener *l, const struct new_client *client)
 {
     struct env_stream *stream;
@@ -226,7 +217,6 @@ static void dispatch_to_resp(struct listener *l, const struct new_client *client
     }
 }
 
-/* Passes a connection to the HTTP server, or rejects it if there are too many. */
 static void dispatch_to_http(struct listener *l, const struct new_client *client)
 {
     struct env_stream *stream = client->tls;
@@ -273,7 +263,7 @@ static bool on_tls_first_bytes(void *arg, struct env_stream *s, struct tls_origi
 {
     struct listener *l = arg;
     struct new_client client = { .fd = -1, .tls = s, .web = from.web };
-    size_t need = 0; /* An output of sniff() that is not used here. */
+    size_t need = 0;
     enum sniff protocol = from.web ? SNIFF_HTTP : sniff(bytes, len, &need);
     if (protocol == SNIFF_MORE) {
         return false;
@@ -307,14 +297,12 @@ static void dispatch_to_tls(struct listener *l, const struct pending_conn *conn)
     }
 }
 
-/* Returns true if this client may connect without TLS. */
 static bool allows_plaintext(const struct listener *l, const struct pending_conn *conn)
 {
     return l->o.tls == NULL || l->o.plain == PLAIN_FROM_ALL ||
            (l->o.plain == PLAIN_FROM_HERE && conn->same_machine);
 }
 
-/* Tells a client in its own protocol that TLS is required, and closes the connection. */
 static void reject_plaintext(struct listener *l, const struct pending_conn *conn)
 {
     char text[ADDRESS_BYTES_MAX + 100];
@@ -328,7 +316,6 @@ static void reject_plaintext(struct listener *l, const struct pending_conn *conn
     }
 }
 
-/* Passes a new connection to the server for its detected protocol, or rejects and closes it. */
 void listener_dispatch(struct listener *l, const struct pending_conn *conn)
 {
     const struct new_client client = { .fd = conn->fd, .web = conn->web, .peer = conn->peer };

@@ -67,8 +67,11 @@ void listener_finish_detection(struct pending_conn *conn, enum sniff protocol);
 /* listener_dispatch.c */
 /* Passes the connection to the server for its protocol, or rejects and closes it. */
 void listener_dispatch(struct listener *l, const struct pending_conn *conn);
+/* Sends a permission error to a new connection and closes it. The error is HTTP 403 if `web` is
+ * true, and a RESP error otherwise. */
 void listener_reject_remote(int fd, bool web, const char *text);
 void listener_reject_low_fds(int fd, bool web);
+/* Logs that file descriptors are running out, at most once every 10 seconds. */
 void listener_warn_low_fds(struct listener *l);
 /* Estimates the number of free file descriptors from the lowest unused descriptor number. Sets
  * `*reserved` to the number of descriptors that clients may not use. `fd` is any open

@@ -35,7 +35,6 @@ static int add_address(struct allowed_addresses *a, const char *url, const char 
     return code;
 }
 
-/* Adds the profile's outgoing addresses and webhook URLs to the allowlist. */
 static int allow_addresses(const struct config_outgoing *c, struct allowed_addresses *a,
                            struct error *e)
 {
@@ -50,8 +49,6 @@ static int allow_addresses(const struct config_outgoing *c, struct allowed_addre
     return code;
 }
 
-/* Validates a profile's settings for outgoing requests: the URLs, the webhook secrets and the CA
- * files. */
 int outgoing_check(const struct config_outgoing *config, struct error *e)
 {
     struct allowed_addresses *a = allowed_new();
@@ -98,7 +95,6 @@ static int check_request_allowlist(const struct http_call *call, struct error *e
     return code;
 }
 
-/* Starts an HTTP request for a script or a plugin, provided that its URL is allowed. */
 static int send_request(void *arg, const struct http_call *call, uint64_t *id, struct error *e)
 {
     struct outgoing *o = arg;
@@ -145,7 +141,6 @@ static bool sign_message(void *arg, const char *webhook, const char *id, uint64_
 
 /* ---- For webhooks ---------------------------------------------------------------------------- */
 
-/* Passes a committed log entry to the webhooks, which turn it into messages. */
 static void on_committed(void *arg, uint64_t index, uint64_t term, struct span entry, bool mine)
 {
     struct outgoing *o = arg;
@@ -164,7 +159,6 @@ static void on_role(void *arg, int role, const char *leader, uint64_t term)
     }
 }
 
-/* Notifies the webhooks that a snapshot has replaced the store. */
 static void on_restored(void *arg, struct store *store)
 {
     struct outgoing *o = arg;
@@ -177,7 +171,6 @@ static const struct service_events events = { .committed = on_committed,
                                               .role = on_role,
                                               .restored = on_restored };
 
-/* Starts the webhooks for this cluster, if the profile has any. */
 int outgoing_attach(struct outgoing *o, struct cluster *cluster, struct error *e)
 {
     const struct webhooks_options wo = { .env = o->o.env,
@@ -190,9 +183,6 @@ int outgoing_attach(struct outgoing *o, struct cluster *cluster, struct error *e
     return o->o.config->webhooks_count > 0 ? webhooks_new(&wo, &o->webhooks, e) : 0;
 }
 
-/* Runs the next step of a purge, which deletes the personal data of erased customers from the
- * stored webhook messages. `index` is the log entry that requested the purge. Returns true if the
- * purge is complete or there are no webhooks. */
 bool outgoing_purge(struct outgoing *o, uint64_t index)
 {
     return o->webhooks == NULL || webhooks_purge(o->webhooks, index);
@@ -215,9 +205,6 @@ void outgoing_metrics(void *arg, struct buf *out)
 
 /* ---- Lifecycle ------------------------------------------------------------------------------- */
 
-/* Creates the client for outgoing HTTP requests and the client for mail. Each is created only if
- * the profile needs it. Also makes the clients available to scripts, and registers the webhooks'
- * listener with the service. */
 int outgoing_new(const struct outgoing_options *options, struct outgoing **out, struct error *e)
 {
     const struct config_outgoing *config = options->config;

@@ -26,6 +26,9 @@ struct outgoing_options {
     const char *dir;        /* The node's data directory. */
     const char *venue_zone; /* The venue's time zone, as in policy_options. */
 };
+/* Creates the client for outgoing HTTP requests and the client for mail. Each is created only if
+ * the profile needs it. Also makes the clients available to scripts, and registers the webhooks'
+ * listener with the service. */
 int outgoing_new(const struct outgoing_options *o, struct outgoing **out, struct error *e);
 /* Starts the webhooks. This function blocks, so call it before the event loop runs. */
 int outgoing_attach(struct outgoing *o, struct cluster *cluster, struct error *e);

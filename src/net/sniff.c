@@ -11,8 +11,6 @@
 static const char *const http[] = { "GET /",   "POST /",   "PUT /",   "HEAD /",
                                     "PATCH /", "OPTIONS ", "DELETE /" };
 
-/* Detects a connection's protocol from its first bytes. If they are not enough to decide, returns
- * SNIFF_MORE and sets *need to the total number of bytes to wait for. */
 enum sniff sniff(const void *bytes, size_t len, size_t *need)
 {
     const char *p = bytes;

@@ -30,6 +30,7 @@ struct http_options {
     /* Settings of the web pages and the shop, or NULL for the defaults. */
     const struct config_web *web;
 };
+/* Creates the HTTP server and starts its periodic timer. */
 int http_new(const struct http_options *o, struct http **out, struct error *e);
 /* The remote end of a connection. */
 struct http_peer {
@@ -46,7 +47,8 @@ size_t http_connections(const struct http *h);
 bool http_make_room(struct http *h, size_t descriptors);
 /* Closes one connection, so that the server can accept a new one. It prefers an idle connection,
  * then a shop guest's event stream, and then a slow client. Returns false if there is no such
- * connection. */
+ * connection. Within each kind, it picks the oldest. A client counts as slow after
+ * SLOW_GRACE_MS. */
 bool http_evict(struct http *h);
 /* Applies new limits for shop guests after a reload, and closes each streamed response whose user
  * account was removed or changed. Returns the number of closed streams. */

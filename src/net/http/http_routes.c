@@ -35,7 +35,6 @@ struct route {
 
 /* ---- Commands ----------------------------------------------------------------------------- */
 
-/* Sends a command's result as JSON, or its error as problem details. */
 static void on_command_result(struct http_exchange *x, const struct answer *a)
 {
     bool has_idempotency_key = http_request_field(&x->in, "idempotency-key", 0).data != NULL;
@@ -60,7 +59,6 @@ static void run_command(struct http_exchange *x, const struct route *r, const st
     }
 }
 
-/* Runs a handler that does not use the path's wildcard matches. */
 static void run_plain(struct http_exchange *x, const struct route *r, const struct span *parts)
 {
     (void)parts;
@@ -111,14 +109,11 @@ static void run_report(struct http_exchange *x, const struct route *r, const str
     }
 }
 
-/* Runs a handler for the event that the path names. */
 static void run_event(struct http_exchange *x, const struct route *r, const struct span *parts)
 {
     r->event_handler(x, parts[0]);
 }
 
-/* Serves the page file that the route specifies. If the route specifies none, serves the file named
- * in the URL path. */
 static void run_page(struct http_exchange *x, const struct route *r, const struct span *parts)
 {
     page_serve(x, r->file != NULL ? span_of(r->file) : parts[0]);
@@ -212,8 +207,6 @@ static void respond_unmatched(struct http_exchange *x)
     respond_no_route(x, has_get, has_post);
 }
 
-/* Runs the first route that matches the request's path and method. Rejects the request if its API
- * key may only read /metrics and it asks for another path. */
 void route_dispatch(struct http_exchange *x)
 {
     if (x->metrics_only && !span_is(x->in.path, "/metrics")) {

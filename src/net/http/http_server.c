@@ -10,11 +10,8 @@
 
 #define SWEEP_MS 1000
 
-/* Returns the number of open HTTP connections. */
 size_t http_connections(const struct http *h) { return h->count; }
 
-/* Runs periodically. Checks every connection for timeouts, and removes expired pages from the cache
- * for paginated lists. */
 static void on_sweep(void *arg)
 {
     struct http *h = arg;
@@ -28,7 +25,6 @@ static void on_sweep(void *arg)
     h->o.env->ops->timer_start(h->sweep, SWEEP_MS);
 }
 
-/* Frees the state that the endpoints have attached to an exchange. */
 static void on_exchange_cleanup(struct http_exchange *x)
 {
     http_batch_free(x);
@@ -38,7 +34,6 @@ static void on_exchange_cleanup(struct http_exchange *x)
     shop_free(x);
 }
 
-/* Frees the server, and then calls its close callback. */
 static void free_server(struct http *h)
 {
     void (*cb)(void *) = h->cb;
@@ -79,7 +74,6 @@ static void on_end(void *arg)
     }
 }
 
-/* Creates the HTTP server and starts its periodic timer. */
 int http_new(const struct http_options *o, struct http **out, struct error *e)
 {
     struct proxies *proxies = NULL;
@@ -116,8 +110,6 @@ int http_new(const struct http_options *o, struct http **out, struct error *e)
     return 0;
 }
 
-/* Returns true if the connection is streaming a response to a user whose account was removed or
- * changed by a configuration reload. */
 static bool has_retired_stream(const struct http_conn *c)
 {
     for (const struct http_exchange *x = c->pipeline.first; x != NULL; x = x->next) {
@@ -129,8 +121,6 @@ static bool has_retired_stream(const struct http_conn *c)
     return false;
 }
 
-/* Applies new limits for shop guests after a reload, and closes each connection that is streaming
- * to a user whose account was removed or changed. Returns the number of closed connections. */
 size_t http_reload(struct http *h, const struct config_guest_limits *limits)
 {
     size_t closed = 0;
@@ -145,8 +135,6 @@ size_t http_reload(struct http *h, const struct config_guest_limits *limits)
     return closed;
 }
 
-/* Starts a graceful shutdown: each connection finishes the requests that it has already read, and
- * then closes. Calls `cb` when no connection is left. */
 void http_drain(struct http *h, void (*cb)(void *arg), void *arg)
 {
     h->draining = true;
@@ -158,8 +146,6 @@ void http_drain(struct http *h, void (*cb)(void *arg), void *arg)
     h->o.env->ops->defer(h->o.env, &h->end);
 }
 
-/* Closes every connection immediately, and cancels the callback of a pending http_drain(). Once the
- * connections and background jobs have ended, on_end() frees the server and calls `cb`. */
 void http_close(struct http *h, void (*cb)(void *arg), void *arg)
 {
     ASSERT(!h->closing);

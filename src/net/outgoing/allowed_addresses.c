@@ -30,7 +30,6 @@ static void free_parts(struct url_parts *p)
     curl_free(p->path);
 }
 
-/* Frees the list of addresses that outgoing requests may use. `a` may be NULL. */
 void allowed_free(struct allowed_addresses *a)
 {
     while (a != NULL && a->first != NULL) {
@@ -81,8 +80,6 @@ static int read_url(const char *url, CURLU **out, struct url_parts *p, struct er
     return 0;
 }
 
-/* Adds a URL to the allowlist for outgoing requests. `ca` is a file with the only CA to trust for
- * that URL, or NULL for the system's CAs. */
 int allowed_add(struct allowed_addresses *a, const char *url, const char *ca, struct error *e)
 {
     CURLU *u = NULL;
@@ -116,8 +113,6 @@ static bool covers(const struct url_parts *rule, const struct url_parts *p)
            (strcmp(rule->path, "/") == 0 || strcmp(rule->path, p->path) == 0);
 }
 
-/* Parses a URL and checks that the allowlist permits it. On success, *out is the parsed URL and *ca
- * is the CA file for that address, or NULL. */
 int allowed_find(const struct allowed_addresses *a, const char *url, CURLU **out, const char **ca,
                  struct error *e)
 {

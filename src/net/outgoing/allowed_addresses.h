@@ -15,6 +15,7 @@ struct allowed_addresses;
 
 /* Returns an empty allowlist, or NULL if memory runs out. */
 struct allowed_addresses *allowed_new(void);
+/* `a` may be NULL. */
 void allowed_free(struct allowed_addresses *a);
 /* Adds `url` to the allowlist. `ca` names a file with the only certificate authority (CA) to trust
  * for that URL. If `ca` is NULL, the system's CAs are trusted. Returns ERR_BADARG if the URL is

@@ -61,7 +61,6 @@ static void end_transfer(struct http_transfer *t, CURLcode rc)
     free_transfer(t);
 }
 
-/* Completes all requests that libcurl reports as finished. */
 static void end_finished(struct http_client *c)
 {
     int left;
@@ -78,7 +77,6 @@ static void end_finished(struct http_client *c)
 
 /* ---- Sockets and the timer ------------------------------------------------------------------- */
 
-/* Passes a socket's readiness to libcurl, and completes the requests that have finished. */
 static void on_poll(uv_poll_t *poll, int status, int events)
 {
     struct watched_socket *w = poll->data;
@@ -99,7 +97,6 @@ static void on_poll(uv_poll_t *poll, int status, int events)
     end_finished(c);
 }
 
-/* Tells libcurl that its timeout has expired, and completes the requests that have finished. */
 static void on_time(void *arg)
 {
     struct http_client *c = arg;
@@ -121,7 +118,6 @@ static int set_timer(CURLM *multi, long after_ms, void *arg)
     return 0;
 }
 
-/* Frees a socket's watcher after libuv has closed its poll handle. */
 static void poll_closed(uv_handle_t *handle) { mem_free(handle->data); }
 
 /* Creates the poll handle for one of libcurl's sockets. Returns NULL on failure. */
@@ -158,7 +154,6 @@ static int watch_socket(CURL *easy, curl_socket_t s, int what, void *arg, void *
     if (w == NULL) {
         return -1; /* This makes libcurl abort all running transfers. */
     }
-    /* `what` is CURL_POLL_IN, CURL_POLL_OUT or CURL_POLL_INOUT. */
     w->events =
         (what != CURL_POLL_OUT ? UV_READABLE : 0) | (what != CURL_POLL_IN ? UV_WRITABLE : 0);
     return uv_poll_start(&w->poll, w->events, on_poll) == 0 ? 0 : -1;
@@ -214,7 +209,6 @@ static int begin_transfer(struct http_client *c, const struct http_call *call, C
     return 0;
 }
 
-/* Starts an outgoing HTTP request if its URL is allowed, and sets *id for http_client_cancel(). */
 int http_client_call(struct http_client *c, const struct http_call *call, uint64_t *id,
                      struct error *e)
 {
@@ -264,7 +258,6 @@ int http_client_new(uv_loop_t *loop, struct env *env, const struct allowed_addre
     return 0;
 }
 
-/* Fails all open requests with ERR_CANCELED, and frees the client. `c` may be NULL. */
 void http_client_free(struct http_client *c)
 {
     if (c == NULL) {

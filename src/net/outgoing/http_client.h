@@ -17,7 +17,7 @@ struct http_client;
 int http_client_new(uv_loop_t *loop, struct env *env, const struct allowed_addresses *allowed,
                     struct http_client **out, struct error *e);
 /* Fails all open requests with ERR_CANCELED and frees the client. The event loop must then run once
- * more to close the handles. */
+ * more to close the handles. `c` may be NULL. */
 void http_client_free(struct http_client *c);
 /* Starts a request, and sets *id for http_client_cancel(). It may fail immediately, without calling
  * the callback, with ERR_BADARG, ERR_BUSY, ERR_TOOBIG or ERR_NOPERM (the URL is not allowed). */

@@ -254,7 +254,6 @@ static void set_options(struct http_transfer *t, const struct http_call *call, c
     set_body(easy, call);
 }
 
-/* Validates a request's method, timeout and body size. */
 static int check_call(const struct http_call *call, struct error *e)
 {
     /* A method is a token of at most 20 characters. CONNECT, which opens a tunnel, is not
@@ -274,8 +273,6 @@ static int check_call(const struct http_call *call, struct error *e)
     return 0;
 }
 
-/* Validates an outgoing HTTP request and sets up its libcurl handle. `ca` is an optional CA
- * file. */
 int transfer_prepare(struct http_transfer *t, const struct http_call *call, const char *ca,
                      struct error *e)
 {
@@ -309,7 +306,7 @@ static uint64_t retry_after_ms(CURL *easy)
     if (value == NULL) {
         return 0;
     }
-    if (value[strspn(value, "0123456789")] == 0) { /* The value has only digits. */
+    if (value[strspn(value, "0123456789")] == 0) {
         /* On overflow, strtoull() returns the largest value. */
         unsigned long long seconds = strtoull(value, NULL, 10);
         return (seconds < UINT32_MAX ? seconds : UINT32_MAX) * 1000;
@@ -337,9 +334,6 @@ static bool is_complete(const struct http_transfer *t, CURLcode rc, int status)
     return has_all_headers && (status == 204 || length == (curl_off_t)t->body.len);
 }
 
-/* Fills `out` with the response of a finished transfer, or with its error. The error is
- * ERR_UNREACHABLE if nothing was sent, ERR_UNKNOWN if the host may have acted on the request, or
- * ERR_TOOBIG. */
 void transfer_result(struct http_transfer *t, CURLcode rc, struct http_reply *out, struct error *e)
 {
     long status = 0;

@@ -83,7 +83,6 @@ static int keep_socket(void *arg, curl_socket_t socket, curlsocktype purpose)
     return atomic_load(&m->aborted) ? CURL_SOCKOPT_ERROR : CURL_SOCKOPT_OK;
 }
 
-/* Gives libcurl the next part of the message. */
 static size_t read_message(char *out, size_t size, size_t count, void *arg)
 {
     struct mail_submission *m = arg;
@@ -151,7 +150,6 @@ static void run_submission(void *arg)
 
 /* ---- On the event loop ---- */
 
-/* Makes the thread that is sending this message give up. */
 static void abort_submission(struct mail_submission *m)
 {
     atomic_store(&m->aborted, true);
@@ -207,7 +205,6 @@ static void describe_failure(const struct mail_submission *m, struct error *e)
     }
 }
 
-/* Waits for the submission's thread, reports the result, and frees the submission. */
 static void finish_submission(struct mail_submission *m)
 {
     struct error e;
@@ -221,7 +218,6 @@ static void finish_submission(struct mail_submission *m)
     free_submission(m);
 }
 
-/* Completes, on the event loop, the messages whose threads have finished. */
 static void on_wakeup(uv_async_t *handle)
 {
     struct mail_client *c = handle->data;
@@ -361,7 +357,6 @@ static void cancel_mail(void *arg, uint64_t id)
     }
 }
 
-/* Creates the mail client, and fills `sink` with the functions that send and cancel messages. */
 int mail_client_new(uv_loop_t *loop, const struct config_mail *config, struct mail_client **out,
                     struct mail_sink *sink, struct error *e)
 {
@@ -382,7 +377,6 @@ int mail_client_new(uv_loop_t *loop, const struct config_mail *config, struct ma
 
 static void on_wakeup_closed(uv_handle_t *handle) { mem_free(handle->data); }
 
-/* Aborts all messages, waits for their threads, and frees the client. `c` may be NULL. */
 void mail_client_free(struct mail_client *c)
 {
     if (c == NULL) {

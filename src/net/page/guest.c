@@ -21,7 +21,6 @@ static void derive_customer_id(struct guest *g)
     g->customer[GUEST_CUSTOMER_BYTES] = 0;
 }
 
-/* Creates a guest with a random token, and derives the guest's customer ID from that token. */
 void guest_new(struct env *env, struct guest *out)
 {
     unsigned char bytes[GUEST_TOKEN_DIGITS / 2];

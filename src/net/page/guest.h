@@ -37,6 +37,7 @@ struct guest_list {
     size_t count;
 };
 
+/* Creates a guest with a random token, and derives the guest's customer ID from that token. */
 void guest_new(struct env *env, struct guest *out);
 /* Fills `out` from the key in a link. Returns false if the key is invalid or revoked. */
 bool guest_of_link(const struct store *store, struct span key, struct guest *out);

@@ -164,7 +164,6 @@ static void put_moves(struct buf *out, const struct chart *c, struct chart_row r
     buf_put_u8(out, ']');
 }
 
-/* Appends the JSON member "areas", which lists the chart's standing areas. */
 static void put_areas(struct buf *out, const struct chart *c)
 {
     json_put_key(out, "areas");
@@ -181,10 +180,6 @@ static void put_areas(struct buf *out, const struct chart *c)
     buf_put_u8(out, ']');
 }
 
-/* Appends the JSON from which the seat map draws a chart: its rows, seats and standing areas.
- * `levels` is the optional JSON that says which sections are drawn side by side. If `compact` is
- * true, similar consecutive seats are combined into one element, and their positions are listed
- * separately. */
 void layout_json_put(struct buf *out, const struct chart *c, struct span levels, bool compact)
 {
     float width = seat_width(c);

@@ -6,7 +6,6 @@
 
 #include "base/limits.h"
 
-/* Returns the index of the built-in file `name` in page_files, or -1 if there is none. */
 int page_file_find(struct span name)
 {
     for (int i = 0; page_files[i].name != NULL; i++) {
@@ -17,8 +16,7 @@ int page_file_find(struct span name)
     return -1;
 }
 
-/* Returns the minified bundle that replaces the file `name` in this language, or NULL. A bundle
- * whose language is empty matches every language. */
+/* A bundle whose language is empty matches every language. */
 const struct page_bundle *page_bundle_find(struct span name, struct span language)
 {
     for (const struct page_bundle *b = page_bundles; b->name != NULL; b++) {
@@ -38,8 +36,6 @@ static void note_override(void *overridden, const char *name)
     }
 }
 
-/* Returns true if the user's `folder` has a "shop" or "shared" entry, whose files can override the
- * bundled page files. Also returns true if the folder exists but cannot be listed. */
 bool page_bundles_overridden(struct env *env, const char *folder)
 {
     struct error e;
@@ -67,8 +63,6 @@ static bool is_safe_path(struct span name)
     return previous != '/'; /* The name must not be empty or end with a slash. */
 }
 
-/* Returns the content type for a file name, or NULL if the extension is unknown or the path is
- * unsafe. */
 const char *page_file_type(struct span name)
 {
     static const struct {
@@ -100,8 +94,6 @@ const char *page_file_type(struct span name)
     return NULL;
 }
 
-/* Reads the whole file `name` in `folder` into the empty buffer `out`. Returns 0 or an error code,
- * which is ERR_TOOBIG if the file is larger than PAGE_FILE_BYTES_MAX. */
 int page_file_read(struct env *env, struct span folder, struct span name, struct buf *out,
                    struct error *e)
 {

@@ -42,7 +42,7 @@ int page_file_find(struct span name);
  * extension is unknown, it is hidden, or its name could escape the folder. */
 const char *page_file_type(struct span name);
 /* Reads a file from `folder`. This call blocks, so run it on a background thread. Returns 0,
- * ERR_NOTFOUND, ERR_TOOBIG (over PAGE_FILE_BYTES_MAX) or ERR_IO. */
+ * ERR_NOTFOUND, ERR_TOOBIG (over PAGE_FILE_BYTES_MAX) or ERR_IO. `out` must be empty. */
 int page_file_read(struct env *env, struct span folder, struct span name, struct buf *out,
                    struct error *e);
 

@@ -16,9 +16,6 @@ static void copy_id(char out[ID_BYTES_MAX + 1], struct span text)
     out[n] = 0;
 }
 
-/* Fills `out` with an order's ID, customer, status, expiry and seat count. The service attaches
- * these values to a command's response, in a->facts. Returns false if the response does not
- * describe an order. */
 bool shown_order_read(const struct answer *a, struct shown_order *out)
 {
     struct answer_facts facts = facts_read(a->facts);
@@ -31,11 +28,9 @@ bool shown_order_read(const struct answer *a, struct shown_order *out)
     return out->order[0] != 0;
 }
 
-/* Appends an order's whole JSON for its buyer, with "mine":true added. */
 void shown_order_put_own(struct buf *out, struct span json)
 {
     buf_put_str(out, "{\"mine\":true");
-    /* Copy the members of `json` without its two braces, unless the object is empty. */
     if (json.len > 2) {
         buf_put_u8(out, ',');
         buf_put(out, json.data + 1, json.len - 2);
@@ -43,8 +38,6 @@ void shown_order_put_own(struct buf *out, struct span json)
     buf_put_u8(out, '}');
 }
 
-/* Appends a copy of an order's JSON object that has only the members listed in the NULL-terminated
- * array `fields`. If `fields` is NULL, appends an empty object. */
 void shown_order_put_public(struct buf *out, struct span json, char *const *fields)
 {
     struct json_scan s;
@@ -56,7 +49,6 @@ void shown_order_put_public(struct buf *out, struct span json, char *const *fiel
         while (*name != NULL && !span_is(s.text, *name)) {
             name++;
         }
-        /* Move past the member's value, and store the value's JSON text in `raw`. */
         struct span raw;
         const char *from = s.p;
         ok = json_skip(&s, json_next(&s), from, &raw);

@@ -76,8 +76,6 @@ static void network_of(const uint8_t address[16], uint8_t out[16])
     memcpy(out, address, memcmp(address, v4, sizeof v4) == 0 ? 16 : 8);
 }
 
-/* Sets *out to the first 8 bytes of an HMAC of the address's network (the IPv4 address or the IPv6
- * /64 prefix). Returns false if `secret` is empty or hashing fails. */
 bool visitors_hash_network(struct span secret, const uint8_t address[16], uint64_t *out)
 {
     /* The HMAC input is the 8-byte label "network" followed by the 16-byte network address. The
@@ -99,7 +97,6 @@ static struct guest_network **bucket_of(struct visitors *v, const uint8_t networ
     return &v->buckets[hash64(network, 16) & (BUCKETS - 1)];
 }
 
-/* Removes an entry from its hash bucket and from the LRU list, and frees it. */
 static void remove_entry(struct visitors *v, struct guest_network *entry)
 {
     struct guest_network **at = bucket_of(v, entry->address);
@@ -114,7 +111,6 @@ static void remove_entry(struct visitors *v, struct guest_network *entry)
     mem_free(entry);
 }
 
-/* Frees the table of visitors and all its entries. `v` may be NULL. */
 void visitors_free(struct visitors *v)
 {
     while (v != NULL && v->by_use.first != NULL) {
@@ -167,7 +163,6 @@ static struct guest_network *find_or_add(struct visitors *v, const uint8_t addre
     entry = mem_zalloc(sizeof *entry);
     if (entry != NULL) {
         network_of(address, entry->address);
-        /* Insert the entry at the front of its hash bucket's list. */
         struct guest_network **bucket = bucket_of(v, entry->address);
         entry->chain = *bucket;
         *bucket = entry;
@@ -209,14 +204,11 @@ static unsigned quota_used(const struct guest_network *entry, int quota, uint64_
     return sum;
 }
 
-/* Returns the seconds until `then_ms`, rounded up and at least 1. */
 static unsigned seconds_until(uint64_t then_ms, uint64_t now_ms)
 {
     return then_ms > now_ms ? (unsigned)((then_ms - now_ms + 999) / 1000) : 1;
 }
 
-/* Returns 0 if the address may use `count` more units of the quota now, and otherwise the number of
- * seconds to wait. */
 unsigned visitors_wait_seconds(struct visitors *v, const uint8_t address[16], int quota,
                                unsigned count, uint64_t now_ms)
 {
@@ -228,8 +220,6 @@ unsigned visitors_wait_seconds(struct visitors *v, const uint8_t address[16], in
                : seconds_until(frees_ms, now_ms);
 }
 
-/* Adds `count` to an address's usage of a quota that has a time window. Starts a new window if the
- * last one has ended. */
 void visitors_count(struct visitors *v, const uint8_t address[16], int quota, unsigned count,
                     uint64_t now_ms)
 {
@@ -244,8 +234,6 @@ void visitors_count(struct visitors *v, const uint8_t address[16], int quota, un
     entry->counted[quota] += count;
 }
 
-/* Counts a code, such as a discount code, toward the number of distinct codes that an address may
- * try. Returns 0 if the code may be tried, and otherwise the number of seconds to wait. */
 unsigned visitors_count_code(struct visitors *v, const uint8_t address[16], struct span code,
                              uint64_t now_ms)
 {
@@ -273,7 +261,6 @@ unsigned visitors_count_code(struct visitors *v, const uint8_t address[16], stru
     return 0;
 }
 
-/* Counts an event stream of this address as opened, or as closed if `opened` is false. */
 void visitors_count_stream(struct visitors *v, const uint8_t address[16], bool opened)
 {
     struct guest_network *entry = opened ? find_or_add(v, address) : find(v, address);
@@ -284,16 +271,12 @@ void visitors_count_stream(struct visitors *v, const uint8_t address[16], bool o
     }
 }
 
-/* Records that a guest at `address` holds `seats` seats until `ends_ms`, so that the hold and its
- * seats count toward the address's quotas. `order` is the ID of the hold. A second call for the
- * same hold replaces its record. Pass 0 for `seats` to remove the hold from the quotas. */
 void visitors_set_hold(struct visitors *v, const uint8_t address[16], struct span order,
                        unsigned seats, uint64_t ends_ms, uint64_t now_ms)
 {
     struct guest_network *entry = seats > 0 ? find_or_add(v, address) : find(v, address);
     struct counted_hold *slot = NULL;
     uint64_t id = hash64(order.data, order.len);
-    /* Find the slot that already records this hold, or else a free or expired slot. */
     for (size_t i = 0; entry != NULL && i < entry->holds_cap; i++) {
         struct counted_hold *h = &entry->holds[i];
         if (h->seats > 0 && h->order == id) {
@@ -302,7 +285,6 @@ void visitors_set_hold(struct visitors *v, const uint8_t address[16], struct spa
         }
         slot = h->seats == 0 || h->ends_ms <= now_ms ? h : slot;
     }
-    /* If a new hold found no slot, enlarge the array, unless it has reached the quota of holds. */
     if (slot == NULL && seats > 0 && entry != NULL && entry->holds_cap < v->limits[QUOTA_HOLDS]) {
         unsigned used = entry->holds_cap;
         struct counted_hold *holds = grow(entry->holds, &entry->holds_cap, sizeof *holds);
@@ -317,7 +299,6 @@ void visitors_set_hold(struct visitors *v, const uint8_t address[16], struct spa
     }
 }
 
-/* Begins a quota's item in a RateLimit or RateLimit-Policy header. */
 static void put_quota_name(struct buf *out, int quota, bool is_first)
 {
     buf_put_str(out, is_first ? "\"" : ", \"");
@@ -333,8 +314,7 @@ static void put_parameter(struct buf *out, const char *name, unsigned value)
     json_put_int(out, value);
 }
 
-/* Appends the value of the RateLimit-Policy header for the quotas `from` to `to`, inclusive. The
- * parameter q is the limit, and w is the time window in seconds. */
+/* The parameter q is the limit, and w is the time window in seconds. */
 void visitors_put_limits(const struct visitors *v, int from, int to, struct buf *out)
 {
     for (int i = from; i <= to; i++) {
@@ -346,9 +326,8 @@ void visitors_put_limits(const struct visitors *v, int from, int to, struct buf 
     }
 }
 
-/* Appends the value of the RateLimit header for an IP address. The value has one item for each
- * quota number in the range [from, to]. In an item, "r=" gives the remaining quota, and "t=" gives
- * the seconds until more quota becomes available. */
+/* In an item, "r=" gives the remaining quota, and "t=" gives the seconds until more quota becomes
+ * available. */
 void visitors_put_remaining(struct visitors *v, const uint8_t address[16], int from, int to,
                             uint64_t now_ms, struct buf *out)
 {

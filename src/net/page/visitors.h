@@ -27,6 +27,7 @@ struct visitors;
 struct visitors *visitors_new(const uint64_t limits[QUOTAS_COUNT]);
 /* Changes the limits. The usage that has been counted is kept. */
 void visitors_set_limits(struct visitors *v, const uint64_t limits[QUOTAS_COUNT]);
+/* `v` may be NULL. */
 void visitors_free(struct visitors *v);
 
 /* Computes a keyed hash of an IPv4 address, or of the /64 prefix of an IPv6 address. All nodes with
@@ -46,9 +47,10 @@ void visitors_count(struct visitors *v, const uint8_t address[16], int quota, un
  * Successful requests count too, because their responses also reveal whether a code is valid. */
 unsigned visitors_count_code(struct visitors *v, const uint8_t address[16], struct span code,
                              uint64_t now_ms);
+/* Counts an event stream of this address as opened, or as closed if `opened` is false. */
 void visitors_count_stream(struct visitors *v, const uint8_t address[16], bool opened);
-/* Records that the hold named `order` has `seats` seats until `ends_ms`. With 0 seats, the hold is
- * removed. */
+/* Records that the hold with the ID `order` has `seats` seats until `ends_ms`. With 0 seats, the
+ * hold is removed. A second call for the same hold replaces its record. */
 void visitors_set_hold(struct visitors *v, const uint8_t address[16], struct span order,
                        unsigned seats, uint64_t ends_ms, uint64_t now_ms);
 /* visitors_put_limits() appends the value of the HTTP header RateLimit-Policy, and

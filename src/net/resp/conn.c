@@ -33,7 +33,6 @@
 static void resume_reading(struct resp_conn *c);
 static void drain_check(struct resp *r);
 
-/* Cancels and frees all pending requests of a connection. */
 static void drop_requests(struct resp_conn *c)
 {
     while (c->requests.first != NULL) {
@@ -47,8 +46,6 @@ static void drop_requests(struct resp_conn *c)
     c->pending = 0;
 }
 
-/* Frees a connection after its stream has closed, and continues a pending shutdown of the
- * server. */
 static void on_closed(void *arg, int status)
 {
     struct resp_conn *c = arg;
@@ -69,7 +66,6 @@ static void on_closed(void *arg, int status)
     resp_free_when_closed(r);
 }
 
-/* Returns how many written bytes the stream has not sent yet. */
 static size_t queued_in_stream(const struct resp_conn *c)
 {
     return c->writing && !c->closing ? c->stream_ops->stream_queued(c->stream) : 0;
@@ -88,7 +84,6 @@ static void update_unsent_total(struct resp_conn *c)
     c->counted_unsent = unsent;
 }
 
-/* Closes the connection immediately, without sending its pending responses. */
 void resp_conn_kill(struct resp_conn *c)
 {
     if (c->closing) {
@@ -115,7 +110,6 @@ void resp_conn_kill(struct resp_conn *c)
     c->server->o.env->ops->defer(c->server->o.env, &c->flush);
 }
 
-/* Stops parsing requests, and closes the connection once its pending responses have been sent. */
 void resp_conn_end(struct resp_conn *c)
 {
     if (!c->ending && !c->closing) {
@@ -176,7 +170,6 @@ static void begin_drain(struct resp_conn *c, const char *why)
     resp_conn_end(c);
 }
 
-/* During a graceful shutdown, calls the callback of resp_drain() if no connection is left. */
 static void drain_check(struct resp *r)
 {
     if (r->draining && r->count == 0 && r->drained != NULL) {
@@ -186,8 +179,6 @@ static void drain_check(struct resp *r)
     }
 }
 
-/* Starts a graceful shutdown: each connection finishes the requests that it has already read, and
- * then closes. Calls `cb` when no connection is left. */
 void resp_drain(struct resp *r, void (*cb)(void *arg), void *arg)
 {
     r->draining = true;
@@ -199,9 +190,6 @@ void resp_drain(struct resp *r, void (*cb)(void *arg), void *arg)
     drain_check(r);
 }
 
-/* Updates the connections after the user accounts have been reloaded. Starts closing each
- * connection whose account was removed or changed, and returns the number of those connections. For
- * the other logged-in connections, updates the time window for detecting resent writes. */
 size_t resp_reload(struct resp *r)
 {
     size_t closed = 0;
@@ -278,7 +266,6 @@ static void write_out(struct resp_conn *c)
     c->pushed_out = 0;
 }
 
-/* Called when the stream has sent all of its output. Schedules the next write. */
 static void on_drained(void *arg)
 {
     struct resp_conn *c = arg;
@@ -298,7 +285,6 @@ static void on_flush(void *arg)
         drop_requests(c);
         return;
     }
-    /* The profiler attributes the time until stage_leave() to sending responses. */
     enum stage before = stage_enter(STAGE_ANSWER);
     resp_collect_responses(c);
     write_out(c);
@@ -310,7 +296,6 @@ static void on_flush(void *arg)
     if (c->closing) {
         return;
     }
-    /* Resume any EXEC or BATCH, console statement or backup download that is in progress. */
     parts_run(c);
     console_pump(c);
     backup_pump(c);
@@ -333,7 +318,6 @@ static void on_flush(void *arg)
 
 /* ---- Reading ---------------------------------------------------------------------- */
 
-/* Resumes reading from the connection if `on` is true, and pauses reading otherwise. */
 void resp_conn_set_reading(struct resp_conn *c, bool on)
 {
     if (c->reading != on) {
@@ -353,7 +337,7 @@ static void on_ended(void *arg)
         resp_conn_kill(c);
         return;
     }
-    resends_record_lost(c); /* Remember the pending writes, in case the client sends them again. */
+    resends_record_lost(c);
     c->eof = true;
     resp_conn_set_reading(c, false);
     if (c->subs != NULL || c->session != NULL || console_is_streaming(c)) {
@@ -363,7 +347,6 @@ static void on_ended(void *arg)
     }
 }
 
-/* Parses received bytes, and stops reading if too many requests are pending. */
 static void on_data(void *arg, const uint8_t *bytes, size_t len)
 {
     struct resp_conn *c = arg;
@@ -372,7 +355,6 @@ static void on_data(void *arg, const uint8_t *bytes, size_t len)
         c->linger_ms = uv_now(c->server->o.loop) + CLIENT_LINGER_MS;
         return;
     }
-    /* The profiler attributes the time until stage_leave() to parsing. */
     enum stage before = stage_enter(STAGE_PARSE);
     parse_feed(c, (const char *)bytes, len);
     stage_leave(before);
@@ -382,7 +364,6 @@ static void on_data(void *arg, const uint8_t *bytes, size_t len)
     }
 }
 
-/* Parses the buffered input first, then resumes reading from the socket. */
 static void resume_reading(struct resp_conn *c)
 {
     parse_buffered(c);
@@ -430,7 +411,6 @@ void resp_accept(struct resp *r, struct env *env, struct env_stream *stream)
     env->ops->stream_start(stream, &events, c);
 }
 
-/* Returns the number of open RESP connections. */
 size_t resp_connections(const struct resp *r) { return r->count; }
 
 /* Returns true if the client has read none of its pending output for STALLED_MS. Any progress
@@ -492,7 +472,7 @@ static void on_sweep(uv_timer_t *t)
         if (!c->closing && has_timed_out(c, now)) {
             resp_conn_kill(c);
         } else if (c->partial_ms != 0 && now >= c->partial_ms + PARTIAL_MS) {
-            parse_timed_out(c); /* The rest of a request did not arrive in time. */
+            parse_timed_out(c);
         } else if (partitioned && !c->closing && push_follows_event(c)) {
             push_free(c);
             resp_conn_end(c);
@@ -502,7 +482,6 @@ static void on_sweep(uv_timer_t *t)
     }
 }
 
-/* Creates the RESP server and starts its periodic timer. */
 int resp_new(const struct resp_options *o, struct resp **out, struct error *e)
 {
     struct resp *r = mem_zalloc(sizeof *r);
@@ -522,14 +501,11 @@ int resp_new(const struct resp_options *o, struct resp **out, struct error *e)
     return 0;
 }
 
-/* Frees a closing server and calls its close callback, but only once its timer, connections and
- * authentication jobs are all gone. */
 void resp_free_when_closed(struct resp *r)
 {
     if (!r->closing || !r->sweep_closed || r->count > 0 || r->auth_jobs.first != NULL) {
         return;
     }
-    /* Free the requests that were kept for reuse. */
     while (r->spare != NULL) {
         struct resp_request *req = r->spare;
         r->spare = req->next;
@@ -553,8 +529,6 @@ static void on_sweep_closed(uv_handle_t *h)
     resp_free_when_closed(r);
 }
 
-/* Closes every connection immediately, frees the server, and then calls `cb`. The callback of an
- * earlier resp_drain() is no longer called. */
 void resp_close(struct resp *r, void (*cb)(void *arg), void *arg)
 {
     ASSERT(!r->closing);

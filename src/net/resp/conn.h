@@ -223,13 +223,14 @@ struct resp {
 };
 
 /* conn.c */
-/* Closes the connection after all its output has been sent. */
+/* Closes the connection after all its output has been sent. No more requests are parsed. */
 void resp_conn_end(struct resp_conn *c);
-/* Closes the connection immediately. */
+/* Closes the connection immediately. Its pending responses are not sent. */
 void resp_conn_kill(struct resp_conn *c);
 /* Schedules sending the connection's output at the end of this event loop iteration. */
 void resp_conn_schedule_flush(struct resp_conn *c);
-/* Frees a closing server if its timer, connections and password checks are all gone. */
+/* Frees a closing server if its timer, connections and password checks are all gone. Then calls its
+ * close callback. */
 void resp_free_when_closed(struct resp *r);
 /* Resumes reading from the connection if `on` is true, and pauses reading otherwise. */
 void resp_conn_set_reading(struct resp_conn *c, bool on);
@@ -242,13 +243,16 @@ struct resp_request *request_new(struct resp *r);
 /* Frees a request, or keeps its memory for reuse. */
 void request_free(struct resp *r, struct resp_request *req);
 void requests_free(struct resp *r, struct resp_request *list);
+/* Exchanges the arguments of two requests without copying their bytes. */
 void request_swap_args(struct resp_request *a, struct resp_request *b);
+/* Appends a request to the connection's pipeline, and counts it toward the pipeline's limits. */
 void request_append(struct resp_conn *c, struct resp_request *req);
 /* Returns the buffer to write the response to. */
 struct buf *resp_output(struct resp_request *req);
 /* Marks the response as complete. May free `req`. */
 void resp_complete(struct resp_request *req);
-/* Moves completed responses to conn->out, in order. */
+/* Moves completed responses to conn->out, in order. Stops at the first unfinished request, after
+ * moving the output that it has produced so far. */
 void resp_collect_responses(struct resp_conn *c);
 
 /* parse.c */
@@ -260,13 +264,21 @@ void parse_buffered(struct resp_conn *c);
 void parse_timed_out(struct resp_conn *c);
 /* Frees the connection's partly parsed request and its unparsed input. */
 void parse_free(struct resp_conn *c);
+/* Returns true if the next request may be parsed: the connection is open, the pending requests and
+ * output are below their limits, and no earlier request has paused parsing. Parsing pauses during a
+ * password check (c->auth), while EXEC or BATCH has commands left to start (c->next_part), and
+ * while WATCH or EXEC waits for the leader (c->multi.waiting). */
 bool resp_conn_can_parse(const struct resp_conn *c);
 /* Splits a line at spaces and tabs into the arguments of `req`. Single or double quotes protect
- * spaces. Returns false if the quotes are unbalanced or there are too many arguments. Call
- * request_resolve_args() afterwards to set the argument pointers. */
+ * spaces. Inside double quotes, a backslash escapes the next character. Returns false if the quotes
+ * are unbalanced, there are too many arguments or memory runs out. Call request_resolve_args()
+ * afterwards to set the argument pointers. */
 bool parse_line(struct resp_request *req, const char *p, const char *end);
-/* Appends one argument. Call request_resolve_args() after the last one. */
+/* Appends a copy of one argument. Call request_resolve_args() after the last one. Returns false if
+ * there are too many arguments or memory runs out. */
 bool request_add_arg(struct resp_request *req, struct span word);
+/* Points each entry of req->argv at its bytes in req->arg_bytes. That buffer must not grow
+ * afterwards. */
 void request_resolve_args(struct resp_request *req);
 
 /* The following functions are in verbs.c. A verb is a command that the RESP server implements
@@ -284,7 +296,8 @@ void verb_fail(struct resp_request *req, int code, const char *hint, const char 
  * responses. */
 void parts_begin(struct resp_conn *c, struct resp_request *req, struct resp_request *list,
                  size_t count);
-/* Starts the commands of an EXEC or BATCH that are ready to run. */
+/* Starts the commands of an EXEC or BATCH that are ready to run. Consecutive write commands start
+ * together, and any other request runs alone. */
 void parts_run(struct resp_conn *c);
 
 /* multi_verbs.c: discards all MULTI and WATCH state. */
@@ -314,17 +327,20 @@ void sentinel_sweep(struct resp *r);
 
 /* resend_detection.c */
 /* Adds a generated request ID to a write that has none, so that an automatic resend does not run
- * twice. The ID is added only if the user has the profile setting `resends`. `name_index` is the
- * index of the command name in req->argv. */
+ * twice. The ID is added only if the user has the profile setting `resends`. For other users, the
+ * function only warns if the write repeats one from a lost connection. `name_index` is the index of
+ * the command name in req->argv. */
 void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t name_index);
-/* Records the pending writes of a client that has disconnected. */
+/* Records the pending writes of a client that has disconnected. A write that has a request ID is
+ * skipped. */
 void resends_record_lost(struct resp_conn *c);
 void resends_free(struct resp_conn *c);
 
 /* console_verbs.c */
 /* Starts the connection's next console statement, or resumes a paused one. */
 void console_pump(struct resp_conn *c);
-/* Frees the connection's console session, if it has one. */
+/* Frees the connection's console session, if it has one. After RESET, unfinished statements fail
+ * with ERR_CANCELED. */
 void console_free(struct resp_conn *c);
 /* Returns true if the connection is running something that must stop when the client disconnects: a
  * statement, a script or a node command that streams output. */
@@ -333,21 +349,27 @@ bool console_is_streaming(const struct resp_conn *c);
 /* backup_verb.c */
 /* Requests the next chunk of a running backup if the output buffer has space. */
 void backup_pump(struct resp_conn *c);
-/* Cancels the connection's backup, if one is running. */
+/* Cancels the connection's backup, if one is running. The client gets ERR_CANCELED unless the
+ * connection is closing. */
 void backup_free(struct resp_conn *c);
 /* Appends a JSON object that describes the backup. */
 void backup_facts(struct buf *b, const struct backup_head *h, uint64_t bytes);
 
 /* out.c: these functions append RESP values to a buffer. */
 void put_simple(struct buf *b, const char *text);
+/* Appends a RESP error. Control characters become '?', so that they cannot break the framing. */
 void put_error(struct buf *b, const struct error *e);
 void put_int(struct buf *b, int64_t v);
 void put_bulk(struct buf *b, struct span s);
 void put_text(struct buf *b, const char *s);
 void put_array(struct buf *b, size_t n);
+/* Appends the header of a map with `pairs` entries. RESP2 has no maps, so it gets a flat array. */
 void put_map(struct buf *b, bool resp3, size_t pairs);
+/* Appends the header of a push message with `n` elements. RESP2 uses an array instead. */
 void put_push(struct buf *b, bool resp3, size_t n);
+/* Appends the header of a set with `n` elements, which is an array in RESP2. */
 void put_set(struct buf *b, bool resp3, size_t n);
+/* Appends a null, which is a null bulk string in RESP2. */
 void put_null(struct buf *b, bool resp3);
 
 #endif

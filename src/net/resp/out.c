@@ -31,7 +31,6 @@ void put_simple(struct buf *b, const char *text)
     buf_put(b, "\r\n", 2);
 }
 
-/* Appends a RESP error. Control characters become '?', so that they cannot break the framing. */
 void put_error(struct buf *b, const struct error *e)
 {
     /* The extra 64 bytes are for the name of the error code and the separators. */
@@ -47,10 +46,8 @@ void put_error(struct buf *b, const struct error *e)
     buf_put(b, "\r\n", 2);
 }
 
-/* Appends a RESP integer. */
 void put_int(struct buf *b, int64_t v) { put_head(b, ':', v); }
 
-/* Appends a RESP bulk string. */
 void put_bulk(struct buf *b, struct span s)
 {
     put_head(b, '$', (int64_t)s.len);
@@ -58,23 +55,17 @@ void put_bulk(struct buf *b, struct span s)
     buf_put(b, "\r\n", 2);
 }
 
-/* Appends a C string as a RESP bulk string. */
 void put_text(struct buf *b, const char *s) { put_bulk(b, span_of(s)); }
 
-/* Appends the header of a RESP array with `n` elements. */
 void put_array(struct buf *b, size_t n) { put_head(b, '*', (int64_t)n); }
 
-/* Appends the header of a map with `pairs` entries. RESP2 has no maps, so it gets a flat array. */
 void put_map(struct buf *b, bool resp3, size_t pairs)
 {
     put_head(b, resp3 ? '%' : '*', (int64_t)(resp3 ? pairs : pairs * 2));
 }
 
-/* Appends the header of a push message with `n` elements. RESP2 uses an array instead. */
 void put_push(struct buf *b, bool resp3, size_t n) { put_head(b, resp3 ? '>' : '*', (int64_t)n); }
 
-/* Appends the header of a set with `n` elements, which is an array in RESP2. */
 void put_set(struct buf *b, bool resp3, size_t n) { put_head(b, resp3 ? '~' : '*', (int64_t)n); }
 
-/* Appends a null, which is a null bulk string in RESP2. */
 void put_null(struct buf *b, bool resp3) { buf_put_str(b, resp3 ? "_\r\n" : "$-1\r\n"); }

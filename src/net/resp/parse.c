@@ -33,10 +33,6 @@ enum parsed {
     PARSE_BAD,  /* An error was sent, and nothing more is parsed. */
 };
 
-/* Returns true if the next request may be parsed: the connection is open, the pending requests and
- * output are below their limits, and no earlier request has paused parsing. Parsing pauses during a
- * password check (c->auth), while EXEC or BATCH has commands left to start (c->next_part), and
- * while WATCH or EXEC waits for the leader (c->multi.waiting). */
 bool resp_conn_can_parse(const struct resp_conn *c)
 {
     return !c->closing && !c->ending && c->auth == NULL && c->next_part == NULL &&
@@ -86,16 +82,12 @@ static bool add_arg(struct resp_request *req, size_t len)
     return true;
 }
 
-/* Appends a copy of `arg` to the request's arguments. Returns false if there are too many arguments
- * or memory runs out. */
 bool request_add_arg(struct resp_request *req, struct span arg)
 {
     buf_put(&req->arg_bytes, arg.data, arg.len);
     return req->argc < REQUEST_ARGS_MAX && add_arg(req, arg.len) && !req->arg_bytes.failed;
 }
 
-/* Points each entry of req->argv at its bytes in req->arg_bytes. That buffer must not grow
- * afterwards. */
 void request_resolve_args(struct resp_request *req)
 {
     const char *p = (const char *)req->arg_bytes.data;
@@ -107,7 +99,6 @@ void request_resolve_args(struct resp_request *req)
     }
 }
 
-/* Queues a fully parsed request on its connection and starts running it. */
 static void dispatch_request(struct resp_conn *c, struct resp_request *req)
 {
     request_resolve_args(req);
@@ -142,7 +133,6 @@ static enum parsed read_header(struct input *in, char type, int64_t *out, const 
     if (p == end || (*p == '\r' && end - p == 1)) {
         return PARSE_MORE;
     }
-    /* Reject a missing number, a leading zero, and anything but CR LF after the digits. */
     if (p == digits || (*digits == '0' && p - digits > 1) || p[0] != '\r' || p[1] != '\n') {
         *problem = "a length must be a number of up to 10 digits, followed by CR LF";
         return PARSE_BAD;
@@ -275,9 +265,6 @@ static enum parsed end_array(struct resp_conn *c)
 
 /* ---- Inline commands ------------------------------------------------------------- */
 
-/* Splits an inline command into the arguments of `req`. Spaces and tabs separate arguments, except
- * inside single or double quotes. Inside double quotes, a backslash escapes the next character.
- * Returns false if a quote is not closed, there are too many arguments or memory runs out. */
 bool parse_line(struct resp_request *req, const char *p, const char *end)
 {
     while (true) {
@@ -290,7 +277,6 @@ bool parse_line(struct resp_request *req, const char *p, const char *end)
         size_t from = req->arg_bytes.len;
         char quote = *p == '"' || *p == '\'' ? *p++ : 0;
         const char *uncopied = p;
-        /* A quoted argument ends at its closing quote, and any other at a space or tab. */
         while (p < end && (quote != 0 ? *p != quote : *p != ' ' && *p != '\t')) {
             if (quote == '"' && *p == '\\' && p + 1 < end) {
                 buf_put(&req->arg_bytes, uncopied, (size_t)(p - uncopied));
@@ -322,7 +308,6 @@ static enum parsed read_line(struct resp_conn *c, struct input *in)
         return PARSE_MORE;
     }
     in->p = end + 1;
-    /* Remove the CR of a CR LF line ending. */
     end = end > p && end[-1] == '\r' ? end - 1 : end;
     struct resp_request *req = request_new(c->server);
     if (req == NULL || memchr(p, 0, (size_t)(end - p)) != NULL || !parse_line(req, p, end)) {
@@ -343,11 +328,10 @@ static enum parsed read_line(struct resp_conn *c, struct input *in)
 
 /* ---- Main loop ------------------------------------------------------------------------------- */
 
-/* Parses the next part of a request: a header line, an argument or an inline command. */
 static enum parsed parse_step(struct resp_conn *c, struct input *in)
 {
     struct resp_input *r = &c->in;
-    if (r->building == NULL && !r->skipping) { /* The parser is between two requests. */
+    if (r->building == NULL && !r->skipping) {
         if (in->p == in->end) {
             return PARSE_MORE;
         }
@@ -359,13 +343,11 @@ static enum parsed parse_step(struct resp_conn *c, struct input *in)
     return r->in_arg ? read_arg(c, in) : begin_arg(c, in);
 }
 
-/* Returns true if no partial request and no unparsed input is buffered. */
 static bool between_requests(const struct resp_conn *c)
 {
     return c->in.building == NULL && !c->in.skipping && c->in.rest_at == c->in.rest.len;
 }
 
-/* Parses requests until the input runs out, an error occurs or flow control stops it. */
 static void parse(struct resp_conn *c, struct input *in)
 {
     while (resp_conn_can_parse(c) && parse_step(c, in) == PARSED) {
@@ -382,8 +364,6 @@ static void start_partial_timeout(struct resp_conn *c)
     }
 }
 
-/* Continues parsing the input that was buffered earlier because it was incomplete or the connection
- * was paused. */
 void parse_buffered(struct resp_conn *c)
 {
     struct resp_input *r = &c->in;
@@ -400,7 +380,6 @@ void parse_buffered(struct resp_conn *c)
     start_partial_timeout(c);
 }
 
-/* Saves input for later parsing, after discarding what has already been parsed. */
 static void buffer_input(struct resp_conn *c, const char *bytes, size_t len)
 {
     struct resp_input *r = &c->in;
@@ -415,8 +394,6 @@ static void buffer_input(struct resp_conn *c, const char *bytes, size_t len)
     }
 }
 
-/* Parses bytes that were received from a RESP client, and buffers those that cannot be parsed
- * yet. */
 void parse_feed(struct resp_conn *c, const char *bytes, size_t len)
 {
     if (c->in.rest.len > 0) {
@@ -433,14 +410,12 @@ void parse_feed(struct resp_conn *c, const char *bytes, size_t len)
     start_partial_timeout(c);
 }
 
-/* Sends an error and ends the connection, because the rest of a request did not arrive in time. */
 void parse_timed_out(struct resp_conn *c)
 {
     c->partial_ms = 0; /* Stop the timeout for an incomplete request. */
     (void)protocol_error(c, "timed out waiting for the rest of the request");
 }
 
-/* Frees the connection's partly parsed request and its unparsed input. */
 void parse_free(struct resp_conn *c)
 {
     if (c->in.building != NULL) {

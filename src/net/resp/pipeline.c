@@ -10,8 +10,6 @@
 #define SPARE_MAX       8192
 #define SPARE_BYTES_MAX 4096 /* Larger buffers are freed instead of pooled. */
 
-/* Returns an empty request that belongs to no connection yet, or NULL if out of memory. Reuses a
- * spare request if there is one. */
 struct resp_request *request_new(struct resp *r)
 {
     struct resp_request *req = r->spare;
@@ -34,8 +32,6 @@ struct resp_request *request_new(struct resp *r)
     return req;
 }
 
-/* Releases a request. Its memory is kept for reuse unless the server has enough spare requests or
- * is closing. */
 void request_free(struct resp *r, struct resp_request *req)
 {
     if (r->closing || r->spare_count >= SPARE_MAX) {
@@ -59,7 +55,6 @@ void request_free(struct resp *r, struct resp_request *req)
     r->spare_count++;
 }
 
-/* Releases every request in a linked list. */
 void requests_free(struct resp *r, struct resp_request *list)
 {
     while (list != NULL) {
@@ -69,7 +64,6 @@ void requests_free(struct resp *r, struct resp_request *list)
     }
 }
 
-/* Exchanges the arguments of two requests without copying their bytes. */
 void request_swap_args(struct resp_request *a, struct resp_request *b)
 {
     struct resp_request old = *a;
@@ -83,7 +77,6 @@ void request_swap_args(struct resp_request *a, struct resp_request *b)
     b->arg_bytes = old.arg_bytes;
 }
 
-/* Appends a request to the connection's pipeline, and counts it toward the pipeline's limits. */
 void request_append(struct resp_conn *c, struct resp_request *req)
 {
     req->conn = c;
@@ -94,14 +87,11 @@ void request_append(struct resp_conn *c, struct resp_request *req)
     c->pending_bytes += req->counted;
 }
 
-/* Returns the buffer for a request's response: the connection's output if no earlier response is
- * pending, and otherwise the request's own buffer. */
 struct buf *resp_output(struct resp_request *req)
 {
     return req->conn->requests.first == req ? &req->conn->out : &req->response;
 }
 
-/* Marks a request's response as complete, and schedules sending it. May free `req`. */
 void resp_complete(struct resp_request *req)
 {
     struct resp_conn *c = req->conn;
@@ -116,9 +106,6 @@ void resp_complete(struct resp_request *req)
     resp_conn_schedule_flush(c);
 }
 
-/* Moves buffered responses to the connection's output in request order, and frees the completed
- * requests. Stops at the first unfinished request, after moving the output that it has produced so
- * far. */
 void resp_collect_responses(struct resp_conn *c)
 {
     while (c->requests.first != NULL) {

@@ -33,7 +33,6 @@ static size_t options_end(const struct resp_request *req)
     return i;
 }
 
-/* Returns true if the request has the option `--request`, which gives it a request ID. */
 static bool has_request_id(const struct resp_request *req)
 {
     for (size_t i = 1, end = options_end(req); i < end; i++) {
@@ -114,10 +113,6 @@ static void warn_if_lost(struct resp_conn *c, const struct resp_request *req, ui
     }
 }
 
-/* Adds a generated request ID to a write that has none, so that the leader can recognize an
- * automatic resend. The ID is added only if the user has the profile setting `resends`. For other
- * users, the function only warns if the write repeats one from a lost connection. `name_index` is
- * the position of the command name in argv. */
 void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t name_index)
 {
     struct resend_state *r = &c->resends;
@@ -150,8 +145,6 @@ void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t nam
     add_request_id(req, id_text);
 }
 
-/* Remembers the pending writes of a client that has disconnected, so that a resend can be reported.
- * A write that has a request ID is skipped. */
 void resends_record_lost(struct resp_conn *c)
 {
     struct lost_writes *l = &c->server->lost;
@@ -167,7 +160,6 @@ void resends_record_lost(struct resp_conn *c)
     }
 }
 
-/* Frees the connection's record of writes, which is used to detect resent requests. */
 void resends_free(struct resp_conn *c)
 {
     mem_free(c->resends.writes);

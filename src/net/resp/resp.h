@@ -25,7 +25,8 @@ int resp_new(const struct resp_options *o, struct resp **out, struct error *e);
 void resp_accept(struct resp *r, struct env *env, struct env_stream *stream);
 size_t resp_connections(const struct resp *r);
 /* Closes each connection whose user's account has been removed or changed by a reload. Pending
- * requests finish first. Returns the number of these connections. */
+ * requests finish first. Returns the number of these connections. For the other logged-in
+ * connections, updates the time window for detecting resent writes. */
 size_t resp_reload(struct resp *r);
 /* Stops reading requests, finishes those already read and then closes each connection. Calls cb,
  * possibly before returning, when no connection is left. If resp_close() is called first, cb is

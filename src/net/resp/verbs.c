@@ -14,7 +14,6 @@ void verb_error(struct resp_request *req, const struct error *e)
     resp_complete(req);
 }
 
-/* Completes a request with an error that has a formatted message and a hint. */
 void verb_fail(struct resp_request *req, int code, const char *hint, const char *fmt, ...)
 {
     struct error e;
@@ -26,7 +25,6 @@ void verb_fail(struct resp_request *req, int code, const char *hint, const char 
     verb_error(req, &e);
 }
 
-/* Completes a request with the response +OK. */
 void verb_ok(struct resp_request *req)
 {
     put_simple(resp_output(req), "OK");
@@ -66,7 +64,6 @@ static void verb_select(struct resp_conn *c, struct resp_request *req)
     }
 }
 
-/* Implements RESET, which returns the connection to its initial, unauthenticated state. */
 static void verb_reset(struct resp_conn *c, struct resp_request *req)
 {
     multi_free(c);
@@ -156,7 +153,6 @@ static bool prefers_registered_command(const struct resp_conn *c, const struct r
            registry_find(service_registry(c->server->o.service), req->argv[0]) != NULL;
 }
 
-/* Returns the protocol-level command (such as PING) with this name, ignoring case, or NULL. */
 const struct resp_verb *verb_named(struct span name)
 {
     for (size_t i = 0; name.len > 0 && i < sizeof verbs / sizeof verbs[0]; i++) {
@@ -185,15 +181,12 @@ static const struct resp_verb *find_verb_cached(struct resp *r, struct span name
     return v;
 }
 
-/* Returns the protocol-level command (such as PING) that the request names, or NULL if the request
- * is for a registered command. */
 const struct resp_verb *verb_find(const struct resp_conn *c, const struct resp_request *req)
 {
     const struct resp_verb *v = find_verb_cached(c->server, req->argv[0]);
     return v != NULL && !prefers_registered_command(c, req, v) ? v : NULL;
 }
 
-/* Returns 0 if the connection's user has the access level, or else ERR_NOAUTH or ERR_NOPERM. */
 static int verb_check_access(const struct resp_conn *c, const char *name, int access,
                              struct error *e)
 {
@@ -207,15 +200,12 @@ static int verb_check_access(const struct resp_conn *c, const char *name, int ac
     return e->code;
 }
 
-/* Checks that the connection's user may run the protocol-level command `v`, and that the request
- * has a valid number of arguments. */
 int verb_check(const struct resp_conn *c, const struct resp_verb *v, const struct resp_request *req,
                struct error *e)
 {
     if (verb_check_access(c, v->name, v->access, e) != 0) {
         return e->code;
     }
-    /* An argc_max of 0 means no limit. */
     if (req->argc < v->argc_min || (v->argc_max != 0 && req->argc > v->argc_max)) {
         char name[32];
         size_t n = 0;
@@ -251,7 +241,6 @@ static void on_response(struct request *r, const struct answer *a)
     resp_complete(req);
 }
 
-/* Fills req->request for service_submit(), leaving out the first `skip` arguments. */
 void verb_prepare(struct resp_conn *c, struct resp_request *req, size_t skip)
 {
     resends_assign_id(c, req, skip);
@@ -267,8 +256,6 @@ void verb_prepare(struct resp_conn *c, struct resp_request *req, size_t skip)
     };
 }
 
-/* Checks and runs the protocol-level command `v`. If `v` is NULL, submits the request to the
- * service as a registered command. */
 void verb_run(struct resp_conn *c, struct resp_request *req, const struct resp_verb *v)
 {
     struct error e;
@@ -282,8 +269,7 @@ void verb_run(struct resp_conn *c, struct resp_request *req, const struct resp_v
     }
 }
 
-/* Runs one parsed request, or queues it if a MULTI block is open. As in Redis, a RESP2 connection
- * with subscriptions may run only a few commands. */
+/* As in Redis, a RESP2 connection with subscriptions may run only a few commands. */
 void verb_dispatch(struct resp_conn *c, struct resp_request *req)
 {
     const struct resp_verb *v = verb_find(c, req);

@@ -175,8 +175,6 @@ int authority_check_secret(struct span secret, struct error *e)
     return 0;
 }
 
-/* Derives the cluster's certificate authority from the cluster secret. The same secret always gives
- * the same key and certificate. */
 int authority_new(struct span secret, struct authority **out, struct error *e)
 {
     static const uint8_t salt[] = "usher authority 1";
@@ -210,7 +208,6 @@ void authority_free(struct authority *a)
     }
 }
 
-/* Appends the certificate of the cluster's certificate authority to `out`, in PEM format. */
 int authority_print(const struct authority *a, struct buf *out, struct error *e)
 {
     BIO *bio = BIO_new(BIO_s_mem());

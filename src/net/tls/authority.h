@@ -25,7 +25,8 @@ struct authority {
 /* Returns 0, or ERR_BADARG if the secret is too short for a CA. */
 int authority_check_secret(struct span secret, struct error *e);
 /* Derives the CA from `secret`. Returns ERR_BADARG if the secret is too short. On success, the
- * caller must free *out with authority_free(). */
+ * caller must free *out with authority_free(). The same secret always gives the same key and
+ * certificate. */
 int authority_new(struct span secret, struct authority **out, struct error *e);
 /* Frees the CA. Does nothing if `a` is NULL. */
 void authority_free(struct authority *a);

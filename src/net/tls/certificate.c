@@ -15,7 +15,6 @@
 
 #define DAY_S (24 * 3600)
 
-/* Frees the certificate, its key and its chain, and zeroes the struct. */
 void certificate_free(struct certificate *c)
 {
     X509_free(c->leaf);
@@ -105,8 +104,6 @@ static int read_key(const char *path, struct certificate *out, struct error *e)
                : error_set(e, ERR_BADARG, "%s contains no private key in PEM format", path);
 }
 
-/* Reads a certificate chain and its private key from the PEM files at the paths `certificate` and
- * `key`, and checks that the two match. */
 int certificate_read(const char *certificate, const char *key, struct certificate *out,
                      struct error *e)
 {
@@ -129,8 +126,6 @@ int certificate_read(const char *certificate, const char *key, struct certificat
 
 /* ---- Issuing certificates -------------------------------------------------------------------- */
 
-/* Sets the version, the serial number and the subject's common name (CN) of the certificate `x`.
- * Returns false on failure. */
 bool certificate_set_subject(X509 *x, const char *name, const uint8_t serial[16])
 {
     BIGNUM *number = BN_bin2bn(serial, 16, NULL);
@@ -143,8 +138,6 @@ bool certificate_set_subject(X509 *x, const char *name, const uint8_t serial[16]
     return ok;
 }
 
-/* Adds the X.509 extension `nid` to `x`. `value` uses OpenSSL's configuration syntax. Returns false
- * on failure. */
 bool certificate_add_extension(X509 *x, X509 *issuer, int nid, const char *value)
 {
     X509V3_CTX ctx;
@@ -172,8 +165,6 @@ static void put_alt_names(struct buf *b, const char *const *names)
     buf_put_u8(b, 0);
 }
 
-/* Generates a key and a server certificate for the host names and IP addresses in `names`, signed
- * by the cluster's certificate authority. */
 int certificate_issue(const struct authority *a, const char *const *names, int64_t now_s,
                       struct certificate *out, struct error *e)
 {
@@ -193,7 +184,6 @@ int certificate_issue(const struct authority *a, const char *const *names, int64
          ASN1_TIME_set(X509_getm_notAfter(out->leaf), now_s + CERTIFICATE_DAYS * DAY_S) != NULL &&
          X509_set_issuer_name(out->leaf, X509_get_subject_name(a->certificate)) == 1 &&
          X509_set_pubkey(out->leaf, out->key) == 1;
-    /* Restrict the certificate to TLS servers with the given names, and then sign it. */
     ok = ok &&
          certificate_add_extension(out->leaf, a->certificate, NID_basic_constraints,
                                    "critical,CA:FALSE") &&

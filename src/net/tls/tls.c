@@ -67,7 +67,6 @@ static SSL_CTX *context_new(const struct certificate *c, SSL_CTX *previous)
     return x;
 }
 
-/* Formats a Unix time as a date such as "2026-12-24" and returns `out`. */
 static const char *format_date(int64_t time_s, char out[32])
 {
     time_t t = (time_t)time_s;
@@ -129,7 +128,6 @@ static void renewal_run(struct env_job *job)
     }
 }
 
-/* Installs the renewed certificate, or logs why the old one stays in use. */
 static void renewal_done(struct env_job *job)
 {
     struct renewal *r = job->arg;
@@ -159,8 +157,6 @@ static void renewal_done(struct env_job *job)
     }
 }
 
-/* Starts reloading or reissuing the certificate on a background thread. If a renewal is already in
- * progress, only sets `renew_again`, so that another renewal starts when that one has finished. */
 void tls_renew(struct tls *t)
 {
     t->renew_again = t->renewal != NULL;
@@ -184,9 +180,6 @@ void tls_renew(struct tls *t)
     t->inner->ops->job(t->inner, &r->job);
 }
 
-/* Handles a change of the cluster secret by renewing the certificate. If the cluster issues its own
- * certificates, its certificate authority is derived from `secret` from now on. Otherwise the
- * secret is ignored, and the certificate files are reloaded. */
 void tls_set_secret(struct tls *t, const char *secret)
 {
     if (t->authority != NULL) {
@@ -264,7 +257,6 @@ static int prepare(struct tls *t, const struct tls_options *o, int64_t now, stru
     return code != 0 ? code : install_certificate(t, c, e);
 }
 
-/* Frees the TLS state with its OpenSSL context, CA and copied options. */
 static void free_prepared(struct tls *t)
 {
     SSL_CTX_free(t->context);
@@ -279,8 +271,6 @@ static void free_prepared(struct tls *t)
     mem_free(t);
 }
 
-/* Checks that the options yield a usable certificate that has not expired. Builds a temporary TLS
- * state for the check and frees it again. */
 int tls_check_options(const struct tls_options *o, struct error *e)
 {
     struct certificate c = { 0 };
@@ -295,8 +285,6 @@ int tls_check_options(const struct tls_options *o, struct error *e)
     return code;
 }
 
-/* Creates the TLS state: loads or issues the certificate, and starts the timer that checks its
- * expiry. */
 int tls_new(const struct tls_options *o, struct tls **out, struct error *e)
 {
     struct certificate c = { 0 };

@@ -39,7 +39,8 @@ int tls_check_options(const struct tls_options *o, struct error *e);
 void tls_free(struct tls *t);
 
 /* Reloads the certificate files, or issues a new certificate, on a background thread, and logs the
- * result. On failure, the old certificate stays in use. */
+ * result. On failure, the old certificate stays in use. If a renewal is in progress, another one
+ * starts when it has finished. */
 void tls_renew(struct tls *t);
 /* Like tls_renew(), but first switches to the certificate authority that is derived from `secret`.
  * That authority also issues all later certificates. If the certificate comes from files, `secret`
@@ -64,16 +65,19 @@ struct tls_origin {
 typedef bool (*tls_first_cb)(void *arg, struct env_stream *s, struct tls_origin from,
                              const uint8_t *bytes, size_t len);
 
+/* Returns an env whose stream functions also handle TLS streams. */
 struct env *tls_env(struct tls *t);
 /* Takes ownership of a connected stream of the underlying env and starts the handshake. The stream
  * is closed if the handshake fails or exceeds TLS_HANDSHAKE_MS, if the client then sends nothing
- * for SILENT_MS, or if TLS_WAITING_MAX newer connections are waiting. */
+ * for SILENT_MS, or if TLS_WAITING_MAX newer connections are waiting. After the handshake, the
+ * callback `first` receives the first decrypted bytes, so that it can detect the protocol. */
 void tls_accept(struct tls *t, struct env_stream *inner, struct tls_origin from, tls_first_cb first,
                 void *arg);
 /* Wraps an unencrypted stream for use with tls_env(). If out of memory, closes the stream and
  * returns NULL. */
 struct env_stream *tls_plain(struct tls *t, struct env_stream *inner);
-/* Sends `text` on a stream that was passed to tls_first_cb, then closes the stream. */
+/* Sends `text` on a stream that was passed to tls_first_cb, then closes the stream. Further input
+ * is discarded. */
 void tls_reject(struct env_stream *s, const char *text);
 /* Closes all streams and stops the timers. Calls cb, possibly before returning, when no stream is
  * left. Do not accept connections afterwards. */

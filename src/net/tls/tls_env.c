@@ -23,13 +23,11 @@ static struct env_timer *timer_new(struct env *env, void (*cb)(void *arg), void 
 }
 
 static void defer(struct env *env, struct env_defer *d) { inner(env)->ops->defer(inner(env), d); }
-/* Cancels a deferred call in the underlying env. */
 static void undefer(struct env *env, struct env_defer *d)
 {
     inner(env)->ops->undefer(inner(env), d);
 }
 
-/* Tells the underlying env to keep polling, without sleeping, until the time `until_ns`. */
 static void stay_awake(struct env *env, uint64_t until_ns)
 {
     inner(env)->ops->stay_awake(inner(env), until_ns);
@@ -69,7 +67,6 @@ static int list_dir(struct env *env, const char *path, env_names_cb cb, void *ar
     return inner(env)->ops->list_dir(inner(env), path, cb, arg, e);
 }
 
-/* Gets the free disk space at `path` from the underlying env. */
 static int free_bytes(struct env *env, const char *path, uint64_t *bytes, struct error *e)
 {
     return inner(env)->ops->free_bytes(inner(env), path, bytes, e);
@@ -93,7 +90,6 @@ static void on_connected(void *arg, int status, struct env_stream *s)
     request.cb(request.arg, status == 0 && plain == NULL ? ERR_NOMEM : status, plain);
 }
 
-/* Opens an outgoing connection without TLS. */
 static void connect_plain(struct env *env, const char *address, env_connect_cb cb, void *arg)
 {
     struct connect_request *request = mem_must_alloc(sizeof *request);
@@ -101,8 +97,6 @@ static void connect_plain(struct env *env, const char *address, env_connect_cb c
     inner(env)->ops->connect(inner(env), address, on_connected, request);
 }
 
-/* Sets up the env (the interface to the operating system) that servers use with TLS. Its stream
- * operations encrypt and decrypt, and the others are forwarded to the underlying env. */
 void tls_env_init(struct tls *t)
 {
     t->ops = *t->inner->ops;
@@ -134,5 +128,4 @@ void tls_env_init(struct tls *t)
     t->env.ops = &t->ops;
 }
 
-/* Returns an env whose stream functions also handle TLS streams. */
 struct env *tls_env(struct tls *t) { return &t->env; }

@@ -58,19 +58,34 @@ struct tls {
 };
 
 /* tls_env.c */
+/* Sets up the env (the interface to the operating system) that servers use with TLS. Its stream
+ * operations encrypt and decrypt, and the others are forwarded to the underlying env. */
 void tls_env_init(struct tls *t);
 
 /* tls_stream.c */
 /* Creates the timers and the OpenSSL BIO method that all TLS streams share. Returns false if out of
- * memory. */
+ * memory. Also starts the periodic check for timeouts. */
 bool tls_streams_init(struct tls *t);
+/* Frees the timers and the BIO method that all TLS streams share. No stream may be open. */
 void tls_streams_free(struct tls *t);
+/* Starts delivering the stream's input to `events`, beginning with any input that is already
+ * buffered. */
 void tls_stream_start(struct env_stream *s, const struct env_stream_events *events, void *arg);
+/* Encrypts and sends the bytes of `b`, and takes over its memory. A stream without TLS sends them
+ * unchanged. A TLS stream discards the bytes if it is closing or its sending side is being shut
+ * down. */
 void tls_stream_write(struct env_stream *s, struct buf *b);
+/* Returns the number of unsent bytes, including those that are not yet encrypted. */
 size_t tls_stream_queued(struct env_stream *s);
+/* Makes the underlying stream try to send its queued output now. */
 void tls_stream_push(struct env_stream *s);
+/* Pauses or resumes the delivery of input. After resuming, buffered input is delivered from the
+ * event loop. */
 void tls_stream_pause(struct env_stream *s, bool paused);
+/* Closes the sending side once all queued data has been sent. A TLS stream also sends close_notify:
+ * immediately if no plaintext is waiting, and otherwise later from encrypt_pending(). */
 void tls_stream_finish(struct env_stream *s);
+/* Closes the stream. An intact TLS session is shut down first. */
 void tls_stream_close(struct env_stream *s);
 
 #endif

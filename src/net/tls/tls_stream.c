@@ -127,7 +127,6 @@ static void stream_free(struct tls_stream *s)
 
 /* ---- Closing --------------------------------------------------------------------------------- */
 
-/* Writes the ciphertext that OpenSSL has produced, if any, to the underlying stream. */
 static void send_encrypted(struct tls_stream *s)
 {
     if (s->encrypted.len > 0) {
@@ -167,7 +166,6 @@ static void close_inner(struct tls_stream *s, int status)
     }
 }
 
-/* Returns the text of OpenSSL's oldest pending error, or a default text if there is none. */
 static const char *ssl_reason(void)
 {
     const char *reason = ERR_reason_error_string(ERR_peek_error());
@@ -236,9 +234,6 @@ static void encrypt_pending(struct tls_stream *s)
     }
 }
 
-/* Encrypts and sends the bytes of `b`, and takes over its memory. A stream without TLS sends them
- * unchanged. A TLS stream discards the bytes if it is closing or its sending side is being shut
- * down. */
 void tls_stream_write(struct env_stream *stream, struct buf *b)
 {
     struct tls_stream *s = tls_stream_of(stream);
@@ -264,21 +259,17 @@ void tls_stream_write(struct env_stream *stream, struct buf *b)
     encrypt_pending(s);
 }
 
-/* Returns the number of unsent bytes, including those that are not yet encrypted. */
 size_t tls_stream_queued(struct env_stream *stream)
 {
     struct tls_stream *s = tls_stream_of(stream);
     return s->plaintext.len - s->plaintext_at + ops_of(s)->stream_queued(s->inner);
 }
 
-/* Makes the underlying stream try to send its queued output now. */
 void tls_stream_push(struct env_stream *stream)
 {
     ops_of(tls_stream_of(stream))->stream_push(tls_stream_of(stream)->inner);
 }
 
-/* Closes the sending side once all queued data has been sent. A TLS stream also sends close_notify:
- * immediately if no plaintext is waiting, and otherwise later from encrypt_pending(). */
 void tls_stream_finish(struct env_stream *stream)
 {
     struct tls_stream *s = tls_stream_of(stream);
@@ -292,7 +283,6 @@ void tls_stream_finish(struct env_stream *stream)
     }
 }
 
-/* Closes the stream. An intact TLS session is shut down first. */
 void tls_stream_close(struct env_stream *stream)
 {
     struct tls_stream *s = tls_stream_of(stream);
@@ -302,7 +292,6 @@ void tls_stream_close(struct env_stream *stream)
         stream_free(s);
         return;
     }
-    /* Send close_notify, unless the stream is already shutting down or has failed. */
     if (s->ssl != NULL && !s->closing && !s->finishing && !s->broken) {
         ERR_clear_error();
         (void)SSL_shutdown(s->ssl);
@@ -349,7 +338,6 @@ static size_t read_record(struct tls_stream *s)
     } else if (s->phase != STREAM_OPEN || s->events.ended == NULL) {
         close_inner(s, 0); /* The end of the input cannot be reported, so close the stream. */
     } else if (!s->ended) {
-        /* Report the end of the input only once. */
         s->ended = true;
         s->events.ended(s->arg);
     }
@@ -363,8 +351,6 @@ static bool has_input(const struct tls_stream *s)
     return s->wire.len > 0 || SSL_has_pending(s->ssl) == 1;
 }
 
-/* Decrypts the received records and passes the plaintext to the stream's `data` callback, until the
- * stream is paused or closed. */
 static void deliver_plaintext(struct tls_stream *s)
 {
     size_t len = 1; /* The length of the last record. Any positive value starts the loop. */
@@ -391,7 +377,6 @@ static void deliver_buffered(void *arg)
         return;
     }
     buf_init(&s->early);
-    /* First deliver the plaintext that was decrypted for protocol detection. */
     if (early.len > 0) {
         s->events.data(s->arg, early.data, early.len);
         buf_free(&early);
@@ -422,8 +407,6 @@ static void detect_protocol(struct tls_stream *s)
 
 static const struct env_stream_events inner_events;
 
-/* Starts delivering the stream's input to `events`, beginning with any input that is already
- * buffered. */
 void tls_stream_start(struct env_stream *stream, const struct env_stream_events *events, void *arg)
 {
     struct tls_stream *s = tls_stream_of(stream);
@@ -441,8 +424,6 @@ void tls_stream_start(struct env_stream *stream, const struct env_stream_events 
     }
 }
 
-/* Pauses or resumes the delivery of input. After resuming, buffered input is delivered from the
- * event loop. */
 void tls_stream_pause(struct env_stream *stream, bool paused)
 {
     struct tls_stream *s = tls_stream_of(stream);
@@ -458,7 +439,6 @@ void tls_stream_pause(struct env_stream *stream, bool paused)
 
 /* ---- Handshakes ---------------------------------------------------------------------------- */
 
-/* Advances the TLS handshake, and starts protocol detection when it is complete. */
 static void continue_handshake(struct tls_stream *s)
 {
     ERR_clear_error();
@@ -491,7 +471,6 @@ static void run_handshakes(void *arg)
         }
         out_of_time = ops->mono_ns(t->inner) - start_ns >= TLS_SHAKE_NS;
     }
-    /* If handshakes are still queued, process them after a short delay. */
     t->backing_off = t->handshakes.first != NULL;
     if (t->backing_off) {
         ops->timer_start(t->backoff, HANDSHAKE_BACKOFF_MS);
@@ -518,8 +497,6 @@ static void queue_handshake(struct tls_stream *s, const uint8_t *bytes, size_t l
 
 /* ---- Events of the underlying stream --------------------------------------------------------- */
 
-/* Handles bytes from the underlying stream according to the connection's phase. A stream without
- * TLS passes them through. */
 static void on_data(void *arg, const uint8_t *bytes, size_t len)
 {
     struct tls_stream *s = arg;
@@ -556,7 +533,6 @@ static void on_drained(void *arg)
     }
 }
 
-/* Handles the end of the underlying stream's input. */
 static void on_ended(void *arg)
 {
     struct tls_stream *s = arg;
@@ -569,8 +545,6 @@ static void on_ended(void *arg)
     }
 }
 
-/* Calls this stream's `closed` callback after the underlying stream has closed, and frees this
- * stream. */
 static void on_closed(void *arg, int status)
 {
     struct tls_stream *s = arg;
@@ -614,15 +588,11 @@ static struct tls_stream *stream_new(struct tls *t, struct env_stream *inner)
     return s;
 }
 
-/* Wraps an unencrypted stream so that it can be used through tls_env(). If memory runs out, closes
- * `inner` and returns NULL. */
 struct env_stream *tls_plain(struct tls *t, struct env_stream *inner)
 {
     return (struct env_stream *)stream_new(t, inner);
 }
 
-/* Starts the server side of a TLS handshake on the stream `inner`. Afterwards, the callback `first`
- * receives the first decrypted bytes, so that it can detect the protocol. */
 void tls_accept(struct tls *t, struct env_stream *inner, struct tls_origin from, tls_first_cb first,
                 void *arg)
 {
@@ -647,7 +617,6 @@ void tls_accept(struct tls *t, struct env_stream *inner, struct tls_origin from,
     s->from = from;
     s->phase = STREAM_HANDSHAKE;
     s->since_ms = t->inner->ops->mono_ms(t->inner);
-    /* Limit the number of connections that are still being set up. */
     if (t->waiting >= TLS_WAITING_MAX) {
         (void)tls_drop_oldest(t);
     }
@@ -656,8 +625,6 @@ void tls_accept(struct tls *t, struct env_stream *inner, struct tls_origin from,
     t->inner->ops->stream_start(inner, &inner_events, s);
 }
 
-/* Rejects a new client after the TLS handshake. Encrypts and sends the error message `plaintext`,
- * and closes the sending side of the stream. Further input is discarded. */
 void tls_reject(struct env_stream *stream, const char *plaintext)
 {
     struct tls_stream *s = tls_stream_of(stream);
@@ -670,8 +637,6 @@ void tls_reject(struct env_stream *stream, const char *plaintext)
     tls_stream_finish(stream);
 }
 
-/* Closes the oldest TLS connection that has not been passed to the HTTP or RESP server yet. Returns
- * false if there is none. */
 bool tls_drop_oldest(struct tls *t)
 {
     if (t->opening.first != NULL) {
@@ -681,8 +646,6 @@ bool tls_drop_oldest(struct tls *t)
     return false;
 }
 
-/* Stops the periodic timers and closes all streams. Calls `cb` once every stream has been freed,
- * which may be immediately. */
 void tls_close(struct tls *t, void (*cb)(void *arg), void *arg)
 {
     t->inner->ops->timer_stop(t->sweep);
@@ -699,7 +662,6 @@ void tls_close(struct tls *t, void (*cb)(void *arg), void *arg)
     }
 }
 
-/* Returns how long a connection that is still being set up may stay in `phase`. */
 static uint64_t phase_timeout_ms(enum stream_phase phase)
 {
     switch (phase) {
@@ -709,8 +671,6 @@ static uint64_t phase_timeout_ms(enum stream_phase phase)
     }
 }
 
-/* Periodically closes connections that have timed out during the handshake, during protocol
- * detection or after being rejected. */
 static void sweep(void *arg)
 {
     struct tls *t = arg;
@@ -724,8 +684,6 @@ static void sweep(void *arg)
     t->inner->ops->timer_start(t->sweep, SWEEP_MS);
 }
 
-/* Creates the timers and the OpenSSL BIO method that all TLS streams share, and starts the periodic
- * check for timeouts. Returns false if the BIO method cannot be created. */
 bool tls_streams_init(struct tls *t)
 {
     const struct env_ops *ops = t->inner->ops;
@@ -741,7 +699,6 @@ bool tls_streams_init(struct tls *t)
     return true;
 }
 
-/* Frees the timers and the BIO method that all TLS streams share. No stream may be open. */
 void tls_streams_free(struct tls *t)
 {
     ASSERT(t->streams == NULL);

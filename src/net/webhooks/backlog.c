@@ -66,7 +66,6 @@ static void next_job(struct backlog *b, bool sync);
 
 /* ---- On a worker thread ---------------------------------------------------------------------- */
 
-/* Opens the backlog file with this ID for writing, creating it if necessary. */
 static int open_file(struct backlog *b, uint64_t id, struct env_file **out)
 {
     char path[BACKLOG_PATH_BYTES];
@@ -74,7 +73,6 @@ static int open_file(struct backlog *b, uint64_t id, struct env_file **out)
     return b->env->ops->file_open(b->env, path, ENV_WRITE | ENV_CREATE, out, &b->writer->error);
 }
 
-/* Syncs the previous backlog file, which is full. */
 static int sync_full_file(struct backlog *b)
 {
     struct backlog_writer *w = b->writer;
@@ -95,7 +93,6 @@ static int write_batch(struct backlog *b)
     struct backlog_writer *w = b->writer;
     const struct env_ops *ops = b->env->ops;
     struct env_file *f = NULL;
-    /* A nonzero w->full_id means that the previous file is full and still needs a sync. */
     int code = w->full_id != 0 ? sync_full_file(b) : 0;
     code = code != 0 ? code : open_file(b, w->file.id, &f);
     if (code != 0) {
@@ -137,7 +134,6 @@ static void job_run(struct env_job *job)
 
 static struct backlog_file *newest(struct backlog *b) { return &b->files[b->count - 1]; }
 
-/* Logs when writing the backlog starts to fail, and when it works again. */
 static void log_write_state(struct backlog_writer *w)
 {
     if (w->code != 0 && !w->failing) {
@@ -156,7 +152,7 @@ static void job_done(struct env_job *job)
     struct backlog_writer *w = b->writer;
     bool had_records = w->batch.len > 0;
     w->busy = false;
-    w->full_id = 0;            /* 0 means that the next job has no full file to sync. */
+    w->full_id = 0;
     w->oldest = w->remove_end; /* Files with IDs below `oldest` now count as deleted. */
     log_write_state(w);
     if (w->code == 0) {
@@ -177,9 +173,9 @@ static void job_done(struct env_job *job)
      * limit. */
     buf_recycle(&w->batch, BACKLOG_FILE_BYTES / 4);
     if (had_records && w->code == 0) {
-        b->grown(b->arg); /* Notify the readers. */
+        b->grown(b->arg);
     }
-    if (w->tail.len > 0 && w->code == 0) { /* More records are waiting to be written. */
+    if (w->tail.len > 0 && w->code == 0) {
         next_job(b, /*sync=*/false);
     }
 }
@@ -239,7 +235,6 @@ static void next_job(struct backlog *b, bool sync)
     }
     buf_clear(&w->batch);
     if (w->tail.len > 0) {
-        /* Swap the two buffers: the job takes the waiting records, and `tail` becomes empty. */
         struct buf empty = w->batch;
         choose_file(b);
         w->batch = w->tail;
@@ -247,7 +242,6 @@ static void next_job(struct backlog *b, bool sync)
         /* If messages were lost earlier, the job marks the gap in the file. If the job fails,
          * job_done() sets `lost` again. */
         w->lost = false;
-        /* The job's records end at the log index b->reached, and the new `tail` starts there. */
         w->batch_reached = b->reached;
         w->tail_from = b->reached;
         memcpy(w->tail_totals, b->totals, sizeof b->totals);
@@ -273,12 +267,10 @@ static void next_job(struct backlog *b, bool sync)
 
 bool backlog_needs_entry(const struct backlog *b, uint64_t index) { return index > b->reached; }
 
-/* Returns the last log index that the webhook backlog has processed. */
 uint64_t backlog_last_index(const struct backlog *b) { return b->reached; }
 
-/* Buffers one webhook message of the current log entry, to be written to disk later. If the buffer
- * has overflowed, the message is discarded and is later recorded as lost. The message is counted in
- * b->totals in either case. */
+/* If the buffer has overflowed, the message is discarded and is later recorded as lost. The message
+ * is counted in b->totals in either case. */
 void backlog_put(struct backlog *b, const struct change_message *m)
 {
     struct backlog_writer *w = b->writer;
@@ -295,8 +287,6 @@ void backlog_put(struct backlog *b, const struct change_message *m)
     b->totals[m->kind]++;
 }
 
-/* Marks log entry `index` as processed, after all its messages have been added. If the entry added
- * any records, starts writing them to disk. */
 void backlog_finish_entry(struct backlog *b, uint64_t index)
 {
     struct backlog_writer *w = b->writer;
@@ -315,14 +305,11 @@ void backlog_finish_entry(struct backlog *b, uint64_t index)
         w->tail_from = index;
         memcpy(w->tail_totals, b->totals, sizeof b->totals);
     }
-    /* Append a progress record, which states that all messages up to `index` are complete. */
     record_put_reach(&w->tail, index, NO_TIME);
     w->last_reach_index = index;
     next_job(b, /*sync=*/false);
 }
 
-/* Advances the backlog to log entry `index`, and records that the messages of the skipped entries
- * are lost. Does nothing if the backlog has already reached `index`. */
 void backlog_skip(struct backlog *b, uint64_t index)
 {
     if (index <= b->reached) {
@@ -337,8 +324,6 @@ void backlog_skip(struct backlog *b, uint64_t index)
     backlog_finish_entry(b, index);
 }
 
-/* Drops each backlog file that has no message from a log entry later than `index`. The newest file
- * is always kept. */
 void backlog_drop(struct backlog *b, uint64_t index)
 {
     /* Each file covers the log entries after its index `from`. The oldest file, files[0], therefore
@@ -348,8 +333,6 @@ void backlog_drop(struct backlog *b, uint64_t index)
     }
 }
 
-/* Appends the index of the last processed log entry to the backlog, if that index has changed. Also
- * syncs data that was written earlier. Called once per second. */
 void backlog_tick(struct backlog *b)
 {
     struct backlog_writer *w = b->writer;
@@ -357,14 +340,9 @@ void backlog_tick(struct backlog *b)
         record_put_reach(&w->tail, b->reached, NO_TIME);
         w->last_reach_index = b->reached;
     }
-    next_job(b, w->unsynced); /* Sync only if something was written since the last sync. */
+    next_job(b, w->unsynced);
 }
 
-/* Makes the writer stop using the backlog files that hold the messages of the log entries up to
- * `index`. This allows a purge to rewrite those files without the erased personal data.
- *
- * Call it repeatedly with the same pointers until it returns true. The files with IDs from *first
- * to *end - 1 may then be rewritten. */
 bool backlog_freeze(struct backlog *b, uint64_t index, uint64_t *first, uint64_t *end)
 {
     struct backlog_writer *w = b->writer;
@@ -391,8 +369,6 @@ struct found_ids {
     struct buf ids;
 };
 
-/* Callback for listing the backlog directory. If the file name is a positive number, appends that
- * number to the list of file IDs. */
 static void collect_file_id(void *arg, const char *name)
 {
     struct found_ids *found = arg;
@@ -402,7 +378,6 @@ static void collect_file_id(void *arg, const char *name)
     }
 }
 
-/* Compares two int64_t file IDs for qsort(), in ascending order. */
 static int by_id(const void *a, const void *b)
 {
     int64_t x, y;
@@ -428,7 +403,7 @@ static int read_files(struct backlog *b, struct buf *ids, struct error *e)
         f.id = (uint64_t)id;
         w->oldest = i == 0 ? f.id : w->oldest;
         w->next_id = f.id + 1;
-        bool scan_whole_file = i + 1 == count; /* Only the newest file is read to its end. */
+        bool scan_whole_file = i + 1 == count;
         int code =
             backlog_file_read(b->env, b->dir, &f, scan_whole_file, &b->reached, b->totals, e);
         if (code == ERR_CORRUPT) {
@@ -477,8 +452,6 @@ static int open_files(struct backlog *b, uint64_t applied, struct error *e)
     return 0;
 }
 
-/* Opens or creates the files of undelivered webhook messages in `dir`/webhooks. `applied` is the
- * node's applied log index. `grown` is called whenever there are new messages to read. */
 int backlog_open(struct env *env, const char *dir, uint64_t applied, void (*grown)(void *arg),
                  void *arg, struct backlog **out, struct error *e)
 {

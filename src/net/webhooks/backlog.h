@@ -32,10 +32,10 @@ bool backlog_needs_entry(const struct backlog *b, uint64_t index);
 void backlog_put(struct backlog *b, const struct change_message *m);
 void backlog_finish_entry(struct backlog *b, uint64_t index);
 /* Advances the backlog to log entry `index`. The messages of any skipped log entries are recorded
- * as lost. */
+ * as lost. Does nothing if the backlog has already reached `index`. */
 void backlog_skip(struct backlog *b, uint64_t index);
 /* Removes the files that hold only messages up to log entry `index`. All receivers must have
- * accepted those messages. */
+ * accepted those messages. The newest file is always kept. */
 void backlog_drop(struct backlog *b, uint64_t index);
 /* Records the index of the newest processed log entry in the backlog file, and syncs the file. Call
  * it once a second. */

@@ -34,8 +34,6 @@ static void end_record(struct buf *b, size_t at)
     }
 }
 
-/* Recalculates the checksum of a backlog record that was modified in place. `len` is the size of
- * the whole record. */
 void record_rehash(char *record, size_t len)
 {
     /* Wrap the record in a buffer, without copying it, so that end_record() can be used. */
@@ -43,9 +41,6 @@ void record_rehash(char *record, size_t len)
     end_record(&view, 0);
 }
 
-/* Appends the header record of a webhook backlog file. The header has two log indexes, f->from and
- * f->unknown. The file holds the messages of the log entries after f->from. If f->unknown is lower
- * than f->from, the messages between the two indexes were lost. */
 void record_put_head(struct buf *b, const struct backlog_file *f)
 {
     size_t at = begin_record(b, RECORD_HEAD);
@@ -57,7 +52,6 @@ void record_put_head(struct buf *b, const struct backlog_file *f)
     end_record(b, at);
 }
 
-/* Appends one webhook message as a record of a backlog file. */
 void record_put_message(struct buf *b, const struct change_message *m)
 {
     size_t at = begin_record(b, RECORD_MESSAGE);
@@ -69,9 +63,6 @@ void record_put_message(struct buf *b, const struct change_message *m)
     end_record(b, at);
 }
 
-/* Appends a progress (REACH) record, which states that all messages up to log entry `index` have
- * been written. `time_ms` is the timestamp of the log entry whose messages follow this record, or 0
- * to omit the timestamp. */
 void record_put_reach(struct buf *b, uint64_t index, uint64_t time_ms)
 {
     size_t at = begin_record(b, RECORD_REACH);
@@ -111,8 +102,6 @@ static bool read_fields(struct reader *r, struct backlog_entry *out)
                           (out->record == RECORD_MESSAGE && out->message.kind < MESSAGE_KINDS));
 }
 
-/* Decodes the backlog record at the start of `bytes`, and returns its length. Returns 0 if the
- * record is damaged or incomplete. For an incomplete record, out->wanted is the size to read. */
 size_t record_read(struct span bytes, struct backlog_entry *out)
 {
     struct reader r;
@@ -136,7 +125,6 @@ size_t record_read(struct span bytes, struct backlog_entry *out)
 
 /* ---- Files ----------------------------------------------------------------------------------- */
 
-/* Writes the path of the backlog file with the number `id` to `out`. */
 void backlog_path(const char *dir, uint64_t id, char out[BACKLOG_PATH_BYTES])
 {
     (void)snprintf(out, BACKLOG_PATH_BYTES, "%s/%012" PRIu64, dir, id);
@@ -166,7 +154,6 @@ static void read_rest(struct span bytes, size_t at, struct backlog_file *f, uint
     struct backlog_entry entry;
     *reached = f->from;
     memcpy(totals, f->totals, sizeof f->totals);
-    /* Stop at the end of the data, or at the first incomplete or damaged record. */
     for (size_t len; (len = record_read(span_make(bytes.data + at, bytes.len - at), &entry)) > 0;
          at += len) {
         if (entry.record == RECORD_REACH && entry.message.index > *reached) {
@@ -178,18 +165,12 @@ static void read_rest(struct span bytes, size_t at, struct backlog_file *f, uint
     f->bytes = at;
 }
 
-/* Truncates a backlog file to `bytes` and syncs it. */
 int backlog_file_cut(struct env *env, struct env_file *f, uint64_t bytes, struct error *e)
 {
     int code = env->ops->file_truncate(f, bytes, e);
     return code != 0 ? code : env->ops->file_sync(f, e);
 }
 
-/* Reads a backlog file's header record into `f`.
- *
- * If `whole` is true, it also scans the other records and truncates the file after the last valid
- * one. It then stores the last log index that the file covers in *reached, and the message counts
- * in `totals`. If `whole` is false, these two outputs are not set. */
 int backlog_file_read(struct env *env, const char *dir, struct backlog_file *f, bool whole,
                       uint64_t *reached, uint64_t totals[MESSAGE_KINDS], struct error *e)
 {
@@ -216,7 +197,6 @@ int backlog_file_read(struct env *env, const char *dir, struct backlog_file *f, 
     }
     if (code == 0 && whole) {
         read_rest(span_make(bytes, got), head_len, f, reached, totals);
-        /* Truncate the file after its last complete record, which ends at offset f->bytes. */
         code = f->bytes < got ? backlog_file_cut(env, file, f->bytes, e) : 0;
     }
     mem_free(bytes);

@@ -47,13 +47,17 @@ struct backlog_entry {
     struct change_message message;
 };
 
+/* Appends the header record of a webhook backlog file. The header has two log indexes, f->from and
+ * f->unknown. The file holds the messages of the log entries after f->from. If f->unknown is lower
+ * than f->from, the messages between the two indexes were lost. */
 void record_put_head(struct buf *b, const struct backlog_file *f);
 void record_put_message(struct buf *b, const struct change_message *m);
 /* Appends a progress (REACH) record for log entry `index`. `time_ms` is the time of the messages
- * that follow the record, or 0. */
+ * that follow the record, or 0. The record states that all messages up to that entry have been
+ * written. */
 void record_put_reach(struct buf *b, uint64_t index, uint64_t time_ms);
 /* Decodes the record at the start of `bytes`. Returns its length, or 0 if it is incomplete or
- * damaged. */
+ * damaged. For an incomplete record, out->wanted is the size to read. */
 size_t record_read(struct span bytes, struct backlog_entry *out);
 
 struct backlog {

@@ -98,9 +98,9 @@ static void job_done(struct env_job *job)
     if (p->code != 0) {
         log_warn("cannot purge the webhook backlog: %s", p->error.message);
         p->retry_ms = p->backlog->env->ops->mono_ms(p->backlog->env) + RETRY_MS;
-        p->step = FILES_FREEZE; /* Go back to the first step. */
+        p->step = FILES_FREEZE;
     } else if (job->run == run_write) {
-        p->id++; /* Go to the next file. */
+        p->id++;
     }
     /* If the purge has failed or finished, allow old backlog files to be deleted again. */
     if (p->step == FILES_FREEZE || p->step == FILES_DONE) {
@@ -109,7 +109,6 @@ static void job_done(struct env_job *job)
     }
 }
 
-/* Runs `run` on a worker thread. job_done() is then called on the event loop. */
 static void start_job(struct backlog_purge *p, void (*run)(struct env_job *job))
 {
     p->busy = true;
@@ -147,15 +146,11 @@ static bool redact_slice(struct backlog_purge *p, const struct store *s)
     return p->at == p->bytes.len;
 }
 
-/* Does one short step of removing erased personal data from the files of undelivered webhook
- * messages. Each file is read, redacted and, if it changed, written back. `index` is the log entry
- * that requested the purge. Returns true when all files are done. */
 bool backlog_purge_step(struct backlog_purge *p, const struct store *s, uint64_t index)
 {
     if (p->busy || p->backlog->env->ops->mono_ms(p->backlog->env) < p->retry_ms) {
         return false;
     }
-    /* A different purge was requested, so start from the beginning. */
     if (index != p->index) {
         p->index = index;
         p->step = FILES_FREEZE;
@@ -169,7 +164,6 @@ bool backlog_purge_step(struct backlog_purge *p, const struct store *s, uint64_t
         buf_clear(&p->bytes);
         p->at = 0;
         p->changed = false;
-        /* Read the next file, or finish if none is left. */
         p->step = p->id < p->end ? FILE_REDACT : FILES_DONE;
         start_job(p, p->id < p->end ? run_read : run_finish);
     } else if (p->step == FILE_REDACT && redact_slice(p, s)) {

@@ -22,14 +22,13 @@ struct backlog_reading {
     char bytes[];
 };
 
-/* Positions the cursor after the last message of the log entry `index`. */
 void backlog_cursor_init(struct backlog_cursor *p, uint64_t index)
 {
     *p = (struct backlog_cursor){ .index = index, .number = UINT32_MAX };
 }
 
-/* Returns the index of the newest log entry whose messages have all been read. The cursor is in the
- * entry p->index, and p->number is UINT32_MAX once that entry has been read completely. */
+/* The cursor is in the entry p->index, and p->number is UINT32_MAX once that entry has been read
+ * completely. */
 uint64_t backlog_cursor_index(const struct backlog_cursor *p)
 {
     return p->number == UINT32_MAX ? p->index : p->index - 1;
@@ -81,7 +80,6 @@ static const struct backlog_file *seek_unread(const struct backlog *b, struct ba
     return p->at < b->files[i].bytes ? &b->files[i] : NULL;
 }
 
-/* Returns the number of messages after the cursor `p` whose kind is in the bit mask `kinds`. */
 uint64_t backlog_count(const struct backlog *b, const struct backlog_cursor *p, unsigned kinds)
 {
     /* `before` holds the number of messages of each kind that precede the cursor. */
@@ -216,8 +214,6 @@ static void job_run(struct env_job *job)
     }
 }
 
-/* Starts reading the next chunk of the backlog on a background thread. Returns NULL if there is
- * nothing to read or memory runs out. */
 struct backlog_reading *backlog_read(struct backlog *b, struct backlog_cursor *cursor,
                                      const struct backlog_handlers *on, void *arg)
 {
@@ -245,7 +241,7 @@ struct backlog_reading *backlog_read(struct backlog *b, struct backlog_cursor *c
     return r;
 }
 
-/* Cancels the callbacks of a running read. The read's job still finishes and frees `r`. */
+/* The read's job still finishes and frees `r`. */
 void backlog_cancel_read(struct backlog_reading *r)
 {
     if (r != NULL) {

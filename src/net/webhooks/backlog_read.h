@@ -39,7 +39,7 @@ struct backlog_handlers {
 
 /* Starts reading about BACKLOG_READ_BYTES on a background thread, and later passes the messages to
  * the handlers in `on`. The cursor must stay valid until `done` is called. Returns a handle for
- * backlog_cancel_read(), or NULL if there is nothing to read now. */
+ * backlog_cancel_read(), or NULL if there is nothing to read now or memory runs out. */
 struct backlog_reading *backlog_read(struct backlog *b, struct backlog_cursor *cursor,
                                      const struct backlog_handlers *on, void *arg);
 /* Cancels the callbacks of a read, so that its cursor can be freed. `r` may be NULL. */

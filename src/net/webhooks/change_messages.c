@@ -28,7 +28,6 @@ static const char *const types[] = {
 #undef X
 };
 
-/* Returns the kind of webhook message that has this name, or -1. */
 int message_kind_parse(struct span word)
 {
     for (int i = 0; i < MESSAGE_KINDS; i++) {
@@ -83,7 +82,6 @@ struct message_builder {
     bool failed;
 };
 
-/* Passes the message in t->body to the builder's callback. */
 static void emit_message(struct message_builder *t, int kind, uint32_t event)
 {
     struct change_message m = { .index = t->index,
@@ -98,7 +96,6 @@ static void emit_message(struct message_builder *t, int kind, uint32_t event)
     }
 }
 
-/* Returns true if any webhook subscribes to this kind of message. */
 static bool is_wanted(const struct message_builder *t, int kind)
 {
     return (t->kinds & (1u << kind)) != 0;
@@ -123,8 +120,6 @@ static void add_offer(struct message_builder *t, struct span payload)
     json_scan_free(&s);
 }
 
-/* Returns true if the order is a hold that the waiting list offered to a customer in the current
- * log entry. */
 static bool is_offer(const struct message_builder *t, const struct order *o)
 {
     struct reader r;
@@ -144,7 +139,6 @@ static int kind_of(const struct message_builder *t, int effect, const struct ord
     switch (effect) {
     case EFFECT_TAKE:
         if (o->status == ORDER_HELD) {
-            /* MESSAGE_SERVED reports a hold that the waiting list has offered to a customer. */
             return is_offer(t, o) ? MESSAGE_SERVED : MESSAGE_HELD;
         }
         return MESSAGE_BOOKED;
@@ -241,13 +235,11 @@ static void on_change(void *arg, const struct change *c)
         /* c->order is NULL if the change blocked or unblocked a seat. */
         pending->order = c->order;
         pending->event = event;
-        /* A count of 0 means that only the order's details changed, such as its price. */
         pending->same_seats = c->count == 0;
         buf_clear(&pending->freed);
     }
     /* An order whose changes span several events gets the event number 0. */
     pending->event = pending->event == event ? event : 0;
-    /* Record seats that were released from an order that is still held or booked. */
     if (c->order != NULL && c->count > 0 && c->to == SEAT_FREE && order_live(c->order)) {
         put_freed(&pending->freed, c);
     }
@@ -355,9 +347,6 @@ static void read_effects(struct message_builder *t, struct span effects, struct 
     }
 }
 
-/* Builds the webhook messages of a committed log entry and passes each to `cb`, in this order:
- * changed events, orders, check-ins, payments and refunds, removed events. `kinds` is a bit mask of
- * the message kinds to build. Returns false if memory ran out. */
 bool change_messages(struct store *s, uint64_t index, struct span entry, unsigned kinds,
                      const char *venue_zone, void (*cb)(void *arg, const struct change_message *m),
                      void *arg)
@@ -376,7 +365,6 @@ bool change_messages(struct store *s, uint64_t index, struct span entry, unsigne
     t.time_ms = head.time_ms;
     t.ledger_first = ledger_committing(s, &t.ledger_count);
     for (uint32_t i = 0; i < head.transactions && entry_next(&r, &tx, &e) == 0; i++) {
-        /* Emit the messages for changed events, and collect the data for the other messages. */
         read_effects(&t, tx.effects, &scratch);
     }
     store_order_changes(s, on_change, &t);
@@ -404,10 +392,6 @@ bool change_messages(struct store *s, uint64_t index, struct span entry, unsigne
     return !t.failed;
 }
 
-/* Appends a `missed` webhook message. It tells the receiver that the messages of the log entries
- * later than `after`, up to `index`, were lost. The message lists the events that have changed
- * since log entry `after`. Returns false if there is no such event, but still appends the
- * message. */
 bool message_put_missed(struct buf *b, const struct store *s, uint64_t after, uint64_t index)
 {
     size_t changed = 0;

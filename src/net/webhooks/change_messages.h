@@ -52,14 +52,16 @@ struct change_message {
 /* Builds the webhook messages of a log entry, and calls `cb`, in order, for each one whose kind is
  * in the bit mask `kinds`. Like store_changes(), it must be called while the entry is being
  * committed. A message is valid only during its callback. `venue_zone` is the time zone for events
- * that do not specify one, or NULL. Returns false if messages are missing for lack of memory. */
+ * that do not specify one, or NULL. Returns false if messages are missing for lack of memory. The
+ * messages come in this order: changed events, orders, check-ins, payments and refunds, removed
+ * events. */
 bool change_messages(struct store *s, uint64_t index, struct span entry, unsigned kinds,
                      const char *venue_zone, void (*cb)(void *arg, const struct change_message *m),
                      void *arg);
 /* Appends {"type":"missed",...,"data":{"after":41,"index":90,"events":["1"]}}, which reports that
  * the messages between the log entries `after` and `index` are lost. The receiver should reload the
  * listed events, or all events if `events` is null. Returns false if no event has changed since
- * `after`. */
+ * `after`. The message is appended even then. */
 bool message_put_missed(struct buf *b, const struct store *s, uint64_t after, uint64_t index);
 
 #endif

@@ -98,10 +98,6 @@ static bool is_anonymous(struct span customer)
     return customer.len > len && memcmp(customer.data, FORGOTTEN_PREFIX, len) == 0;
 }
 
-/* Removes personal data from `body`, the JSON of a webhook message from log entry `index`. It
- * removes the data that was erased from the store at or after that entry. If `purging` is true, it
- * also removes the data of an order that is gone or no longer has personal data. Returns whether
- * the body changed. */
 bool message_redact(const struct store *s, uint64_t index, char *body, size_t len, bool purging)
 {
     char id[ID_BYTES_MAX + 1], customer[ID_BYTES_MAX + 1];

@@ -54,8 +54,6 @@ static bool next_act(struct reader *r, struct order_act *out)
 
 /* ---- Writing --------------------------------------------------------------------------------- */
 
-/* Moves on to the next transaction in the current log entry. Later calls of acts_put() record the
- * state changes of that transaction. */
 void acts_begin(struct order_acts *a)
 {
     a->transaction++;
@@ -93,8 +91,6 @@ static void put_amendment(struct order_acts *a, const struct effect *f)
     buf_put_u8(&a->list, already_changed);
 }
 
-/* Records the effect (state change) `f` if it changes an order, and ignores it otherwise. f->id is
- * the order's ID. f->id2 is the second order of a split or a seat swap. */
 void acts_put(struct order_acts *a, const struct effect *f)
 {
     switch (f->kind) {
@@ -178,14 +174,6 @@ static const struct order *amend(struct order_acts *a, const struct order *o, st
     return o;
 }
 
-/* Finds the recorded effect (state change) that produced *o, which is one version of an order. Pass
- * `same_seats` as true if this version has the same seats as the previous version.
- *
- * Returns 0 if no effect matches. Returns ACT_STEP if an earlier webhook message already includes
- * the effect. Otherwise returns the effect's kind.
- *
- * If the same transaction then changed the order's metadata, price or fields, *o is replaced by a
- * copy that includes those changes. */
 int acts_find_cause(struct order_acts *a, bool same_seats, const struct order **o)
 {
     struct reader r;
@@ -209,8 +197,6 @@ int acts_find_cause(struct order_acts *a, bool same_seats, const struct order **
     return 0;
 }
 
-/* Frees the buffers of `a`. Returns false if memory ran out while order changes were being recorded
- * or applied. */
 bool acts_free(struct order_acts *a)
 {
     bool complete = !a->list.failed && !a->amended[0].failed && !a->amended[1].failed;

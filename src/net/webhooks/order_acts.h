@@ -21,6 +21,8 @@ struct order_acts {
 
 /* Starts recording the state changes of the next transaction. */
 void acts_begin(struct order_acts *a);
+/* Records the effect (state change) `f` if it changes an order, and ignores it otherwise. f->id is
+ * the order's ID. f->id2 is the second order of a split or a seat swap. */
 void acts_put(struct order_acts *a, const struct effect *f);
 /* Finds the recorded state change that produced *o, a new version of an order. Returns the change's
  * enum effect_kind, or 0 if no change matches. Returns ACT_STEP if *o is an intermediate version

@@ -86,13 +86,12 @@ static void add_post(struct webhook *w, const struct change_message *m, uint32_t
     w->bytes += p->len;
 }
 
-/* Removes a message from the queue of undelivered messages, and frees it. */
 static void remove_post(struct webhook *w, struct webhook_post *p)
 {
     QUEUE_REMOVE(&w->window, p, next);
     w->count--;
     w->bytes -= p->len;
-    w->in_flight -= p->sending; /* Subtracts 1 if the message is being sent. */
+    w->in_flight -= p->sending;
     mem_free(p);
 }
 
@@ -137,7 +136,6 @@ static void on_read(void *arg)
 
 static const struct backlog_handlers read_handlers = { .message = on_message, .done = on_read };
 
-/* Starts reading more messages from the backlog if the queue of undelivered messages has space. */
 static void fill_window(struct webhook *w)
 {
     if (w->reading == NULL && w->count < WEBHOOK_WINDOW && w->bytes < WEBHOOK_WINDOW_BYTES) {
@@ -147,7 +145,6 @@ static void fill_window(struct webhook *w)
 
 /* ---- Attempts -------------------------------------------------------------------------------- */
 
-/* Returns the delay before the next delivery attempt, after `failures` consecutive failures. */
 static uint64_t retry_delay_ms(const struct webhook *w, unsigned failures)
 {
     uint32_t random;
@@ -155,7 +152,6 @@ static uint64_t retry_delay_ms(const struct webhook *w, unsigned failures)
     return backoff_ms(failures, random);
 }
 
-/* Clears the backoff after a successful delivery. */
 static void record_success(struct webhook *w)
 {
     /* The receiver was considered down, so retry all waiting messages immediately. */
@@ -176,8 +172,8 @@ static void record_failure(struct webhook *w, struct webhook_post *p, uint64_t r
 {
     uint64_t now = now_of(w), message_delay = retry_delay_ms(w, ++p->tries);
     p->due_ms = now + (message_delay > requested_ms ? message_delay : requested_ms);
-    w->failed++; /* The total number of failures. */
-    w->fails++;  /* The number of consecutive failures. */
+    w->failed++;
+    w->fails++;
     /* Pause all messages after FAILS_MAX consecutive failures. Further failures lengthen the
      * pause. */
     uint64_t pause = w->fails >= FAILS_MAX ? retry_delay_ms(w, w->fails - FAILS_MAX + 1) : 0;
@@ -201,7 +197,7 @@ static void on_reply(void *arg, const struct http_reply *r)
     w->last_ms = w->o.env->ops->wall_ms(w->o.env);
     /* Only the HTTP status determines the outcome. The body is never used, so a truncated or
      * oversized body is not a failure. */
-    if (r->status == 0) { /* No response arrived. */
+    if (r->status == 0) {
         (void)snprintf(w->last_text, sizeof w->last_text, "%s",
                        r->reason != NULL ? r->reason : "no final status");
     } else {
@@ -307,7 +303,6 @@ static bool is_blocked(const struct webhook *w, const struct webhook_post *p)
 static uint64_t send_due(struct webhook *w, uint64_t now)
 {
     uint64_t next = UINT64_MAX;
-    /* After a failure, send only one HTTP request at a time. */
     size_t max_parallel = w->fails > 0 ? 1 : WEBHOOK_CALLS_MAX;
     /* If the webhook is paused, try again when the pause ends. An empty queue needs no timer. A
      * request in flight also needs no timer, because sending resumes when the response arrives. */
@@ -327,12 +322,9 @@ static uint64_t send_due(struct webhook *w, uint64_t now)
             next = p->due_ms;
         }
     }
-    /* If sending is paused, the next attempt waits until the pause ends at w->pause_ms. */
     return next > w->pause_ms ? next : w->pause_ms;
 }
 
-/* Sends the messages that are due, reads more from the backlog and sets the timer for the next
- * retry. */
 static void resume_sending(struct webhook *w)
 {
     if (!w->sending) {
@@ -349,10 +341,8 @@ static void on_time(void *arg) { resume_sending(arg); }
 
 /* ---- Public functions ------------------------------------------------------------------------ */
 
-/* Resumes sending, because the backlog has new messages. */
 void webhook_wake(struct webhook *w) { resume_sending(w); }
 
-/* Starts sending the messages after log entry `index`, and discards any earlier delivery state. */
 void webhook_begin(struct webhook *w, uint64_t index)
 {
     struct cluster_status st;
@@ -367,8 +357,6 @@ void webhook_begin(struct webhook *w, uint64_t index)
     resume_sending(w);
 }
 
-/* Stops sending, cancels open requests and empties the queue of undelivered messages. Also clears
- * w->ended, the flag that is set when the receiver responds with status 410 (Gone). */
 void webhook_end(struct webhook *w)
 {
     w->sending = w->ended = false;
@@ -383,7 +371,6 @@ void webhook_end(struct webhook *w)
     }
 }
 
-/* Resends the failed messages now, without waiting for their retry delay. */
 void webhook_retry(struct webhook *w)
 {
     for (struct webhook_post *p = w->window.first; p != NULL; p = p->next) {
@@ -399,7 +386,6 @@ static uint64_t delivered_index(const struct webhook *w)
     return w->window.first != NULL ? w->window.first->index - 1 : backlog_cursor_index(&w->cursor);
 }
 
-/* Fills `out` with the webhook's delivery progress and counters. */
 void webhook_state(const struct webhook *w, struct webhook_state *out)
 {
     uint64_t now = now_of(w), wall = w->o.env->ops->wall_ms(w->o.env), next_attempt = UINT64_MAX;
@@ -415,7 +401,6 @@ void webhook_state(const struct webhook *w, struct webhook_state *out)
     if (!w->sending) {
         return;
     }
-    /* Count the queued messages and those that are still unread in the backlog. */
     out->waiting = w->count + backlog_count(w->o.backlog, &w->cursor, w->kinds);
     out->since_ms = w->window.first != NULL ? w->window.first->time_ms : 0;
     /* Find the earliest retry time. Also report the webhook as failing if any single message has
@@ -424,9 +409,7 @@ void webhook_state(const struct webhook *w, struct webhook_state *out)
         out->failing = out->failing || p->tries >= FAILS_MAX;
         next_attempt = p->due_ms < next_attempt ? p->due_ms : next_attempt;
     }
-    /* If sending is paused, no attempt starts before the time w->pause_ms. */
     next_attempt = next_attempt > w->pause_ms ? next_attempt : w->pause_ms;
-    /* Report the next attempt only if the webhook is idle and waiting for that time. */
     if (w->window.first != NULL && w->in_flight == 0 && next_attempt > now) {
         out->next_ms = wall + (next_attempt - now); /* Convert monotonic time to wall-clock time. */
     }
@@ -434,8 +417,6 @@ void webhook_state(const struct webhook *w, struct webhook_state *out)
 
 unsigned webhook_kinds(const struct webhook *w) { return w->kinds; }
 
-/* Creates a webhook that is not sending yet. It subscribes to the message kinds that the
- * configuration lists in `events`. Returns NULL if memory runs out. */
 struct webhook *webhook_new(const struct webhook_options *o)
 {
     struct webhook *w = mem_zalloc(sizeof *w);
@@ -455,7 +436,6 @@ struct webhook *webhook_new(const struct webhook_options *o)
     return w;
 }
 
-/* Stops the webhook's deliveries and frees it. `w` may be NULL. */
 void webhook_free(struct webhook *w)
 {
     if (w != NULL) {

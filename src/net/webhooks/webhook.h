@@ -24,14 +24,18 @@ struct webhook_options {
 
 /* Creates a webhook that is not sending yet. Returns NULL if memory runs out. */
 struct webhook *webhook_new(const struct webhook_options *o);
+/* Stops the webhook's deliveries and frees it. `w` may be NULL. */
 void webhook_free(struct webhook *w);
 /* Returns the kinds of messages that the webhook subscribes to, as a bit mask of enum
  * message_kind. */
 unsigned webhook_kinds(const struct webhook *w);
 
-/* Starts sending, beginning with the messages of the log entries after log index `index`. */
+/* Starts sending, beginning with the messages of the log entries after log index `index`. Discards
+ * any earlier delivery state. */
 void webhook_begin(struct webhook *w, uint64_t index);
-void webhook_end(struct webhook *w);  /* Stops sending, and cancels open requests. */
+/* Stops sending, and cancels open requests. Empties the queue of undelivered messages, and clears
+ * w->ended. */
+void webhook_end(struct webhook *w);
 void webhook_wake(struct webhook *w); /* Notifies the webhook that the backlog has grown. */
 /* Retries failed messages immediately, ignoring the backoff. */
 void webhook_retry(struct webhook *w);

@@ -31,8 +31,6 @@ static bool read_key(const struct tracked_webhook *x, const char *key, struct sp
     return store_kv(cluster_store(x->o->cluster), span_of(key), json);
 }
 
-/* Reads a webhook's saved delivery progress from the replicated state. Returns false if there is
- * none. */
 bool checkpoint_read(const struct tracked_webhook *x, struct webhook_checkpoint *out)
 {
     struct span json;
@@ -44,7 +42,6 @@ bool checkpoint_read(const struct tracked_webhook *x, struct webhook_checkpoint 
     return true;
 }
 
-/* Returns the time at which an operator last ran `webhooks --retry` for this webhook, or 0. */
 uint64_t checkpoint_read_retry(const struct tracked_webhook *x)
 {
     struct span json;
@@ -68,7 +65,6 @@ static const char *state_name(const struct tracked_webhook *x, const struct webh
     return s->failing ? "failing" : "sending";
 }
 
-/* Appends a JSON member with a time, unless the time is 0. */
 static void field_time(struct buf *b, const char *key, uint64_t ms)
 {
     if (ms != 0) {
@@ -84,8 +80,6 @@ static uint64_t delivered_index(const struct tracked_webhook *x, const struct we
     return x->ended ? x->checkpoint_index : s->delivered;
 }
 
-/* Appends a webhook's delivery progress and status as the JSON object that is stored as its
- * checkpoint. */
 void checkpoint_put(struct buf *b, const struct tracked_webhook *x, const struct webhook_state *s)
 {
     buf_put_u8(b, '{');
@@ -137,7 +131,6 @@ static void save(struct tracked_webhook *x, const struct webhook_state *s)
         return;
     }
     x->saving = true;
-    /* Remember the values that are being saved. on_saved() uses them if the command succeeds. */
     x->saved = *s;
     x->saved.ended = x->ended;
     x->saved_index = delivered_index(x, s);
@@ -159,7 +152,6 @@ static bool should_save(const struct tracked_webhook *x, const struct webhook_st
                         uint64_t age_ms)
 {
     uint64_t index = delivered_index(x, s);
-    /* After a failed save, wait before trying again. */
     if (x->failed && age_ms < WEBHOOK_SAVE_MS) {
         return false;
     }
@@ -192,8 +184,6 @@ void checkpoint_save_if_stale(struct tracked_webhook *x, const struct webhook_st
     }
 }
 
-/* Records the webhook's message counters and the current time. Call it when this node starts
- * sending. should_save() compares against these values to decide when a checkpoint is due. */
 void checkpoint_begin(struct tracked_webhook *x)
 {
     struct webhook_state s;

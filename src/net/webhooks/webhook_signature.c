@@ -29,8 +29,6 @@ static bool sign_with(const char *secret, struct span text, struct buf *out)
     return ok && !out->failed;
 }
 
-/* Appends a Standard Webhooks signature of "ID.SECONDS.BODY" for each of the secrets, separated by
- * spaces. Returns false if a secret is invalid or memory runs out. */
 bool webhook_sign(char *const *secrets, const char *id, uint64_t seconds, struct span body,
                   struct buf *out)
 {

@@ -37,7 +37,6 @@ struct webhooks {
 
 static struct store *store_of(const struct webhooks *w) { return cluster_store(w->o.cluster); }
 
-/* Returns this node's applied log index. */
 static uint64_t applied_of(const struct webhooks *w)
 {
     struct cluster_status st;
@@ -161,8 +160,6 @@ static void on_tick(void *arg)
     w->o.env->ops->timer_start(w->timer, leader_not_ready ? SOON_MS : TICK_MS);
 }
 
-/* Starts delivery shortly after this node becomes the leader, and stops it when the node loses
- * leadership. */
 void webhooks_role(struct webhooks *w, int role)
 {
     bool was_leader = w->role == ROLE_LEADER;
@@ -170,14 +167,12 @@ void webhooks_role(struct webhooks *w, int role)
     if (role == ROLE_LEADER && !was_leader && !w->stopped) {
         w->o.env->ops->timer_start(w->timer, SOON_MS);
     }
-    /* If this node has just lost leadership, stop every webhook. */
     for (size_t i = 0; i < w->count && was_leader && role != ROLE_LEADER; i++) {
         webhook_end(w->list[i].webhook);
         w->list[i].ended = false; /* This flag means that the receiver responded with HTTP 410. */
     }
 }
 
-/* Wakes all webhooks when the backlog has new records. */
 static void on_grown(void *arg)
 {
     struct webhooks *w = arg;
@@ -190,8 +185,7 @@ static void on_grown(void *arg)
 
 static void on_message(void *arg, const struct change_message *m) { backlog_put(arg, m); }
 
-/* Adds the webhook messages of a committed log entry to the backlog. If they cannot all be built,
- * the backlog records that the entry's messages were lost. An empty entry has no messages. */
+/* If the entry's messages cannot all be built, the backlog records that they were lost. */
 void webhooks_committed(struct webhooks *w, uint64_t index, struct span entry)
 {
     if (!backlog_needs_entry(w->backlog, index)) {
@@ -205,8 +199,6 @@ void webhooks_committed(struct webhooks *w, uint64_t index, struct span entry)
     backlog_finish_entry(w->backlog, index);
 }
 
-/* Records that webhook messages are missing for the log entries that were skipped when a snapshot
- * replaced the store. */
 void webhooks_restored(struct webhooks *w, const struct store *store)
 {
     /* A webhook with no saved progress starts at the log index w->first. Raise w->first to at least
@@ -215,8 +207,6 @@ void webhooks_restored(struct webhooks *w, const struct store *store)
     backlog_skip(w->backlog, store_index(store));
 }
 
-/* Does one step of removing erased personal data from the stored webhook messages, for the purge
- * that log entry `index` requested. Returns true when that is complete. */
 bool webhooks_purge(struct webhooks *w, uint64_t index)
 {
     w->purge = w->purge != NULL ? w->purge : backlog_purge_new(w->backlog);
@@ -225,8 +215,6 @@ bool webhooks_purge(struct webhooks *w, uint64_t index)
 
 /* ---- Status and metrics ---------------------------------------------------------------------- */
 
-/* Appends a JSON array that describes each webhook. The JSON member "here" is the webhook's live
- * state on this node, and "noted" is its stored checkpoint. Either may be null. */
 void webhooks_json(const struct webhooks *w, struct buf *out)
 {
     buf_put_u8(out, '[');
@@ -245,7 +233,6 @@ void webhooks_json(const struct webhooks *w, struct buf *out)
         } else {
             buf_put_str(out, "null");
         }
-        /* If there is no checkpoint, `stored` keeps the text "null". */
         (void)store_kv(store_of(w), span_of(x->key), &stored);
         json_put_key(out, "noted");
         buf_put(out, stored.data, stored.len);
@@ -254,8 +241,6 @@ void webhooks_json(const struct webhooks *w, struct buf *out)
     buf_put_u8(out, ']');
 }
 
-/* Appends the webhooks' metrics in the Prometheus text format: the delivery attempts, the
- * undelivered messages and whether delivery is stuck. */
 void webhooks_metrics(const struct webhooks *w, struct buf *out)
 {
     struct webhook_state s;
@@ -316,7 +301,6 @@ static int add_webhook(struct webhooks *w, const struct config_webhook *config, 
     return 0;
 }
 
-/* Creates the timer, opens the backlog and creates the configured webhooks. */
 static int set_up(struct webhooks *w, struct error *e)
 {
     const struct config_outgoing *config = w->o.config;
@@ -352,7 +336,6 @@ int webhooks_new(const struct webhooks_options *o, struct webhooks **out, struct
     return 0;
 }
 
-/* Stops the periodic check and all deliveries, and syncs the backlog one last time. */
 void webhooks_stop(struct webhooks *w)
 {
     w->stopped = true;
@@ -360,14 +343,12 @@ void webhooks_stop(struct webhooks *w)
     for (size_t i = 0; i < w->count; i++) {
         webhook_end(w->list[i].webhook);
     }
-    backlog_tick(w->backlog); /* Saves the backlog's progress and syncs its file. */
+    backlog_tick(w->backlog);
 }
 
-/* Stops and frees all webhooks and their shared backlog. */
 void webhooks_free(struct webhooks *w)
 {
     for (size_t i = 0; i < w->count; i++) {
-        /* Cancel the request that saves a checkpoint, in case one is pending. */
         service_cancel(w->o.service, &w->list[i].request);
         webhook_free(w->list[i].webhook);
         buf_free(&w->list[i].text);

@@ -29,7 +29,7 @@ struct webhooks_options {
 /* Opens the backlog and starts the webhooks. It blocks, so call it before the event loop runs. */
 int webhooks_new(const struct webhooks_options *o, struct webhooks **out, struct error *e);
 /* Stops sending webhook messages, so that the cluster can be closed. Background jobs that read or
- * write the backlog files may still complete afterwards. */
+ * write the backlog files may still complete afterwards. Syncs the backlog one last time. */
 void webhooks_stop(struct webhooks *w);
 void webhooks_free(struct webhooks *w);
 /* These pass the service's notifications (struct service_events) to the webhooks: a committed log

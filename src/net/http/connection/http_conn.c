@@ -25,7 +25,6 @@
 
 static uint64_t now_ms(const struct http *h) { return h->o.env->ops->mono_ms(h->o.env); }
 
-/* Closes the connection immediately, without sending its pending responses. */
 void http_conn_kill(struct http_conn *c)
 {
     if (!c->closing) {
@@ -63,7 +62,6 @@ static void reject_and_close(struct http_conn *c, int status, int code, const ch
     respond_error(x, status, code, "", "%s", reason);
 }
 
-/* Responds with the HTTP parser's error, and closes the connection. */
 static void reject_malformed(struct http_conn *c)
 {
     int status = c->reader.status;
@@ -127,8 +125,6 @@ static void on_request_complete(struct http_conn *c)
     }
 }
 
-/* Prepares to parse the next request. If memory runs out, closes the connection and returns
- * false. */
 static bool begin_request(struct http_conn *c)
 {
     c->reading = exchange_new(c);
@@ -167,7 +163,6 @@ static size_t parse_input(struct http_conn *c, const uint8_t *bytes, size_t len)
         if (step == HTTP_INVALID) {
             reject_malformed(c);
         } else if (exceeds_memory(c)) {
-            /* Status 0 means that the HTTP status is derived from the error code. */
             reject_and_close(c, 0, ERR_BUSY, "this node is processing too many large requests");
         } else if (step == HTTP_HEAD) {
             on_head_complete(c);
@@ -189,8 +184,6 @@ static void pause_stream(struct http_conn *c, bool paused)
     }
 }
 
-/* Parses as much of the buffered input as possible. Once no buffered input is left, resumes reading
- * from the socket. */
 static void resume_reading(struct http_conn *c)
 {
     if (c->ending) {
@@ -207,7 +200,6 @@ static void resume_reading(struct http_conn *c)
     }
 }
 
-/* Parses received bytes. Bytes that cannot be parsed yet are buffered, and reading is paused. */
 static void on_data(void *arg, const uint8_t *bytes, size_t len)
 {
     struct http_conn *c = arg;
@@ -228,7 +220,6 @@ static void on_data(void *arg, const uint8_t *bytes, size_t len)
     capacity_track(c);
 }
 
-/* Records that the client has closed its side of the connection. */
 static void on_ended(void *arg)
 {
     struct http_conn *c = arg;
@@ -238,7 +229,6 @@ static void on_ended(void *arg)
 
 /* ---- Writing ---------------------------------------------------------------------------- */
 
-/* Refreshes the count of this connection's unsent bytes, and the server's total. */
 static void update_queued_total(struct http_conn *c)
 {
     size_t queued = c->closing ? 0 : c->server->o.env->ops->stream_queued(c->stream);
@@ -325,7 +315,6 @@ static void on_flush(void *arg)
     } else if (c->pipeline.first != NULL) {
         plugin_resume_stream(c->pipeline.first);
     }
-    /* If no request is in progress, start closing when no further request will follow. */
     if (!c->closing && c->pipeline.first == NULL && c->reading == NULL) {
         /* Restart the idle timeout, unless the server has closed its side of the connection. */
         c->idle_ms = c->finished ? c->idle_ms : now_ms(c->server);
@@ -336,7 +325,6 @@ static void on_flush(void *arg)
     capacity_track(c);
 }
 
-/* Resumes output after the socket's write queue has drained. */
 static void on_drained(void *arg)
 {
     struct http_conn *c = arg;
@@ -349,7 +337,6 @@ static void on_drained(void *arg)
 
 /* ---- Opening and closing --------------------------------------------------------------------- */
 
-/* Frees a closed connection and all its pending requests. */
 static void on_closed(void *arg, int status)
 {
     struct http_conn *c = arg;
@@ -384,8 +371,6 @@ static const struct env_stream_events events = {
     .ended = on_ended,
 };
 
-/* Creates an HTTP connection for an accepted stream, and starts reading. If memory runs out, closes
- * the stream. */
 void http_accept(struct http *h, struct env_stream *stream, const struct http_peer *peer)
 {
     struct http_conn *c = mem_zalloc(sizeof *c);
@@ -408,7 +393,6 @@ void http_accept(struct http *h, struct env_stream *stream, const struct http_pe
 
 /* ---- Timeouts and shutdown ------------------------------------------------------------------- */
 
-/* Returns true if the connection's last request is an event stream. */
 static bool is_streaming(const struct http_conn *c)
 {
     return c->pipeline.last != NULL && c->pipeline.last->stream != NULL;
@@ -427,10 +411,8 @@ static bool is_stalled(struct http_conn *c, uint64_t now)
     return now >= c->sent_ms + STALLED_MS;
 }
 
-/* Enforces the connection's timeouts and sends stream heartbeats. Called once per second. */
 void http_conn_sweep(struct http_conn *c, uint64_t now)
 {
-    /* c->reading is the request that is still being received, if any. */
     bool idle = c->pipeline.first == NULL && c->reading == NULL;
     /* A whole request must arrive within PARTIAL_MS, and its headers within HTTP_HEAD_MS. A start
      * time of 0 means that the corresponding timeout is not running. */
@@ -439,7 +421,6 @@ void http_conn_sweep(struct http_conn *c, uint64_t now)
         c->request_start_ms != 0 && (now >= c->request_start_ms + PARTIAL_MS || headers_timed_out);
     bool has_open_stream =
         is_streaming(c) || (c->pipeline.first != NULL && c->pipeline.first->route_streams);
-    /* `eof` means that the client has closed its side of the connection. */
     bool abandoned = has_open_stream && c->eof;
     /* c->idle_ms is the time at which the connection became idle. An idle connection is closed
      * after HTTP_IDLE_MS, or after HTTP_END_MS if this server has closed its side (`finished`). */
@@ -455,8 +436,6 @@ void http_conn_sweep(struct http_conn *c, uint64_t now)
     }
 }
 
-/* Prepares a connection for shutdown. Rejects a partly read request, ends streamed responses, and
- * closes the connection after the remaining responses. */
 void http_conn_stop(struct http_conn *c)
 {
     /* Reject a partly read request, unless a password check (c->login) is in progress. The argument
@@ -465,11 +444,9 @@ void http_conn_stop(struct http_conn *c)
         reject_and_close(c, 0, ERR_NOTREADY, "this node is stopping; nothing was done");
     }
     c->ending = true;
-    /* Finish a stream of server-sent events cleanly. */
     if (is_streaming(c)) {
         http_stream_end(c->pipeline.last);
     }
-    /* Abort any response that a plugin is still streaming. */
     for (struct http_exchange *x = c->pipeline.first; x != NULL; x = x->next) {
         if (x->route_streams) {
             plugin_release(x);

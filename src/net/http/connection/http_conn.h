@@ -212,11 +212,13 @@ void http_conn_schedule_flush(struct http_conn *c);
 /* Creates an exchange for the connection's next request, without queueing it. Returns NULL if out
  * of memory. */
 struct http_exchange *exchange_new(struct http_conn *c);
+/* Frees an exchange, and cancels its request if it is still pending. */
 void exchange_free(struct http_exchange *x);
 /* Updates the memory totals of the connection and the server after more of the request has been
  * read. */
 void exchange_update_size(struct http_exchange *x);
 void exchanges_free_spare(struct http *h);
+/* Appends an exchange to its connection's pipeline, which determines the order of the responses. */
 void exchange_queue(struct http_exchange *x);
 /* Returns true if the request has a valid login or API key, or comes from a local administrator.
  * The result is meaningless after a shop route has replaced x->user with the guest. */
@@ -236,6 +238,9 @@ void exchange_done(struct http_exchange *x);
 /* Closes the connection once the response written so far has been sent. Later requests on the
  * connection get no response. */
 void exchange_cut_off(struct http_exchange *x);
+/* Moves buffered responses to the connection's output in request order, and frees the completed
+ * exchanges. Stops at the first unfinished exchange, after moving the output that it has produced
+ * so far. */
 void exchanges_collect(struct http_conn *c);
 /* Submits the command in x->args to the service. The callback receives the result, possibly before
  * this function returns. */
@@ -251,10 +256,13 @@ void response_add_header(struct http_exchange *x, const char *name, const char *
  * response_begin_header(), append the header's value to x->headers, and then call
  * response_end_header() with the offset that response_begin_header() returned. */
 size_t response_begin_header(struct http_exchange *x, const char *name);
+/* Ends the header. Control characters in the value are replaced with spaces. */
 void response_end_header(struct http_exchange *x, size_t value_at);
+/* Writes a complete HTTP response with the content type `type`, and finishes the exchange. The body
+ * is omitted for a HEAD request. */
 void respond(struct http_exchange *x, int status, const char *type, struct span body);
 /* Writes the headers of a streamed response, which ends when the connection closes. Write its body
- * to exchange_out(). */
+ * to exchange_out(). The status is 200. */
 void respond_stream(struct http_exchange *x, const char *type);
 /* Writes the headers of a response whose length is unknown. `type` may be NULL. For a HEAD request,
  * this completes the exchange. */
@@ -262,13 +270,16 @@ void respond_chunked(struct http_exchange *x, int status, const char *type);
 /* Writes the next part of a response that respond_chunked() started. An empty part ends the
  * response and completes the exchange. */
 void respond_chunk(struct http_exchange *x, struct span text);
+/* Responds with status 200 and a JSON body. */
 void respond_json(struct http_exchange *x, struct span json);
 #define ETAG_BYTES 24
-/* Adds an ETag header derived from `hash`. Also stores its value in `tag`, which the caller can
- * pass to respond_if_not_modified(). */
+/* Adds a weak ETag header derived from `hash`. Also stores its quoted value in `tag`, which the
+ * caller can pass to respond_if_not_modified(). */
 void response_add_etag(struct http_exchange *x, uint64_t hash, char tag[ETAG_BYTES]);
-/* If If-None-Match contains `tag`, responds with 304 and returns true. */
+/* If If-None-Match is "*" or contains `tag`, responds with 304 and returns true. */
 bool respond_if_not_modified(struct http_exchange *x, const char *tag);
+/* Returns true if Accept-Encoding lists `coding`, as in "br, gzip;q=0.5". A weight of q=0 means
+ * that the coding is not acceptable. */
 bool accepts_encoding(const struct http_exchange *x, const char *coding);
 bool accepts_gzip(const struct http_exchange *x);
 /* Appends `text` compressed with gzip. A megabyte takes about 20 ms, so compress large texts on a
@@ -278,11 +289,17 @@ void gzip_put(struct buf *out, struct span text);
  * code. `fields` holds extra JSON members for the body. */
 void respond_problem(struct http_exchange *x, int status, const struct error *e,
                      struct span fields);
+/* Responds with an error that has a formatted message. If `status` is 0, the HTTP status is derived
+ * from `code`. */
 void respond_error(struct http_exchange *x, int status, int code, const char *hint, const char *fmt,
                    ...) __attribute__((format(printf, 5, 6)));
 /* Sends "100 Continue". */
 void respond_continue(struct http_exchange *x);
+/* Appends an error as a JSON "problem details" object. `fields` holds extra JSON members, without
+ * braces. */
 void put_problem(struct buf *b, int status, const struct error *e, struct span fields);
+/* Returns the HTTP status for an error. `has_key` is true if the request had an idempotency key.
+ * Reusing an idempotency key with different arguments results in status 422. */
 int problem_status(const struct error *e, bool has_key);
 
 /* http_guard.c */
@@ -290,12 +307,14 @@ int problem_status(const struct error *e, bool has_key);
  * response has already been sent, or if the credentials are still being checked in the
  * background. */
 bool guard_accepts(struct http_exchange *x);
-/* Returns true if the configuration gives local clients admin access without a login. */
+/* Returns true if the configuration gives local clients admin access without a login. That is the
+ * case if the profile has no users and sets none of `web.names`, `web.proxies` and `web.url`. */
 bool guard_trusts_local(const struct http *h);
 
 /* http_login.c */
 /* Authenticates the request. Returns false if the request was rejected, or if a background job
- * (conn->login) is checking the credentials. That job resumes the request later. */
+ * (conn->login) is checking the credentials. That job resumes the request later. A request without
+ * an Authorization header is accepted. */
 bool login_check(struct http_exchange *x);
 /* Detaches a closing connection from its pending login check. */
 void login_detach(struct http_conn *c);
@@ -312,7 +331,8 @@ bool proxy_expected(const struct http *h);
 struct span proxy_configured_host(const struct http *h);
 /* Returns true if any proxy, trusted or not, forwarded the request. */
 bool proxy_detected(const struct http_exchange *x);
-/* Gets the client's IP address. */
+/* Gets the client's IP address. Logs a warning if requests arrive through a proxy that is not
+ * trusted. */
 void proxy_client(const struct http_exchange *x, uint8_t out[16]);
 /* Returns true if the client uses HTTPS. */
 bool proxy_secure(const struct http_exchange *x);
@@ -321,10 +341,13 @@ bool proxy_secure(const struct http_exchange *x);
  * client can choose it, and it is empty for an HTTP/1.0 request that names no host. */
 struct span proxy_host(const struct http_exchange *x);
 /* Returns the path prefix that precedes the node's own paths in links, such as "/tickets". It is
- * empty if the node is at the root or does not know its prefix. */
+ * empty if the node is at the root or does not know its prefix. A prefix that collides with one of
+ * the node's own paths, such as /shop, works only through the proxy. If the prefix collides and the
+ * request did not come through the proxy, the result is empty. */
 struct span proxy_prefix(const struct http_exchange *x);
 /* Removes the prefix from x->in.path if the reverse proxy has not removed it. The prefix is the
- * path part of the setting `web.url`, such as "/tickets". */
+ * path part of the setting `web.url`, such as "/tickets". A prefix that collides with one of the
+ * node's own paths, such as /shop, is never removed. */
 void proxy_strip_prefix(struct http_exchange *x);
 /* Appends the node's absolute public URL, without a trailing slash. */
 void proxy_put_url(const struct http_exchange *x, struct buf *out);
@@ -340,7 +363,8 @@ void http_work_detach(struct http_exchange *x);
 /* http_paths.c */
 #define PATH_WILDCARDS_MAX 2
 /* Returns true if `path` matches `pattern`, in which `*` stands for one segment and `**` for the
- * rest of the path. `parts` receives the text that each wildcard matched, still percent-encoded. */
+ * rest of the path. `parts` receives the text that each wildcard matched, still percent-encoded. A
+ * wildcard never matches empty text. */
 bool path_matches(const char *pattern, struct span path, struct span parts[PATH_WILDCARDS_MAX]);
 /* Returns true if the request uses `method`. HEAD also counts as GET. */
 bool method_matches(const struct http_exchange *x, const char *method);
@@ -360,7 +384,8 @@ bool paging_put_args(struct http_exchange *x, const char *command);
  * until the HTTP response has been sent. */
 struct answer paging_cached_result(const struct http_exchange *x, const struct answer *a);
 /* Adds a Link header for the next page of a list. Also adds the header Usher-Changed-Since if the
- * state has changed since the first page was read. */
+ * state has changed since the first page was read. At the start of a list, the function also begins
+ * to prefetch the later pages. */
 void paging_put_headers(struct http_exchange *x, const struct answer *a);
 /* Frees each prefetched list page that has expired or does not fit within the memory limit. */
 void paging_drop(struct http *h, uint64_t now_ms);
@@ -375,20 +400,22 @@ struct span without_index(const struct answer *a);
  * `a`, the command's original response. */
 void respond_read(struct http_exchange *x, struct span shown, size_t tagged_len,
                   const struct answer *a);
-/* Sends a read command's result unchanged. */
+/* Sends a read command's result, or the page that is cached for the request's cursor. */
 void on_read_result(struct http_exchange *x, const struct answer *a);
 
 /* http_arguments.c: on failure, these functions send an error response and return false. */
-/* Reads the Idempotency-Key header. Sets *len to 0 if there is none. */
+/* Reads the Idempotency-Key header. Sets *len to 0 if there is none. An invalid or repeated header
+ * is an error. */
 bool read_idempotency_key(struct http_exchange *x, char out[ID_BYTES_MAX + 1], size_t *len);
-/* Gets the body as JSON text, without a byte order mark. */
+/* Gets the body as JSON text, without a byte order mark. A body in UTF-16 is an error. */
 bool read_json_body(struct http_exchange *x, struct span *json);
 /* Fills x->args with `command` and the arguments in the JSON object `json`. `key` is the
  * idempotency key, or empty. */
 bool args_from_json(struct http_exchange *x, struct span command, struct span json,
                     struct span key);
 /* Builds a command line in x->args. It starts with the name `command`, followed by the `count`
- * positional arguments in `parts`. The other arguments come from the URL's query string. */
+ * positional arguments in `parts`. The other arguments come from the URL's query string. If the
+ * query is a pagination cursor, the arguments come from that cursor instead. */
 bool args_from_query(struct http_exchange *x, const char *command, const struct span *parts,
                      size_t count);
 
@@ -397,7 +424,7 @@ bool args_from_query(struct http_exchange *x, const char *command, const struct 
  * is sent once it is committed. */
 void http_stream_open(struct http_exchange *x, struct span event);
 /* Sends heartbeats and checks for changes. Called once per second for each exchange that has a
- * stream. */
+ * stream. Also sends the response headers if a browser has waited too long for them. */
 void http_stream_tick(struct http_exchange *x, uint64_t now);
 /* Ends the stream because the node is stopping, so that the client reconnects elsewhere. May free
  * `x`. */
@@ -411,8 +438,10 @@ void http_stream_free(struct http_exchange *x);
 void http_streams_free(struct http *h);
 
 /* http_batch.c */
+/* Handles POST /v1/batch by parsing the list of commands in the body and submitting them. */
 void http_batch_run(struct http_exchange *x);
-/* Frees x->batch, the state of a batch request. Called when the exchange is being freed. */
+/* Frees x->batch, the state of a batch request. Called when the exchange is being freed. Cancels
+ * the commands that are still running. */
 void http_batch_free(struct http_exchange *x);
 
 /* The files in net/http/shop */
@@ -429,7 +458,9 @@ void shop_free_shared(struct http *h);
  * the page in another site's frame. */
 void shop_set_page_cookie(struct http_exchange *x);
 void shop_layouts_free(struct http *h);
-/* Responds with the QR code of the ticket for the order in `a`. */
+/* Responds with the QR code of the ticket for the order in `a`. The code contains the URL of the
+ * order's page but not the guest's key, so a photo of a ticket cannot be used to change the
+ * order. */
 void on_ticket_result(struct http_exchange *x, const struct answer *a);
 
 /* http_plugin.c */
@@ -439,7 +470,8 @@ bool plugin_has_path(const struct http_exchange *x);
  * limits. Returns the route's settings, or NULL if the request has already received a response,
  * such as 404 or 429. */
 const struct route_terms *plugin_find_route(struct http_exchange *x);
-/* Runs the plugin's route handler (x->route) for a request that has arrived completely. */
+/* Runs the plugin's route handler (x->route) for a request that has arrived completely. Checks
+ * first that the user may call the route. */
 void plugin_serve(struct http_exchange *x);
 /* Resumes a plugin's streamed response once the client has read enough of it. */
 void plugin_resume_stream(struct http_exchange *x);
@@ -450,7 +482,8 @@ void plugin_release(struct http_exchange *x);
 /* Responds with status 401 and an HTML page whose script requests the same URL again with the staff
  * user's credentials. */
 void page_serve_login(struct http_exchange *x);
-/* Serves one file of the web pages. */
+/* Serves one file of the web pages. A file in the profile's `web.files` folder overrides the
+ * built-in file of the same name. */
 void page_serve(struct http_exchange *x, struct span name);
 /* Responds to a POST request for a shop page with a 303 redirect, so that the browser loads the
  * same page with GET. Such a POST occurs when a buyer returns from a payment provider, for
@@ -461,6 +494,8 @@ void http_page_free(struct http *h);
 /* http_monitoring.c: the handlers of /livez, /readyz and /metrics. */
 void monitoring_live(struct http_exchange *x);
 void monitoring_ready(struct http_exchange *x);
+/* Serves /metrics. It requires operator access, or an API key that was created for reading
+ * metrics. */
 void monitoring_metrics(struct http_exchange *x);
 
 /* http_openapi.c: /openapi.json, /llms.txt */
@@ -468,14 +503,17 @@ void openapi_serve(struct http_exchange *x);
 void llms_serve(struct http_exchange *x);
 
 /* http_routes.c */
+/* Runs the first route that matches the request's path and method. Rejects the request if its API
+ * key may only read /metrics and it asks for another path. */
 void route_dispatch(struct http_exchange *x);
 
 /* http_conn.c */
-/* Closes the connection immediately. */
+/* Closes the connection immediately. Its pending responses are not sent. */
 void http_conn_kill(struct http_conn *c);
-/* Enforces timeouts. Called once per second. */
+/* Enforces timeouts and sends stream heartbeats. Called once per second. */
 void http_conn_sweep(struct http_conn *c, uint64_t now);
-/* Stops reading requests and finishes those already read. */
+/* Stops reading requests and finishes those already read. Rejects a partly read request, ends
+ * streamed responses, and closes the connection after the remaining responses. */
 void http_conn_stop(struct http_conn *c);
 
 #endif

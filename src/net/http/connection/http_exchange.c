@@ -17,8 +17,6 @@ void http_conn_schedule_flush(struct http_conn *c)
     }
 }
 
-/* Returns an exchange (one HTTP request and its response) for the connection's next request. Reuses
- * one from the server's pool if possible. Returns NULL if memory runs out. */
 struct http_exchange *exchange_new(struct http_conn *c)
 {
     struct http *h = c->server;
@@ -39,7 +37,6 @@ struct http_exchange *exchange_new(struct http_conn *c)
     return x;
 }
 
-/* Frees an exchange and its buffers instead of returning it to the pool. */
 static void destroy(struct http_exchange *x)
 {
     http_request_free(&x->in);
@@ -59,15 +56,11 @@ static void set_held_bytes(struct http_exchange *x, size_t bytes)
     x->held = bytes;
 }
 
-/* Counts the headers and body received so far toward the memory totals of the connection and the
- * server. */
 void exchange_update_size(struct http_exchange *x)
 {
     set_held_bytes(x, x->in.head.len + x->in.body.len);
 }
 
-/* Releases an exchange (one HTTP request and its response), and cancels the request if it is still
- * pending. The memory may be kept for reuse. */
 void exchange_free(struct http_exchange *x)
 {
     struct http *h = x->conn->server;
@@ -92,7 +85,6 @@ void exchange_free(struct http_exchange *x)
     h->spare_count++;
 }
 
-/* Frees the pool of reusable exchanges. */
 void exchanges_free_spare(struct http *h)
 {
     while (h->spare != NULL) {
@@ -102,7 +94,6 @@ void exchanges_free_spare(struct http *h)
     }
 }
 
-/* Appends an exchange to its connection's pipeline, which determines the order of the responses. */
 void exchange_queue(struct http_exchange *x)
 {
     struct http_conn *c = x->conn;
@@ -110,8 +101,6 @@ void exchange_queue(struct http_exchange *x)
     c->exchanges++;
 }
 
-/* Stops reading the current request, which was rejected on the basis of its headers alone. If
- * `must_close` is true, the connection ends after the response. */
 void exchange_rejected(struct http_conn *c, bool must_close)
 {
     c->reading = NULL;
@@ -119,14 +108,11 @@ void exchange_rejected(struct http_conn *c, bool must_close)
     c->ending = c->ending || must_close;
 }
 
-/* Returns the buffer for this response: the connection's output if no earlier response is pending,
- * and otherwise the exchange's own buffer. */
 struct buf *exchange_out(struct http_exchange *x)
 {
     return x->conn->pipeline.first == x ? &x->conn->out : &x->response;
 }
 
-/* Marks the response to an HTTP request as complete, and schedules sending it. May free `x`. */
 void exchange_done(struct http_exchange *x)
 {
     struct http_conn *c = x->conn;
@@ -137,16 +123,12 @@ void exchange_done(struct http_exchange *x)
     http_conn_schedule_flush(c);
 }
 
-/* Closes the connection once the part of the response written so far has been sent. */
 void exchange_cut_off(struct http_exchange *x)
 {
     x->cut_off = true;
     http_conn_schedule_flush(x->conn);
 }
 
-/* Moves buffered responses to the connection's output in request order, and frees the completed
- * exchanges. Stops at the first unfinished exchange, after moving the output that it has produced
- * so far. */
 void exchanges_collect(struct http_conn *c)
 {
     while (c->pipeline.first != NULL) {
@@ -165,8 +147,6 @@ void exchanges_collect(struct http_conn *c)
     }
 }
 
-/* Passes the result of a command to the result callback of the HTTP request that submitted the
- * command. */
 static void on_service_result(struct request *r, const struct answer *a)
 {
     struct http_exchange *x = r->arg;
@@ -174,8 +154,6 @@ static void on_service_result(struct request *r, const struct answer *a)
     x->on_result(x, a);
 }
 
-/* Submits the command in x->args to the service. `on_result` receives the result, possibly before
- * this function returns. */
 void exchange_submit(struct http_exchange *x, exchange_result_fn on_result)
 {
     struct http_conn *c = x->conn;
@@ -207,7 +185,6 @@ void exchange_submit(struct http_exchange *x, exchange_result_fn on_result)
  * text. The request may be freed before its job finishes. The server waits for all jobs before it
  * closes. */
 
-/* Runs a handler's work function on a background thread. */
 static void run_work(struct env_job *job)
 {
     struct http_work *w = job->arg;
@@ -233,13 +210,10 @@ static void on_work_done(struct env_job *job)
     h->o.env->ops->defer(h->o.env, &h->end); /* A shutdown may be waiting for this job. */
 }
 
-/* Creates a job that runs `work` on a background thread and then `done` on the event loop. If out
- * of memory, responds to the request with an error and returns NULL. */
 struct http_work *http_work_new(struct http_exchange *x, http_work_fn work, http_work_done_fn done)
 {
     struct http_work *w = mem_zalloc(sizeof *w);
     if (w == NULL) {
-        /* Status 0 means that the HTTP status is derived from the error code. */
         respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");
         return NULL;
     }
@@ -252,14 +226,12 @@ struct http_work *http_work_new(struct http_exchange *x, http_work_fn work, http
     return w;
 }
 
-/* Starts a background job, and counts it among the server's running jobs. */
 void http_work_start(struct http_work *w)
 {
     w->server->jobs_running++;
     w->server->o.env->ops->job(w->server->o.env, &w->job);
 }
 
-/* Detaches a request that is being freed from its background job, which keeps running. */
 void http_work_detach(struct http_exchange *x)
 {
     if (x->work != NULL) {

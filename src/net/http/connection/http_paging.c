@@ -46,7 +46,6 @@ struct cached_page {
     bool submitted;
 };
 
-/* Returns the ID after which the cursor's page starts. */
 static struct span after_of(const struct list_cursor *c)
 {
     return span_make(c->after, c->after_len);
@@ -73,7 +72,6 @@ static bool read_hex(const char *text, size_t digits, uint64_t *out)
 /* The offset of the ID in the query. It follows two log indices of 16 hexadecimal digits each. */
 #define CURSOR_ID_AT    (CURSOR_NAME_LEN + 2 * INDEX_DIGITS)
 
-/* Returns true if the query string starts with "cursor=". */
 bool paging_has_cursor(const struct http_exchange *x)
 {
     return x->in.query.len >= CURSOR_NAME_LEN &&
@@ -102,9 +100,6 @@ static bool read_cursor(const struct http_exchange *x, struct list_cursor *c)
     return ok && text_is_id(after_of(c));
 }
 
-/* Decodes the pagination cursor in the URL, and appends the options that select the cursor's page
- * to x->args. If the cursor is invalid or `command` does not support cursors, responds with an
- * error and returns false. */
 bool paging_put_args(struct http_exchange *x, const char *command)
 {
     struct list_cursor c;
@@ -153,13 +148,11 @@ static struct cached_page *find_page(const struct http *h, const struct list_cur
     return p;
 }
 
-/* Frees the prefetched pages that have expired. The list runs from the newest page to the oldest.
- * Once the total size of the pages visited exceeds HTTP_PAGES_BYTES, all remaining pages are freed
- * too. */
+/* The list runs from the newest page to the oldest. Once the total size of the pages visited
+ * exceeds HTTP_PAGES_BYTES, all remaining pages are freed too. */
 void paging_drop(struct http *h, uint64_t now_ms)
 {
     size_t bytes = 0;
-    /* `at` points to the link that leads to `p`, so that `p` can be unlinked. */
     for (struct cached_page **at = &h->cached_pages, *p; (p = *at) != NULL;) {
         bytes += sizeof *p + p->json.cap;
         if (now_ms < p->until_ms && bytes <= HTTP_PAGES_BYTES) {
@@ -199,7 +192,6 @@ static void on_page(struct request *r, const struct answer *a)
  * `number` is the page number, starting at 1. */
 static void prefetch_page(struct http *h, const struct list_cursor *c, unsigned number)
 {
-    /* Do nothing if the server is closing, the page is already cached or memory runs out. */
     struct cached_page *p = h->closing || find_page(h, c) != NULL ? NULL : mem_zalloc(sizeof *p);
     if (p == NULL) {
         return;
@@ -225,7 +217,6 @@ static void prefetch_page(struct http *h, const struct list_cursor *c, unsigned 
     service_submit(h->o.service, &p->request);
 }
 
-/* Starts prefetching a list from its second page, and evicts expired pages. */
 static void prefetch_list(struct http *h, const struct list_cursor *c)
 {
     uint64_t now = h->o.env->ops->mono_ms(h->o.env);
@@ -243,8 +234,6 @@ static void prefetch_list(struct http *h, const struct list_cursor *c)
 
 /* ---- Responses ------------------------------------------------------------------------------- */
 
-/* Returns the page that was read in advance for the request's pagination cursor. If no such page is
- * cached, returns *a, the command's own result. */
 struct answer paging_cached_result(const struct http_exchange *x, const struct answer *a)
 {
     struct list_cursor c;
@@ -271,10 +260,6 @@ static bool has_after_parameter(struct span query)
     return query.len > 0 && memmem(query.data, query.len, "after=", strlen("after=")) != NULL;
 }
 
-/* Adds the paging headers for `a`, which is one page of a list:
- * - Link, with the cursor for the next page, if there is one.
- * - Usher-Changed-Since, if the state has changed since the first page was read.
- * At the start of a list, the function also begins to prefetch the later pages. */
 void paging_put_headers(struct http_exchange *x, const struct answer *a)
 {
     uint64_t index = a->index;
@@ -306,17 +291,12 @@ void paging_put_headers(struct http_exchange *x, const struct answer *a)
 
 /* ---- Results of reads ------------------------------------------------------------------------ */
 
-/* Returns a response's JSON without its final "index" member and closing brace. If the response has
- * no such member, returns the whole JSON. */
 struct span without_index(const struct answer *a)
 {
     uint64_t bytes = facts_read(a->facts).index_bytes;
     return bytes < a->json.len ? span_make(a->json.data, a->json.len - bytes) : a->json;
 }
 
-/* Responds to a read with the JSON text in `shown`, or with 304 if the client already has that
- * text. The ETag is a hash of the text's first `tagged_len` bytes. `a` is the command's result,
- * from which the pagination headers are derived. */
 void respond_read(struct http_exchange *x, struct span shown, size_t tagged_len,
                   const struct answer *a)
 {
@@ -329,8 +309,6 @@ void respond_read(struct http_exchange *x, struct span shown, size_t tagged_len,
     }
 }
 
-/* Sends the result of a read command. If a page of a list is cached for the request's cursor, sends
- * that page instead. */
 void on_read_result(struct http_exchange *x, const struct answer *a)
 {
     struct answer page = paging_cached_result(x, a);

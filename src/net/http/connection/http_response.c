@@ -80,8 +80,6 @@ static const char *date_now(struct http *h)
     return h->date;
 }
 
-/* Appends "NAME: " to the extra response headers, and returns the offset at which the value starts.
- * The caller appends the value and then passes the offset to response_end_header(). */
 size_t response_begin_header(struct http_exchange *x, const char *name)
 {
     /* The initial size of the header buffer. It is enough for a cookie and the rate limit
@@ -94,8 +92,6 @@ size_t response_begin_header(struct http_exchange *x, const char *name)
     return x->headers.len;
 }
 
-/* Ends the header whose value starts at offset `value_at` of x->headers. Control characters in the
- * value are replaced with spaces. */
 void response_end_header(struct http_exchange *x, size_t value_at)
 {
     uint8_t *text = x->headers.data;
@@ -125,7 +121,6 @@ static void put_headers(struct buf *b, struct http_exchange *x)
     buf_put(b, x->headers.data, x->headers.len);
 }
 
-/* Returns true if the connection will close after this response. */
 static bool is_last_response(const struct http_exchange *x)
 {
     const struct http_conn *c = x->conn;
@@ -135,7 +130,6 @@ static bool is_last_response(const struct http_exchange *x)
     return x->next == NULL && (c->ending || x->in.last || (c->reading == x && x->in.has_body));
 }
 
-/* Returns the value of the Cache-Control header. Error responses are never cached. */
 static const char *cache_control(const struct http_exchange *x, int status)
 {
     static const char *const rules[] = {
@@ -167,8 +161,6 @@ static void put_status(struct buf *b, struct http_exchange *x, int status, const
     }
 }
 
-/* Writes a complete HTTP response with the content type `type`, and finishes the exchange. The body
- * is omitted for a HEAD request. */
 void respond(struct http_exchange *x, int status, const char *type, struct span body)
 {
     struct buf *b = exchange_out(x);
@@ -193,7 +185,6 @@ void respond(struct http_exchange *x, int status, const char *type, struct span 
     exchange_done(x);
 }
 
-/* Writes the headers of a 200 response whose body continues until the connection closes. */
 void respond_stream(struct http_exchange *x, const char *type)
 {
     struct buf *b = exchange_out(x);
@@ -203,8 +194,6 @@ void respond_stream(struct http_exchange *x, const char *type)
     buf_put_str(b, "X-Content-Type-Options: nosniff\r\nConnection: close\r\n\r\n");
 }
 
-/* Writes the headers of a response whose body follows in parts, through respond_chunk(). A HEAD
- * request gets no body, so its exchange is finished immediately. */
 void respond_chunked(struct http_exchange *x, int status, const char *type)
 {
     struct buf *b = exchange_out(x);
@@ -220,8 +209,7 @@ void respond_chunked(struct http_exchange *x, int status, const char *type)
     }
 }
 
-/* Sends the next part of a streamed response. An empty part ends the response. HTTP/1.0 has no
- * chunked encoding, so an HTTP/1.0 response is ended by closing the connection. */
+/* HTTP/1.0 has no chunked encoding, so an HTTP/1.0 response is ended by closing the connection. */
 void respond_chunk(struct http_exchange *x, struct span text)
 {
     struct buf *b = exchange_out(x);
@@ -238,7 +226,6 @@ void respond_chunk(struct http_exchange *x, struct span text)
     }
 }
 
-/* Responds with status 200 and a JSON body. */
 void respond_json(struct http_exchange *x, struct span json)
 {
     respond(x, 200, "application/json", json);
@@ -246,15 +233,12 @@ void respond_json(struct http_exchange *x, struct span json)
 
 /* ---- Caching and content negotiation --------------------------------------------------------- */
 
-/* Adds a weak ETag header that is derived from `hash`, and writes the quoted tag to `tag`. */
 void response_add_etag(struct http_exchange *x, uint64_t hash, char tag[ETAG_BYTES])
 {
     (void)snprintf(tag, ETAG_BYTES, "\"%016llx\"", (unsigned long long)hash);
     response_add_header(x, "ETag", "W/%s", tag);
 }
 
-/* Responds with 304 and returns true if an If-None-Match header is "*" or contains the ETag `tag`.
- * Otherwise sends nothing and returns false. */
 bool respond_if_not_modified(struct http_exchange *x, const char *tag)
 {
     struct span list;
@@ -267,8 +251,6 @@ bool respond_if_not_modified(struct http_exchange *x, const char *tag)
     return false;
 }
 
-/* Returns true if Accept-Encoding lists `coding`, as in "br, gzip;q=0.5". A weight of q=0 means
- * that the coding is not acceptable. */
 bool accepts_encoding(const struct http_exchange *x, const char *coding)
 {
     struct span list;
@@ -300,8 +282,6 @@ void respond_continue(struct http_exchange *x)
 
 /* ---- Error responses ------------------------------------------------------------------------- */
 
-/* Appends the `title` member of a JSON error response, with the first letter of `text`
- * capitalized. */
 static void put_title(struct buf *b, const char *text)
 {
     char title[64];
@@ -310,8 +290,6 @@ static void put_title(struct buf *b, const char *text)
     json_field_string(b, "title", span_of(title));
 }
 
-/* Appends an error as a JSON "problem details" object. `fields` holds extra JSON members, without
- * braces. */
 void put_problem(struct buf *b, int status, const struct error *e, struct span fields)
 {
     const char *code = error_wire(e->code);
@@ -334,15 +312,11 @@ void put_problem(struct buf *b, int status, const struct error *e, struct span f
     buf_put_u8(b, '}');
 }
 
-/* Returns the HTTP status for an error. `has_key` is true if the request had an idempotency key.
- * Reusing an idempotency key with different arguments results in status 422. */
 int problem_status(const struct error *e, bool has_key)
 {
     return has_key && e->reason == REASON_REQUEST_ID_REUSED ? 422 : error_http(e->code);
 }
 
-/* Sends an error as an RFC 9457 "problem details" response. If `status` is 0, it is derived from
- * the error code. `fields` holds extra JSON members. */
 void respond_problem(struct http_exchange *x, int status, const struct error *e, struct span fields)
 {
     struct buf b = BUF_INIT;
@@ -364,8 +338,6 @@ void respond_problem(struct http_exchange *x, int status, const struct error *e,
     buf_free(&b);
 }
 
-/* Responds with an error that has a formatted message. If `status` is 0, the HTTP status is derived
- * from `code`. */
 void respond_error(struct http_exchange *x, int status, int code, const char *hint, const char *fmt,
                    ...)
 {
@@ -383,7 +355,6 @@ void respond_error(struct http_exchange *x, int status, int code, const char *hi
 /* 15 selects the largest window, and adding 16 selects the gzip header. */
 #define GZIP_WINDOW (15 + 16)
 
-/* Compresses `text` with gzip and appends the result to `out`. Sets out->failed on error. */
 void gzip_put(struct buf *out, struct span text)
 {
     z_stream z = { .next_in = (Bytef *)(uintptr_t)text.data, .avail_in = (uInt)text.len };

@@ -37,7 +37,6 @@ static struct batch_part *part_at(const struct batch_job *j, size_t i)
     return (struct batch_part *)(void *)j->parts.data + i;
 }
 
-/* Frees the exchange's batch, if it has one, and cancels the commands that are still running. */
 void http_batch_free(struct http_exchange *x)
 {
     struct batch_job *j = x->batch;
@@ -83,7 +82,6 @@ static void part_done(struct batch_job *j)
     buf_free(&all);
 }
 
-/* Formats the result of one command as its element of the batch response. */
 static void put_part_response(struct batch_part *p, const struct answer *a)
 {
     int status = a->code == 0 ? 200 : problem_status(a->error, p->has_key);
@@ -97,7 +95,6 @@ static void put_part_response(struct batch_part *p, const struct answer *a)
     buf_put_u8(&p->response, '}');
 }
 
-/* Records the result of one command in the batch. */
 static void on_service_result(struct request *r, const struct answer *a)
 {
     struct batch_part *p = r->arg;
@@ -106,8 +103,6 @@ static void on_service_result(struct request *r, const struct answer *a)
     part_done(p->job);
 }
 
-/* Submits each valid command of the batch to the service, and records an error for each invalid
- * one. */
 static void submit_all(struct batch_job *j)
 {
     struct http_conn *c = j->exchange->conn;
@@ -237,8 +232,6 @@ static int read_list(struct batch_job *j, struct span json, struct span key, str
     }
     if (rc == 0 && (token != JSON_LIST_END || json_next(&s) != JSON_DONE)) {
         (void)error_set(e, ERR_BADARG, "a batch must be a JSON list of requests");
-        /* If the JSON has a syntax error, report that error instead of the general message
-         * above. */
         *e = s.error.code != 0 ? s.error : *e;
         rc = e->code;
     }
@@ -248,7 +241,6 @@ static int read_list(struct batch_job *j, struct span json, struct span key, str
     return rc == 0 && j->parts.failed ? error_set(e, ERR_NOMEM, "out of memory") : rc;
 }
 
-/* Handles POST /v1/batch by parsing the list of commands in the body and submitting them. */
 void http_batch_run(struct http_exchange *x)
 {
     char key[ID_BYTES_MAX + 1];

@@ -19,8 +19,6 @@
 /* The position of the event's ID among the arguments that http_map_look_up() submits. */
 #define EVENT_ARGUMENT 4
 
-/* Returns true if the user may see seat maps, which needs the same access as the command `seats`.
- * Otherwise responds with an error and returns false. */
 bool http_map_check_access(struct http_exchange *x)
 {
     const struct registry *registry = service_registry(x->conn->server->o.service);
@@ -34,9 +32,6 @@ bool http_map_check_access(struct http_exchange *x)
     return true;
 }
 
-/* Checks that an event exists by submitting the command `event --min-index N -- ID`, whose response
- * goes to `on_result`. That command waits until this node has reached the log index `min_index`,
- * and asks the leader if this node does not know the event. */
 void http_map_look_up(struct http_exchange *x, struct span event, uint64_t min_index,
                       exchange_result_fn on_result)
 {
@@ -93,7 +88,6 @@ static enum map_result try_to_send(struct http_exchange *x, struct span event, u
     return result;
 }
 
-/* Sends the seat map after the command `event` has found the event. */
 static void on_event_result(struct http_exchange *x, const struct answer *a)
 {
     if (a->code != 0) {
@@ -134,8 +128,6 @@ static bool read_min_index(struct http_exchange *x, uint64_t *min_index)
     return true;
 }
 
-/* Responds with the event's seat map. If this node's state is too old or lacks the event, runs the
- * command `event` first and responds when that has finished. */
 void http_map_serve(struct http_exchange *x, struct span event)
 {
     uint64_t min_index, newest_seen = map_reader_responded_index(x->conn->server->o.service);
@@ -149,7 +141,6 @@ void http_map_serve(struct http_exchange *x, struct span event)
     /* The map must be at least as new as every response that this node or this connection has
      * already given, so that clients see their own writes. */
     newest_seen = x->conn->seen_index > newest_seen ? x->conn->seen_index : newest_seen;
-    /* The client can request an even newer log index with `min_index`. */
     uint64_t required_index = min_index > newest_seen ? min_index : newest_seen;
     enum map_result result = try_to_send(x, event, required_index);
     if (result == MAP_BEHIND || result == MAP_MISSING) {

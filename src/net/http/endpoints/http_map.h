@@ -6,7 +6,8 @@
 #include "net/http/connection/http_conn.h"
 
 /* http_map.c */
-/* Responds with the event's seat map. */
+/* Responds with the event's seat map. If this node's state is too old or lacks the event, runs the
+ * command `event` first and responds when that has finished. */
 void http_map_serve(struct http_exchange *x, struct span event);
 /* Returns true if x->user may run the command `seats`. Otherwise responds with an error and returns
  * false. */

@@ -23,20 +23,17 @@
 
 /* ---- Health ------------------------------------------------------------------------------- */
 
-/* Serves the liveness check, /livez. */
 void monitoring_live(struct http_exchange *x)
 {
     respond(x, 200, "text/plain; charset=utf-8", span_of("ok\n"));
 }
 
-/* Appends a string to the JSON list of reasons why the node is not ready. */
 static void put_reason(struct buf *b, const char *text)
 {
     json_put_comma(b);
     json_put_string(b, span_of(text));
 }
 
-/* Serves the readiness check. If the node is not ready, the response lists the reasons. */
 void monitoring_ready(struct http_exchange *x)
 {
     struct http *h = x->conn->server;
@@ -83,20 +80,17 @@ void monitoring_ready(struct http_exchange *x)
 
 /* ---- Metrics ------------------------------------------------------------------------------ */
 
-/* Appends the HELP and TYPE lines of a Prometheus metric. */
 static void put_head(struct buf *b, const char *name, const char *type, const char *help)
 {
     buf_printf(b, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
 }
 
-/* Appends a Prometheus metric that has a single value and no labels. */
 static void put_one(struct buf *b, const char *name, const char *type, const char *help, double v)
 {
     put_head(b, name, type, help);
     buf_printf(b, "%s %.17g\n", name, v);
 }
 
-/* Writes a label value, escaping backslashes and double quotes. */
 static void put_label(struct buf *b, struct span s)
 {
     for (size_t i = 0; i < s.len; i++) {
@@ -154,7 +148,6 @@ static void put_seats(struct buf *b, const struct store *s, uint64_t now_ms)
     mem_free(events);
 }
 
-/* Appends the metrics for refunds that are owed and have not been made. */
 static void put_refunds(struct buf *b, const struct store *s, uint64_t now_ms)
 {
     uint64_t count = 0, oldest_ms = now_ms;
@@ -172,7 +165,6 @@ static void put_refunds(struct buf *b, const struct store *s, uint64_t now_ms)
             (double)(now_ms - oldest_ms) / 1000);
 }
 
-/* Appends the metrics for holds, orders, seats and the size of the state. */
 static void put_store(struct buf *b, const struct store *s, uint64_t now_ms)
 {
     struct store_stats stats;
@@ -187,7 +179,6 @@ static void put_store(struct buf *b, const struct store *s, uint64_t now_ms)
     put_refunds(b, s, now_ms);
 }
 
-/* Returns this node's entry in the list of cluster members, or NULL if it has none. */
 static const struct cluster_member *own_member(const struct cluster_status *st)
 {
     for (size_t i = 0; i < st->members_count; i++) {
@@ -198,7 +189,6 @@ static const struct cluster_member *own_member(const struct cluster_status *st)
     return NULL;
 }
 
-/* Appends the metrics for each member's reachability and, on the leader, its replication lag. */
 static void put_members(struct buf *b, const struct cluster_status *st)
 {
     put_head(b, "usher_member_up", "gauge", "1 if this node can reach the member, else 0.");
@@ -217,8 +207,6 @@ static void put_members(struct buf *b, const struct cluster_status *st)
     }
 }
 
-/* Appends the metric for how far the archived copy of the log lags behind, if there is an
- * archive. */
 static void put_archive(struct buf *b, const struct cluster *c)
 {
     struct archive_status s;
@@ -230,8 +218,6 @@ static void put_archive(struct buf *b, const struct cluster *c)
     }
 }
 
-/* Appends the metrics for this node's Raft state, disk, file descriptors and view of the
- * members. */
 static void put_cluster(struct buf *b, struct cluster *c)
 {
     struct cluster_status st;
@@ -268,7 +254,6 @@ static void put_cluster(struct buf *b, struct cluster *c)
     put_archive(b, c);
 }
 
-/* Appends the resident memory metric, if /proc provides it. */
 static void put_process(struct buf *b)
 {
     unsigned long pages = 0, resident = 0;
@@ -282,7 +267,6 @@ static void put_process(struct buf *b)
     }
 }
 
-/* Appends the metrics for client connections, script errors and plugins. */
 static void put_clients(struct buf *b, const struct http *h)
 {
     put_head(b, "usher_connections", "gauge", "Open client connections.");
@@ -298,8 +282,6 @@ static void put_clients(struct buf *b, const struct http *h)
     }
 }
 
-/* Serves /metrics in the Prometheus text format. It requires operator access, or an API key that
- * was created for reading metrics. */
 void monitoring_metrics(struct http_exchange *x)
 {
     const struct http *h = x->conn->server;

@@ -53,8 +53,7 @@ static void document_built(struct http_work *w, struct http_exchange *x)
     }
 }
 
-/* Serves /openapi.json from the cache, or builds it on a background thread. The cache is emptied
- * whenever the set of commands has changed. */
+/* The document is built on a background thread, and cached until the set of commands changes. */
 void openapi_serve(struct http_exchange *x)
 {
     struct http *h = x->conn->server;
@@ -68,7 +67,6 @@ void openapi_serve(struct http_exchange *x)
                       "this version of OpenAPI is not supported");
         return;
     }
-    /* Discard the cached documents if the commands have changed since the documents were built. */
     if (h->openapi_of != key.registry_changes) {
         buf_free(&h->openapi[0]);
         buf_free(&h->openapi[1]);
@@ -102,7 +100,6 @@ static const char llms_introduction[] =
     "An error is a JSON object with `code` and `detail`. It may suggest other seats in "
     "`free_nearby` or `possible`.\n\n## Commands\n\n";
 
-/* Serves a plain-text summary of the API for language models, with one line per command. */
 void llms_serve(struct http_exchange *x)
 {
     const struct registry *r = service_registry(x->conn->server->o.service);

@@ -86,8 +86,6 @@ static void put_root(const struct http_exchange *x, struct buf *out)
     buf_put_str(out, depth > 0 ? "" : ".");
 }
 
-/* Redirects a POST to a shop page, such as a return from a payment provider, to a GET of the same
- * page. */
 void page_redirect(struct http_exchange *x)
 {
     struct buf root = BUF_INIT;
@@ -133,7 +131,6 @@ static void send_text(struct http_exchange *x, struct span name, struct span tex
     respond(x, 200, page_file_type(name), text);
 }
 
-/* Sends HTML that was written for this request, and frees it. */
 static void send_html(struct http_exchange *x, struct span name, struct buf *html)
 {
     if (html->failed) {
@@ -186,7 +183,6 @@ static struct cached_page_file *get_cached_file(struct http *h, int at)
     return f;
 }
 
-/* Frees the cached compressed copies of the web pages' files. */
 void http_page_free(struct http *h)
 {
     for (int i = 0; h->page != NULL && page_files[i].name != NULL; i++) {
@@ -195,13 +191,11 @@ void http_page_free(struct http *h)
     mem_free(h->page);
 }
 
-/* Sends the compiled-in page file with this name, or 404. */
 static void send_built_in(struct http_exchange *x, struct span name)
 {
     int at = page_file_find(name);
     const struct cached_page_file *f = at >= 0 ? get_cached_file(x->conn->server, at) : NULL;
     if (at < 0) {
-        /* Quote at most 100 bytes of the name. */
         respond_error(x, 404, ERR_NOTFOUND, "", "the page has no file '%.*s'",
                       (int)(name.len < 100 ? name.len : 100), name.data);
     } else if (f == NULL) {
@@ -294,7 +288,6 @@ static void on_file_read(struct http_work *w, struct http_exchange *x)
         return;
     }
     bool is_shop_html = w->run == read_shop;
-    /* If the folder lacks the file, send the built-in one. */
     if (w->error.code == ERR_NOTFOUND && is_shop_html) {
         send_bundled_shop(x, name);
     } else if (w->error.code == ERR_NOTFOUND) {
@@ -306,8 +299,6 @@ static void on_file_read(struct http_work *w, struct http_exchange *x)
     }
 }
 
-/* Responds with 401 and an HTML page whose script requests the same URL again with the staff user's
- * credentials. */
 void page_serve_login(struct http_exchange *x)
 {
     const struct page_file *file = &page_files[page_file_find(span_of("route.html"))];
@@ -328,8 +319,6 @@ void page_serve_login(struct http_exchange *x)
     buf_free(&html);
 }
 
-/* Serves one file of the web pages. A file in the profile's `web.files` folder overrides the
- * built-in file of the same name. */
 void page_serve(struct http_exchange *x, struct span name)
 {
     const struct config_web *web = x->conn->server->o.web;

@@ -46,7 +46,6 @@ static struct rate_counter *find_counter(struct route_rates *rates, uint64_t key
     struct rate_counter *lowest = NULL;
     for (size_t i = 0; i < RATE_WAYS; i++) {
         struct rate_counter *c = &rates->slots[(key + i) % RATE_SLOTS];
-        /* A counter whose time window has ended is reset, which makes its slot free. */
         c->count = now_ms < c->ends_ms ? c->count : 0;
         if (c->key == key && c->count > 0) {
             return c;
@@ -76,7 +75,7 @@ static unsigned count_request(struct http_exchange *x, const struct route_terms 
     uint64_t now_ms = h->o.env->ops->mono_ms(h->o.env);
     struct rate_counter *c = find_counter(h->route_rates, key, now_ms);
     if (c->count >= terms->rate) {
-        return (unsigned)((c->ends_ms - now_ms + 999) / 1000); /* Round up to whole seconds. */
+        return (unsigned)((c->ends_ms - now_ms + 999) / 1000);
     }
     c->count++;
     return 0;
@@ -84,7 +83,6 @@ static unsigned count_request(struct http_exchange *x, const struct route_terms 
 
 /* ---- Choosing the route ---------------------------------------------------------------------- */
 
-/* Returns true if the request's path is under /x/, where the routes of plugins are served. */
 bool plugin_has_path(const struct http_exchange *x)
 {
     return x->in.path.len > strlen(PLUGIN_PATH) &&
@@ -131,9 +129,6 @@ static void reject(struct http_exchange *x, int status, int code, const char *me
     respond_error(x, status, code, "", "%s", message);
 }
 
-/* Finds the plugin route for a request whose headers have arrived, and applies the route's limits
- * on request rate and body size. Returns the route's settings, or NULL after sending an error or a
- * redirect. */
 const struct route_terms *plugin_find_route(struct http_exchange *x)
 {
     struct http *h = x->conn->server;
@@ -192,7 +187,6 @@ static void on_respond(void *arg, const struct route_response *r)
     respond_chunked(x, r->status, r->type);
 }
 
-/* Returns true if the client is keeping up, so that the route may write more of its stream. */
 static bool client_keeps_up(const struct http_exchange *x)
 {
     const struct http_conn *c = x->conn;
@@ -210,7 +204,6 @@ static bool on_write(void *arg, struct span text)
     return client_keeps_up(arg);
 }
 
-/* Completes a streamed response with the final empty chunk. */
 static void on_end(void *arg)
 {
     struct http_exchange *x = arg;
@@ -234,8 +227,6 @@ static void on_fail(void *arg, int status)
     }
 }
 
-/* Lets a plugin route continue its streamed response, if the client has read enough of the earlier
- * output. */
 void plugin_resume_stream(struct http_exchange *x)
 {
     if (x->route_streams && client_keeps_up(x)) {
@@ -243,7 +234,6 @@ void plugin_resume_stream(struct http_exchange *x)
     }
 }
 
-/* Detaches the exchange from its plugin route, which stops a streamed response. */
 void plugin_release(struct http_exchange *x)
 {
     if (x->route != NULL) {
@@ -255,7 +245,6 @@ void plugin_release(struct http_exchange *x)
 
 /* ---- Running the route ----------------------------------------------------------------------- */
 
-/* Returns true if a NAME=VALUE pair is one of the cookies that identify a shop guest. */
 static bool is_guest_cookie(struct span cookie)
 {
     const char *equals = memchr(cookie.data, '=', cookie.len);
@@ -337,11 +326,9 @@ static bool check_user(struct http_exchange *x, const struct route_terms *terms)
         is_page_load || (accept.len >= html_len && memcmp(accept.data, "text/html", html_len) == 0);
     /* Count the denied request as a 401 in the route's metrics, whichever status is sent below. */
     route_call_count(x->route, 401);
-    /* A browser that opens the page without having logged in gets the login page. */
     if (x->user.name.len == 0 && is_page_load && span_is(x->in.method, "GET")) {
         page_serve_login(x);
     } else {
-        /* Status 0 means that the HTTP status is derived from the error code. */
         respond_error(x, 0, x->user.name.len > 0 ? ERR_NOPERM : ERR_NOAUTH, "",
                       "this route needs access `%s`", access_name(terms->access));
     }
@@ -366,7 +353,6 @@ static bool identify_guest(struct http_exchange *x)
     return method_matches(x, "GET") || shop_count_change(x);
 }
 
-/* Checks that the user may call the plugin's route, and passes the request to the plugin. */
 void plugin_serve(struct http_exchange *x)
 {
     static const struct route_output output = { on_respond, on_write, on_end, on_fail };

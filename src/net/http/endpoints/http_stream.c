@@ -86,7 +86,6 @@ static uint64_t now_ms(const struct http *h) { return h->o.env->ops->mono_ms(h->
 
 /* ---- Ready streams -------------------------------------------------------------------------- */
 
-/* Starts the timer that serves the ready streams, unless it is running or no stream is ready. */
 static void schedule(struct http_streams *streams, uint64_t after_ms)
 {
     if (!streams->scheduled && streams->ready.first != NULL) {
@@ -148,12 +147,10 @@ static void resume_paused_streams(void *arg)
     }
 }
 
-/* Queues the stream `arg` to be served, because its event has new changes. */
 static void on_changes(void *arg) { make_ready(arg); }
 
 /* ---- Writing -------------------------------------------------------------------------------- */
 
-/* Records the time of a write to the stream, and schedules a flush of its connection. */
 static void record_write(struct http_stream *s)
 {
     s->last_write_ms = now_ms(s->exchange->conn->server);
@@ -222,7 +219,6 @@ static void put_event(struct http_stream *s, const struct event_update *item)
     record_write(s);
 }
 
-/* Ends an event stream normally, first sending the response headers if necessary. */
 static void end_stream(struct http_exchange *x)
 {
     begin_stream(x->stream);
@@ -244,8 +240,7 @@ static void fail_stream(struct http_stream *s, const struct error *e)
     respond_problem(x, 0, &why, span_make("", 0));
 }
 
-/* Ends an event stream because the node is stopping. A browser gets a normal end of stream instead
- * of an error, so that it reconnects. */
+/* A browser gets a normal end of stream instead of an error, so that it reconnects. */
 void http_stream_end(struct http_exchange *x)
 {
     static const struct error stopping = { .code = ERR_NOTREADY,
@@ -258,7 +253,6 @@ void http_stream_end(struct http_exchange *x)
     }
 }
 
-/* Returns true if the connection is open and has less than HTTP_STREAM_BYTES of unsent output. */
 static bool has_buffer_space(const struct http_exchange *x)
 {
     const struct http_conn *c = x->conn;
@@ -283,7 +277,6 @@ static void put_map_event(struct http_stream *s, const struct event_update *item
     record_write(s);
 }
 
-/* Tells the client of a map stream that the event no longer exists, and ends the stream. */
 static void end_removed(struct http_stream *s, uint64_t index)
 {
     struct buf json = BUF_INIT;
@@ -418,8 +411,6 @@ static bool serve_stream(struct http_stream *s)
     return did_work;
 }
 
-/* Sends updates to the queued streams, up to the limits for one event loop iteration, and schedules
- * the rest. */
 static void serve_ready_streams(void *arg)
 {
     struct http_streams *streams = arg;
@@ -446,7 +437,6 @@ static void serve_ready_streams(void *arg)
     schedule(streams, HTTP_STREAMS_MS);
 }
 
-/* Resumes an event stream that was paused because its output buffer was full. */
 void http_stream_drained(struct http_exchange *x)
 {
     if (x->stream->full) {
@@ -454,9 +444,6 @@ void http_stream_drained(struct http_exchange *x)
     }
 }
 
-/* Runs once per second for each event stream. Sends the response headers if a browser has waited
- * too long for them, sends a heartbeat if one is due, and queues the stream to check for
- * changes. */
 void http_stream_tick(struct http_exchange *x, uint64_t now)
 {
     struct http_stream *s = x->stream;
@@ -524,7 +511,6 @@ static bool read_parameters(struct http_exchange *x, uint64_t *after, bool *hear
         const char *end = memchr(query.data, '&', query.len);
         struct span pair =
             span_make(query.data, end != NULL ? (size_t)(end - query.data) : query.len);
-        /* 6 is the length of "after=". */
         if (pair.len >= 6 && memcmp(pair.data, "after=", 6) == 0) {
             index_text = has_last_event_id ? index_text : span_make(pair.data + 6, pair.len - 6);
             has_index = true;

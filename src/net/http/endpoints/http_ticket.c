@@ -8,7 +8,6 @@
 #include "base/ticket_cipher.h"
 #include "sandbox/qr_code.h"
 
-/* Responds with an SVG image of a QR code that contains the ticket's URL, /t/CODE. */
 void ticket_image_serve(struct http_exchange *x, struct span code)
 {
     if (!ticket_code_valid(code)) {
@@ -19,7 +18,6 @@ void ticket_image_serve(struct http_exchange *x, struct span code)
     struct buf url = BUF_INIT, svg = BUF_INIT;
     proxy_put_url(x, &url);
     buf_put_str(&url, "/t/");
-    /* Append the code without its dashes and spaces. */
     for (size_t i = 0; i < code.len; i++) {
         if (code.data[i] != '-' && code.data[i] != ' ') {
             buf_put(&url, code.data + i, 1);

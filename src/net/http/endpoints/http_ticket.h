@@ -4,7 +4,8 @@
 
 #include "net/http/connection/http_conn.h"
 
-/* Responds with a QR image that encodes the ticket code `code`, or with the error NOTFOUND. */
+/* Responds with an SVG image of a QR code that contains the ticket's URL, /t/CODE, or with the
+ * error NOTFOUND. */
 void ticket_image_serve(struct http_exchange *x, struct span code);
 
 #endif

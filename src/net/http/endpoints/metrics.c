@@ -73,7 +73,6 @@ static struct command_metric *find(struct metrics *m, const char *name)
     return &m->commands[i];
 }
 
-/* Adds one duration to a histogram. */
 static void observe(struct histogram_ns *h, uint64_t took_ns)
 {
     size_t bucket = 0;
@@ -85,7 +84,6 @@ static void observe(struct histogram_ns *h, uint64_t took_ns)
     h->count++;
 }
 
-/* Counts a finished request by command and error code, and records its duration. */
 static void on_request_completed(void *arg, const char *command, int code, uint64_t took_ns)
 {
     struct metrics *m = arg;
@@ -103,7 +101,6 @@ static void on_entry_committed(void *arg, uint64_t took_ns)
     observe(&((struct metrics *)arg)->commits, took_ns);
 }
 
-/* Counts changes of the Raft term. */
 static void on_role(void *arg, int role, const char *leader, uint64_t term)
 {
     struct metrics *m = arg;
@@ -118,7 +115,6 @@ static const struct service_events events = { .role = on_role,
                                               .answered = on_request_completed,
                                               .entry_committed = on_entry_committed };
 
-/* Subscribes the metrics to the service's notifications. */
 void metrics_listen(struct metrics *m, struct service *s) { service_listen(s, &events, m); }
 
 /* Writes the request counters of one command. Internal error codes that have the same public name
@@ -163,7 +159,6 @@ static void write_histogram(const struct histogram_ns *h, const char *name, cons
                (unsigned long long)h->count);
 }
 
-/* Registers a callback that appends further metrics, replacing any earlier callback. */
 void metrics_add(struct metrics *m, void (*write)(void *arg, struct buf *out), void *arg)
 {
     m->more = write;

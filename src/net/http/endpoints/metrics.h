@@ -11,6 +11,7 @@ struct metrics;
 struct metrics *metrics_new(void);
 /* Frees the metrics. Call it only after the service has closed. */
 void metrics_free(struct metrics *m);
+/* Subscribes the metrics to the service's notifications. */
 void metrics_listen(struct metrics *m, struct service *s);
 /* Registers a callback that appends further metrics, replacing any earlier callback. The names of
  * those metrics must be unique. */

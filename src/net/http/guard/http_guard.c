@@ -117,7 +117,6 @@ static bool is_cross_origin(const struct http_exchange *x)
     return origin.data != NULL && !origin_is_own(x, origin);
 }
 
-/* Adds the CORS headers that let a page from `origin` read the response. */
 static void put_cors(struct http_exchange *x, struct span origin)
 {
     response_add_header(x, "Access-Control-Allow-Origin", "%.*s", (int)origin.len, origin.data);
@@ -138,7 +137,6 @@ static void respond_preflight(struct http_exchange *x)
     respond(x, 204, NULL, span_make("", 0));
 }
 
-/* Returns true if a Content-Type value is application/json, ignoring its parameters. */
 static bool is_json(struct span type)
 {
     if (type.data == NULL) {
@@ -171,8 +169,6 @@ static bool is_write_request(const struct http_exchange *x)
 
 /* ---- The decision ---------------------------------------------------------------------------- */
 
-/* Returns true if local clients have admin access without logging in. That is the case if the
- * profile has no users and sets none of `web.names`, `web.proxies` and `web.url`. */
 bool guard_trusts_local(const struct http *h)
 {
     const struct config_web *web = h->o.web;
@@ -227,8 +223,6 @@ static bool check_write(struct http_exchange *x, bool foreign)
     return false;
 }
 
-/* Decides whether to accept a request before its body is read, and sets x->user. Returns false if
- * the request has already received a response, or if its login is still being checked. */
 bool guard_accepts(struct http_exchange *x)
 {
     struct span origin = get_header(x, "origin");

@@ -112,7 +112,6 @@ static void reject_login(struct http_exchange *x)
     respond_error(x, 401, ERR_NOAUTH, "", "wrong user name or password, or no such key");
 }
 
-/* Assigns the authenticated user to the request, and reports the success to the login throttle. */
 static void accept_login(struct http_exchange *x, const struct policy_user *user)
 {
     struct http_conn *c = x->conn;
@@ -136,7 +135,6 @@ static void resume_request(struct http_conn *c, const struct policy_user *user,
      * which has not been read, or the client asked to close the connection. */
     bool must_close = x->in.has_body || x->in.last;
     c->login = NULL;
-    /* A node that is stopping rejects the request, whatever the result of the check. */
     e = c->server->draining ? &stopping : e;
     if (e != NULL) {
         respond_problem(x, 0, e, SPAN_EMPTY);
@@ -175,7 +173,6 @@ static void job_finish(struct login_job *j, const struct policy_user *user)
 
 static void start_next_job(struct http *h);
 
-/* Completes a background password check, caches a correct password and starts the next check. */
 static void job_done(struct env_job *work)
 {
     struct login_job *j = work->arg;
@@ -189,7 +186,6 @@ static void job_done(struct env_job *work)
         job_finish(j, result == ACCESS_GRANTED ? &user : NULL);
     }
     start_next_job(h);
-    /* If a shutdown was waiting for this job, let the shutdown continue. */
     h->o.env->ops->defer(h->o.env, &h->end);
 }
 
@@ -205,7 +201,7 @@ static void start_next_job(struct http *h)
                                         ? ACCESS_DENIED
                                         : access_check(h->o.access, non_null_span(&j->name),
                                                        non_null_span(&j->password), &user);
-        if (result == ACCESS_SLOW) { /* The password must be hashed on a background thread. */
+        if (result == ACCESS_SLOW) {
             access_attempt_begin(h->o.access, non_null_span(&j->name), &j->attempt);
             h->o.env->ops->job(h->o.env, &j->work);
             return;
@@ -249,7 +245,6 @@ static void job_start(struct http_exchange *x, struct buf *name, struct buf *pas
     }
 }
 
-/* Detaches a closing connection from its pending login check, whose result is then ignored. */
 void login_detach(struct http_conn *c)
 {
     if (c->login != NULL) {
@@ -311,7 +306,7 @@ static bool check_basic(struct http_exchange *x, struct span text)
     }
     if (result == ACCESS_GRANTED) {
         accept_login(x, &user);
-    } else if (result == ACCESS_SLOW) { /* The password must be hashed on a background thread. */
+    } else if (result == ACCESS_SLOW) {
         job_start(x, &name, &password);
     } else {
         reject_login(x);
@@ -335,7 +330,6 @@ static bool read_key_value(struct http_exchange *x, struct span value)
         bool is_name = token == JSON_KEY && span_is(s.text, "name");
         bool is_access = token == JSON_KEY && span_is(s.text, "access");
         bool is_role = token == JSON_KEY && span_is(s.text, "staff_role");
-        /* For these three keys, read the value into s.text. The value must be a string. */
         if ((is_name || is_access || is_role) && json_next(&s) != JSON_STRING) {
             break;
         }
@@ -461,9 +455,6 @@ static bool begin_attempt(struct http_exchange *x)
     return h->throttle != NULL;
 }
 
-/* Authenticates a request by its Authorization header. Returns true if the credentials are accepted
- * or there is no such header. Returns false if an error was sent, or if a background check will
- * resume the request later. */
 bool login_check(struct http_exchange *x)
 {
     struct span value = http_request_field(&x->in, "authorization", 0);

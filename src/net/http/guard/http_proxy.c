@@ -40,8 +40,6 @@ static void split_url(struct proxies *p, const char *url)
     }
 }
 
-/* Parses the settings for reverse proxies: the trusted addresses (`web.proxies`) and the public URL
- * (`web.url`). */
 int proxies_new(const struct config_web *web, struct proxies **out, struct error *e)
 {
     size_t count = 0;
@@ -80,7 +78,6 @@ static bool peer_is_trusted(const struct http_exchange *x)
     return is_trusted(x->conn->server->proxies, x->conn->peer.address);
 }
 
-/* Returns true if the profile sets `web.proxies` or `web.url`. */
 bool proxy_expected(const struct http *h)
 {
     return h->proxies->count > 0 || h->proxies->origin.len > 0;
@@ -96,7 +93,6 @@ static bool starts_with_ignoring_case(struct span text, const char *start)
     return text.len >= n && strncasecmp(text.data, start, n) == 0;
 }
 
-/* Returns true if `name` is a header that reverse proxies or CDNs add. */
 static bool is_forwarding_header(struct span name)
 {
     static const char *const names[] = { "forwarded",       "via",         "x-real-ip",
@@ -111,8 +107,7 @@ static bool is_forwarding_header(struct span name)
            starts_with_ignoring_case(name, "x-original-");
 }
 
-/* Returns true if the request seems to have come through a proxy: it has a forwarding header, comes
- * from a trusted proxy's address, or uses HTTP/1.0, as some proxies do. */
+/* Some proxies use HTTP/1.0, so that also counts as a sign of a proxy. */
 bool proxy_detected(const struct http_exchange *x)
 {
     for (size_t i = 0; i < x->in.fields_count; i++) {
@@ -218,7 +213,6 @@ static struct proxy_chain follow_hops(const struct http_exchange *x)
     while (is_trusted(p, chain.address) && hops_next(&hops, &item)) {
         uint8_t hop[16];
         chain.proxies++;
-        /* Keep an item of the Forwarded header, so that its other parameters can be read later. */
         chain.element = uses_forwarded ? item : SPAN_EMPTY;
         if (!ip_parse(uses_forwarded ? parameter(item, "for=") : item, hop)) {
             /* This item of the header has no valid IP address. Use the last valid address as the
@@ -268,8 +262,6 @@ static bool is_plain(struct span text, const char *punctuation)
 
 /* ---- The client ----------------------------------------------------------------------------- */
 
-/* Stores the client's IP address in `out`, following the forwarding headers of trusted proxies.
- * Logs a warning if requests arrive through a proxy that is not trusted. */
 void proxy_client(const struct http_exchange *x, uint8_t out[16])
 {
     struct http *h = x->conn->server;
@@ -286,7 +278,6 @@ void proxy_client(const struct http_exchange *x, uint8_t out[16])
     }
 }
 
-/* Returns true if the client uses HTTPS, either directly or to a reverse proxy. */
 bool proxy_secure(const struct http_exchange *x)
 {
     return x->conn->peer.secure ||
@@ -294,8 +285,6 @@ bool proxy_secure(const struct http_exchange *x)
            text_ieq(forwarded_value(x, "x-forwarded-proto", "proto="), span_of("https"));
 }
 
-/* Returns the host name that the client used. In order of preference, it comes from `web.url`, from
- * a trusted proxy's headers or from the Host header. */
 struct span proxy_host(const struct http_exchange *x)
 {
     const struct proxies *p = x->conn->server->proxies;
@@ -349,18 +338,12 @@ static struct span public_prefix(const struct http_exchange *x)
     return valid ? prefix : SPAN_EMPTY;
 }
 
-/* Returns the path prefix for links to this node. A prefix that collides with one of the node's own
- * paths, such as /shop, works only through the proxy. If the prefix collides and the request did
- * not come through the proxy, the result is empty. */
 struct span proxy_prefix(const struct http_exchange *x)
 {
     struct span prefix = public_prefix(x);
     return is_ambiguous(prefix) && !proxy_detected(x) ? SPAN_EMPTY : prefix;
 }
 
-/* Removes the path prefix of the public URL (`web.url`) from the request's path, unless the proxy
- * has already done so. A prefix that collides with one of the node's own paths, such as /shop, is
- * never removed. */
 void proxy_strip_prefix(struct http_exchange *x)
 {
     struct span prefix = x->conn->server->proxies->prefix, path = x->in.path;
@@ -371,7 +354,6 @@ void proxy_strip_prefix(struct http_exchange *x)
     }
 }
 
-/* Appends the absolute URL under which the client reaches this node, without a trailing slash. */
 void proxy_put_url(const struct http_exchange *x, struct buf *out)
 {
     struct span origin = x->conn->server->proxies->origin;

@@ -8,7 +8,6 @@
 #define V4_PREFIX_BYTES 12
 static const uint8_t v4_prefix[V4_PREFIX_BYTES] = { [10] = 0xff, [11] = 0xff };
 
-/* Returns true if the 16-byte address is an IPv4-mapped IPv6 address. */
 bool ip_is_v4(const uint8_t address[16])
 {
     return memcmp(address, v4_prefix, V4_PREFIX_BYTES) == 0;
@@ -31,7 +30,6 @@ static unsigned parse_bare(struct span text, uint8_t out[16])
     return inet_pton(AF_INET, host, out + V4_PREFIX_BYTES) == 1 ? 32 : 0;
 }
 
-/* Parses an IPv4 or IPv6 address. A port, and the brackets around an IPv6 address, are ignored. */
 bool ip_parse(struct span text, uint8_t out[16])
 {
     const char *colon = text.len > 0 ? memchr(text.data, ':', text.len) : NULL;
@@ -51,8 +49,6 @@ void ip_format(const uint8_t address[16], char out[INET6_ADDRSTRLEN])
                     INET6_ADDRSTRLEN);
 }
 
-/* Parses a CIDR range such as "10.0.0.0/8". An address without a slash is a range of one address.
- * Returns false if the text is malformed. */
 bool ip_range_parse(struct span text, struct ip_range *out)
 {
     const char *slash = text.len > 0 ? memchr(text.data, '/', text.len) : NULL;
@@ -70,8 +66,6 @@ bool ip_range_parse(struct span text, struct ip_range *out)
     return true;
 }
 
-/* Returns true if the CIDR range contains the address. An IPv6 range such as ::/0 does not contain
- * IPv4 addresses. */
 bool ip_range_contains(const struct ip_range *range, const uint8_t address[16])
 {
     unsigned bytes = range->bits / 8, extra_bits = range->bits % 8;
@@ -80,7 +74,6 @@ bool ip_range_contains(const struct ip_range *range, const uint8_t address[16])
     if (ip_is_v4(address) && bytes < V4_PREFIX_BYTES) {
         return false;
     }
-    /* Compare the whole bytes of the prefix, and then its remaining bits. */
     return memcmp(range->address, address, bytes) == 0 &&
            (extra_bits == 0 || (range->address[bytes] ^ address[bytes]) >> (8 - extra_bits) == 0);
 }

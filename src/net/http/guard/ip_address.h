@@ -19,6 +19,7 @@ struct ip_range {
 bool ip_parse(struct span text, uint8_t out[16]);
 /* Writes the usual form of the address, with IPv4 in dotted decimal. */
 void ip_format(const uint8_t address[16], char out[INET6_ADDRSTRLEN]);
+/* Returns true if the 16-byte address is an IPv4-mapped IPv6 address. */
 bool ip_is_v4(const uint8_t address[16]);
 
 /* Parses one address or a range such as "10.0.0.0/8" or "fd00::/8". Returns false for other text.

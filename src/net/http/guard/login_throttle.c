@@ -72,18 +72,13 @@ static struct counter *counter_of(struct login_throttle *t, const struct login_a
     return own != NULL ? own : find(t, id_of(t, a->address, 0), add, now_ms);
 }
 
-/* Returns the number of seconds for which this login attempt is blocked after too many failures, or
- * 0 if it may be checked now. */
 unsigned throttle_wait(struct login_throttle *t, const struct login_attempt *a, uint64_t now_ms)
 {
     const struct counter *c = counter_of(t, a, false, now_ms);
     bool blocked = c != NULL && c->resets_ms > now_ms && c->failures >= AUTH_GUESSES_MAX;
-    /* Round up to whole seconds. */
     return blocked ? (unsigned)((c->resets_ms - now_ms + 999) / 1000) : 0;
 }
 
-/* Counts a failed login, and returns whether it was counted. Repeating the same wrong API key
- * counts only once. */
 bool throttle_failure(struct login_throttle *t, const struct login_attempt *a, uint64_t now_ms)
 {
     /* `true` creates the counter if it does not exist. */
@@ -101,8 +96,6 @@ bool throttle_failure(struct login_throttle *t, const struct login_attempt *a, u
     return true;
 }
 
-/* Records a successful login. For the next AUTH_KNOWN_MS, the user has a separate counter of failed
- * logins at this IP address. Other people at that address then cannot lock the user out. */
 void throttle_success(struct login_throttle *t, const struct login_attempt *a, uint64_t now_ms)
 {
     /* `true` creates the counter if it does not exist. */

@@ -32,9 +32,9 @@ unsigned throttle_wait(struct login_throttle *t, const struct login_attempt *a, 
 /* Counts a failed login, and returns whether it was counted. Consecutive attempts with the same API
  * key count only once, because a program that repeats a revoked key is not guessing. */
 bool throttle_failure(struct login_throttle *t, const struct login_attempt *a, uint64_t now_ms);
-/* Records a successful login. From then on, this user's failures at this address are counted
- * separately, so other people at the same address cannot lock the user out. Existing failure counts
- * are not reset. */
+/* Records a successful login. For the next AUTH_KNOWN_MS, this user's failures at this address are
+ * counted separately, so other people at the same address cannot lock the user out. Existing
+ * failure counts are not reset. */
 void throttle_success(struct login_throttle *t, const struct login_attempt *a, uint64_t now_ms);
 
 #endif

@@ -91,8 +91,6 @@ static const struct gate *find_gate(const struct http_exchange *x, struct span *
     return NULL;
 }
 
-/* Returns true if the request is for a route that has `priority` set. Even an overloaded node
- * serves such a route to everyone. */
 static bool is_priority_route(const struct http_exchange *x)
 {
     return x->route != NULL && route_call_terms(x->route)->priority;
@@ -117,7 +115,6 @@ static bool check_order(void *arg, const struct order *o)
     return !search->found;
 }
 
-/* Returns true if the guest has a waiting room pass that has not expired. */
 static bool has_pass(const struct store *store, const struct guest *g, uint64_t now_ms)
 {
     /* The key is PASS_PREFIX followed by the customer ID. Its value is the pass's expiry time. */
@@ -129,7 +126,6 @@ static bool has_pass(const struct store *store, const struct guest *g, uint64_t 
            until_ms > (int64_t)now_ms;
 }
 
-/* Returns true if the guest has a hold, a recent booking or a valid waiting room pass. */
 static bool is_buying(const struct store *store, const struct guest *g, uint64_t now_ms)
 {
     struct order_search search = { .store = store, .now_ms = now_ms };
@@ -190,19 +186,16 @@ static void reject_newcomer(struct http_exchange *x, bool is_page_path)
     bool wants_page =
         is_page_path || span_is(http_request_field(&x->in, "sec-fetch-mode", 0), "navigate");
     if (x->route != NULL) {
-        route_call_count(x->route, 429); /* Count the HTTP 429 in the route's metrics. */
+        route_call_count(x->route, 429);
     }
     response_add_header(x, "Retry-After", "%u", seconds);
     if (wants_page && method_matches(x, "GET")) {
         waiting_page_serve(x, seconds);
     } else {
-        /* The argument 0 selects the usual HTTP status for the error code. */
         respond_problem(x, 0, &full, span_of("\"full\":true"));
     }
 }
 
-/* Returns true if the node's load allows it to serve the request. Otherwise it sends a rejection
- * and returns false. */
 bool admission_allows(struct http_exchange *x)
 {
     struct http *h = x->conn->server;
@@ -228,7 +221,6 @@ bool admission_allows(struct http_exchange *x)
     return false;
 }
 
-/* Returns by how much this request may exceed a plugin's limit on concurrent requests. */
 unsigned admission_plugin_reserve(const struct http_exchange *x)
 {
     /* Logged-in users and buyers can exceed the plugin's request limit by PLUGIN_REQUESTS_RESERVE.

@@ -79,8 +79,6 @@ static enum conn_use use_of(const struct http_conn *c)
     return c->reading != NULL || c->queued > 0 || c->written == 0 ? CONN_SLOW : CONN_IDLE;
 }
 
-/* Moves a connection to the list for its current activity, such as idle or waiting for a response.
- * A closed connection is in no list. */
 void capacity_track(struct http_conn *c)
 {
     struct capacity *cap = c->server->capacity;
@@ -100,27 +98,18 @@ void capacity_track(struct http_conn *c)
     c->slow_since_ms = use == CONN_SLOW ? now_ms(c->server) : 0;
 }
 
-/* Returns the number of open connections that are not idle. */
 static size_t connections_in_use(const struct capacity *cap)
 {
     return cap->counts[CONN_GUEST_STREAM] + cap->counts[CONN_SLOW] + cap->counts[CONN_WAITING] +
            cap->counts[CONN_KEPT];
 }
 
-/* Returns the configured connection limit, or less if there are not enough file descriptors. */
 static size_t connections_max(const struct capacity *cap)
 {
     return cap->max.connections < cap->descriptors ? (size_t)cap->max.connections
                                                    : cap->descriptors;
 }
 
-/* Closes one connection to make room for another. Picks the oldest connection of the first kind
- * that has one:
- *   1. idle connections,
- *   2. connections that stream a response to a guest (a client that has not logged in),
- *   3. connections whose client has been sending a request or reading a response for SLOW_GRACE_MS.
- *
- * Returns false if no connection qualifies. */
 bool http_evict(struct http *h)
 {
     struct capacity *cap = h->capacity;
@@ -136,9 +125,6 @@ bool http_evict(struct http *h)
     return c != NULL;
 }
 
-/* Returns true if one more connection fits, either below the limit or after another connection has
- * been evicted. `descriptors` is how many connections can be open before file descriptors run
- * out. */
 bool http_make_room(struct http *h, size_t descriptors)
 {
     struct capacity *cap = h->capacity;
@@ -148,7 +134,6 @@ bool http_make_room(struct http *h, size_t descriptors)
 
 /* ---- The event loop's lag -------------------------------------------------------------------- */
 
-/* Starts the timer that measures the event loop's lag, and records when the timer is due. */
 static void start_probe(struct http *h, uint64_t now)
 {
     h->capacity->probe_due_ms = now + PROBE_MS;
@@ -183,8 +168,6 @@ static void on_probe(void *arg)
 
 /* ---- The level ------------------------------------------------------------------------------- */
 
-/* Returns LOAD_FULL if `value` has reached `limit`, or LOAD_DOUBLE if it has reached twice the
- * limit. Otherwise returns LOAD_NORMAL. */
 static enum load_level level_of(uint64_t value, uint64_t limit)
 {
     if (value < limit) {
@@ -193,8 +176,6 @@ static enum load_level level_of(uint64_t value, uint64_t limit)
     return value < 2 * limit ? LOAD_FULL : LOAD_DOUBLE;
 }
 
-/* Fills `levels` with the current load level for each of three limits: open connections, pending
- * requests and event loop lag. */
 static void measure(struct http *h, uint64_t now, enum load_level levels[CAPACITY_LIMITS])
 {
     const struct capacity *cap = h->capacity;
@@ -215,18 +196,14 @@ static void measure(struct http *h, uint64_t now, enum load_level levels[CAPACIT
     levels[CAPACITY_LAG] = level_of(now < cap->lag_until_ms ? cap->lag_ms : 0, cap->max.lag_ms);
 }
 
-/* Returns the highest load level among the limits on connections, requests and event loop lag. Sets
- * *limit to the limit that has this level. */
 enum load_level capacity_level(struct http *h, enum capacity_limit *limit)
 {
     enum load_level levels[CAPACITY_LIMITS];
     uint64_t now = now_ms(h);
-    /* Start the timer that measures the event loop's lag, unless it is running. */
     if (h->capacity->probe_due_ms == 0) {
         start_probe(h, now);
     }
     measure(h, now, levels);
-    /* Find the limit with the highest load level. */
     *limit = CAPACITY_CONNECTIONS;
     for (enum capacity_limit i = 0; i < CAPACITY_LIMITS; i++) {
         *limit = levels[i] > levels[*limit] ? i : *limit;
@@ -236,11 +213,9 @@ enum load_level capacity_level(struct http *h, enum capacity_limit *limit)
 
 /* ---- Reporting ------------------------------------------------------------------------------- */
 
-/* Counts a request that was rejected because of `limit`, and logs a warning. */
 void capacity_count_rejection(struct http *h, enum capacity_limit limit)
 {
     h->capacity->rejected[limit]++;
-    /* Log the warning at most once per minute (60,000 ms). */
     if (log_allowed(&h->capacity->warning, now_ms(h), 60000)) {
         log_warn("this node is full (`web.capacity.%s`); newcomers get the waiting page",
                  limit_names[limit]);
@@ -272,15 +247,12 @@ void capacity_put_metrics(struct http *h, struct buf *b)
 
 /* ---- Creating and freeing -------------------------------------------------------------------- */
 
-/* Creates h->capacity with the configured limits or the defaults. Returns false if memory runs
- * out. */
 bool capacity_new(struct http *h)
 {
     static const struct config_capacity defaults = { CONNECTIONS_MAX, HTTP_PENDING_MAX,
                                                      HTTP_LAG_MS };
     struct capacity *cap = mem_zalloc(sizeof *cap);
     if (cap != NULL) {
-        /* This timer measures the event loop's lag. */
         cap->probe = h->o.env->ops->timer_new(h->o.env, on_probe, h);
     }
     if (cap == NULL || cap->probe == NULL) {

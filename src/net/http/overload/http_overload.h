@@ -30,7 +30,8 @@ void capacity_free(struct http *h);
  * this function when the connection has opened, has read or written, or is closing. */
 void capacity_track(struct http_conn *c);
 /* Returns the node's current load level. Unless that is LOAD_NORMAL, it sets *limit to the limit
- * that has been reached. */
+ * that has been reached. The level is the highest among the limits on connections, requests and
+ * event loop lag. */
 enum load_level capacity_level(struct http *h, enum capacity_limit *limit);
 /* Counts and logs a request that was rejected because of `limit`. */
 void capacity_count_rejection(struct http *h, enum capacity_limit limit);

@@ -39,7 +39,6 @@ static const struct words *pick_words(const struct http_exchange *x)
     return &translations[0];
 }
 
-/* Appends text as the content of an HTML element. */
 static void put_escaped(struct buf *b, const char *text)
 {
     for (; *text != 0; text++) {

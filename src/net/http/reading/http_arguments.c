@@ -15,9 +15,8 @@ static bool parse_idempotency_key(struct span value, char out[ID_BYTES_MAX + 1],
     *len = 0;
     for (size_t i = quoted ? 1 : 0; i < end; i++) {
         if (quoted && value.data[i] == '\\') {
-            i++; /* Skip the backslash, and copy the character after it. */
+            i++;
         }
-        /* Fail if a backslash was the last character, or if the key is too long. */
         if (i == end || *len == ID_BYTES_MAX) {
             return false;
         }
@@ -26,8 +25,6 @@ static bool parse_idempotency_key(struct span value, char out[ID_BYTES_MAX + 1],
     return text_is_id(span_make(out, *len));
 }
 
-/* Reads the Idempotency-Key header into `out`. Sets *len to 0 if there is no such header. Returns
- * false after responding with an error if the header is invalid or repeated. */
 bool read_idempotency_key(struct http_exchange *x, char out[ID_BYTES_MAX + 1], size_t *len)
 {
     struct span value = http_request_field(&x->in, "idempotency-key", 0);
@@ -35,7 +32,6 @@ bool read_idempotency_key(struct http_exchange *x, char out[ID_BYTES_MAX + 1], s
     if (value.data == NULL) {
         return true;
     }
-    /* There must be no second header with this name. */
     if (http_request_field(&x->in, "idempotency-key", 1).data == NULL &&
         parse_idempotency_key(value, out, len)) {
         return true;
@@ -47,8 +43,6 @@ bool read_idempotency_key(struct http_exchange *x, char out[ID_BYTES_MAX + 1], s
     return false;
 }
 
-/* Sets *json to the request's body, without a byte order mark. If the body is UTF-16, sends an
- * error response and returns false. */
 bool read_json_body(struct http_exchange *x, struct span *json)
 {
     *json = buf_span(&x->in.body);
@@ -77,8 +71,6 @@ static const struct command_def *begin_args(struct http_exchange *x, struct span
     return registry_find(service_registry(x->conn->server->o.service), command);
 }
 
-/* Builds a command's argument list in x->args from a JSON object. `key` is the idempotency key, or
- * empty. Returns false after responding with an error. */
 bool args_from_json(struct http_exchange *x, struct span command, struct span json, struct span key)
 {
     const struct command_def *def = begin_args(x, command);
@@ -92,9 +84,6 @@ bool args_from_json(struct http_exchange *x, struct span command, struct span js
     return true;
 }
 
-/* Builds the arguments of `command` from the `count` path segments in `parts` and from the query
- * string. If the query is a pagination cursor, the arguments come from that cursor instead. Returns
- * false after responding with an error. */
 bool args_from_query(struct http_exchange *x, const char *command, const struct span *parts,
                      size_t count)
 {

@@ -4,8 +4,6 @@
 
 #include "net/http/connection/http_conn.h"
 
-/* Matches a path against a pattern, in which `*` stands for one segment and `**` for the rest of
- * the path. Stores the text of each wildcard in `parts`. A wildcard never matches empty text. */
 bool path_matches(const char *pattern, struct span path, struct span parts[PATH_WILDCARDS_MAX])
 {
     size_t path_pos = 0, wildcards = 0;
@@ -29,17 +27,12 @@ bool path_matches(const char *pattern, struct span path, struct span parts[PATH_
     return path_pos == path.len;
 }
 
-/* Returns true if the request uses `method`. A HEAD request also matches GET. */
 bool method_matches(const struct http_exchange *x, const char *method)
 {
     return span_is(x->in.method, method) ||
            (span_is(x->in.method, "HEAD") && strcmp(method, "GET") == 0);
 }
 
-/* Responds to a request that matched no route. `has_get` is true if the path has a GET route, and
- * `has_post` if it has a POST route. If it has neither, the status is 404. Otherwise the response
- * lists the allowed methods. Error messages quote at most 100 bytes of the path and 20 bytes of the
- * method. */
 void respond_no_route(struct http_exchange *x, bool has_get, bool has_post)
 {
     /* The path "*", as in `OPTIONS *`, stands for the whole server, so it never gets a 404. */

@@ -181,14 +181,11 @@ static struct span head_span(const struct http_request *q, uint16_t at, uint16_t
     return span_make((const char *)q->head.data + at, len);
 }
 
-/* Returns the value of the i-th header with this name, counting from 0 and ignoring case. The
- * span's data is NULL if there is no such header. */
 struct span http_request_field(const struct http_request *q, const char *name, size_t i)
 {
     struct span wanted = span_of(name);
     for (uint16_t k = 0; k < q->fields_count; k++) {
         const struct http_field *f = &q->fields[k];
-        /* `i` counts down the matching headers that must still be skipped. */
         if (f->name_len == wanted.len && text_ieq(head_span(q, f->name, f->name_len), wanted) &&
             i-- == 0) {
             return head_span(q, f->value, f->value_len);
@@ -197,7 +194,6 @@ struct span http_request_field(const struct http_request *q, const char *name, s
     return span_make(NULL, 0);
 }
 
-/* Removes trailing spaces and tabs from all header values. */
 static void trim_values(struct http_request *q)
 {
     for (uint16_t i = 0; i < q->fields_count; i++) {
@@ -227,8 +223,6 @@ static bool check_version(struct http_reader *r, struct span version)
     return false;
 }
 
-/* Returns true if `host` is not empty and contains only characters that may appear in a host name,
- * an IP address or a port. */
 static bool is_valid_host(struct span host)
 {
     for (size_t i = 0; i < host.len; i++) {
@@ -411,8 +405,6 @@ static bool parse_expect(struct http_reader *r)
     return true;
 }
 
-/* Validates the request line and headers once they have all arrived, and prepares to read the
- * body. */
 static enum http_step head_complete(struct http_reader *r)
 {
     struct http_request *q = r->request;
@@ -634,7 +626,6 @@ void http_reader_begin(struct http_reader *r, struct http_request *request)
 
 bool http_reader_idle(const struct http_reader *r) { return r->state == S_START; }
 
-/* Frees the buffers of a request, but not `q` itself. */
 void http_request_free(struct http_request *q)
 {
     buf_free(&q->head);

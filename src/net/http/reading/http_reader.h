@@ -69,8 +69,9 @@ enum http_step http_reader_feed(struct http_reader *r, const void *bytes, size_t
 bool http_reader_idle(const struct http_reader *r);
 
 /* Returns the value of the i-th header with this name, ignoring case. The span's data is NULL if
- * there is no such header. */
+ * there is no such header. `i` counts from 0. */
 struct span http_request_field(const struct http_request *q, const char *name, size_t i);
+/* Frees the buffers of a request, but not `q` itself. */
 void http_request_free(struct http_request *q);
 
 #endif

@@ -35,7 +35,6 @@ struct collector {
     struct error *e;
 };
 
-/* Compares two argument names, treating '_' and '-' as the same character. */
 static bool same_name(struct span given, const char *name)
 {
     size_t i = 0;
@@ -92,7 +91,6 @@ static int unknown_argument(struct collector *g, struct span name)
  * has one. */
 static int collect(struct collector *g, const struct arg_def *def, struct span text)
 {
-    /* The value's bytes go to g->text, and this entry, which locates them, goes to g->given. */
     struct collected_value value = { def, g->text.len, text.len };
     const struct collected_value *earlier_values =
         (const struct collected_value *)(const void *)g->given.data;
@@ -141,7 +139,6 @@ static void put_values(const struct collector *g, const struct arg_def *def, str
             bool fits = (size_t)n < sizeof name;
             arg_list_add(out, span_make(name, fits ? (size_t)n : sizeof name - 1));
         }
-        /* Add the value, unless this is a boolean option, which consists of --NAME alone. */
         if (!def->option || def->type != ARG_BOOL) {
             arg_list_add(out, text);
         }
@@ -273,14 +270,13 @@ static int collect_member(struct collector *g, const struct arg_def *def, struct
     if (token == JSON_LIST && !def->many && takes_commas(def)) {
         return collect_comma_list(g, def, s);
     }
-    if (token != JSON_LIST || !def->many) { /* The JSON value is a single argument value. */
+    if (token != JSON_LIST || !def->many) {
         if (token == JSON_FAILED) {
             *g->e = s->error;
             return g->e->code;
         }
         return collect_json_value(g, def, s, token, value_start);
     }
-    /* The value is a list, and the argument may be repeated. Collect each element separately. */
     while (true) {
         value_start = s->p;
         token = json_next(s);
@@ -302,7 +298,6 @@ static int collect_member(struct collector *g, const struct arg_def *def, struct
     }
 }
 
-/* Collects the members of a JSON object as the command's arguments. */
 static int collect_object(struct collector *g, struct json_scan *s)
 {
     enum json_token token = json_next(s);
@@ -312,7 +307,6 @@ static int collect_object(struct collector *g, struct json_scan *s)
     }
     while (token != JSON_FAILED) {
         token = json_next(s);
-        /* After the closing brace, the next token must be JSON_DONE, the end of the text. */
         if (token == JSON_OBJECT_END) {
             token = json_next(s);
         }
@@ -331,8 +325,6 @@ static int collect_object(struct collector *g, struct json_scan *s)
     return g->e->code;
 }
 
-/* Converts the JSON object `json` into a command's argument list in `out`. `request` is the request
- * ID. If it is not empty, it is added as the option --request. */
 int named_arguments_json(const struct command_def *def, struct span json, struct span request,
                          struct arg_list *out, struct error *e)
 {
@@ -352,8 +344,6 @@ int named_arguments_json(const struct command_def *def, struct span json, struct
 
 /* ---- URLs ------------------------------------------------------------------------------------ */
 
-/* Appends `text` to `out` with escapes such as %41 decoded. An invalid escape is copied unchanged.
- * Returns false if out of memory. */
 bool percent_decode(struct span text, bool plus_is_space, struct buf *out)
 {
     for (size_t i = 0; i < text.len; i++) {
@@ -372,13 +362,11 @@ bool percent_decode(struct span text, bool plus_is_space, struct buf *out)
     return !out->failed;
 }
 
-/* Decodes one NAME=VALUE pair of a query string, and collects it as an argument. */
 static int collect_query_pair(struct collector *g, struct span pair, struct buf *scratch)
 {
     const char *equal = memchr(pair.data, '=', pair.len);
     size_t encoded_name_len = equal != NULL ? (size_t)(equal - pair.data) : pair.len;
     buf_clear(scratch);
-    /* Decode the name and then the value into `scratch`, one directly after the other. */
     bool ok =
         percent_decode(span_make(pair.data, encoded_name_len), /*plus_is_space=*/true, scratch);
     size_t name_len = scratch->len;
@@ -406,8 +394,6 @@ static int collect_query_pair(struct collector *g, struct span pair, struct buf 
     return collect_flag(g, def, on);
 }
 
-/* Converts a URL's query string into a command's argument list in `out`. `positionals` supplies the
- * command's first `count` arguments. */
 int named_arguments_query(const struct command_def *def, const struct span *positionals,
                           size_t count, struct span query, struct arg_list *out, struct error *e)
 {

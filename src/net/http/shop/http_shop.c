@@ -103,7 +103,6 @@ static bool use_command(struct http_exchange *x, const struct command_def *def)
 static shop_handler find_handler(struct http_exchange *x)
 {
     const struct registry *registry = service_registry(x->conn->server->o.service);
-    /* Whether the path supports GET or POST, for the error response to a wrong method. */
     bool has_get = false, has_post = false;
     for (const struct shop_route *route = routes; route < routes + ROUTES_COUNT; route++) {
         struct span parts[PATH_WILDCARDS_MAX] = { { "", 0 } };
@@ -137,7 +136,7 @@ static shop_handler find_handler(struct http_exchange *x)
         }
         return def->guest->shared ? shop_read_shared : shop_run_command;
     }
-    if (def != NULL) { /* The path names a command, but the request has the wrong method. */
+    if (def != NULL) {
         has_post = def->read == READ_NONE;
         has_get = !has_post;
     }
@@ -145,8 +144,6 @@ static shop_handler find_handler(struct http_exchange *x)
     return NULL;
 }
 
-/* Handles a request under /shop/. It identifies the guest, finds the route's handler and runs it as
- * that guest. */
 void shop_serve(struct http_exchange *x)
 {
     if (!shop_is_open(x->conn->server)) {

@@ -42,8 +42,11 @@ struct shop_request {
 };
 
 /* http_shop_visit.c */
+/* Returns true if the shop is enabled. If the profile does not set `web.shop`, the shop is enabled
+ * only if the profile has no users. */
 bool shop_is_open(const struct http *h);
-/* Creates x->shop. Returns false after responding with an error. */
+/* Creates x->shop. Identifies the guest from the cookies, or creates a new guest. Returns false
+ * after responding with an error. */
 bool shop_begin(struct http_exchange *x);
 /* Builds x->args from the URL of a read request. If the command declares a customer argument, sets
  * it to the guest's customer ID. Returns false after responding with an error. */
@@ -75,9 +78,14 @@ void shop_switch_guest(struct http_exchange *x, struct guest g);
 /* Submits the command in x->args, with the access level that the command's definition grants to
  * guests. */
 void shop_submit(struct http_exchange *x, exchange_result_fn on_result);
+/* Looks up an order by running the command `order`, and passes the result to `on_result`. The
+ * request's access level is raised to `client` so that it may run that command. */
 void shop_read_order(struct http_exchange *x, struct span order, exchange_result_fn on_result);
 
 /* http_shop_command.c */
+/* Handles a guest's request for a command. Checks the quotas, the arguments and the owner of any
+ * order that the request names, and then submits the command. A command that completes a sale is
+ * rejected if the shop uses an external checkout. */
 void shop_run_command(struct http_exchange *x);
 
 /* http_shop_limits.c: quotas per client IP address. If a quota would be exceeded, these functions
@@ -100,7 +108,8 @@ bool shop_reserve_quota(struct http_exchange *x, const struct call *call);
 void shop_settle_quota(struct http_exchange *x, const struct shown_order *order, bool granted);
 /* Sets x->user.guest_share, which tells the leader the guest's IP network and the seat limit for
  * that network. The leader can then enforce the limit across all nodes. Does nothing unless the
- * profile sets this limit in `web.guests`. */
+ * profile sets this limit in `web.guests`. It also does nothing if the command cannot change the
+ * guest's seats. */
 void shop_attach_share(struct http_exchange *x);
 /* Adds RateLimit headers for the quotas `from` through `to`, inclusive. Both are values of enum
  * visitor_quota. */
@@ -113,38 +122,53 @@ void shop_read_shared(struct http_exchange *x);
 
 /* http_shop_page.c */
 /* Appends the shop's HTML page to `out`. `html` is the template, the text of the built-in
- * shop.html. `root` is the node's base URL, without a trailing slash. */
+ * shop.html. `root` is the node's base URL, without a trailing slash. Each link to /page/NAME is
+ * rewritten to ROOT/page/NAME, where ROOT is `root`. If the file has a prebuilt bundle, the link
+ * also gets the query ?v=LANGUAGE.HASH. */
 void shop_put_page(struct http_exchange *x, struct span html, struct span root, struct buf *out);
 /* Appends the Content-Security-Policy source that allows the inline script in the shop's HTML. */
 void shop_put_script_hash(struct buf *out);
-/* Returns the code of the language in which the visitor probably reads the shop. */
+/* Returns the code of the language in which the visitor probably reads the shop. That is the first
+ * language in Accept-Language that the shop offers, or else the shop's first language. The page
+ * makes the same choice, unless the visitor has selected a language. */
 struct span shop_likely_language(const struct http_exchange *x);
 
 /* http_shop_picture.c */
+/* Serves a picture of a published production (a show with one or more dates) from the key-value
+ * store. */
 void shop_picture(struct http_exchange *x);
 
 /* http_shop_read.c */
 /* Returns the languages that the shop offers. There is at least one, and the list ends with NULL.
- */
+ * By default, they are all that ship with Usher. */
 const char *const *shop_languages(const struct http *h);
 /* Appends the JSON object with the settings that the shop page needs, such as the venue's name,
  * languages and time zone, and the URLs of the other nodes. It does not use x->shop. */
 void shop_put_settings(struct http_exchange *x, struct buf *b);
+/* Responds with the shop's settings, and sets the guest cookie if the request had none. */
 void shop_settings(struct http_exchange *x);
 void shop_read(struct http_exchange *x);
 void shop_events(struct http_exchange *x);
+/* Serves one event, together with its prices, to a guest of the shop. */
 void shop_event(struct http_exchange *x);
 void shop_layout(struct http_exchange *x);
 void shop_stream(struct http_exchange *x);
 void shop_map(struct http_exchange *x);
 void shop_map_stream(struct http_exchange *x);
+/* Lists the guest's orders. A request without a query gets the first page, which also contains the
+ * orders of the browser's earlier and linked guests. */
 void shop_orders(struct http_exchange *x);
 void shop_order(struct http_exchange *x);
 void shop_ticket(struct http_exchange *x);
 
 /* http_shop_key.c */
+/* Responds with the key of the browser's guest, or with `?order=ID` with the key of that order's
+ * buyer. Sets the guest cookie if the request had none. */
 void shop_get_key(struct http_exchange *x);
+/* Makes the browser the guest who has the key in the request's body. */
 void shop_set_key(struct http_exchange *x);
+/* Lets the browser use the orders of the guest who has the key in the request's body. The browser's
+ * own guest stays the same, so its new orders are not that guest's. */
 void shop_open_link(struct http_exchange *x);
 
 #endif

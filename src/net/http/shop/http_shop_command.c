@@ -29,7 +29,6 @@ static int reject_argument(const struct guest_def *rules, struct span name, stru
     for (char **arg = rules->args; *arg != NULL; arg++) {
         buf_printf(&names, " %s", *arg);
     }
-    /* Quote at most 60 bytes of the name. */
     (void)error_set(e, ERR_BADARG, "guests cannot pass '%.*s' here",
                     (int)(name.len < 60 ? name.len : 60), name.data);
     error_hint(e, "possible:%.*s%s", SPAN_ARG(buf_span(&names)),
@@ -68,7 +67,6 @@ static int copy_member(struct shop_request *visit, struct json_scan *s, struct s
     return 0;
 }
 
-/* Reads the JSON object of a guest's request, passing each member to copy_member(). */
 static int read_members(struct shop_request *visit, struct span json, struct span *contact,
                         struct error *e)
 {
@@ -146,7 +144,6 @@ static bool args_from_body(struct http_exchange *x)
     if (!derive_request_id(x) || !read_json_body(x, &json)) {
         return false;
     }
-    /* Write the command's arguments to visit->body, as JSON. */
     if (build_json_arguments(x, json, &e) != 0) {
         struct buf fields = BUF_INIT; /* Receives the list from reject_argument(). */
         (void)offer_put_from_hint(&fields, OFFER_POSSIBLE, span_of(e.hint));
@@ -184,7 +181,6 @@ static bool parse_request(struct http_exchange *x)
 
 /* ---- The command ---------------------------------------------------------------------------- */
 
-/* Updates the guest's quotas and cookies from a command's result, and sends the response. */
 static void on_command_result(struct http_exchange *x, const struct answer *a)
 {
     struct shop_request *visit = x->shop;
@@ -211,7 +207,7 @@ static void on_command_result(struct http_exchange *x, const struct answer *a)
         respond_problem(x, problem_status(a->error, visit->key_len > 0), a->error, a->fields);
     } else if (is_order) {
         struct buf json = BUF_INIT;
-        shown_order_put_own(&json, a->json); /* Adds "mine":true to the order. */
+        shown_order_put_own(&json, a->json);
         respond_json(x, buf_span(&json));
         buf_free(&json);
     } else {
@@ -265,9 +261,6 @@ static void on_order_read(struct http_exchange *x, const struct answer *a)
     }
 }
 
-/* Handles a guest's request for a command. Checks the quotas, the arguments and the owner of any
- * order that the request names, and then submits the command. A command that completes a sale is
- * rejected if the shop uses an external checkout. */
 void shop_run_command(struct http_exchange *x)
 {
     struct http *h = x->conn->server;

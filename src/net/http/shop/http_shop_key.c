@@ -35,8 +35,6 @@ static void on_order_read(struct http_exchange *x, const struct answer *a)
     }
 }
 
-/* Responds with the key of the browser's guest, or with `?order=ID` with the key of that order's
- * buyer. Sets the guest cookie if the request had none. */
 void shop_get_key(struct http_exchange *x)
 {
     struct span query = x->in.query;
@@ -53,7 +51,6 @@ void shop_get_key(struct http_exchange *x)
     }
 }
 
-/* Consumes the next JSON token, and returns true if it is of the kind `token`. */
 static bool next_token_is(struct json_scan *s, enum json_token token)
 {
     return json_next(s) == token;
@@ -80,7 +77,6 @@ static bool read_key(struct http_exchange *x, struct guest *out)
     return ok;
 }
 
-/* Makes the browser the guest who has the key in the request's body. */
 void shop_set_key(struct http_exchange *x)
 {
     struct guest g;
@@ -90,8 +86,6 @@ void shop_set_key(struct http_exchange *x)
     }
 }
 
-/* Lets the browser use the orders of the guest who has the key in the request's body. The browser's
- * own guest stays the same, so its new orders are not that guest's. */
 void shop_open_link(struct http_exchange *x)
 {
     struct guest g;

@@ -82,7 +82,6 @@ static void build_layout(struct http_work *w)
     }
 }
 
-/* Returns the cached layout with this hash and marks it as recently used, or returns NULL. */
 static struct cached_layout *find_layout(struct http *h, uint64_t hash)
 {
     for (size_t i = 0; h->layouts != NULL && i < LAYOUTS_KEPT; i++) {
@@ -116,7 +115,6 @@ static void cache_layout(struct http *h, uint64_t hash, struct buf *compressed)
     buf_init(compressed);
 }
 
-/* Frees the cache of compressed seat map layouts. */
 void shop_layouts_free(struct http *h)
 {
     for (size_t i = 0; h->layouts != NULL && i < LAYOUTS_KEPT; i++) {
@@ -205,8 +203,8 @@ static void on_event_result(struct http_exchange *x, const struct answer *a)
     }
 }
 
-/* Serves an event's seat map layout. It first reads the event with the `event` command, so that the
- * layout is as up to date as any other read. */
+/* The event is first read with the `event` command, so that the layout is as up to date as any
+ * other read. */
 void shop_layout(struct http_exchange *x)
 {
     arg_list_add(&x->args, span_of("event"));

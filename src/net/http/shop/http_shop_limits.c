@@ -18,15 +18,12 @@
 #define SEATS_PER_CHANGE 50
 #define COUNT_MAX        (1 << 24) /* More seats than any limit can allow. */
 
-/* Returns the time of the monotonic clock. */
 static uint64_t now_ms(const struct http_exchange *x)
 {
     struct env *env = x->conn->server->o.env;
     return env->ops->mono_ms(env);
 }
 
-/* Adds the RateLimit headers for the guest's address. The headers describe the quotas `from`
- * through `to`, inclusive. Both are values of enum visitor_quota. */
 void shop_add_limit_headers(struct http_exchange *x, int from, int to)
 {
     struct visitors *visitors = x->conn->server->visitors;
@@ -46,13 +43,11 @@ static bool allow_or_reject(struct http_exchange *x, int quota, unsigned wait, c
         return true;
     }
     response_add_header(x, "Retry-After", "%u", wait);
-    shop_add_limit_headers(x, /*from=*/quota, /*to=*/quota); /* Describe only this quota. */
+    shop_add_limit_headers(x, /*from=*/quota, /*to=*/quota);
     respond_error(x, 0, ERR_BUSY, "try again later", "%s from this address", what);
     return false;
 }
 
-/* Returns true if the guest's address may use `count` more units of the quota. Otherwise responds
- * with an error whose message starts with `what`. */
 bool shop_check_quota(struct http_exchange *x, int quota, unsigned count, const char *what)
 {
     return allow_or_reject(
@@ -74,9 +69,6 @@ bool shop_count_change(struct http_exchange *x)
     return true;
 }
 
-/* Counts the values of the argument named "code", such as discount codes, toward the quota of codes
- * that one IP address may try. If the quota is exceeded, responds with an error and returns
- * false. */
 bool shop_count_codes(struct http_exchange *x, const struct call *call)
 {
     unsigned wait = 0;
@@ -165,23 +157,17 @@ static void count_order(struct http_exchange *x, const struct shown_order *order
                       left_ms > 0 ? order->seats : 0, now + left_ms, now);
 }
 
-/* Stops counting the seats of the hold `name` toward the quota of the guest's address. */
 static void release_hold(struct http_exchange *x, const char *name)
 {
-    /* Remove the hold by passing 0 for both its seat count and its expiry time. */
     visitors_set_hold(x->conn->server->visitors, x->shop->address, span_of(name), 0, 0, now_ms(x));
 }
 
-/* Checks that the guest's address may book `seats` more seats. A command that does not book always
- * passes. Returns false after responding with an error. */
 bool shop_check_booking_quota(struct http_exchange *x, unsigned seats)
 {
     return !x->shop->command->guest->books ||
            shop_check_quota(x, QUOTA_BOOKED, seats, "too many seats were booked");
 }
 
-/* Reserves quota for the requested seats until the command has finished. The quotas belong to the
- * guest's IP address. Returns false after responding with an error. */
 bool shop_reserve_quota(struct http_exchange *x, const struct call *call)
 {
     struct http *h = x->conn->server;
@@ -212,15 +198,10 @@ bool shop_reserve_quota(struct http_exchange *x, const struct call *call)
     return true;
 }
 
-/* Updates the quotas of the guest's IP address after a command finishes. Removes the provisional
- * count that shop_reserve_quota() added. Then counts the seats of the resulting order or waiting
- * list entry. `order` is NULL if the command returned no order, and `granted` is true if the
- * command succeeded. */
 void shop_settle_quota(struct http_exchange *x, const struct shown_order *order, bool granted)
 {
     struct shop_request *visit = x->shop;
     release_hold(x, visit->hold);
-    /* If this command has just booked the order, count its seats toward the booking quota. */
     if (order != NULL && order->booked && !visit->current_order.booked &&
         visit->command->guest->books) {
         visitors_count(x->conn->server->visitors, visit->address, QUOTA_BOOKED, order->seats,
@@ -240,9 +221,6 @@ void shop_settle_quota(struct http_exchange *x, const struct shown_order *order,
     }
 }
 
-/* Attaches a seat limit for the guest's IPv4 address or IPv6 /64 prefix to the request, as the
- * string x->user.guest_share. The leader enforces the limit. Does nothing unless `web.guests`
- * configures such a limit and the command can change the guest's seats. */
 void shop_attach_share(struct http_exchange *x)
 {
     const struct config_guest_limits *limits = &x->conn->server->guest_limits;

@@ -15,8 +15,6 @@
 #include "net/http/shop/http_shop.h"
 #include "net/page/page_files.h"
 
-/* Returns the first language in the Accept-Language header that the shop offers, or else the shop's
- * first language. The page makes the same choice, unless the visitor has selected a language. */
 struct span shop_likely_language(const struct http_exchange *x)
 {
     const char *const *offered = shop_languages(x->conn->server);
@@ -72,9 +70,6 @@ static void put_head_start(struct http_exchange *x, struct span root, struct buf
     buf_free(&settings);
 }
 
-/* Appends the shop's HTML by copying the template `html` line by line. Each link to /page/NAME is
- * rewritten to ROOT/page/NAME, where ROOT is `root`, the URL of the node's root. If the file has a
- * prebuilt bundle, the link also gets the query ?v=LANGUAGE.HASH. */
 void shop_put_page(struct http_exchange *x, struct span html, struct span root, struct buf *out)
 {
     static const char link[] = "=\"/page/";
@@ -114,8 +109,7 @@ void shop_put_page(struct http_exchange *x, struct span html, struct span root, 
     }
 }
 
-/* Appends 'sha256-BASE64', the Content-Security-Policy source that allows the shop's inline script.
- * The script's hash is computed in hexadecimal, so it is converted to bytes before base64
+/* The script's hash is computed in hexadecimal, so it is converted to bytes before base64
  * encoding. */
 void shop_put_script_hash(struct buf *out)
 {

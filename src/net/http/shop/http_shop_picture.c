@@ -40,8 +40,6 @@ static void send_picture(struct http_exchange *x, const struct store *s, struct 
     buf_free(&picture.bytes);
 }
 
-/* Serves a picture of a published production (a show with one or more dates) from the key-value
- * store. */
 void shop_picture(struct http_exchange *x)
 {
     struct cluster *cluster = service_cluster(x->conn->server->o.service);

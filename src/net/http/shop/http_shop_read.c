@@ -62,8 +62,6 @@ static void put_other_nodes(struct buf *b, struct http_exchange *x)
     buf_put_u8(b, ']');
 }
 
-/* Returns the shop's language codes as a NULL-terminated list: the configured languages, or by
- * default all that ship with Usher. */
 const char *const *shop_languages(const struct http *h)
 {
     static const char *const shipped[] = { "en", "de", "fr", "es", NULL };
@@ -71,7 +69,6 @@ const char *const *shop_languages(const struct http *h)
     return listed != NULL && listed[0] != NULL ? (const char *const *)listed : shipped;
 }
 
-/* Appends the settings that the shop page needs to `b`, as a JSON object. */
 void shop_put_settings(struct http_exchange *x, struct buf *b)
 {
     static const struct config_web defaults;
@@ -104,7 +101,6 @@ void shop_put_settings(struct http_exchange *x, struct buf *b)
     buf_put_u8(b, '}');
 }
 
-/* Responds with the shop's settings, and sets the guest cookie if the request had none. */
 void shop_settings(struct http_exchange *x)
 {
     struct buf b = BUF_INIT;
@@ -118,7 +114,6 @@ void shop_settings(struct http_exchange *x)
 
 /* ---- Commands ------------------------------------------------------------------------------- */
 
-/* Submits the route's command with the arguments from the query string. */
 static void submit_route_command(struct http_exchange *x, exchange_result_fn on_result)
 {
     if (shop_args_from_query(x)) {
@@ -126,7 +121,6 @@ static void submit_route_command(struct http_exchange *x, exchange_result_fn on_
     }
 }
 
-/* Serves a shop route by running the route's read command. */
 void shop_read(struct http_exchange *x) { submit_route_command(x, on_read_result); }
 
 /* ---- Lists ---------------------------------------------------------------------------------- */
@@ -142,7 +136,6 @@ static bool is_visible(struct span element, char *const *states, bool paged)
     bool visible = false;
     json_scan_init(&s, element);
     bool is_object = json_next(&s) == JSON_OBJECT;
-    /* Scan the object's members. Stop at "status". If `paged` is true, also stop at "more". */
     while (is_object && json_next(&s) == JSON_KEY) {
         bool is_status = span_is(s.text, "status");
         visible = paged && span_is(s.text, "more");
@@ -205,7 +198,6 @@ static void on_list_result(struct http_exchange *x, const struct answer *a)
 
 /* ---- Events --------------------------------------------------------------------------------- */
 
-/* Serves the shop's list of events as a JSON array. */
 void shop_events(struct http_exchange *x)
 {
     buf_put_u8(&x->shop->body, '[');
@@ -223,7 +215,6 @@ static void put_prices(struct buf *b, const struct answer *a)
     buf_put_str(b, a->code == 0 && text.len < a->json.len ? "}" : "");
 }
 
-/* Adds the prices to the event that on_event_result() saved, and sends the combined response. */
 static void on_prices_result(struct http_exchange *x, const struct answer *a)
 {
     struct buf *event = &x->shop->body;
@@ -240,7 +231,6 @@ static void on_prices_result(struct http_exchange *x, const struct answer *a)
     respond_read(x, buf_span(event), etag_input_len, a);
 }
 
-/* Saves the event's JSON, and then requests its prices. */
 static void on_event_result(struct http_exchange *x, const struct answer *a)
 {
     struct shop_request *visit = x->shop;
@@ -261,7 +251,6 @@ static void on_event_result(struct http_exchange *x, const struct answer *a)
     exchange_submit(x, on_prices_result);
 }
 
-/* Serves one event, together with its prices, to a guest of the shop. */
 void shop_event(struct http_exchange *x) { submit_route_command(x, on_event_result); }
 
 /* Opens a shop guest's stream by calling `open_stream`, unless the guest's IP address already has
@@ -281,15 +270,13 @@ static void open_counted(struct http_exchange *x,
 
 void shop_stream(struct http_exchange *x) { open_counted(x, http_stream_open); }
 
-/* Serves the compact seat map to a guest. The request runs with the permissions that guests have
- * for the `seats` command. */
+/* The request runs with the permissions that guests have for the `seats` command. */
 void shop_map(struct http_exchange *x)
 {
     x->user.access = x->shop->command->guest->access;
     http_map_serve(x, buf_span(&x->shop->path_id));
 }
 
-/* Streams the compact seat map to a guest, with the same permissions as shop_map(). */
 void shop_map_stream(struct http_exchange *x)
 {
     x->user.access = x->shop->command->guest->access;
@@ -361,8 +348,6 @@ static void list_next_guest(struct http_exchange *x)
     submit_route_command(x, on_list_result);
 }
 
-/* Lists the guest's orders. A request without a query gets the first page, which also contains the
- * orders of the browser's earlier and linked guests. */
 void shop_orders(struct http_exchange *x)
 {
     struct shop_request *visit = x->shop;
@@ -371,11 +356,8 @@ void shop_orders(struct http_exchange *x)
     list_next_guest(x);
 }
 
-/* Serves one order to a guest of the shop. */
 void shop_order(struct http_exchange *x) { submit_route_command(x, on_order_result); }
 
-/* Responds with the QR code for the order in `a`. The code contains the URL of the order's page but
- * not the guest's key, so a photo of a ticket cannot be used to change the order. */
 void on_ticket_result(struct http_exchange *x, const struct answer *a)
 {
     struct shown_order order;
@@ -398,5 +380,4 @@ void on_ticket_result(struct http_exchange *x, const struct answer *a)
     buf_free(&svg);
 }
 
-/* Serves the QR code of an order's ticket to a guest of the shop. */
 void shop_ticket(struct http_exchange *x) { submit_route_command(x, on_ticket_result); }

@@ -29,7 +29,6 @@ static struct shared_response *find_slot(struct http_exchange *x)
     return &x->conn->server->shared_responses[hash64(key->data, key->len) % SLOTS];
 }
 
-/* Sends a JSON response that browsers and proxies may cache briefly. */
 static void respond_shared(struct http_exchange *x, struct span json)
 {
     x->cache = CACHE_CUSTOM;
@@ -59,8 +58,6 @@ static void on_result(struct http_exchange *x, const struct answer *a)
     respond_shared(x, a->json);
 }
 
-/* Serves a read command whose response is the same for every guest. Sends the cached response if it
- * has not expired, and otherwise runs the command. */
 void shop_read_shared(struct http_exchange *x)
 {
     struct http *h = x->conn->server;
@@ -72,7 +69,7 @@ void shop_read_shared(struct http_exchange *x)
         return;
     }
     const struct shared_response *slot = find_slot(x);
-    const struct buf *key = &x->shop->body; /* find_slot() wrote the request's cache key here. */
+    const struct buf *key = &x->shop->body;
     const struct buf *cached_key = &slot->target;
     if (slot->expires_ms > now_ms(h) && !key->failed &&
         span_eq(buf_span(cached_key), buf_span(key))) {

@@ -16,12 +16,9 @@
 
 /* ---- The guest ------------------------------------------------------------------------------ */
 
-/* Returns true if the shop is enabled. If the profile does not set `web.shop`, the shop is enabled
- * only if the profile has no users. */
 bool shop_is_open(const struct http *h)
 {
     int state = h->o.web != NULL ? (int)h->o.web->shop.state : SHOP_UNSAID;
-    /* SHOP_UNSAID means that `web.shop` is not set. */
     return state == SHOP_OPEN || (state == SHOP_UNSAID && access_count(h->o.access) == 0);
 }
 
@@ -169,11 +166,9 @@ void shop_read_cookies(const struct http_exchange *x, struct shop_request *visit
     read_list(x, LINKED_GUESTS_COOKIE, &visit->linked);
 }
 
-/* Sets the guest cookie when the shop page itself is served. If that were left to the API, the
- * page's first two API requests could run concurrently and create two guests.
- *
- * If the page is in another site's frame, the cookie is always set again, as a partitioned cookie.
- * This must happen here, because API requests do not reveal whether their page is in a frame. */
+/* If setting the cookie were left to the API, the page's first two API requests could run
+ * concurrently and create two guests. The partitioned cookie for a frame must also be set here,
+ * because API requests do not reveal whether their page is in a frame. */
 void shop_set_page_cookie(struct http_exchange *x)
 {
     struct guest g;
@@ -193,8 +188,6 @@ void shop_set_page_cookie(struct http_exchange *x)
 
 /* ---- Request state --------------------------------------------------------------------------- */
 
-/* Applies the configured guest limits to the table that tracks the usage of each client address, if
- * that table exists yet. */
 void shop_update_limits(struct http *h)
 {
     const struct config_guest_limits *limits = &h->guest_limits;
@@ -210,12 +203,9 @@ void shop_update_limits(struct http *h)
     }
 }
 
-/* Creates the shop's state for a request (x->shop), and identifies the guest from the cookies or
- * creates a new guest. Returns false after responding with an error. */
 bool shop_begin(struct http_exchange *x)
 {
     struct http *h = x->conn->server;
-    /* On the first request, create the table that tracks the usage of each client address. */
     if (h->visitors == NULL) {
         h->visitors = visitors_new((uint64_t[QUOTAS_COUNT]){ 0 });
         shop_update_limits(h);
@@ -230,8 +220,6 @@ bool shop_begin(struct http_exchange *x)
     return true;
 }
 
-/* Frees the shop's state for one request (x->shop). If the request is an event stream, also
- * decrements the number of open streams that is recorded for the client's address. */
 void shop_free(struct http_exchange *x)
 {
     struct shop_request *visit = x->shop;
@@ -252,16 +240,12 @@ void shop_free(struct http_exchange *x)
 
 /* ---- Running commands ------------------------------------------------------------------------ */
 
-/* Submits a guest's command. It runs with the access level that the command's definition specifies
- * for guests. */
 void shop_submit(struct http_exchange *x, exchange_result_fn on_result)
 {
     x->user.access = x->shop->command->guest->access;
     exchange_submit(x, on_result);
 }
 
-/* Looks up an order by running the command `order`, and passes the result to `on_result`. The
- * request's access level is raised to `client` so that it may run that command. */
 void shop_read_order(struct http_exchange *x, struct span order, exchange_result_fn on_result)
 {
     arg_list_clear(&x->args);
@@ -272,8 +256,6 @@ void shop_read_order(struct http_exchange *x, struct span order, exchange_result
     exchange_submit(x, on_result);
 }
 
-/* Returns true if the URL's query has only parameters that `allowed` permits for guests. Otherwise
- * responds with an error and returns false. */
 bool shop_check_query(struct http_exchange *x, const struct guest_def *allowed)
 {
     /* Treat a pagination cursor as an empty query, so that guests can page through the list of
@@ -287,7 +269,6 @@ bool shop_check_query(struct http_exchange *x, const struct guest_def *allowed)
         struct span name =
             span_make(query.data, equal != NULL ? (size_t)(equal - query.data) : pair_len);
         if (!guest_may_pass(allowed, name)) {
-            /* Quote at most 60 bytes of the name. */
             respond_error(x, 400, ERR_BADARG, "", "guests cannot pass '%.*s' here",
                           (int)(name.len < 60 ? name.len : 60), name.data);
             return false;
@@ -298,9 +279,6 @@ bool shop_check_query(struct http_exchange *x, const struct guest_def *allowed)
     return true;
 }
 
-/* Builds a read command's arguments from the URL of a guest's request. If the command has a
- * customer argument, it is set to the guest's own customer ID. Returns false after responding with
- * an error. */
 bool shop_args_from_query(struct http_exchange *x)
 {
     const struct shop_request *visit = x->shop;

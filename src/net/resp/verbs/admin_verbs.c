@@ -4,7 +4,6 @@
 #include "base/text.h"
 #include "net/resp/verbs.h"
 
-/* Implements CLIENT and its subcommands SETNAME, GETNAME, ID and SETINFO. */
 void admin_client(struct resp_conn *c, struct resp_request *req)
 {
     struct span sub = req->argc > 1 ? req->argv[1] : span_of("");
@@ -41,12 +40,10 @@ void admin_client(struct resp_conn *c, struct resp_request *req)
  * are left out. */
 static bool is_listed(const struct resp_verb *v) { return strchr(v->name, '.') == NULL; }
 
-/* Returns how many entries COMMAND lists: the registered commands and the protocol-level ones. */
 static size_t command_count(const struct registry *r)
 {
     size_t n = registry_count(r);
     for (size_t i = 0; verb_at(i) != NULL; i++) {
-        /* Do not count a protocol-level command if the registry has a command of the same name. */
         n += is_listed(verb_at(i)) && registry_find(r, span_of(verb_at(i)->name)) == NULL;
     }
     return n;
@@ -107,14 +104,11 @@ static void put_verb(struct resp_conn *c, struct buf *b, const struct resp_verb 
     put_entry(c, b, v->name, v->argc_min == v->argc_max ? n : -n, true); /* Always read-only. */
 }
 
-/* Appends the COMMAND entry of a registered command. */
 static void put_command(struct resp_conn *c, struct buf *b, const struct command_def *def)
 {
     put_entry(c, b, def->name, arity(def), def->read != READ_NONE);
 }
 
-/* Responds with all commands: only their names if `names` is true, and otherwise their full
- * entries. */
 static void command_list(struct resp_conn *c, struct resp_request *req, bool names)
 {
     const struct registry *r = service_registry(c->server->o.service);
@@ -143,8 +137,6 @@ static void command_list(struct resp_conn *c, struct resp_request *req, bool nam
     resp_complete(req);
 }
 
-/* Implements COMMAND INFO, which returns the entry of each named command, or null if it is
- * unknown. */
 static void command_info(struct resp_conn *c, struct resp_request *req)
 {
     const struct registry *r = service_registry(c->server->o.service);
@@ -164,7 +156,6 @@ static void command_info(struct resp_conn *c, struct resp_request *req)
     resp_complete(req);
 }
 
-/* Appends a command's name and documentation for COMMAND DOCS. */
 static void put_doc(struct resp_conn *c, struct buf *b, const struct command_def *def)
 {
     struct buf usage = BUF_INIT;
@@ -182,13 +173,12 @@ static void put_doc(struct resp_conn *c, struct buf *b, const struct command_def
     buf_free(&usage);
 }
 
-/* Implements COMMAND DOCS for the named commands, or for all if none is named. */
 static void command_docs(struct resp_conn *c, struct resp_request *req)
 {
     const struct registry *r = service_registry(c->server->o.service);
     struct buf *b = resp_output(req);
     size_t known = 0;
-    if (req->argc == 2) { /* No command is named. */
+    if (req->argc == 2) {
         put_map(b, c->resp3, registry_count(r));
         for (size_t i = 0; i < registry_count(r); i++) {
             put_doc(c, b, registry_at(r, i));
@@ -210,7 +200,6 @@ static void command_docs(struct resp_conn *c, struct resp_request *req)
     resp_complete(req);
 }
 
-/* Implements COMMAND and its subcommands COUNT, LIST, INFO and DOCS. */
 void admin_command(struct resp_conn *c, struct resp_request *req)
 {
     struct span sub = req->argc > 1 ? req->argv[1] : span_of("");

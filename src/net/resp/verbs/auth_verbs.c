@@ -45,7 +45,6 @@ static struct span non_null_span(const struct buf *b)
     return span_make(b->data != NULL ? (const char *)b->data : "", b->len);
 }
 
-/* Responds to HELLO with the server's properties. */
 static void put_hello(struct resp_conn *c, struct resp_request *req)
 {
     struct buf *b = resp_output(req);
@@ -67,11 +66,9 @@ static void put_hello(struct resp_conn *c, struct resp_request *req)
     resp_complete(req);
 }
 
-/* Applies the protocol version and client name of a HELLO request, and responds to it. */
 static void apply_hello(struct resp_conn *c, const struct login *l)
 {
     c->resp3 = l->resp3;
-    /* `label` is the client name from the SETNAME option, if there was one. */
     if (l->label.data != NULL) {
         buf_clear(&c->name);
         buf_put(&c->name, l->label.data, l->label.len);
@@ -79,7 +76,6 @@ static void apply_hello(struct resp_conn *c, const struct login *l)
     put_hello(c, l->request);
 }
 
-/* Marks the connection as authenticated, and responds to its AUTH or HELLO. */
 static void accept_login(struct resp_conn *c, const struct login *l, const struct policy_user *user)
 {
     c->user = *user;
@@ -95,7 +91,6 @@ static void accept_login(struct resp_conn *c, const struct login *l, const struc
     }
 }
 
-/* Responds to a wrong password, and ends the connection after too many failures. */
 static void reject_login(struct resp_conn *c, struct resp_request *req)
 {
     verb_fail(req, ERR_NOAUTH, "see `users` in the profile in config.lua",
@@ -135,7 +130,6 @@ static void job_finish(struct auth_job *j, const struct policy_user *user)
     job_free(j);
 }
 
-/* Completes a background password check, caches a correct password and starts the next check. */
 static void job_done(uv_work_t *w, int status)
 {
     struct auth_job *j = w->data;
@@ -208,8 +202,6 @@ static void job_start(struct resp_conn *c, const struct login *l)
     }
 }
 
-/* Detaches a closing connection from its background password check, whose result is then
- * ignored. */
 void auth_detach(struct resp_conn *c)
 {
     if (c->auth != NULL) {
@@ -220,7 +212,6 @@ void auth_detach(struct resp_conn *c)
 
 /* ---- Verbs --------------------------------------------------------------------- */
 
-/* Accepts or rejects a login immediately if possible, and otherwise checks it in the background. */
 static void check_password(struct resp_conn *c, const struct login *l)
 {
     struct policy_user user;
@@ -231,13 +222,11 @@ static void check_password(struct resp_conn *c, const struct login *l)
     }
 }
 
-/* Implements AUTH [USER] PASSWORD. */
 void auth_verb(struct resp_conn *c, struct resp_request *req)
 {
     struct login l = { .request = req,
                        .name = span_of("default"),
                        .password = req->argv[req->argc - 1] };
-    /* The user name is optional and comes before the password. */
     if (req->argc == 3) {
         l.name = req->argv[1];
     }
@@ -287,14 +276,12 @@ static bool read_hello(struct resp_request *req, struct login *l)
     return true;
 }
 
-/* Implements HELLO, which selects the protocol version and may also log the client in. */
 void auth_hello(struct resp_conn *c, struct resp_request *req)
 {
     struct login l = { .request = req, .hello = true, .resp3 = c->resp3 };
     if (!read_hello(req, &l)) {
         return;
     }
-    /* Check the password only if HELLO has an AUTH option and any users are configured. */
     if (l.name.data != NULL && access_count(c->server->o.access) > 0) {
         check_password(c, &l);
     } else {
@@ -302,8 +289,7 @@ void auth_hello(struct resp_conn *c, struct resp_request *req)
     }
 }
 
-/* Makes the connection unauthenticated again. The count of wrong passwords is kept, because
- * otherwise RESET would allow unlimited guesses. */
+/* The count of wrong passwords is kept, because otherwise RESET would allow unlimited guesses. */
 void auth_reset(struct resp_conn *c)
 {
     c->user = access_anonymous(c->server->o.access);

@@ -25,7 +25,6 @@ struct conn_backup {
     bool chunk_pending; /* True while a chunk is being produced. */
 };
 
-/* Appends a JSON object that describes a backup: its log index, size, digest, time and source. */
 void backup_facts(struct buf *b, const struct backup_head *h, uint64_t bytes)
 {
     char text[24];
@@ -67,8 +66,6 @@ static void end_backup(struct conn_backup *x, const struct error *e)
     resp_complete(request);
 }
 
-/* Sends one chunk of the backup to the client, and ends the backup after the last one or an
- * error. */
 static void on_chunk(void *arg, int status, const struct error *e, struct buf *bytes, bool last)
 {
     struct conn_backup *x = arg;
@@ -86,8 +83,6 @@ static void on_chunk(void *arg, int status, const struct error *e, struct buf *b
     }
 }
 
-/* Requests the next chunk of a running backup once the client has read most of the pending
- * output. */
 void backup_pump(struct resp_conn *c)
 {
     struct conn_backup *x = c->backup;
@@ -104,8 +99,6 @@ void backup_pump(struct resp_conn *c)
     }
 }
 
-/* Cancels the connection's backup, if any. The client gets ERR_CANCELED unless the connection is
- * closing. */
 void backup_free(struct resp_conn *c)
 {
     struct conn_backup *x = c->backup;
@@ -119,7 +112,6 @@ void backup_free(struct resp_conn *c)
     }
 }
 
-/* Implements USHER.BACKUP [--stale]. It only starts the backup; backup_pump() sends the chunks. */
 void backup_verb(struct resp_conn *c, struct resp_request *req)
 {
     bool allow_stale = req->argc == 2 && span_is(req->argv[1], "--stale");

@@ -15,8 +15,6 @@
 #include "base/json_read.h"
 #include "net/resp/verbs.h"
 
-/* Responds to an EXEC or BATCH with an array header, and starts the `count` requests in `list`,
- * whose responses become the elements. */
 void parts_begin(struct resp_conn *c, struct resp_request *req, struct resp_request *list,
                  size_t count)
 {
@@ -66,8 +64,6 @@ static bool is_write(const struct resp_conn *c, const struct resp_request *req,
     return def != NULL && def->kind == COMMAND_TRANSACTION && def->read == READ_NONE;
 }
 
-/* Starts the next requests of an EXEC or BATCH. Consecutive write commands start together, and any
- * other request runs alone. */
 void parts_run(struct resp_conn *c)
 {
     while (c->next_part != NULL && !c->closing) {
@@ -79,7 +75,6 @@ void parts_run(struct resp_conn *c)
         if (c->parts_running > 0 && !(write && c->parts_write)) {
             return; /* This function is called again when the running commands have completed. */
         }
-        /* Advance to the next request that has not started yet. */
         do {
             c->next_part = c->next_part->next;
         } while (c->next_part != NULL && c->next_part->state != REQUEST_DEFERRED);
@@ -129,7 +124,6 @@ static int parse_list(struct resp_request *req, struct span text, struct error *
             rc = add_value(req, &s, token, e);
         }
     }
-    /* Nothing may follow the closing bracket. */
     if (rc == 0 && json_next(&s) != JSON_DONE) {
         *e = s.error;
         rc = e->code;
@@ -153,12 +147,9 @@ static int parse_request(struct resp_request *req, struct span text, struct erro
     return rc;
 }
 
-/* Implements BATCH, in which each argument is a whole request. The response is an array with one
- * element for each request. */
 void batch_verb(struct resp_conn *c, struct resp_request *req)
 {
     size_t count = req->argc - 1;
-    /* Allocate a linked list of `count` empty requests. `end` points to the list's last link. */
     struct resp_request *list = NULL, **end = &list;
     for (size_t i = 0; i < count; i++, end = &(*end)->next) {
         *end = request_new(c->server);

@@ -24,7 +24,6 @@
 #include "base/text.h"
 #include "net/resp/verbs.h"
 
-/* Returns how much output is waiting to be sent to the console client. */
 static size_t unsent_bytes(const struct resp_conn *c)
 {
     return resp_conn_unsent(c) + (c->running != NULL ? c->running->response.len : 0);
@@ -65,7 +64,6 @@ static void sync_seen_index(struct resp_conn *c)
     *seen = c->seen_index = newest;
 }
 
-/* Sends the final "done" message of a console statement, and starts the next waiting statement. */
 static void on_done(void *arg, int status, const struct error *e, struct span traceback)
 {
     struct resp_conn *c = arg;
@@ -145,8 +143,6 @@ static void start_statement(struct resp_conn *c, struct resp_request *req)
     }
 }
 
-/* Resumes a paused statement once the client has read its output, and starts the next waiting
- * statement if none is running. */
 void console_pump(struct resp_conn *c)
 {
     if (c->task != NULL && c->task_paused && unsent_bytes(c) <= STREAM_BYTES_SOFT / 2) {
@@ -156,7 +152,6 @@ void console_pump(struct resp_conn *c)
     /* Search the connection's requests for a waiting statement. Skip the search if the connection
      * has no console session. */
     struct resp_request *req = c->session != NULL ? c->requests.first : NULL;
-    /* While start_statement() is running (`starting`), no other statement may start. */
     while (c->running == NULL && !c->starting && !c->closing && req != NULL) {
         if (req->state == REQUEST_WAITING) {
             start_statement(c, req);
@@ -179,7 +174,6 @@ static bool has_scripts(struct resp_conn *c, struct resp_request *req)
     return c->server->o.scripts != NULL;
 }
 
-/* Implements USHER.SESSION, which creates the connection's Lua console session if it has none. */
 void console_session(struct resp_conn *c, struct resp_request *req)
 {
     struct error e;
@@ -196,7 +190,6 @@ void console_session(struct resp_conn *c, struct resp_request *req)
     }
 }
 
-/* Queues a statement for the connection's console session. Fails if there is no session. */
 void console_statement(struct resp_conn *c, struct resp_request *req)
 {
     if (c->session == NULL) {
@@ -207,7 +200,6 @@ void console_statement(struct resp_conn *c, struct resp_request *req)
     console_pump(c);
 }
 
-/* Implements USHER.KILL, which interrupts the connection's running console statement. */
 void console_kill(struct resp_conn *c, struct resp_request *req)
 {
     if (c->task != NULL) {
@@ -218,7 +210,6 @@ void console_kill(struct resp_conn *c, struct resp_request *req)
     resp_complete(req);
 }
 
-/* Responds with the JSON data from which the console builds its prompt. */
 void console_prompt(struct resp_conn *c, struct resp_request *req)
 {
     struct buf json = BUF_INIT;
@@ -251,13 +242,6 @@ static bool can_write_output(struct request *r)
     return unsent_bytes(req->conn) + req->response.len <= STREAM_BYTES_SOFT;
 }
 
-/* Implements USHER.CALL, which runs a command, and USHER.AGAIN, with which a client resends a
- * command after a lost connection.
- *
- * A node command is one that runs on this node, outside the replicated log. USHER.AGAIN rejects
- * node commands, because the first attempt may have run. A node command streams its output as
- * arrays before its response. Inside EXEC or BATCH it does not stream, because each command there
- * must have exactly one response. */
 void console_call(struct resp_conn *c, struct resp_request *req)
 {
     const struct command_def *def =
@@ -279,8 +263,6 @@ void console_call(struct resp_conn *c, struct resp_request *req)
     service_submit(c->server->o.service, &req->request);
 }
 
-/* Returns true if the connection has an unfinished request that sends output as it runs, such as a
- * console statement or a backup. */
 bool console_is_streaming(const struct resp_conn *c)
 {
     for (const struct resp_request *req = c->requests.first; req != NULL; req = req->next) {
@@ -293,8 +275,6 @@ bool console_is_streaming(const struct resp_conn *c)
     return false;
 }
 
-/* Frees the console session when the connection closes or the client sends RESET. After RESET,
- * unfinished statements fail with ERR_CANCELED. */
 void console_free(struct resp_conn *c)
 {
     if (c->session == NULL) {

@@ -15,7 +15,6 @@
 
 typedef void (*section_fn)(struct resp_conn *c, struct buf *b);
 
-/* Appends a "name:value" line of the INFO response. */
 static void put_field(struct buf *b, const char *name, uint64_t v)
 {
     buf_printf(b, "%s:%" PRIu64 "\r\n", name, v);
@@ -30,7 +29,6 @@ static unsigned port_of(struct cluster *cluster)
     return address_split(st.address, host, sizeof host, port);
 }
 
-/* Appends the fields of INFO's server section: versions, process ID, port and uptime. */
 static void put_server(struct resp_conn *c, struct buf *b)
 {
     const struct resp *r = c->server;
@@ -88,7 +86,6 @@ static void put_stats(struct resp_conn *c, struct buf *b)
     put_field(b, "instantaneous_ops_per_sec", r->commands_last_s);
 }
 
-/* Appends this node's request counters to an INFO response. */
 static void put_service(struct resp_conn *c, struct buf *b)
 {
     struct service_counters n;
@@ -107,7 +104,6 @@ static void put_service(struct resp_conn *c, struct buf *b)
     put_field(b, "expired", n.expired);
 }
 
-/* Appends this node's Raft state to an INFO response. */
 static void put_cluster(struct resp_conn *c, struct buf *b)
 {
     struct cluster_status st;
@@ -213,7 +209,6 @@ static bool wants_stages(const struct resp_conn *c, const struct resp_request *r
            text_ieq(req->argv[1], span_of("stages"));
 }
 
-/* Returns true if an INFO request asks for the section `name`, or for all sections. */
 static bool is_requested(const struct resp_request *req, const char *name)
 {
     static const char *const all[] = { "default", "all", "everything" };
@@ -227,12 +222,9 @@ static bool is_requested(const struct resp_request *req, const char *name)
             }
         }
     }
-    /* INFO without arguments asks for all sections. */
     return req->argc == 1;
 }
 
-/* Implements INFO, which returns the requested sections that the user may see. Every user may see
- * the line `role:master` of the replication section, because client libraries need that line. */
 void info_verb(struct resp_conn *c, struct resp_request *req)
 {
     struct buf text = BUF_INIT;

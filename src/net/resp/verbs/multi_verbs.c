@@ -22,7 +22,6 @@
 
 static void exec_watched(struct resp_conn *c, struct resp_request *req);
 
-/* Forgets all events that the connection has named in WATCH. */
 static void unwatch(struct resp_conn *c)
 {
     while (c->multi.guards != NULL) {
@@ -44,7 +43,6 @@ static struct resp_request *take_queue(struct resp_conn *c)
 
 void multi_free(struct resp_conn *c) { requests_free(c->server, take_queue(c)); }
 
-/* Implements MULTI, after which the connection queues its requests until EXEC or DISCARD. */
 void multi_begin(struct resp_conn *c, struct resp_request *req)
 {
     if (c->multi.open) {
@@ -55,7 +53,6 @@ void multi_begin(struct resp_conn *c, struct resp_request *req)
     verb_ok(req);
 }
 
-/* Implements DISCARD, which drops the commands that were queued since MULTI. */
 void multi_discard(struct resp_conn *c, struct resp_request *req)
 {
     if (!c->multi.open) {
@@ -66,8 +63,6 @@ void multi_discard(struct resp_conn *c, struct resp_request *req)
     verb_ok(req);
 }
 
-/* Implements EXEC, which runs the commands that were queued since MULTI, unless one of them could
- * not be queued. After WATCH, the commands run only if no watched event has changed. */
 void multi_exec(struct resp_conn *c, struct resp_request *req)
 {
     if (!c->multi.open) {
@@ -126,9 +121,6 @@ static int check_queueable(struct resp_conn *c, const struct resp_request *req,
     return verb_check(c, v, req, e);
 }
 
-/* Adds a request to the open MULTI block and responds with QUEUED. If the request is invalid,
- * responds with an error and makes the later EXEC fail. If the RESP server implements the command
- * itself (such as PING), `v` is its definition. Otherwise `v` is NULL. */
 void multi_queue(struct resp_conn *c, struct resp_request *req, const struct resp_verb *v)
 {
     struct multi *m = &c->multi;
@@ -222,7 +214,6 @@ static void on_watched(struct request *r, const struct answer *a)
     }
 }
 
-/* Adds an event to the connection's WATCH list. Returns false if memory runs out. */
 static bool add_guard(struct resp_conn *c, struct span event)
 {
     struct guard *g = mem_alloc(sizeof *g + event.len);
@@ -240,8 +231,6 @@ static bool add_guard(struct resp_conn *c, struct span event)
     return true;
 }
 
-/* Implements WATCH for keys of the form event:ID. Each watched event is recorded as a `struct
- * guard` in the list c->multi.guards. */
 void multi_watch(struct resp_conn *c, struct resp_request *req)
 {
     struct buf encoded = BUF_INIT;
@@ -279,7 +268,6 @@ void multi_watch(struct resp_conn *c, struct resp_request *req)
     submit_transaction(c, req, &encoded, on_watched);
 }
 
-/* Implements UNWATCH, which forgets all watched events. */
 void multi_unwatch(struct resp_conn *c, struct resp_request *req)
 {
     unwatch(c);
@@ -370,7 +358,6 @@ static void encode_part(struct resp_conn *c, struct resp_request *part, struct b
     const struct resp_verb *v = verb_find(c, part);
     /* In USHER.CALL, the command name is the second argument. */
     size_t name_index = v != NULL && v->run == console_call ? 1 : 0;
-    /* Look up the command in the registry. Protocol-level commands such as PING are not there. */
     const struct command_def *def =
         v == NULL || name_index > 0
             ? registry_find(service_registry(c->server->o.service), part->argv[name_index])

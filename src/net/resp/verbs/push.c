@@ -37,7 +37,6 @@ static bool can_bypass_queue(const struct subscription *s)
                                          !c->requests.first->part && c->pushed_queued == 0);
 }
 
-/* Appends a pub/sub "message" with the channel and the JSON of a change. */
 static void put_change(struct resp_conn *c, struct buf *b, const char *channel, struct span json)
 {
     put_push(b, c->resp3, 3);
@@ -122,8 +121,7 @@ static void on_reader_update(void *arg)
     c->pushes_blocked = true; /* push_resume() continues once the output has drained. */
 }
 
-/* Sends the updates that had to wait, for example because the client was not reading. Only
- * subscriptions to channels of the form event:ID:INDEX have such updates. */
+/* Only subscriptions to channels of the form event:ID:INDEX have such updates. */
 void push_resume(struct resp_conn *c)
 {
     c->pushes_blocked = false;
@@ -137,7 +135,6 @@ void push_resume(struct resp_conn *c)
     }
 }
 
-/* Returns true if the connection is subscribed to an event, and not only to Sentinel channels. */
 bool push_follows_event(const struct resp_conn *c)
 {
     const struct subscription *s = c->subs;
@@ -160,7 +157,6 @@ static struct subscription **find_subscription(struct resp_conn *c, struct span 
     return at;
 }
 
-/* Sends `text` to every connection that is subscribed to `channel`. */
 void push_publish(struct resp *r, const char *channel, struct span text)
 {
     for (struct resp_conn *c = r->conns; c != NULL; c = c->next) {
@@ -187,7 +183,6 @@ static void remove_subscription(struct resp_conn *c, struct subscription **at)
     c->subs_count--;
 }
 
-/* Ends all of the connection's pub/sub subscriptions. */
 void push_free(struct resp_conn *c)
 {
     while (c->subs != NULL) {
@@ -195,8 +190,6 @@ void push_free(struct resp_conn *c)
     }
 }
 
-/* Extracts the event ID from a channel name of the form event:ID. Returns false for any other
- * name. */
 bool push_parse_channel(struct span channel, struct span *event)
 {
     size_t n = strlen(PREFIX);
@@ -235,8 +228,6 @@ static bool is_sentinel_channel(struct span channel)
            memchr(channel.data, 0, channel.len) == NULL;
 }
 
-/* Appends the confirmation of a subscribe or unsubscribe (`what`), with the number of
- * subscriptions. */
 static void put_confirmation(struct resp_conn *c, struct resp_request *req, const char *what,
                              struct span channel)
 {
@@ -288,7 +279,6 @@ static bool subscribe_one(struct resp_conn *c, struct span channel)
     return true;
 }
 
-/* Implements SUBSCRIBE. If any channel name is invalid, none is subscribed. */
 void push_subscribe(struct resp_conn *c, struct resp_request *req)
 {
     struct span event;
@@ -318,7 +308,6 @@ void push_subscribe(struct resp_conn *c, struct resp_request *req)
     push_resume(c); /* A subscriber to event:ID:INDEX now gets the changes after INDEX. */
 }
 
-/* Implements UNSUBSCRIBE. Without arguments, it ends all of the connection's subscriptions. */
 void push_unsubscribe(struct resp_conn *c, struct resp_request *req)
 {
     if (req->argc == 1) {

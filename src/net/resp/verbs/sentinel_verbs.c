@@ -24,7 +24,6 @@ static bool endpoint_of(const char *address, struct endpoint *out)
     return address_split(address, out->host, sizeof out->host, out->port) != 0;
 }
 
-/* Returns true if this node knows a leader, is up to date and is not draining. */
 static bool can_serve(struct cluster *cluster, const struct cluster_status *st)
 {
     struct error e;
@@ -46,14 +45,11 @@ static const char *master_address(struct cluster *cluster, const struct cluster_
     return "";
 }
 
-/* Returns true if the cluster member `m` is reachable and its address is not `excluded`. This node
- * itself always counts as reachable. */
 static bool is_reachable_except(const struct cluster_member *m, const char *excluded)
 {
     return (m->reachable || m->self) && strcmp(m->address, excluded) != 0;
 }
 
-/* Counts the reachable members whose address is not `excluded`. */
 static size_t count_others(const struct cluster_status *st, const char *excluded)
 {
     size_t n = 0;
@@ -74,7 +70,7 @@ static void put_node(struct resp_conn *c, struct buf *b, struct span name, const
         at = (struct endpoint){ "", "" };
     }
     (void)snprintf(number, sizeof number, "%zu", others);
-    put_map(b, c->resp3, 7); /* Seven name/value pairs follow. */
+    put_map(b, c->resp3, 7);
     put_text(b, "name");
     put_bulk(b, name);
     put_text(b, "ip");
@@ -152,7 +148,6 @@ static void run_subcommand(struct resp_conn *c, struct resp_request *req,
     resp_complete(req);
 }
 
-/* Implements the SENTINEL command, through which client libraries find a node that is up. */
 void sentinel_verb(struct resp_conn *c, struct resp_request *req)
 {
     struct cluster *cluster = service_cluster(c->server->o.service);
@@ -169,10 +164,9 @@ void sentinel_verb(struct resp_conn *c, struct resp_request *req)
     run_subcommand(c, req, &st, address);
 }
 
-/* Publishes the Redis Sentinel message +switch-master when a node becomes unreachable. The Java
- * client Jedis looks up the master once, and keeps using it until this message arrives. The nodes
- * do not know which clients used the failed node, so every remaining node announces itself as the
- * new master. */
+/* The Java client Jedis looks up the master once, and keeps using it until the message
+ * +switch-master arrives. The nodes do not know which clients used the failed node, so every
+ * remaining node announces itself as the new master. */
 void sentinel_sweep(struct resp *r)
 {
     struct cluster *cluster = service_cluster(r->o.service);
@@ -205,7 +199,6 @@ void sentinel_sweep(struct resp *r)
     r->others_up = reachable;
 }
 
-/* Implements ROLE. Every node reports "master", with its commit index as the replication offset. */
 void sentinel_role(struct resp_conn *c, struct resp_request *req)
 {
     struct cluster *cluster = service_cluster(c->server->o.service);
