@@ -71,7 +71,6 @@ struct usher_node {
     char error[USHER_ERROR_BYTES];
 };
 
-/* Returns the version of the library as a static string. */
 const char *usher_version(void) { return USHER_VERSION; }
 
 static void lock_calls(struct usher_node *u) { (void)pthread_mutex_lock(&u->lock); }
@@ -86,7 +85,6 @@ static void copy_error(const struct error *e, char *out, size_t size)
 
 /* ---- Hooks ------------------------------------------------------------------------------- */
 
-/* Returns true if the embedding program has a listener for this hook. */
 static bool tap_wants(void *arg, const char *hook)
 {
     const struct usher_node *u = arg;
@@ -103,7 +101,7 @@ static bool tap_wants(void *arg, const char *hook)
 static void tap_event(void *arg, const char *hook, struct span json)
 {
     struct usher_node *u = arg;
-    char *text = mem_strndup(json.data, json.len); /* The copy adds a terminating NUL. */
+    char *text = mem_strndup(json.data, json.len);
     for (const struct hook_listener *l = u->listeners; l != NULL && text != NULL; l = l->next) {
         if (strcmp(l->hook, hook) == 0) {
             l->callback(l->arg, hook, text, json.len);
@@ -112,8 +110,6 @@ static void tap_event(void *arg, const char *hook, struct span json)
     mem_free(text);
 }
 
-/* Registers a callback for a hook. Returns -1 if the hook is unknown or the node has already been
- * started. */
 int usher_on(struct usher_node *u, const char *hook, usher_hook callback, void *arg)
 {
     const char *const *name = hooks;
@@ -240,8 +236,6 @@ static int submit_call(struct usher_node *u, struct queued_call *call, usher_ans
     return is_running ? 0 : -1;
 }
 
-/* Submits a command, given as `count` words, whose response goes to `callback`. Returns -1 if the
- * command cannot be submitted. */
 int usher_call(struct usher_node *u, size_t count, const char *const *words, usher_answer callback,
                void *arg)
 {
@@ -258,7 +252,6 @@ struct ready_wait {
     _Atomic int state;
 };
 
-/* Stores the outcome of a readiness check for the waiting thread. */
 static void on_ready_response(void *arg, int ok, const char *text, size_t size)
 {
     struct ready_wait *w = arg;
@@ -276,13 +269,11 @@ static void wait_briefly(struct usher_node *u)
     (void)usher_turn(u);
 }
 
-/* Blocks until a linearizable read succeeds on this node, or until `timeout_ms` has passed. Returns
- * 0 if the read succeeded, and otherwise -1. */
+/* The node is ready once a linearizable read succeeds on it. */
 int usher_ready(struct usher_node *u, int timeout_ms)
 {
     /* Test readiness by running this read command. Only its success matters, not its output. */
     static const char *const words[] = { "events", "--linearizable" };
-    /* uv_hrtime() returns nanoseconds, and `deadline` is in milliseconds. */
     uint64_t deadline = uv_hrtime() / 1000000 + (uint64_t)(timeout_ms > 0 ? timeout_ms : 0);
     struct ready_wait w;
     do {
@@ -334,8 +325,6 @@ static bool choose_dir(struct usher_node *u, const char *given_dir, const char *
     return n >= 0 && (size_t)n < sizeof u->dir;
 }
 
-/* Loads the profile and creates a node without starting it. On failure, it returns NULL and writes
- * a message to `error`. */
 struct usher_node *usher_new(const struct usher_options *o, char *error, size_t error_size)
 {
     struct error e = { 0 };
@@ -407,7 +396,6 @@ static void end_node(struct usher_node *u)
     unlock_calls(u);
 }
 
-/* Runs the node's event loop on its own thread until the node ends. */
 static void *run_thread(void *arg)
 {
     struct usher_node *u = arg;
@@ -429,8 +417,7 @@ static int start_thread(struct usher_node *u)
     return rc;
 }
 
-/* Starts the node. On failure, returns -1 and writes a message to `error`. A failure also frees
- * `u`, except when the node had already been started. */
+/* A failure does not free `u` if the node had already been started. */
 int usher_start(struct usher_node *u, char *error, size_t error_size)
 {
     struct error e = { 0 };
@@ -458,23 +445,19 @@ int usher_start(struct usher_node *u, char *error, size_t error_size)
     return 0;
 }
 
-/* Returns the event loop's file descriptor, for the host program to poll. Returns -1 if the node is
- * not running or is not in USHER_CALLER mode. */
+/* Returns -1 if the node is not running or is not in USHER_CALLER mode. */
 int usher_fd(struct usher_node *u)
 {
     return u->node != NULL && u->mode == USHER_CALLER ? uv_backend_fd(node_loop(u->node)) : -1;
 }
 
-/* Returns how many milliseconds the host program may wait in poll() before it must call
- * usher_turn(). Returns 0 if the node is not running or is not in USHER_CALLER mode. */
+/* Returns 0 if the node is not running or is not in USHER_CALLER mode. */
 int usher_timeout_ms(struct usher_node *u)
 {
     return u->node != NULL && u->mode == USHER_CALLER ? uv_backend_timeout(node_loop(u->node)) : 0;
 }
 
-/* Runs one iteration of the event loop without blocking. Returns 1 if the node is still running,
- * and otherwise 0. Unless the host program drives the loop (USHER_CALLER mode), does nothing and
- * returns 0. */
+/* Does nothing and returns 0 unless the node is in USHER_CALLER mode. */
 int usher_turn(struct usher_node *u)
 {
     if (u->mode != USHER_CALLER || u->node == NULL) {
@@ -488,7 +471,6 @@ int usher_turn(struct usher_node *u)
     return 1;
 }
 
-/* Returns nonzero if the node has been started and has not finished stopping. */
 int usher_running(struct usher_node *u)
 {
     lock_calls(u);
@@ -497,10 +479,8 @@ int usher_running(struct usher_node *u)
     return is_running;
 }
 
-/* Returns the message of the error that stopped the node, if any. The node owns the string. */
 const char *usher_error(struct usher_node *u) { return u->error; }
 
-/* Stops the node, waits for it to finish, and frees `u`, which may be NULL. */
 void usher_stop(struct usher_node *u)
 {
     if (u == NULL) {

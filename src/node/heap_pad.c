@@ -35,7 +35,6 @@
  * fails, which happens if the heap has shrunk or Linux is older than 5.14. */
 static void prefault_pages(char *from, const char *to)
 {
-    /* Round `from` up to a multiple of STEP_BYTES, which is a power of two. */
     uintptr_t bytes_to_boundary = -(uintptr_t)from & (STEP_BYTES - 1);
     char *at = from + bytes_to_boundary;
     while (to - at >= STEP_BYTES && madvise(at, STEP_BYTES, MADV_POPULATE_WRITE) == 0) {
@@ -67,8 +66,6 @@ static void *watch_heap(void *first_end)
     return NULL;
 }
 
-/* Makes malloc() grow the heap in large steps, and starts the thread that prefaults the new
- * pages. */
 void heap_pad_start(void)
 {
     (void)mallopt(M_TOP_PAD, HEAP_PAD_BYTES);

@@ -6,8 +6,9 @@
 
 #define HEAP_PAD_BYTES (8 * 1024 * 1024)
 
-/* Starts the prefaulting thread, which runs until the process exits. Call this function once. If
- * the thread cannot be started, the node still works, but more slowly. */
+/* Makes malloc() grow the heap in large steps, and starts the prefaulting thread, which runs until
+ * the process exits. Call this function once. If the thread cannot be started, the node still
+ * works, but more slowly. */
 void heap_pad_start(void);
 
 #endif

@@ -17,7 +17,6 @@
 
 #define READ_BYTES (1024 * 1024)
 
-/* Computes the hash of the running executable. */
 void machine_init(struct machine *m)
 {
     FILE *in = fopen("/proc/self/exe", "re");
@@ -33,8 +32,6 @@ void machine_init(struct machine *m)
     mem_free(bytes);
 }
 
-/* Fills in this process's part of the node's health report `v`: the time zone data version, the
- * hash of the executable, and the file descriptor usage. */
 void machine_vitals(const struct machine *m, struct cluster_vitals *v)
 {
     struct rlimit limit;

@@ -12,6 +12,8 @@ struct machine {
 
 /* Computes the hash of the running executable. It blocks, so call it only at startup. */
 void machine_init(struct machine *m);
+/* Fills in this process's part of the node's health report `v`: the time zone data version, the
+ * hash of the executable, and the file descriptor usage. */
 void machine_vitals(const struct machine *m, struct cluster_vitals *v);
 
 #endif

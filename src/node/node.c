@@ -74,14 +74,12 @@ struct node {
 
 /* ---- Stopping ------------------------------------------------------------------------- */
 
-/* Marks the shutdown as ended, and makes uv_run() return. */
 static void end_loop(struct node *n)
 {
     n->ended = true;
     uv_stop(&n->loop);
 }
 
-/* Ends the event loop during shutdown, once the background jobs have finished. */
 static void jobs_ended(void *arg)
 {
     struct node *n = arg;
@@ -126,7 +124,6 @@ static void on_deadline(uv_timer_t *timer)
     end_loop(n);
 }
 
-/* Starts closing the listener and its remaining connections, unless that has already begun. */
 static void close_clients(struct node *n)
 {
     if (!n->closing) {
@@ -206,7 +203,6 @@ static bool is_reload_signal(const struct node *n, int number)
     return !terminal_closed;
 }
 
-/* Describes, for the log, the signal that stops the node. */
 static const char *signal_text(int number)
 {
     switch (number) {
@@ -250,7 +246,6 @@ static void on_fatal(void *arg, const struct error *e, bool stop_process)
     }
 }
 
-/* Logs a change of this node's role, the leader or the term. */
 static void on_role(void *arg, int role, const char *leader, uint64_t term)
 {
     (void)arg;
@@ -288,7 +283,6 @@ static void fire_restored_hook(void *arg, struct store *store)
 
 static void fire_policy_hook(void *arg, uint32_t version) { scripts_policy(arg, version); }
 
-/* Passes a membership change to the scripts' `member` hook as JSON. */
 static void fire_member_hook(void *arg, const struct cluster_member_change *m)
 {
     struct buf b = BUF_INIT;
@@ -324,7 +318,6 @@ static int apply_profile(void *arg, const struct config *next, size_t *closed, s
     }
     int code = profile_check_secrets(next, e);
     code = code != 0 ? code : profile_access(next, n->access, &users, e);
-    /* If no error has occurred, pass the profile's first and second secret to the cluster. */
     code = code != 0
                ? code
                : cluster_set_secrets(n->cluster, config_secret(next, 0), config_secret(next, 1), e);
@@ -379,7 +372,6 @@ static int start_loop(struct node *n, struct error *e)
     return env_uv_new(&n->loop, &n->env, e);
 }
 
-/* Creates the command registry, the policy VM and the script runtime. */
 static int start_lua(struct node *n, struct error *e)
 {
     const struct config *config = n->o->config;
@@ -468,7 +460,6 @@ static int start_listener(struct node *n, struct error *e)
     return listener_start(&lo, &n->listener, e);
 }
 
-/* Appends the metrics of webhooks, jobs, rules, sales and the certificate. */
 static void write_extra_metrics(void *arg, struct buf *out)
 {
     const struct node *n = arg;
@@ -486,7 +477,6 @@ static void write_extra_metrics(void *arg, struct buf *out)
     }
 }
 
-/* Sets up outgoing HTTP requests, mail and webhooks. */
 static int start_outgoing(struct node *n, struct error *e)
 {
     const struct outgoing_options oo = {
@@ -755,14 +745,11 @@ int node_run(struct node *n, struct error *e)
 
 struct uv_loop_s *node_loop(struct node *n) { return &n->loop; }
 
-/* Returns the service that executes the node's requests. */
 struct service *node_service(struct node *n) { return n->service; }
 
-/* Starts shutting the node down, without waiting for it to finish. */
 void node_stop(struct node *n) { begin_stop(n); }
 bool node_ended(const struct node *n) { return n->ended; }
 
-/* Frees a node whose shutdown has ended. Returns the fatal error that stopped it, or 0. */
 int node_finish(struct node *n, struct error *e)
 {
     int code = n->failed.code;

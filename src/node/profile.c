@@ -15,8 +15,6 @@
 #include "policy/engine/bundles/bundle_files.h"
 #include "script/script.h"
 
-/* Builds the table of user accounts from the profile. During a reload, `running` is the table that
- * will be replaced; otherwise it is NULL. */
 int profile_access(const struct config *config, const struct access *running, struct access **out,
                    struct error *e)
 {
@@ -100,9 +98,6 @@ static char **peer_http_addresses(const struct config *config, const char *addre
     return all;
 }
 
-/* Fills `out` with this node's HTTP address, the HTTP addresses of its peers, and the names that
- * this node accepts in a Host header. Nodes on the same host use consecutive ports, starting at the
- * port of `web.listen`. If HTTP is off, `out` stays empty. */
 int profile_web(const struct config *config, const char *address, struct profile_web *out,
                 struct error *e)
 {
@@ -146,7 +141,6 @@ static void free_strings(char **strings)
     mem_free(strings);
 }
 
-/* Frees the string lists of the profile's web settings. */
 void profile_web_free(struct profile_web *web)
 {
     free_strings(web->names);
@@ -180,8 +174,6 @@ static char **tls_names(const struct config *config)
     return names;
 }
 
-/* If the cluster issues its own TLS certificates, checks that each cluster secret is long enough to
- * derive a certificate authority from. */
 int profile_check_secrets(const struct config *config, struct error *e)
 {
     bool own_ca = config->tls.on && config->tls.certificate == NULL;
@@ -222,7 +214,6 @@ static int load_tls(const struct config *config, struct env *env, struct tls **o
     return code;
 }
 
-/* Creates the TLS context for clients, or sets *out to NULL if the profile does not enable TLS. */
 int profile_tls(const struct config *config, struct env *env, struct tls **out, struct error *e)
 {
     *out = NULL;
@@ -255,7 +246,6 @@ static int check_policy(const struct config *config, struct error *e)
     return code;
 }
 
-/* Checks that the profile's `lua` setting names a directory. */
 static int check_folder(const struct config *config, struct error *e)
 {
     struct stat s;
@@ -272,8 +262,6 @@ static int check_folder(const struct config *config, struct error *e)
                      config->lua, strerror(err));
 }
 
-/* Validates a configuration profile without starting a node: its users, TLS and outgoing settings,
- * Lua folder, policy and scripts. */
 int profile_check(const struct config *config, struct error *e)
 {
     struct access *a = NULL;

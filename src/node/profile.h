@@ -28,7 +28,8 @@ struct profile_web {
 };
 /* Computes the HTTP addresses for the node at `address`. Nodes on the same machine share the
  * profile's `web.listen`, so they use consecutive ports, starting at the port in that setting. Call
- * profile_web_free() even after an error. */
+ * profile_web_free() even after an error. `out` also gets the names that this node accepts in a
+ * Host header. If HTTP is off, `out` stays empty. */
 int profile_web(const struct config *config, const char *address, struct profile_web *out,
                 struct error *e);
 void profile_web_free(struct profile_web *web);

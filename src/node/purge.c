@@ -204,8 +204,6 @@ static void read_outcome(struct purge *p)
     }
 }
 
-/* Starts periodically checking for requests to purge erased personal data from this node's files.
- * Returns NULL if memory runs out. */
 struct purge *purge_new(const struct purge_options *o)
 {
     struct purge *p = mem_zalloc(sizeof *p);
@@ -236,7 +234,6 @@ void purge_free(struct purge *p)
     }
 }
 
-/* Adds the outcome of the last purge to this node's status report `v`. `p` may be NULL. */
 void purge_vitals(const struct purge *p, struct cluster_vitals *v)
 {
     v->purged_index = p != NULL ? p->purged : 0;

@@ -25,7 +25,6 @@ struct sales_metric {
     enum { CHECK_IDLE, CHECK_PAUSED, CHECK_RUNNING, CHECK_STOPPED } state;
 };
 
-/* Appends one sample for each row of the response. */
 static void put_samples(struct buf *out, struct span rows)
 {
     struct json_scan scan;
