@@ -97,7 +97,7 @@ static int run_console(const struct console_options *co, int argc, char **argv)
 static int run_script(const struct console_options *co, int argc, char **argv)
 {
     bool dry_run = argc > 0 && strcmp(argv[0], "--dry-run") == 0;
-    argc -= dry_run; /* Skip the --dry-run option if it is present. */
+    argc -= dry_run;
     argv += dry_run;
     int dashes_at = 0;
     while (dashes_at < argc && strcmp(argv[dashes_at], "--") != 0) {
@@ -191,7 +191,6 @@ static int client_program(struct program_options *o, client_main run, int argc, 
 
 /* ---- Subcommands that work on a stopped node's files ---- */
 
-/* Runs `usher recover` with the parsed options, and returns the exit status. */
 static int recover_program(struct program_options *o)
 {
     for (int i = 0; i < o->argc; i++) {
@@ -258,7 +257,6 @@ static void request_completions(const char *line, struct buf *json)
     client_addresses_free(addresses);
 }
 
-/* Prints the shell completions for a command line, and returns the exit status. */
 static int complete_program(const char *line)
 {
     struct buf json = BUF_INIT;
@@ -269,7 +267,6 @@ static int complete_program(const char *line)
     return code == 0 ? EXIT_DONE : program_fail(&e);
 }
 
-/* Prints the manual page, and returns the exit status. */
 static int manual_program(void)
 {
     struct error e;
@@ -402,7 +399,6 @@ static bool is_help(const char *word)
     return strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0;
 }
 
-/* Runs the subcommand that the command line names, and returns the exit status. */
 static int choose_program(int argc, char **argv)
 {
     if (argc < 2) {
@@ -456,7 +452,6 @@ static int choose_program(int argc, char **argv)
     return status;
 }
 
-/* Runs the subcommand that the arguments select, and returns its exit status. */
 int main(int argc, char **argv)
 {
     /* Writing to a closed connection must fail with EPIPE instead of killing the process. */

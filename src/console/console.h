@@ -31,9 +31,11 @@ struct console_options {
     bool in_node; /* True in the console of `usher node`, where Ctrl-D closes only the console. */
 };
 
-/* Runs `usher COMMAND ARG...`, which sends one command and prints its response. */
+/* Runs `usher COMMAND ARG...`, which sends one command and prints its response. Returns the exit
+ * status. */
 int oneshot_main(const struct console_options *o, int argc, char **argv);
-/* Runs `usher run [--dry-run] SCRIPT ARG...`. If SCRIPT is `-`, it is read from standard input. */
+/* Runs `usher run [--dry-run] SCRIPT ARG...`. If SCRIPT is `-`, it is read from standard input.
+ * Returns the script's exit status. */
 int run_main(const struct console_options *o, bool dry_run, int argc, char **argv);
 struct buf;
 struct client;
@@ -44,7 +46,7 @@ struct error;
 int run_script_in_console(struct client *client, const struct client_hooks *hooks, int argc,
                           char **argv, struct error *e, struct buf *traceback);
 /* Runs `usher console`. It is interactive on a terminal, and otherwise runs each line of standard
- * input. */
+ * input. Statements given with -c replace that input. Returns the exit status. */
 int console_main(const struct console_options *o);
 /* Runs `usher demo`, which starts a profile's nodes as child processes, imports a sample theater
  * and a cinema, and opens a console. */

@@ -41,11 +41,8 @@ uint64_t client_now_ms(void)
     return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
 }
 
-/* Sleeps for `ms` milliseconds, or until a signal arrives. */
 void client_pause_ms(unsigned ms) { (void)poll(NULL, 0, (int)ms); }
 
-/* Splits a comma-separated list of addresses into a NULL-terminated array. Empty entries are
- * skipped. */
 char **client_addresses(const char *text)
 {
     size_t n = 1;
@@ -68,7 +65,6 @@ char **client_addresses(const char *text)
     return list;
 }
 
-/* Frees a NULL-terminated list of addresses. `list` may be NULL. */
 void client_addresses_free(char **list)
 {
     for (char **p = list; p != NULL && *p != NULL; p++) {
@@ -104,9 +100,6 @@ static bool is_picture(struct span bytes)
             (memcmp(bytes.data, "RIFF", 4) == 0 && memcmp(bytes.data + 8, "WEBP", 4) == 0));
 }
 
-/* Reads a file into `out`, for use as a command's argument. A workbook becomes a base64 `data:`
- * URL. So does a picture if `legacy` is TEXT_REFUSE_LEGACY, because the result must then be UTF-8.
- */
 int client_read_file(FILE *in, const char *name, enum text_legacy legacy, struct buf *out,
                      struct error *e)
 {
@@ -123,8 +116,6 @@ int client_read_file(FILE *in, const char *name, enum text_legacy legacy, struct
     return url.failed ? error_set(e, ERR_NOMEM, "out of memory") : 0;
 }
 
-/* Appends the value of one command-line argument to `out`. For `@FILE`, the value is the text of
- * that file. If FILE does not exist on disk, the built-in file with the same path is used. */
 int client_argument(const char *arg, enum text_legacy legacy, struct buf *out, struct error *e)
 {
     if (!client_names_file(arg)) {
@@ -146,8 +137,6 @@ int client_argument(const char *arg, enum text_legacy legacy, struct buf *out, s
     return code;
 }
 
-/* Closes the connection, if there is one, and resets the console session. The client remains usable
- * and can connect again later. */
 void client_disconnect(struct client *c)
 {
     if (c->redis != NULL) {
@@ -161,7 +150,6 @@ void client_disconnect(struct client *c)
     buf_clear(&c->prompt);
 }
 
-/* Selects the next node in the client's address list, wrapping around at the end. */
 void client_next_address(struct client *c) { c->at = (c->at + 1) % c->count; }
 
 /* Opens a TCP connection. If the host is unreachable, the result is NULL or has `err` set. */
@@ -191,8 +179,6 @@ bool client_is_listening(const char *address)
     return listens;
 }
 
-/* Parses an error reply of the form "CODE message; hint" into `e`, and returns the code. The hint
- * is optional. A reply that does not start with a known code is reported as ERR_INTERNAL. */
 int client_parse_error(const char *line, size_t len, struct error *e)
 {
     size_t code_len = 0;
@@ -200,7 +186,7 @@ int client_parse_error(const char *line, size_t len, struct error *e)
         code_len++;
     }
     int code = error_from_wire(line, code_len);
-    size_t message_at = 0; /* It stays 0 if the line has no error code. */
+    size_t message_at = 0;
     if (code != 0) {
         message_at = code_len < len ? code_len + 1 : len;
     }
@@ -309,8 +295,6 @@ static int dial_host(const char *host, unsigned port, bool tls, const char *addr
     return code;
 }
 
-/* Connects to one node and logs in. An address without a scheme is tried again with TLS if the node
- * rejects the unencrypted connection. */
 int client_dial(const char *address, const char *user, const char *password, redisContext **out,
                 struct error *e)
 {
@@ -350,16 +334,12 @@ int client_dial(const char *address, const char *user, const char *password, red
     return 0;
 }
 
-/* Replaces the client's connection with a new one to its current address. */
 static int connect_one(struct client *c, struct error *e)
 {
     client_disconnect(c);
     return client_dial(c->addresses[c->at], c->user, c->password, &c->redis, e);
 }
 
-/* Tries each address once, starting with the current one, and stops at the first node that is
- * reachable. If that node returns an error, such as a failed login, the remaining addresses are not
- * tried. */
 int client_connect_any(struct client *c, struct error *e)
 {
     int code = 0;
@@ -405,7 +385,6 @@ int client_open(const struct client_options *o, struct client **out, struct erro
     return 0;
 }
 
-/* Closes the connection and frees the client. */
 void client_close(struct client *c)
 {
     client_disconnect(c);
@@ -417,10 +396,8 @@ void client_close(struct client *c)
     mem_free(c);
 }
 
-/* Returns the address of the currently selected node. */
 const char *client_address(const struct client *c) { return c->addresses[c->at]; }
 
-/* Generates a random request ID of 32 hex digits. */
 void client_make_id(char out[CLIENT_ID_BYTES])
 {
     unsigned char raw[16];
@@ -431,16 +408,12 @@ void client_make_id(char out[CLIENT_ID_BYTES])
     }
 }
 
-/* Returns true if an error is temporary, so that the command should be retried. ERR_NOQUORUM is
- * treated as temporary until CLIENT_QUORUM_MS have passed since `started_ms`, the time of the first
- * attempt. */
 bool client_should_retry(int code, uint64_t started_ms)
 {
     return code == ERR_UNKNOWN || code == ERR_NOTREADY || code == ERR_BUSY ||
            (code == ERR_NOQUORUM && client_now_ms() - started_ms < CLIENT_QUORUM_MS);
 }
 
-/* Changes `e` to report that the request may or may not have been applied. Returns ERR_UNKNOWN. */
 int client_outcome_unknown(struct error *e)
 {
     e->code = ERR_UNKNOWN;
@@ -448,8 +421,6 @@ int client_outcome_unknown(struct error *e)
     return ERR_UNKNOWN;
 }
 
-/* Finds the option --request among a command's arguments, and adds a hint to `e` that tells the
- * user to retry with that request ID. */
 void client_hint_retry(struct error *e, size_t argc, const char **texts, const size_t *lens)
 {
     for (size_t i = 0; i < argc; i++) {
@@ -494,8 +465,6 @@ static int call_once(struct client *c, size_t argc, const char **argv, const siz
     return code;
 }
 
-/* Copies a command's arguments into the two arrays that hiredis expects, and returns their count.
- * It adds `--request id` unless the command already has a request ID. */
 size_t client_request_args(size_t argc, const struct span *argv, const char *id,
                            const char ***texts, size_t **lens)
 {
@@ -504,7 +473,6 @@ size_t client_request_args(size_t argc, const struct span *argv, const char *id,
     for (size_t i = 1; i < argc && !span_is(argv[i], "--"); i++) {
         has_id = has_id || command_names_request(argv[i]);
     }
-    /* The extra entries leave room for `--request` and the ID. */
     *texts = mem_must_alloc((argc + 3) * sizeof **texts);
     *lens = mem_must_alloc((argc + 3) * sizeof **lens);
     for (size_t i = 0; i < argc; i++) {
@@ -522,8 +490,6 @@ size_t client_request_args(size_t argc, const struct span *argv, const char *id,
     return total;
 }
 
-/* Runs one command and appends its response to `json`. After a lost connection or a temporary
- * error, it resends the command with the same request ID until the timeout. */
 int client_call(struct client *c, size_t argc, const struct span *argv, struct buf *json,
                 struct error *e)
 {

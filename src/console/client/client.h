@@ -33,7 +33,8 @@ bool client_is_listening(const char *address);
 
 /* Runs one command and appends its response to `json`. Returns 0 or the cluster's error code.
  * ERR_UNREACHABLE means that no connection could be opened, so nothing was sent. ERR_UNKNOWN means
- * that the command was sent but its outcome is unknown. */
+ * that the command was sent but its outcome is unknown. After a lost connection or a temporary
+ * error, the command is resent with the same request ID until the timeout. */
 int client_call(struct client *c, size_t argc, const struct span *argv, struct buf *json,
                 struct error *e);
 
@@ -72,11 +73,13 @@ unsigned client_sessions(const struct client *c);
  * error may fill `traceback`. If the connection is lost, the line is resent to another node with
  * the same request ID. A resent command takes effect at most once. The node rejects resent Lua code
  * with ERR_UNKNOWN, because Lua code is not safe to repeat. Returns -1 and sets `e` if no node is
- * reachable or the user stops waiting. */
+ * reachable or the user stops waiting. A streaming command such as `watch` is not resent, but
+ * continues on the next node from where it stopped. */
 int client_line(struct client *c, struct span line, const struct client_hooks *hooks,
                 struct error *e, struct buf *traceback);
 struct client_script;
-/* Runs a whole script and returns its exit status. Returns -1 if the connection is lost. */
+/* Runs a whole script and returns its exit status. Returns -1 if the connection is lost. Opens a
+ * console session first if necessary. */
 int client_run(struct client *c, const struct client_script *script,
                const struct client_hooks *hooks, struct error *e, struct buf *traceback);
 
@@ -101,26 +104,28 @@ uint64_t client_prompt_wait_ms(const struct client *c);
  * to `json`. The command gets no arguments. The call has a short timeout and is not retried. */
 int client_definitions(struct client *c, struct span word, struct buf *json, struct error *e);
 /* Requests completions for `line`, the text up to the cursor, and stores them in `json` (see
- * docs/reference/resp.md). Returns ERR_UNKNOWN if the node does not respond quickly. */
+ * docs/reference/resp.md). Returns ERR_UNKNOWN if the node does not respond quickly. The request is
+ * then cancelled, and its late output is skipped. */
 int client_complete(struct client *c, struct span line, struct buf *json, struct error *e);
 
 /* Splits a comma-separated list of addresses into a NULL-terminated array. Free it with
- * client_addresses_free(). */
+ * client_addresses_free(). Empty entries are skipped. */
 char **client_addresses(const char *text);
+/* Frees a NULL-terminated list of addresses. `list` may be NULL. */
 void client_addresses_free(char **list);
-/* Returns the monotonic time in milliseconds. */
 uint64_t client_now_ms(void);
 
 /* Returns true if the argument has the form `@FILE`. */
 bool client_names_file(const char *arg);
-/* Reads a file like text_read(). If `legacy` is TEXT_REFUSE_LEGACY, text_read() would reject a
- * spreadsheet (.xlsx, .ods) or a picture as invalid UTF-8. This function converts such a file to a
- * base64 `data:` URL instead, which `add-chart` and `--picture` accept. */
+/* Reads a file like text_read(), but converts a spreadsheet (.xlsx, .ods) to a base64 `data:` URL.
+ * If `legacy` is TEXT_REFUSE_LEGACY, text_read() would reject a picture as invalid UTF-8, so that
+ * is converted too. `add-chart` and `--picture` accept such URLs. */
 int client_read_file(FILE *in, const char *name, enum text_legacy legacy, struct buf *out,
                      struct error *e);
 /* Appends the value of a command-line argument to `out`. `@FILE` stands for the file's text, and
  * `@@x` stands for "@x". Any other argument is copied unchanged. `legacy` specifies how to handle a
- * file whose text is not UTF-8. */
+ * file whose text is not UTF-8. If FILE does not exist on disk, the built-in file with the same
+ * path is used. */
 int client_argument(const char *arg, enum text_legacy legacy, struct buf *out, struct error *e);
 
 #endif

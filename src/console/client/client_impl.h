@@ -38,18 +38,24 @@ struct client {
 };
 
 void client_pause_ms(unsigned ms);
+/* Generates a random request ID of 32 hex digits. */
 void client_make_id(char out[CLIENT_ID_BYTES]);
+/* Closes the connection, if there is one, and resets the console session. The client remains usable
+ * and can connect again later. */
 void client_disconnect(struct client *c);
+/* Selects the next node in the client's address list, wrapping around at the end. */
 void client_next_address(struct client *c);
 /* Opens a connection, and also logs in if `password` is not NULL. On success, the caller frees *out
  * with redisFree(). Returns ERR_BADARG for an invalid address, ERR_UNREACHABLE, or the node's error
- * for the login. */
+ * for the login. An address without a scheme is tried again with TLS if the node rejects the
+ * unencrypted connection. */
 int client_dial(const char *address, const char *user, const char *password, redisContext **out,
                 struct error *e);
-/* Connects to the first reachable node. It tries each address once, starting with the current
- * one. */
+/* Connects to the first reachable node. It tries each address once, starting with the current one.
+ * If that node returns an error, such as a failed login, the remaining addresses are not tried. */
 int client_connect_any(struct client *c, struct error *e);
-/* Parses an error reply of the form "CODE message; hint" into `e`, and returns the code. */
+/* Parses an error reply of the form "CODE message; hint" into `e`, and returns the code. The hint
+ * is optional. A reply that does not start with a known code is reported as ERR_INTERNAL. */
 int client_parse_error(const char *line, size_t len, struct error *e);
 /* Returns true if the error means that a connection failed or was lost. A request that was already
  * sent may have taken effect. */
@@ -67,7 +73,8 @@ static inline bool client_is_inconclusive(int code)
 /* Changes the error in `e` to ERR_UNKNOWN and returns that code. Use it for a request that was sent
  * but got no response. The caller adds a hint. */
 int client_outcome_unknown(struct error *e);
-/* Returns true if a command that started at `started_ms` should be retried after this error. */
+/* Returns true if a command that started at `started_ms` should be retried after this error.
+ * ERR_NOQUORUM counts as temporary for CLIENT_QUORUM_MS. */
 bool client_should_retry(int code, uint64_t started_ms);
 /* Builds the arguments for hiredis and returns their count. It inserts `--request id` after the
  * command name, unless the arguments already have a request ID. The caller frees both arrays. */

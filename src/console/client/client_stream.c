@@ -43,7 +43,6 @@ static int fail_connection_lost(struct client *c, struct error *e)
     return ERR_IO;
 }
 
-/* Writes one request to the node, without waiting for the response. */
 static int send_args(struct client *c, size_t argc, const char **argv, const size_t *lens,
                      struct error *e)
 {
@@ -57,7 +56,6 @@ static int send_args(struct client *c, size_t argc, const char **argv, const siz
     return 0;
 }
 
-/* Writes a request that has no arguments. */
 static int send_command(struct client *c, const char *word, struct error *e)
 {
     const size_t len = strlen(word);
@@ -240,13 +238,12 @@ static int open_session(struct client *c, uint64_t wait_ms, struct error *e)
     code = r->type == REDIS_REPLY_ERROR ? client_parse_error(r->str, r->len, e) : 0;
     freeReplyObject(r);
     c->session = code == 0;
-    c->sessions += code == 0 ? 1 : 0; /* The number of sessions opened so far. */
+    c->sessions += code == 0 ? 1 : 0;
     return code;
 }
 
 int client_session(struct client *c, struct error *e) { return open_session(c, SESSION_MS, e); }
 
-/* Returns the number of console sessions that this client has opened. */
 unsigned client_sessions(const struct client *c) { return c->sessions; }
 
 /* If `r` is a "resume" message, saves its text in c->resume and returns true. That text holds the
@@ -306,7 +303,6 @@ static int read_stream(struct client *c, const struct client_hooks *hooks, struc
     }
 }
 
-/* Returns true if the user has pressed Ctrl-C during the current statement. */
 static bool user_interrupted(const struct client_hooks *hooks)
 {
     return hooks->interrupts != NULL && *hooks->interrupts > 0;
@@ -352,10 +348,7 @@ static void report_line_unknown(struct error *e)
     error_hint(e, "check whether it took effect before you run it again");
 }
 
-/* Runs one console line on the node and returns its status, or -1 if no result arrived. After a
- * lost connection, the line is resent to the next node with the flag "again", which tells that node
- * that the line may already have run. A streaming command such as `watch` is not resent, but
- * continues on the next node from where it stopped. */
+/* The flag "again" tells the next node that a resent line may already have run. */
 int client_line(struct client *c, struct span line, const struct client_hooks *hooks,
                 struct error *e, struct buf *traceback)
 {
@@ -403,8 +396,6 @@ int client_line(struct client *c, struct span line, const struct client_hooks *h
     }
 }
 
-/* Sends a script to the node and runs it in a console session, which is opened first if
- * necessary. */
 int client_run(struct client *c, const struct client_script *script,
                const struct client_hooks *hooks, struct error *e, struct buf *traceback)
 {
@@ -599,10 +590,7 @@ static int resume_console_line(struct client *c, const struct client_hooks *hook
     return code == 0 ? 0 : -1;
 }
 
-/* Runs one command with retries, passes its intermediate output to the hooks, and appends its
- * response to `json`. After a lost connection, the command is resent as USHER.AGAIN, which tells
- * the next node that the command may already have run. A streaming command such as `watch` is not
- * resent, but continues on the next node from where it stopped. */
+/* USHER.AGAIN tells the next node that a resent command may already have run. */
 int client_stream(struct client *c, size_t argc, const struct span *argv,
                   const struct client_hooks *hooks, struct buf *json, struct error *e)
 {
@@ -668,15 +656,12 @@ int client_stream(struct client *c, size_t argc, const struct span *argv,
 
 int client_fd(const struct client *c) { return c->redis != NULL ? c->redis->fd : -1; }
 
-/* Makes one quick attempt to connect and open a console session. Returns true on success. */
 bool client_reconnect(struct client *c, struct error *e)
 {
     error_clear(e);
     return open_session(c, QUICK_REPLY_MS, e) == 0;
 }
 
-/* Reads pending replies without blocking, and returns whether the client is connected. If `ask` is
- * true, also requests the node's current status for the console's prompt. */
 bool client_poll(struct client *c, bool ask)
 {
     struct error e;
@@ -706,21 +691,16 @@ bool client_poll(struct client *c, bool ask)
     return c->redis != NULL;
 }
 
-/* Returns the node's latest status for the console's prompt as JSON, or an empty span. */
 struct span client_prompt(const struct client *c)
 {
     return span_make(c->prompt.data != NULL ? (const char *)c->prompt.data : "", c->prompt.len);
 }
 
-/* Returns how many milliseconds the client has been waiting for the reply to USHER.PROMPT, or 0 if
- * no such reply is pending. */
 uint64_t client_prompt_wait_ms(const struct client *c)
 {
     return c->prompts > 0 ? client_now_ms() - c->prompt_ms : 0;
 }
 
-/* Asks the node for the tab completions of `line`, and stores them in `json`. If the node is too
- * slow, the request is cancelled and its late output is skipped. */
 int client_complete(struct client *c, struct span line, struct buf *json, struct error *e)
 {
     const char *argv[] = { "USHER.COMPLETE", line.data };
@@ -756,8 +736,6 @@ int client_complete(struct client *c, struct span line, struct buf *json, struct
     return code;
 }
 
-/* Fetches the node's command definitions and appends them to `json`. `word` names the command that
- * returns them, such as "commands". The request has a short timeout and is not retried. */
 int client_definitions(struct client *c, struct span word, struct buf *json, struct error *e)
 {
     struct wait w = { .deadline_ms = client_now_ms() + QUICK_REPLY_MS };

@@ -101,8 +101,6 @@ static int trust_cluster_ca(char *const *secrets, struct error *e)
     return code;
 }
 
-/* Makes the client trust the CA from `config`, unless a CA is already set. If `always` is true,
- * addresses without a scheme use TLS too. Does nothing if `config` does not enable TLS. */
 int client_tls_profile(const struct config *config, bool always, struct error *e)
 {
     const struct config_tls *tls = &config->tls;
@@ -122,7 +120,6 @@ int client_tls_profile(const struct config *config, bool always, struct error *e
     return tls->certificate == NULL ? trust_cluster_ca(config->secrets, e) : 0;
 }
 
-/* Remembers which profile to load for its CA certificate if a node turns out to use TLS. */
 void client_tls_defer_profile(const char *file, const char *profile)
 {
     trust.has_profile = true;
@@ -130,7 +127,6 @@ void client_tls_defer_profile(const char *file, const char *profile)
     trust.profile = profile;
 }
 
-/* Trusts the profile's CA, or the system's CAs if the profile has no CA. */
 static int trust_default(struct error *e)
 {
     struct config config;
@@ -147,7 +143,6 @@ static int trust_default(struct error *e)
     if (code != 0 || trust.context != NULL) {
         return code;
     }
-    /* No CA has been set up in trust.context, so use the system's CAs. */
     code = context_new(&trust.context, e);
     if (code == 0) {
         (void)SSL_CTX_set_default_verify_paths(trust.context);
@@ -155,7 +150,6 @@ static int trust_default(struct error *e)
     return code;
 }
 
-/* Strips `redis://` or `rediss://` from an address, and sets *tls to whether it uses TLS. */
 const char *client_tls_address(const char *address, bool *tls)
 {
     static const char tls_scheme[] = "rediss://", plain_scheme[] = "redis://";
@@ -215,7 +209,6 @@ static bool relay_to_node(struct relay *r)
     struct relay_buffer *p = &r->up;
     if (p->len == 0) {
         ssize_t n = recv(r->local, p->bytes, sizeof p->bytes, MSG_DONTWAIT);
-        /* The relay is finished once the client closes its socket or the read fails. */
         r->finished = r->finished || n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR);
         p->len = n > 0 ? (size_t)n : 0;
         if (p->len == 0) {
@@ -344,7 +337,6 @@ static bool expect_host(SSL *ssl, const char *host)
     return SSL_set1_host(ssl, host) == 1 && SSL_set_tlsext_host_name(ssl, host) == 1;
 }
 
-/* Explains a failed TLS handshake in `e`, and returns the error code. */
 static int handshake_error(const SSL *ssl, const char *address, struct error *e)
 {
     long verdict = SSL_get_verify_result(ssl);
@@ -399,8 +391,6 @@ static int handshake(struct relay *r, const char *host, const char *address, str
     return fcntl(r->net, F_SETFL, O_NONBLOCK) == 0 ? 0 : ERR_INTERNAL;
 }
 
-/* Performs the TLS handshake on `fd`, and starts a thread that encrypts and decrypts the traffic.
- * The caller gets a plain-text socket to that thread in *out. */
 int client_tls_wrap(int fd, const char *host, const char *address, int *out, struct error *e)
 {
     int ends[2] = { -1, -1 };
@@ -408,7 +398,6 @@ int client_tls_wrap(int fd, const char *host, const char *address, int *out, str
     memset(r, 0, sizeof *r);
     r->net = fd;
     int code = handshake(r, host, address, e);
-    /* Create a socket pair. The relay thread gets one end, and the caller gets the other. */
     if (code == 0) {
         bool ok = socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) == 0;
         if (ok) {

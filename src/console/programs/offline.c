@@ -4,8 +4,6 @@
 #include "base/log.h"
 #include "raftio/env_uv/env_uv.h"
 
-/* Creates the event loop and the I/O environment for a subcommand that works on files without a
- * running node. */
 int offline_open(struct offline *o, struct error *e)
 {
     *o = (struct offline){ 0 };
@@ -20,7 +18,6 @@ int offline_open(struct offline *o, struct error *e)
     return rc;
 }
 
-/* Makes offline_run() return. It is a completion callback, and `arg` is the struct offline. */
 void offline_done(void *arg)
 {
     struct offline *o = arg;
@@ -28,7 +25,6 @@ void offline_done(void *arg)
     uv_stop(&o->loop);
 }
 
-/* Runs the event loop until offline_done() has been called. */
 void offline_run(struct offline *o)
 {
     while (!o->done) {
@@ -36,8 +32,6 @@ void offline_run(struct offline *o)
     }
 }
 
-/* Undoes offline_open(). The event loop runs until its libuv handles have closed, and is then
- * closed itself. */
 void offline_close(struct offline *o)
 {
     env_uv_free(o->env);

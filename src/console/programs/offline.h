@@ -13,6 +13,8 @@ struct offline {
     bool done; /* True once offline_done() has been called. */
 };
 
+/* Creates the event loop and the I/O environment for a subcommand that works on files without a
+ * running node. */
 int offline_open(struct offline *o, struct error *e);
 void offline_run(struct offline *o); /* Runs the loop until offline_done(o) is called. */
 void offline_done(void *arg);

@@ -78,8 +78,7 @@ static int call_helper(lua_State *L)
     if (luaL_loadbufferx(L, file->text, file->len, "=" HELPER, "t") != LUA_OK) {
         return lua_error(L);
     }
-    lua_call(L, 0, 1); /* Run the file, which returns its module table. */
-    /* Call module[c->function](source, text, answer). */
+    lua_call(L, 0, 1);
     lua_getfield(L, -1, c->function);
     push_source(L, c);
     lua_pushstring(L, c->text);
@@ -131,20 +130,16 @@ static int print_lua_result(const char *function, const char *text, struct span 
     return code;
 }
 
-/* Prints `usher help TOPIC` without contacting a node. */
 int offline_help(const char *topic, struct error *e)
 {
     return print_lua_result("help", topic, SPAN_EMPTY, e);
 }
 
-/* Prints the manual page, for `usher --man`. */
 int offline_manual(struct error *e)
 {
     return print_lua_result("manual", USHER_VERSION, SPAN_EMPTY, e);
 }
 
-/* Prints the shell completions for `line`. `answer` holds the completions that a node has returned
- * for the line, or is empty if there are none. */
 int offline_complete(const char *line, struct span answer, struct error *e)
 {
     return print_lua_result("complete", line, answer, e);

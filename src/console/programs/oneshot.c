@@ -68,7 +68,6 @@ static int exit_status_of(int code)
     return code == ERR_BADARG ? EXIT_USAGE : EXIT_FAILED;
 }
 
-/* Prints an error, and returns the exit status for it. */
 static int report_error(const struct error *e)
 {
     render_error(e, SPAN_EMPTY);
@@ -82,7 +81,6 @@ static struct client_options client_options(const struct console_options *o)
                                     .password = o->password };
 }
 
-/* Prints a script's or command's intermediate output with the renderer `arg`. */
 static void print_output(void *arg, struct span kind, struct span text, struct span columns)
 {
     render_frame(arg, kind, text, columns);
@@ -104,7 +102,6 @@ static bool begins_with(struct span s, const char *prefix)
     return s.len >= len && memcmp(s.data, prefix, len) == 0;
 }
 
-/* Returns true if a command's arguments include the option --limit. */
 static bool has_limit(size_t argc, const struct span *argv)
 {
     for (size_t i = 1; i < argc && !span_is(argv[i], "--"); i++) {
@@ -146,7 +143,7 @@ static size_t next_page_args(size_t argc, const struct span *argv, struct span a
     for (size_t i = 1; i < argc; i++) {
         in_options = in_options && !span_is(argv[i], "--");
         if (in_options && span_is(argv[i], "--after")) {
-            i++; /* Skip the option's value too. */
+            i++;
         } else if (!in_options || !begins_with(argv[i], "--after=")) {
             out[count++] = argv[i];
         }
@@ -163,7 +160,7 @@ static size_t split_args(struct span line, struct span *out, size_t cap)
         const char *end = memchr(line.data, ' ', line.len);
         size_t len = end != NULL ? (size_t)(end - line.data) : line.len;
         out[count++] = span_make(line.data, len);
-        len += end != NULL; /* Skip the space too. */
+        len += end != NULL;
         line = span_make(line.data + len, line.len - len);
     }
     return count;
@@ -388,8 +385,6 @@ static bool found_errors(const char *command, const struct buf *json)
     return found;
 }
 
-/* Runs `usher COMMAND ARG...`: sends one command, prints its response, and returns the exit
- * status. */
 int oneshot_main(const struct console_options *o, int argc, char **argv)
 {
     struct error e;
@@ -506,8 +501,6 @@ static int send_script(struct client *client, struct client_script script, char 
     return status;
 }
 
-/* Runs the script file argv[0] on the node, with the rest of `argv` as its arguments. Returns an
- * exit status. */
 int run_script_in_console(struct client *client, const struct client_hooks *hooks, int argc,
                           char **argv, struct error *e, struct buf *traceback)
 {
@@ -535,8 +528,6 @@ static int catch_ctrl_c(struct error *e)
                : error_set(e, ERR_INTERNAL, "cannot create a pipe: %s", strerror(errno));
 }
 
-/* Runs `usher run SCRIPT ARG...`: sends the script to a node, prints its output, and returns its
- * exit status. */
 int run_main(const struct console_options *o, bool dry_run, int argc, char **argv)
 {
     struct error e;

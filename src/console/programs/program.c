@@ -38,7 +38,6 @@ static const struct option_def *find_option(const struct option_def *defs, const
     return NULL;
 }
 
-/* Stores an option's value in its variable, or appends it to the list of -c commands. */
 static void put_value(struct program_options *o, const struct option_def *def, const char *value)
 {
     if (def->value != NULL) {
@@ -52,8 +51,6 @@ static void put_value(struct program_options *o, const struct option_def *def, c
     o->commands[o->commands_count] = NULL;
 }
 
-/* Stores the options that `defs` defines, and collects all other arguments in o->argv. Returns 0,
- * or prints an error and returns EXIT_USAGE. */
 int options_parse(struct program_options *o, int argc, char **argv, const struct option_def *defs)
 {
     o->argv = mem_must_alloc(((size_t)argc + 1) * sizeof *o->argv);
@@ -62,7 +59,7 @@ int options_parse(struct program_options *o, int argc, char **argv, const struct
         const struct option_def *found = find_option(defs, argv[i], &value);
         if (found == NULL) {
             o->argv[o->argc++] = argv[i];
-            if (strcmp(argv[i], "--") == 0) { /* No argument after this one is an option. */
+            if (strcmp(argv[i], "--") == 0) {
                 while (++i < argc) {
                     o->argv[o->argc++] = argv[i];
                 }
@@ -79,9 +76,6 @@ int options_parse(struct program_options *o, int argc, char **argv, const struct
     return 0;
 }
 
-/* Rewrites `usher --user ann seats 1` to `usher seats --user ann 1`, so that the command name comes
- * first. Returns the number of words that preceded the command name (2 in this example), or -1 if
- * no command follows the options. */
 int options_move_after_command(int argc, char **argv)
 {
     static const char *const names[] = {
@@ -92,7 +86,7 @@ int options_move_after_command(int argc, char **argv)
     /* Count the words that the leading options occupy. argv[1 + moved] is the next word to examine.
      * An option occupies 1 word as --NAME=VALUE, and 2 words as --NAME VALUE. */
     do {
-        option_len = 0; /* Stays 0 if the word is not one of `names`. */
+        option_len = 0;
         for (const char *const *name = names; *name != NULL && 1 + moved < argc; name++) {
             const char *value;
             if (is_option(argv[1 + moved], *name, &value)) {
@@ -112,8 +106,6 @@ int options_move_after_command(int argc, char **argv)
     return moved;
 }
 
-/* Appends the option `name` and its value to the `count` arguments in `argv`, unless `value` is
- * NULL. Returns the new count. */
 size_t options_append(char **argv, size_t count, const char *name, const char *value)
 {
     if (value != NULL) {
@@ -182,7 +174,6 @@ static const char usage_end[] =
     "rediss://HOST:PORT connects with TLS, and --ca FILE sets the CA certificate to trust.\n"
     "--NAME=VALUE is the same as --NAME VALUE.\n";
 
-/* Prints the usage text of all subcommands. */
 void usage_print(FILE *out)
 {
     for (size_t i = 0; i < sizeof usages / sizeof usages[0]; i++) {
@@ -202,7 +193,6 @@ static const char *find_usage(const char *word)
     return NULL;
 }
 
-/* Prints the usage of the subcommand `word`. Returns false if there is no such subcommand. */
 bool usage_show(const char *word)
 {
     const char *usage = find_usage(word);
@@ -219,8 +209,6 @@ bool usage_show(const char *word)
     return usage != NULL;
 }
 
-/* Prints an error message that consists of `text` followed by `what`, and then the usage of the
- * subcommand `word`. Returns EXIT_USAGE. */
 int usage_error(const char *word, const char *text, const char *what)
 {
     const char *usage = find_usage(word);
@@ -229,7 +217,6 @@ int usage_error(const char *word, const char *text, const char *what)
     return EXIT_USAGE;
 }
 
-/* Prints an error, and returns the exit status for it. */
 int program_fail(const struct error *e)
 {
     render_error(e, SPAN_EMPTY);

@@ -47,7 +47,6 @@ static void print_output(void *arg, struct span kind, struct span text, struct s
     render_frame(c->render, kind, text, columns);
 }
 
-/* Tells the user that the node has not yet responded to Ctrl-C. */
 static void explain_waiting(void *arg, unsigned n)
 {
     const struct console *c = arg;
@@ -74,7 +73,6 @@ static struct span trim_blanks(struct span s)
     return s;
 }
 
-/* Returns true if the line contains only whitespace. */
 bool console_is_blank(struct span line) { return trim_blanks(line).len == 0; }
 
 static struct span statement_text(const struct console *c) { return buf_span(&c->statement); }
@@ -174,7 +172,6 @@ static void report_interrupt(struct console *c, const char *why)
     buf_free(&text);
 }
 
-/* Records whether a statement failed, and prints its error if it has one. */
 static void report_result(struct console *c, int status, const struct error *e,
                           const struct buf *traceback)
 {
@@ -404,7 +401,6 @@ static void collect_output(void *arg, struct span kind, struct span text, struct
     }
 }
 
-/* Tells the user that the node has not yet responded to Ctrl-C during console_query(). */
 static void explain_waiting_query(void *arg, unsigned n)
 {
     (void)arg, (void)n;
@@ -412,8 +408,6 @@ static void explain_waiting_query(void *arg, unsigned n)
                 stderr);
 }
 
-/* Runs a Lua statement in the console's session on the node, and stores the last text that it
- * prints in `out` instead of showing it. Returns an error code. */
 int console_query(struct console *c, struct span statement, struct buf *out, struct error *e)
 {
     struct buf traceback = BUF_INIT;
@@ -551,7 +545,6 @@ static void end_redirection(struct console *c, bool failed)
     render_set_output(c->render, stdout);
 }
 
-/* Discards the unfinished statement, and closes its `> FILE` redirection if it has one. */
 void console_discard(struct console *c)
 {
     buf_clear(&c->statement);
@@ -565,8 +558,6 @@ static double monotonic_ms(void)
     return (double)now.tv_sec * 1e3 + (double)now.tv_nsec / 1e6;
 }
 
-/* Adds one input line to the current statement and runs it, handling `> FILE` redirection and
- * timing. An incomplete statement is kept for the next line. */
 void console_feed(struct console *c, struct span line)
 {
     struct buf rest = BUF_INIT;
@@ -607,7 +598,6 @@ static void finish_input(struct console *c)
     }
 }
 
-/* Runs the statements that were given with -c, until one fails. */
 static void run_commands(struct console *c)
 {
     for (const char *const *line = c->o->commands; *line != NULL && !c->failed && !c->leave;
@@ -634,7 +624,6 @@ static void run_pipe(struct console *c)
     finish_input(c);
 }
 
-/* Creates the renderer, connects to a node and installs the Ctrl-C handler. */
 static int open_console(struct console *c, struct error *e)
 {
     const struct console_options *o = c->o;
@@ -654,8 +643,6 @@ static int open_console(struct console *c, struct error *e)
     return code;
 }
 
-/* Runs `usher console` and returns the exit status. The input comes from -c, from the terminal, or
- * from a pipe. */
 int console_main(const struct console_options *o)
 {
     struct error e;

@@ -26,13 +26,13 @@ struct console {
 };
 
 /* Appends a line to the current statement and runs it. If the statement is incomplete, it stays in
- * c->statement until more lines arrive. */
+ * c->statement until more lines arrive. Handles `> FILE` redirection and timing. */
 void console_feed(struct console *c, struct span line);
-/* Discards an unfinished statement. */
+/* Discards the unfinished statement, and closes its `> FILE` redirection if it has one. */
 void console_discard(struct console *c);
 bool console_is_blank(struct span line);
-/* Runs a Lua statement in the session and stores the last line that it prints in `out`. Returns an
- * error code. */
+/* Runs a Lua statement in the session and stores the last text that it prints in `out` instead of
+ * showing it. Returns an error code. */
 int console_query(struct console *c, struct span statement, struct buf *out, struct error *e);
 
 /* Reads and runs typed lines until the user exits or the node stops. */

@@ -12,7 +12,6 @@ static int wake_pipe[2] = { -1, -1 }; /* The read end and the write end. */
 static struct sigaction old_int, old_stop, old_quit;
 static bool guarded;
 
-/* Handles SIGINT by counting it and waking poll() through the pipe. */
 static void on_interrupt(int number)
 {
     int saved = errno;
@@ -22,9 +21,6 @@ static void on_interrupt(int number)
     errno = saved;
 }
 
-/* Starts counting Ctrl-C presses. If `guard` is true, it also makes the process ignore Ctrl-Z
- * (SIGTSTP) and Ctrl-\ (SIGQUIT). Returns false if it cannot create the pipe through which the
- * signal handler wakes poll(). */
 bool interrupt_catch(bool guard)
 {
     struct sigaction on = { .sa_handler = on_interrupt }, ignore = { .sa_handler = SIG_IGN };
@@ -41,7 +37,6 @@ bool interrupt_catch(bool guard)
     return true;
 }
 
-/* Restores the signal handlers that were in place before this module installed its own. */
 void interrupt_release(void)
 {
     (void)sigaction(SIGINT, &old_int, NULL);
@@ -51,7 +46,6 @@ void interrupt_release(void)
     }
 }
 
-/* Discards pending interrupts: drains the signal pipe and resets the count. */
 void interrupt_clear(void)
 {
     char drain[64];
@@ -60,10 +54,8 @@ void interrupt_clear(void)
     count = 0;
 }
 
-/* Returns the number of interrupts since interrupt_clear() was last called. */
 unsigned interrupt_count(void) { return (unsigned)count; }
 
-/* Returns the address of the interrupt count, for code that polls it. */
 const volatile sig_atomic_t *interrupt_counter(void) { return &count; }
 
 int interrupt_fd(void) { return wake_pipe[0]; }

@@ -18,8 +18,6 @@
 
 static bool errors_ignored;
 
-/* Opens /dev/null on each closed standard descriptor, so that a socket opened later cannot become
- * descriptor 0, 1 or 2. */
 void output_open(void)
 {
     for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
@@ -50,8 +48,6 @@ static void exit_on_write_error(int why)
     _exit(EXIT_FAILED);
 }
 
-/* Flushes `out`. If this or an earlier write has failed, exits the process, unless
- * output_optional() was called. */
 void output_flush(FILE *out)
 {
     int why = fflush(out) != 0 ? errno : 0;
@@ -63,7 +59,6 @@ void output_flush(FILE *out)
     }
 }
 
-/* Flushes standard output before the process exits, and returns `status`. */
 int output_finish(int status)
 {
     output_flush(stdout);

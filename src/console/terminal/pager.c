@@ -27,7 +27,6 @@ static int screen_lines(FILE *out)
     return size.ws_row;
 }
 
-/* Returns the number of newlines in the text, plus 1. */
 static size_t count_lines(struct span text)
 {
     size_t n = 1;
@@ -89,8 +88,6 @@ static size_t ask_for_more(FILE *out, size_t shown, size_t lines, int screen, bo
     return quits ? 0 : (size_t)screen - 2;
 }
 
-/* Prints `text` one screen at a time. Returns false without printing if it fits on one screen or if
- * standard input is not a terminal. */
 bool pager_show(FILE *out, struct span text, bool color)
 {
     int screen_height = screen_lines(out);

@@ -129,7 +129,6 @@ static int open_state(lua_State *L)
     return 0;
 }
 
-/* Selects the output format by name, or the default if `format` is NULL. */
 int render_format(struct render *r, const char *format, struct error *e)
 {
     for (const char *const *f = formats; *f != NULL; f++) {
@@ -143,7 +142,6 @@ int render_format(struct render *r, const char *format, struct error *e)
     return ERR_BADARG;
 }
 
-/* Sends further output to `out`, and decides whether to use color there. */
 void render_set_output(struct render *r, FILE *out)
 {
     const char *term = getenv("TERM");
@@ -152,7 +150,6 @@ void render_set_output(struct render *r, FILE *out)
     r->color = r->tty && getenv("NO_COLOR") == NULL && term != NULL && strcmp(term, "dumb") != 0;
 }
 
-/* Creates a renderer that prints to `out` in the given format, and stores it in *result. */
 int render_new(const char *format, FILE *out, struct render **result, struct error *e)
 {
     struct render *r = mem_zalloc(sizeof *r);
@@ -177,7 +174,6 @@ int render_new(const char *format, FILE *out, struct render **result, struct err
     return 0;
 }
 
-/* Closes the renderer's Lua state and frees the renderer. */
 void render_free(struct render *r)
 {
     if (r->L != NULL) {
@@ -189,7 +185,6 @@ void render_free(struct render *r)
 
 void render_paged(struct render *r, bool paged) { r->paged = paged && r->tty; }
 
-/* Returns true if the output goes to a terminal. */
 bool render_on_terminal(const struct render *r) { return r->tty; }
 
 bool render_has_reader(const struct render *r)
@@ -206,7 +201,6 @@ static void terminal_size(const struct render *r, int *width, int *height)
     *height = known && size.ws_row > 0 ? size.ws_row : 24;
 }
 
-/* Returns the width of the output in columns. */
 int render_width(const struct render *r)
 {
     int width, height;
@@ -273,11 +267,10 @@ static int render_protected(lua_State *L)
     push_json(L, job->columns);
     push_context(L, job->r);
     lua_call(L, /*nargs=*/streamed ? 6 : 4, /*nresults=*/2);
-    luaL_checkstring(L, -2); /* The first result, the text, must be a string. */
+    luaL_checkstring(L, -2);
     return 2;
 }
 
-/* Erases the progress line, if one is shown. */
 static void end_progress(struct render *r)
 {
     if (r->progress) {
@@ -317,7 +310,6 @@ static void print_job(struct render *r, const struct render_job *job, const char
     lua_settop(r->L, top);
 }
 
-/* Records the first word of `line` as the name of the command whose responses are printed next. */
 void render_command(struct render *r, struct span line)
 {
     size_t len = 0;
@@ -328,8 +320,6 @@ void render_command(struct render *r, struct span line)
     r->command[len] = 0;
 }
 
-/* Prints one JSON response and a newline. If `columns` is empty, the column names that the node
- * last sent are used. */
 void render_print(struct render *r, struct span json, struct span columns)
 {
     struct render_job job = { .r = r, .json = json, .columns = columns };
@@ -349,8 +339,6 @@ static int begin_protected(lua_State *L)
     return 0;
 }
 
-/* Resets the display state before a new statement. Without this, a command that redraws its output
- * in place, such as `watch`, could overwrite the previous statement's output. */
 void render_begin(struct render *r)
 {
     buf_clear(&r->columns);
@@ -379,8 +367,6 @@ static void print_progress(struct render *r, struct span text)
     r->progress = true;
 }
 
-/* Prints one message from a running command or script, according to its `kind`. A "columns" message
- * prints nothing, and sets the columns of later tables. */
 void render_frame(struct render *r, struct span kind, struct span text, struct span columns)
 {
     if (span_is(kind, "value")) {
@@ -403,7 +389,6 @@ void render_frame(struct render *r, struct span kind, struct span text, struct s
     }
 }
 
-/* Returns the number of code points in UTF-8 text. */
 static int utf8_length(const char *text, size_t len)
 {
     int n = 0;
@@ -432,13 +417,11 @@ static void print_wrapped(const char *text, int width)
             (void)fputc('\n', stderr);
             column = 0;
         }
-        text += *text != 0; /* Skip the space or newline. */
+        text += *text != 0;
     }
     (void)fputc('\n', stderr);
 }
 
-/* Prints an error on stderr, followed by the traceback if there is one. On a terminal, the error
- * replaces the current line and is wrapped to the terminal's width. */
 void render_error(const struct error *e, struct span traceback)
 {
     char line[ERROR_MESSAGE_BYTES + ERROR_HINT_BYTES + 32];
@@ -475,17 +458,16 @@ static int line_help_protected(lua_State *L)
     lua_getfield(L, LUA_REGISTRYINDEX, "console.line_help");
     lua_getfield(L, -1, a->function);
     for (size_t i = 0; i < a->count; i++) {
-        /* All arguments are strings, except that the first one is JSON if a->json is set. */
         if (i > 0 || !a->json) {
             lua_pushlstring(L, a->args[i].data, a->args[i].len);
-        } else if (a->args[0].len == 0) { /* Empty JSON is passed as nil. */
+        } else if (a->args[0].len == 0) {
             lua_pushnil(L);
         } else {
             lua_json_decode(L, a->args[0]);
         }
     }
     lua_call(L, (int)a->count, 2);
-    const int first_result = -2; /* The stack index of the first of the two results. */
+    const int first_result = -2;
     a->found = lua_toboolean(L, first_result);
     for (int i = 0; i < 2; i++) {
         size_t len;
@@ -515,8 +497,6 @@ static bool run_line_help_call(struct render *r, struct line_help_call *a)
     return a->found;
 }
 
-/* Calls `function` of lua/console/line_help.lua with string arguments, and stores its first two
- * results as text. Returns false if it fails or its first result is nil or false. */
 bool call_line_help(struct render *r, const char *function, const struct span *args, size_t count,
                     struct buf *first, struct buf *second)
 {
@@ -528,8 +508,6 @@ bool call_line_help(struct render *r, const char *function, const struct span *a
     return run_line_help_call(r, &a);
 }
 
-/* Calls a function of line_help.lua like call_line_help(), but decodes the first argument from
- * JSON. */
 bool call_line_help_with_json(struct render *r, const char *function, const struct span *args,
                               size_t count, struct buf *first, struct buf *second)
 {

@@ -23,21 +23,23 @@ int render_format(struct render *r, const char *format, struct error *e);
 void render_paged(struct render *r, bool paged);
 /* Sends further output to `out`. Color and terminal width are used only if `out` is a terminal. */
 void render_set_output(struct render *r, FILE *out);
-/* Returns whether the output goes to a terminal. */
 bool render_on_terminal(const struct render *r);
 /* Returns whether a person is likely to read stderr: it is a terminal, or the format is "table". */
 bool render_has_reader(const struct render *r);
 /* Sets the command line whose responses are printed next, so that even an empty list gets that
  * command's columns. */
 void render_command(struct render *r, struct span line);
-/* Prints one JSON response and a newline. `columns` is a JSON list of column names, or empty. */
+/* Prints one JSON response and a newline. `columns` is a JSON list of column names, or empty. If it
+ * is empty, the column names that the node last sent are used. */
 void render_print(struct render *r, struct span json, struct span columns);
 /* Starts the output of a new statement, so that live updates do not redraw earlier output. */
 void render_begin(struct render *r);
 /* Prints one message (frame) that a running command or script has sent, such as printed text, a
- * progress line or a table row. docs/reference/resp.md lists the values of `kind`. */
+ * progress line or a table row. docs/reference/resp.md lists the values of `kind`. A "columns"
+ * message prints nothing, and sets the columns of later tables. */
 void render_frame(struct render *r, struct span kind, struct span text, struct span columns);
-/* Prints "CODE message; hint" (and the traceback, if any) on stderr. */
+/* Prints "CODE message; hint" (and the traceback, if any) on stderr. On a terminal, the error
+ * replaces the current line and is wrapped to the terminal's width. */
 void render_error(const struct error *e, struct span traceback);
 
 /* Calls a function of line_help.lua with `count` string arguments. Its first two results are stored
@@ -49,6 +51,7 @@ bool call_line_help(struct render *r, const char *function, const struct span *a
  * Lua function as a value. */
 bool call_line_help_with_json(struct render *r, const char *function, const struct span *args,
                               size_t count, struct buf *first, struct buf *second);
+/* Returns the width of the output in columns. */
 int render_width(const struct render *r);
 
 #endif

@@ -14,9 +14,12 @@
  * true, Ctrl-Z and Ctrl-\ are ignored, so that they cannot suspend or kill a node in the same
  * process. Returns false if it cannot create the pipe that interrupt_fd() returns. */
 bool interrupt_catch(bool guard);
+/* Restores the signal handlers that were in place before this module installed its own. */
 void interrupt_release(void);
 void interrupt_clear(void); /* Resets the count to 0. */
+/* Returns the number of interrupts since interrupt_clear() was last called. */
 unsigned interrupt_count(void);
+/* Returns the address of the interrupt count, for code that polls it. */
 const volatile sig_atomic_t *interrupt_counter(void);
 /* Returns a descriptor that becomes readable on Ctrl-C. It stays readable until the caller reads
  * from it or calls interrupt_clear(). */
@@ -29,7 +32,8 @@ int interrupt_fd(void);
 void output_open(void);
 /* Makes later output errors non-fatal, for processes such as a node that must keep running. */
 void output_optional(void);
-/* Flushes `out`. A failure exits the process, unless output_optional() was called. */
+/* Flushes `out`. If this or an earlier write has failed, exits the process, unless
+ * output_optional() was called. */
 void output_flush(FILE *out);
 /* Flushes standard output before the process exits, and returns `status`. A failed flush is handled
  * as in output_flush(). */

@@ -32,7 +32,6 @@ struct bench {
 
 /* ---- Setup ---- */
 
-/* Writes the JSON seating plan of the benchmark's events. */
 static void put_chart_rows(struct buf *out)
 {
     buf_put_u8(out, '[');
@@ -43,7 +42,6 @@ static void put_chart_rows(struct buf *out)
     buf_put_u8(out, ']');
 }
 
-/* Creates one seating chart, and as many events with that chart as the benchmark needs. */
 static int create_events(struct bench *b, struct client *client, struct error *e)
 {
     char chart[64], event[64];
@@ -97,7 +95,6 @@ static void remove_events(const struct bench *b, struct client *client)
     buf_free(&response);
 }
 
-/* Runs `status`, and copies the leader's address from its response to `out`. */
 static int find_leader(struct client *client, char *out, size_t cap, struct error *e)
 {
     const struct span status[] = { span_of("status") };
@@ -112,7 +109,6 @@ static int find_leader(struct client *client, char *out, size_t cap, struct erro
 
 /* ---- Running and reporting ---- */
 
-/* Prints the throughput and latency of a run, as JSON or as text. */
 static void print_report(const struct bench *b, const char *address)
 {
     const struct bench_load *l = &b->load;
@@ -178,7 +174,6 @@ static int run_load(struct bench *b, struct client *client, const struct client_
         } else if (b->stages != NULL) {
             code = bench_stages_end(b->stages, e);
         }
-        /* Print what was measured, even if the run has failed. */
         print_report(b, leader);
     }
     bench_stages_free(b->stages);
@@ -227,7 +222,6 @@ static const char usage_text[] =
     "each BATCH. --stages shows each node's time per request by stage, and where requests waited.\n"
     "Defaults: book, 64 clients, pipeline 1, no BATCH, 5 seconds, at most 1,000,000 requests.\n";
 
-/* Prints the usage text of `usher bench`. */
 void bench_usage(FILE *out) { (void)fputs(usage_text, out); }
 
 /* Parses an integer from 1 to `high`. Returns false for anything else. */

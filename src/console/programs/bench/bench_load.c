@@ -42,7 +42,6 @@ struct bench_connection {
     bool blocked; /* True while waiting for the socket to become writable. */
 };
 
-/* Returns the monotonic time in nanoseconds. */
 uint64_t bench_now_ns(void)
 {
     struct timespec t;
@@ -54,7 +53,6 @@ uint64_t bench_now_ns(void)
 
 static size_t in_flight_max(const struct bench_load *b) { return b->pipeline * b->batch; }
 
-/* Appends `text` as a RESP bulk string. */
 static void put_bulk(struct buf *out, const char *text, size_t len)
 {
     buf_put_u8(out, '$');
@@ -64,7 +62,6 @@ static void put_bulk(struct buf *out, const char *text, size_t len)
     buf_put(out, "\r\n", 2);
 }
 
-/* Appends a command as a RESP array of bulk strings. */
 static void put_resp_array(struct buf *out, const struct span *words, size_t count)
 {
     buf_put_u8(out, '*');
@@ -78,7 +75,7 @@ static void put_resp_array(struct buf *out, const struct span *words, size_t cou
 /* Appends one request of a BATCH, as one RESP bulk string of space-separated arguments. */
 static void put_batch_element(struct buf *out, const struct span *words, size_t count)
 {
-    size_t len = count - 1; /* Start with the number of spaces between the arguments. */
+    size_t len = count - 1;
     for (size_t i = 0; i < count; i++) {
         len += words[i].len;
     }
@@ -86,7 +83,7 @@ static void put_batch_element(struct buf *out, const struct span *words, size_t 
     json_put_int(out, (int64_t)len);
     buf_put(out, "\r\n", 2);
     for (size_t i = 0; i < count; i++) {
-        buf_put(out, " ", i > 0 ? 1 : 0); /* No space before the first argument. */
+        buf_put(out, " ", i > 0 ? 1 : 0);
         buf_put(out, words[i].data, words[i].len);
     }
     buf_put(out, "\r\n", 2);
@@ -139,7 +136,6 @@ static void put_request(struct bench_load *b, struct bench_connection *c, uint64
         char *seat_end = put_number(row_end, '-', seat_in_event % BENCH_SEATS_PER_ROW + 1);
         words[count++] = span_between(seat, seat_end);
     }
-    /* Encode the request as an element of a BATCH, or as a command of its own. */
     (b->batch > 1 ? put_batch_element : put_resp_array)(&c->out, words, count);
     c->started[(c->head + c->count) % in_flight_max(b)] = now;
     c->count++;
@@ -153,7 +149,6 @@ static void fill_pipeline(struct bench_load *b, struct bench_connection *c)
         uint64_t left = b->requests - b->sent;
         size_t count = b->batch < left ? b->batch : (size_t)left;
         if (b->batch > 1) {
-            /* Start a RESP array that holds the word BATCH, followed by `count` requests. */
             buf_printf(&c->out, "*%zu\r\n$5\r\nBATCH\r\n", count + 1);
         }
         for (size_t i = 0; i < count; i++) {
@@ -233,7 +228,6 @@ static void count_reply(struct bench_load *b, struct bench_connection *c, const 
         b->rejected++;
         return;
     }
-    /* Keep the text of the first failure, without its "-" and its CRLF. */
     if (b->failed++ == 0) {
         (void)snprintf(b->first_failure, sizeof b->first_failure, "%.*s", (int)(len - 3),
                        (const char *)p + 1);
@@ -259,7 +253,6 @@ static int read_replies(struct bench_load *b, struct bench_connection *c)
         count_reply(b, c, c->in.data + at, used, now);
         at += used;
     }
-    /* Keep the bytes of an incomplete reply for the next read. */
     memmove(c->in.data, c->in.data + at, c->in.len - at);
     c->in.len -= at;
     return 0;
@@ -302,7 +295,6 @@ static int poll_once(struct bench_load *b)
     return n == 0 && bench_now_ns() > b->end_ns + RESPONSE_TIMEOUT_NS ? -1 : 0;
 }
 
-/* Returns true if any connection is still waiting for a response. */
 static bool has_outstanding(const struct bench_load *b)
 {
     size_t n = 0;
@@ -336,8 +328,6 @@ int bench_load_run(struct bench_load *b, struct error *e)
                : error_set(e, ERR_IO, "a connection was closed, or the responses timed out");
 }
 
-/* Opens one non-blocking connection to `address` for each simulated client, and adds it to
- * epoll. */
 int bench_load_connect(struct bench_load *b, const char *address, struct error *e)
 {
     b->poll_fd = epoll_create1(EPOLL_CLOEXEC);
@@ -360,7 +350,6 @@ int bench_load_connect(struct bench_load *b, const char *address, struct error *
     return 0;
 }
 
-/* Closes and frees the load generator's connections, but does not free `b` itself. */
 void bench_load_free(struct bench_load *b)
 {
     for (size_t i = 0; b->connections != NULL && i < b->clients; i++) {

@@ -71,6 +71,7 @@ int bench_load_connect(struct bench_load *b, const char *address, struct error *
 /* Sends requests until a limit is reached, then waits for all responses. Returns ERR_IO if a
  * connection is closed, or if responses are still missing 10 s after the time limit. */
 int bench_load_run(struct bench_load *b, struct error *e);
+/* Closes and frees the load generator's connections, but does not free `b` itself. */
 void bench_load_free(struct bench_load *b);
 
 uint64_t bench_now_ns(void);
@@ -85,8 +86,15 @@ int bench_stages_begin(struct client *client, const struct client_options *o,
                        struct bench_stages **out, struct error *e);
 /* Fetches the measurements from every node. */
 int bench_stages_end(struct bench_stages *s, struct error *e);
+/* Prints a table with one column per node and one row per measurement, in microseconds. A
+ * processing stage shows the CPU time and the elapsed time per request. A wait shows its average
+ * duration. The last row is the percentage of time in which each node was idle. */
 void bench_stages_print(const struct bench_stages *s, uint64_t requests, FILE *out);
+/* Appends a JSON array with one object per node. Each object has the node's idle fraction, its time
+ * per request in each processing stage, and the average time that a request waits for evaluation,
+ * for the commit and for the disk. */
 void bench_stages_json(const struct bench_stages *s, uint64_t requests, struct buf *out);
+/* Closes the connections to the measured nodes and frees `s`, which may be NULL. */
 void bench_stages_free(struct bench_stages *s);
 
 #endif

@@ -40,7 +40,6 @@ struct bench_stages {
 
 /* ---- Collecting measurements ---- */
 
-/* Parses the response of `INFO stages` into the node's measurements. */
 static void read_fields(struct measured_node *n, const char *text)
 {
     n->count = 0;
@@ -80,7 +79,6 @@ static int fetch_stages(struct measured_node *n, struct error *e)
     return code;
 }
 
-/* Runs the `nodes` command, and stores each node's address in `s`. */
 static int find_nodes(struct bench_stages *s, struct client *client, struct error *e)
 {
     const struct span words[] = { span_of("nodes") };
@@ -103,7 +101,6 @@ static int find_nodes(struct bench_stages *s, struct client *client, struct erro
     return code;
 }
 
-/* Connects to every node and resets its per-stage timing counters before the load starts. */
 int bench_stages_begin(struct client *client, const struct client_options *o,
                        struct bench_stages **out, struct error *e)
 {
@@ -124,7 +121,6 @@ int bench_stages_begin(struct client *client, const struct client_options *o,
     return code;
 }
 
-/* Fetches the per-stage timing counters from every node after the load has ended. */
 int bench_stages_end(struct bench_stages *s, struct error *e)
 {
     int code = 0;
@@ -134,7 +130,6 @@ int bench_stages_end(struct bench_stages *s, struct error *e)
     return code;
 }
 
-/* Closes the connections to the measured nodes and frees `s`, which may be NULL. */
 void bench_stages_free(struct bench_stages *s)
 {
     for (size_t i = 0; s != NULL && i < s->count; i++) {
@@ -158,7 +153,6 @@ static double field_of(const struct measured_node *n, const char *name)
     return 0;
 }
 
-/* Returns the share of the measured time, from 0 to 1, in which the node was idle. */
 static double idle_fraction(const struct measured_node *n)
 {
     double total_ns = field_of(n, "measured_ns");
@@ -174,16 +168,12 @@ static bool is_stage(const struct measured_field *f)
     return !is_wait(f) && strstr(f->name, "_ns") == NULL;
 }
 
-/* Returns the average duration of a wait, in microseconds. */
 static double wait_us(const struct measured_field *f)
 {
     /* Here, `ns` is the total waiting time and `cpu_ns_or_count` is the number of waits. */
     return f->cpu_ns_or_count > 0 ? f->ns / f->cpu_ns_or_count / 1e3 : 0;
 }
 
-/* Prints a table with one column per node and one row per measurement, in microseconds. A
- * processing stage shows the CPU time and the elapsed time per request. A wait shows its average
- * duration. The last row is the percentage of time in which each node was idle. */
 void bench_stages_print(const struct bench_stages *s, uint64_t requests, FILE *out)
 {
     /* Dividing a total in nanoseconds by this gives microseconds per request. */
@@ -216,9 +206,6 @@ void bench_stages_print(const struct bench_stages *s, uint64_t requests, FILE *o
     (void)fputc('\n', out);
 }
 
-/* Appends a JSON array with one object per node. Each object has the node's idle fraction, its time
- * per request in each processing stage, and the average time that a request waits for evaluation,
- * for the commit and for the disk. */
 void bench_stages_json(const struct bench_stages *s, uint64_t requests, struct buf *out)
 {
     /* Dividing a total in nanoseconds by this gives microseconds per request. */

@@ -32,14 +32,12 @@ static double bucket_us(size_t bucket)
     return (double)ns / 1000.0;
 }
 
-/* Records one duration, given in nanoseconds. */
 void histogram_add(struct histogram *h, uint64_t ns)
 {
     h->buckets[bucket_of(ns)]++;
     h->count++;
 }
 
-/* Returns the latency in microseconds at a quantile from 0 to 1, or 0 if there are no samples. */
 double histogram_us(const struct histogram *h, double quantile)
 {
     /* `rank` is the position of the wanted sample among the sorted samples, counted from 0. */
@@ -56,8 +54,6 @@ double histogram_us(const struct histogram *h, double quantile)
     return 0;
 }
 
-/* Returns the number of samples in one row of the histogram. A row consists of HISTOGRAM_STEPS
- * consecutive buckets. */
 static uint64_t row_samples(const struct histogram *h, size_t row)
 {
     uint64_t n = 0;
@@ -67,8 +63,6 @@ static uint64_t row_samples(const struct histogram *h, size_t row)
     return n;
 }
 
-/* Prints one line for each non-empty row of buckets, with the row's upper bound, its number of
- * samples, and a bar that is scaled to the largest row. */
 void histogram_print(const struct histogram *h, FILE *out)
 {
     uint64_t largest = 1;
@@ -86,8 +80,6 @@ void histogram_print(const struct histogram *h, FILE *out)
     }
 }
 
-/* Appends a JSON list with a pair [upper bound in microseconds, number of samples] for each
- * row that has samples. A row is a group of HISTOGRAM_STEPS consecutive buckets. */
 void histogram_json(const struct histogram *h, struct buf *out)
 {
     buf_put_u8(out, '[');

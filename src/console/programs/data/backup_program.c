@@ -44,9 +44,6 @@ struct backup_copy {
     struct buf *metadata;
 };
 
-/* Returns true if the arguments are a `backup FILE` command that saves FILE on the client's
- * machine. With the option --request, the command is instead sent to the node like any other
- * command, and the node saves FILE on its own disk. */
 bool backup_is_local(size_t argc, const struct span *argv)
 {
     if (argc < 2 || !span_is(argv[0], "backup")) {
@@ -122,7 +119,6 @@ static int write_bytes(struct backup_copy *t, const char *data, size_t len, stru
     return 0;
 }
 
-/* Syncs the directory that contains `path`. */
 static int sync_parent(const char *path, struct error *e)
 {
     char *dir = mem_must_strndup(path, strlen(path));
@@ -141,7 +137,6 @@ static int sync_parent(const char *path, struct error *e)
     return rc;
 }
 
-/* Checks a downloaded backup by reading it back. */
 static int verify_file(const char *path, struct error *e)
 {
     struct offline o;
@@ -390,8 +385,6 @@ static void put_response(const struct backup_copy *t, struct buf *json, struct b
     }
 }
 
-/* Runs `backup FILE`: downloads a backup to FILE.part, verifies it, and renames it to FILE. On
- * success, `json` describes the backup and `note` has a sentence for the user. */
 int backup_download(struct client *c, size_t argc, const struct span *argv,
                     const volatile sig_atomic_t *interrupts, struct buf *json, struct buf *note,
                     struct error *e)
@@ -427,8 +420,6 @@ int backup_download(struct client *c, size_t argc, const struct span *argv,
     return rc;
 }
 
-/* If the console line is `backup FILE`, downloads the backup, stores the error code in *code and
- * returns true. Returns false for any other line. */
 bool backup_line(struct client *c, struct span line, const volatile sig_atomic_t *interrupts,
                  struct buf *json, struct buf *note, int *code, struct error *e)
 {
@@ -455,7 +446,7 @@ bool backup_line(struct client *c, struct span line, const volatile sig_atomic_t
         if (at > word_start) {
             words[count++] = span_make(line.data + word_start, at - word_start);
         }
-        at += quote != '\0'; /* Skip the closing quote. */
+        at += quote != '\0';
     }
     /* If the second word starts with one of the characters below, the line is Lua code that uses a
      * variable named `backup`, as in `backup = 3`. */

@@ -34,7 +34,6 @@ static void put_raw(struct buf *b, const char *key, const char *json)
     buf_put(b, json, strlen(json));
 }
 
-/* Appends the directory's node ID, address and cluster ID to the JSON report. */
 static void put_identity(struct buf *b, const struct journal_inspection *in)
 {
     const struct journal_identity *id = &in->found.identity;
@@ -51,7 +50,6 @@ static void put_identity(struct buf *b, const struct journal_inspection *in)
     }
 }
 
-/* Appends the Raft term, the vote, and the log's size and index range to the JSON report. */
 static void put_log(struct buf *b, const struct journal_inspection *in)
 {
     const struct journal_recovery *rec = &in->found;
@@ -78,8 +76,6 @@ static void put_log(struct buf *b, const struct journal_inspection *in)
     json_field_int(b, "torn_bytes", (int64_t)rec->cut_bytes);
 }
 
-/* Appends the list of snapshots to the JSON report. Each item says whether the snapshot is
- * intact. */
 static void put_snapshots(struct buf *b, const struct journal_inspection *in)
 {
     json_put_key(b, "snapshots");
@@ -140,7 +136,6 @@ static void put_other_files(struct buf *b, const struct journal_inspection *in)
     buf_put(b, "]", 1);
 }
 
-/* Appends the overall result and the list of damage to the JSON report. */
 static void put_damage(struct buf *b, const struct journal_inspection *in)
 {
     json_field_string(b, "result", span_of(in->damage_count == 0 ? "good" : "damaged"));
@@ -196,7 +191,6 @@ static int print_report(const char *dir, const char *format, const struct journa
     return in->damage_count == 0 ? EXIT_DONE : EXIT_FAILED;
 }
 
-/* Inspects a data directory and prints the report. Returns the exit status. */
 static int check_directory(struct env *env, const char *dir, const char *format)
 {
     struct journal_inspection in;

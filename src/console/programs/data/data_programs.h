@@ -11,7 +11,9 @@
 
 /* ---- Backup, restore and recovery ---- */
 
-/* Returns true if the arguments are a `backup FILE` command that the client runs itself. */
+/* Returns true if the arguments are a `backup FILE` command that the client runs itself. With the
+ * option --request, the command is instead sent to the node like any other command, and the node
+ * saves FILE on its own disk. */
 bool backup_is_local(size_t argc, const struct span *argv);
 /* Runs the command `backup FILE` that is given in `argv`: downloads a backup, verifies it and
  * stores it durably as FILE. If the connection is lost, the download starts again from another

@@ -94,7 +94,6 @@ static int move_aside(const char *dir, struct error *e)
     return 0;
 }
 
-/* Counts the profile's nodes other than this one. */
 static size_t count_others(const struct rebuild_options *o)
 {
     size_t n = 0;
@@ -104,9 +103,6 @@ static size_t count_others(const struct rebuild_options *o)
     return n;
 }
 
-/* Renames the node's data directory, so that the node starts empty. A directory that holds no data
- * is left in place. Fails if the configuration profile lists no other node to copy the data
- * from. */
 int rebuild_prepare(const struct rebuild_options *o, struct error *e)
 {
     bool used;
@@ -137,7 +133,7 @@ static void build_command(const struct join *j, char *argv[WORDS_MAX])
     size_t n = 0;
     argv[n++] = j->program;
     argv[n++] = (char *)(uintptr_t) "replace-node"; /* The cast only removes `const`. */
-    argv[n++] = j->address; /* The old member and its replacement have the same address. */
+    argv[n++] = j->address;
     argv[n++] = j->address;
     argv[n++] = (char *)(uintptr_t) "--yes";
     n = options_append(argv, n, "--at", j->others);
@@ -155,7 +151,7 @@ static void put_shell_word(struct buf *out, const char *word)
         needs_quotes =
             needs_quotes || (!isalnum((unsigned char)*c) && strchr("-_.,:/", *c) == NULL);
     }
-    size_t quote_len = needs_quotes ? 1 : 0; /* A length of 0 makes buf_put() append nothing. */
+    size_t quote_len = needs_quotes ? 1 : 0;
     buf_put(out, "'", quote_len);
     for (const char *c = word; *c != 0; c++) {
         buf_put_u8(out, (uint8_t)*c);
@@ -240,8 +236,6 @@ static char *copy_text(const char *text)
     return text != NULL ? mem_must_strndup(text, strlen(text)) : NULL;
 }
 
-/* Makes this node rejoin the cluster after it has started with an empty data directory. A
- * background thread sends the command `replace-node` to the other nodes. */
 void rebuild_join(const struct rebuild_options *o)
 {
     pthread_t thread;
@@ -249,7 +243,6 @@ void rebuild_join(const struct rebuild_options *o)
     struct join *j = mem_must_alloc(sizeof *j);
     for (size_t i = 0; o->nodes[i] != NULL; i++) {
         if (strcmp(o->nodes[i], o->address) != 0) {
-            /* Join the addresses with commas. For the first address, the comma's length is 0. */
             size_t comma_len = others.len > 0 ? 1 : 0;
             buf_put(&others, ",", comma_len);
             buf_put(&others, o->nodes[i], strlen(o->nodes[i]));

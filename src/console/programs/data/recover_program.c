@@ -53,7 +53,6 @@ static void format_time(uint64_t ms, char out[TIME_TEXT])
 
 /* ---- Directories ---- */
 
-/* Inspects each surviving data directory, and prints the index and term of its last log entry. */
 static int read_directories(struct recovery *r, struct error *e)
 {
     for (size_t i = 0; i < r->count; i++) {
@@ -242,7 +241,6 @@ static int check_no_member_running(const struct recovery *r, struct error *e)
 
 /* ---- Confirmation and recovery ---- */
 
-/* Tells the operator what the recovery keeps, what it may lose, and what the result will be. */
 static void print_consequences(const struct recovery *r)
 {
     const struct recover_facts *f = &r->facts[0];
@@ -326,8 +324,6 @@ static int rewrite_membership(struct recovery *r, struct error *e)
     return rc;
 }
 
-/* Checks that recovery is safe, explains its consequences, asks for confirmation, and then makes
- * the node the only member of its cluster. */
 static int run_recovery(struct recovery *r, struct error *e)
 {
     int rc = read_directories(r, e);

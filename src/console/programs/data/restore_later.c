@@ -69,7 +69,7 @@ static bool put_order(void *arg, const struct order *o)
     const struct order *before = store_order(c->restored, order_id(o));
     struct order_row contact;
     /* o->index is the log index of the order's last change. */
-    if (o->index <= c->index) { /* The order has not changed since the restore point. */
+    if (o->index <= c->index) {
         return true;
     }
     begin_item(c->out);
@@ -89,7 +89,6 @@ static bool put_order(void *arg, const struct order *o)
     return true;
 }
 
-/* Appends the payments and refunds that were recorded after the restore point. */
 static void put_payments(const struct comparison *c)
 {
     for (uint32_t n = ledger_count(c->restored); n < ledger_count(c->newest); n++) {
@@ -135,9 +134,6 @@ static void begin_list(struct buf *out, const char *key)
     buf_put_u8(out, '[');
 }
 
-/* Appends JSON lists of the orders, payments and finished jobs that a restore leaves out. They are
- * found by comparing two states: `restored`, the state at log entry `index`, and the later state
- * `newest`. */
 void restore_put_later(struct buf *out, const struct store *restored, uint64_t index,
                        const struct store *newest)
 {

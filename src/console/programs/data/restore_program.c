@@ -192,7 +192,6 @@ static int write_directory(struct offline *loop, const struct restore_options *o
     return rc;
 }
 
-/* Performs the restore, and appends its result to `json` as an object. */
 static int run_restore(const struct restore_options *o, struct restore_point until,
                        struct restore_result *result, struct buf *json, struct error *e)
 {
@@ -241,7 +240,6 @@ static int run_find(const struct restore_options *o, struct restore_point until,
     return rc;
 }
 
-/* Tells the operator on stderr what to do after a successful restore or dry run. */
 static void print_next_steps(const struct restore_options *o, const struct restore_result *result)
 {
     if (o->find != NULL) {
@@ -281,7 +279,6 @@ static void print_next_steps(const struct restore_options *o, const struct resto
     }
 }
 
-/* Runs a restore, prints its summary and the next steps, and returns the exit status. */
 int restore_main(const struct restore_options *o)
 {
     struct restore_point until = { 0 };

@@ -9,7 +9,6 @@
 #include "node/profile.h"
 #include "script/config.h"
 
-/* Runs `usher config check`, `show` or `password`, and returns the exit status. */
 int config_program(const struct program_options *o)
 {
     const char *verb = o->argc > 0 ? o->argv[0] : "";
@@ -74,7 +73,6 @@ static int print_authority(const struct config *config, struct error *e)
     return code;
 }
 
-/* Runs `usher tls ca`, which prints the cluster's CA certificate. Returns the exit status. */
 int tls_program(const struct program_options *o)
 {
     /* argv[0] is "ca", and the optional argv[1] names the profile. */

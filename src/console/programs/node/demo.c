@@ -191,7 +191,6 @@ static int make_folder(const char *path, struct error *e)
     return ERR_IO;
 }
 
-/* Starts each node of the profile as a child process. */
 static int start_nodes(struct demo *d, struct error *e)
 {
     int code = make_folder("data", e);
@@ -224,7 +223,7 @@ static void stop_nodes(struct demo *d)
             if (client_now_ms() > deadline) {
                 (void)kill(d->pids[i], SIGKILL);
             }
-            (void)poll(NULL, 0, 20); /* Sleep for 20 ms. */
+            (void)poll(NULL, 0, 20);
         }
         d->pids[i] = 0;
     }
@@ -316,12 +315,11 @@ static int wait_ready(struct demo *d, struct client **out, struct error *e)
                        i < d->config.nodes_count ? d->logs[i] : "data/demo");
             return code;
         }
-        (void)poll(NULL, 0, code != 0 ? 50 : 0); /* After a failure, sleep for 50 ms. */
+        (void)poll(NULL, 0, code != 0 ? 50 : 0);
     }
     return 0;
 }
 
-/* Prints a script's output to stderr. */
 static void print_output(void *arg, struct span kind, struct span text, struct span columns)
 {
     (void)arg, (void)kind, (void)columns;
@@ -347,7 +345,6 @@ static void format_show_date(char out[32])
     (void)snprintf(out + strlen(out), 16, "%.3s:%.2s", offset, offset + 3);
 }
 
-/* Returns the contents of a file that is compiled into the binary. */
 static struct span built_in_file(const char *name)
 {
     const struct embed_file *file = embed_find(name);
@@ -412,7 +409,6 @@ static void set_up_theatre(struct client *client)
     }
 }
 
-/* Tells the user where the demo's nodes, data and shop are, and what to try first. */
 static void print_greeting(const struct demo *d)
 {
     static const char *const numbers[] = { "No",   "One", "Two",   "Three", "Four",
@@ -466,8 +462,6 @@ static int load_profile(struct demo *d, struct error *e)
     return code != 0 ? code : password_get(d->user, &d->password, e);
 }
 
-/* Starts the nodes, imports the sample data and runs a console until it closes. Returns the exit
- * status. */
 static int run_demo(struct demo *d)
 {
     struct error e;
@@ -505,7 +499,6 @@ static int run_demo(struct demo *d)
     return status;
 }
 
-/* Parses the options of `usher demo`, runs the demo and returns the exit status. */
 int demo_main(int argc, char **argv)
 {
     struct program_options o = { .word = "demo" };
@@ -518,7 +511,6 @@ int demo_main(int argc, char **argv)
         status = usage_error("demo", "demo does not accept the argument ", o.argv[0]);
     }
     if (status == EXIT_DONE) {
-        /* `claim` is the socket that reserves the demo's ports. It is not open yet. */
         struct demo d = { .file = o.file, .profile = o.profile, .user = o.user, .claim = -1 };
         status = run_demo(&d);
     }

@@ -28,7 +28,6 @@ struct console_thread {
     volatile sig_atomic_t stop;
 };
 
-/* Runs an interactive console for this node on its own thread. */
 static void *run_console(void *arg)
 {
     struct console_thread *t = arg;
@@ -83,7 +82,6 @@ static int format_data_dir(const struct program_options *o, const struct config 
     return snprintf(out, cap, "%s/%s/%s", root, config->profile, address);
 }
 
-/* Runs node number `id` of the profile until it stops, and returns the exit status. */
 static int run_node(const struct program_options *o, const struct config *config, size_t id)
 {
     char dir[4096];
@@ -117,12 +115,11 @@ static int run_node(const struct program_options *o, const struct config *config
     /* Static because the detached thread outlives this function. */
     static struct console_thread console;
     bool with_console;
-    /* Run the startup steps in order, and stop at the first one that fails. */
     if ((o->rebuild && rebuild_prepare(&rebuild, &e) != 0) ||
         choose_console(o, config, &console, &with_console, &e) != 0 ||
         (with_console && client_tls_profile(config, /*always=*/true, &e) != 0) ||
         node_start(&options, &node, &e) != 0) {
-        if (e.code == ERR_CORRUPT && config->nodes[1] == NULL) { /* There is only one node. */
+        if (e.code == ERR_CORRUPT && config->nodes[1] == NULL) {
             error_hint(&e,
                        "the profile has no other node to rebuild it from: put back a copy of its "
                        "files, or restore the last backup: usher restore FILE --id %zu",
@@ -168,7 +165,6 @@ static bool find_node(const struct program_options *o, int64_t fallback, struct 
         *status = program_fail(&e);
         return false;
     }
-    /* The number, from --id or else `fallback`, must be an index into the profile's nodes. */
     if ((o->id == NULL || text_int64(span_of(o->id), &number)) && number >= 0 &&
         (uint64_t)number < config->nodes_count) {
         *id = (size_t)number;
@@ -183,7 +179,6 @@ static bool find_node(const struct program_options *o, int64_t fallback, struct 
     return false;
 }
 
-/* Runs `usher node --id N`, and returns the exit status. */
 int node_program(const struct program_options *o)
 {
     struct config config;
@@ -204,7 +199,6 @@ int node_program(const struct program_options *o)
     return status;
 }
 
-/* Runs `usher restore` with the paths and keys from the profile, and returns the exit status. */
 int restore_program(const struct program_options *o)
 {
     struct config config;

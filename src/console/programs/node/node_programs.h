@@ -16,6 +16,7 @@
  * $USHER_PASSWORD_FILE, or from a prompt, in that order. Free *out with password_free(). If `user`
  * is NULL, it sets *out to NULL and returns 0. */
 int password_get(const char *user, char **out, struct error *e);
+/* Overwrites a password in memory and frees it. `password` may be NULL. */
 void password_free(char *password);
 /* Runs `usher config password`, which reads a password and prints its hash for config.lua. It
  * prompts twice on a terminal, and otherwise reads one line of standard input. Returns the exit

@@ -89,8 +89,6 @@ static int read_password_file(const char *path, char line[LINE_BYTES], struct er
     return code;
 }
 
-/* Sets *out to the user's password, from $USHER_PASSWORD, from the file $USHER_PASSWORD_FILE, or
- * from a prompt, in that order. If `user` is NULL, *out is NULL. */
 int password_get(const char *user, char **out, struct error *e)
 {
     char line[LINE_BYTES], prompt[ID_BYTES_MAX + 32];
@@ -118,7 +116,6 @@ int password_get(const char *user, char **out, struct error *e)
     return code;
 }
 
-/* Overwrites a password in memory and frees it. `password` may be NULL. */
 void password_free(char *password)
 {
     if (password != NULL) {
@@ -145,7 +142,6 @@ static int read_new_password(char line[LINE_BYTES], struct error *e)
     return code;
 }
 
-/* Runs `usher config password`, which reads a password and prints its hash for config.lua. */
 int password_main(void)
 {
     struct error e;

@@ -44,8 +44,6 @@ static struct {
     char pending[NOTICES][MESSAGE_BYTES]; /* The unsent message of each kind, or "". */
 } notify;
 
-/* Makes log lines start with their syslog priority if stderr is connected to the systemd
- * journal. */
 void notify_mark_log(void)
 {
     const char *stream = getenv("JOURNAL_STREAM");
@@ -86,7 +84,6 @@ static int send_message(const char *text)
     return code;
 }
 
-/* Returns true if sending a notification may succeed later after this errno value. */
 static bool is_temporary(int code)
 {
     return code == EAGAIN || code == EINTR || code == ENOBUFS || code == ENOMEM || code == EMFILE ||
@@ -113,7 +110,6 @@ static void post(enum notice kind, const char *text)
     send_pending(&notify.retry);
 }
 
-/* Reports this node's role and the leader to the service manager. */
 static void on_role(void *arg, int role, const char *leader, uint64_t term)
 {
     char text[MESSAGE_BYTES];
@@ -140,7 +136,6 @@ static void on_hangup(uv_signal_t *handle, int number)
     post(NOTICE_RELOADED, "READY=1");
 }
 
-/* Tells the service manager that the node is stopping, after a termination signal. */
 static void on_terminate(uv_signal_t *handle, int number)
 {
     (void)handle, (void)number;
@@ -155,7 +150,6 @@ static void listen_for(uv_signal_t *handle, uv_signal_cb cb, int number)
     uv_unref((uv_handle_t *)handle);
 }
 
-/* Tells systemd that the node is ready, and starts reporting its role, reloads and shutdown. */
 void notify_serve(struct node *node, const char *address)
 {
     if (getenv("NOTIFY_SOCKET") == NULL) {

@@ -19,8 +19,6 @@ struct draw_check {
     struct error error;
 };
 
-/* Returns true if an argument ends in ".json". `usher verify-draw` then checks
- * that file, and needs no cluster. */
 bool draw_is_local(int argc, char **argv)
 {
     for (int i = 0; i < argc; i++) {
@@ -44,7 +42,7 @@ static int call_verifier(lua_State *L)
     lua_pushcfunction(L, spec_host_require);
     lua_pushliteral(L, "console.verify_draw");
     lua_call(L, 1, 1);
-    (void)lua_json_open(L, NULL); /* Pushes the `json` table, the first argument. */
+    (void)lua_json_open(L, NULL);
     lua_pushlstring(L, (const char *)check->file.data, check->file.len);
     lua_pushstring(L, check->token);
     lua_pushstring(L, check->commitment);
@@ -89,8 +87,6 @@ static void verify_file(struct draw_check *check, const char *path)
     lua_close(L);
 }
 
-/* Runs `usher verify-draw FILE [OPTION...]`, which checks a lottery draw without a cluster. Prints
- * the report in the output format `format`, and returns the exit status. */
 int draw_main(const char *format, int argc, char **argv)
 {
     struct draw_check check = { .file = BUF_INIT, .result = BUF_INIT };

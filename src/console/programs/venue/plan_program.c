@@ -59,8 +59,6 @@ static bool parse_request(int argc, char **argv, struct plan_request *r)
             positional[count++] = argv[i++];
             continue;
         }
-        /* Reject a surplus positional argument, an option without its value, or too many
-         * options. */
         bool lacks_value = i + word_count > argc;
         if (is_positional || lacks_value ||
             r->options_count + (size_t)word_count > OPTION_WORDS_MAX) {
@@ -105,7 +103,6 @@ static int draft_open(struct draft *d, struct error *e)
     return policy_new(&o, d->registry, &d->policy, e);
 }
 
-/* Frees the in-memory store and the policy VM that draft_open() created. */
 static void draft_close(struct draft *d)
 {
     call_free(&d->call);
@@ -180,7 +177,6 @@ static void put_warnings(struct buf *out, struct span response)
     struct json_scan scan;
     enum json_token token;
     json_scan_init(&scan, response);
-    /* Skip to the key "notes", or to the end if there is no such key. */
     do {
         token = json_next(&scan);
     } while (token != JSON_DONE && token != JSON_FAILED &&
@@ -292,7 +288,6 @@ static int import_plan(struct draft *d, struct client *client, const struct plan
     return code;
 }
 
-/* Prints the usage of `usher plan` on stderr, and returns the exit status for a usage error. */
 static int show_usage(void)
 {
     (void)fputs(
@@ -306,8 +301,6 @@ static int show_usage(void)
     return EXIT_USAGE;
 }
 
-/* Returns true if the command can run without contacting a cluster. This is the case for `usher
- * plan check FILE` if FILE exists or is "-" (standard input). */
 bool plan_is_local(int argc, char **argv)
 {
     struct plan_request r;
@@ -315,7 +308,6 @@ bool plan_is_local(int argc, char **argv)
            (strcmp(r.path, "-") == 0 || access(r.path, F_OK) == 0);
 }
 
-/* Sends `plan ...` to the cluster as an ordinary command. */
 static int run_command(const struct console_options *o, int argc, char **argv)
 {
     char word[] = "plan", *words[REQUEST_ARGS_MAX];
@@ -327,9 +319,6 @@ static int run_command(const struct console_options *o, int argc, char **argv)
     return oneshot_main(o, argc + 1, words);
 }
 
-/* Runs `usher plan check` or `usher plan import`, and returns the exit status. `o` holds the
- * connection options, or is NULL to run `check` without contacting a cluster. If the cluster
- * defines its own command `plan`, that command is run instead. */
 int plan_main(const struct console_options *o, const char *format, int argc, char **argv)
 {
     struct error e;

@@ -34,7 +34,6 @@
  * same name as a local subcommand. */
 #define PROBE_MS        1000
 
-/* Prints the usage text of `usher plugin`. */
 void plugin_usage(FILE *out)
 {
     (void)fputs(
@@ -53,7 +52,6 @@ void plugin_usage(FILE *out)
         out);
 }
 
-/* Prints an error, and returns the exit status for it. */
 static int report_error(const struct error *e)
 {
     render_error(e, SPAN_EMPTY);
@@ -237,7 +235,6 @@ static int check_program(const char *word, bool quiet)
     return status;
 }
 
-/* Runs `usher plugin test PLUGIN [BUSTED-OPTION...]`. `argv` starts with PLUGIN. */
 static int test_program(int argc, char **argv)
 {
     struct error e;
@@ -398,7 +395,6 @@ static bool has_user_command(struct client *c, const char *wanted)
     return user_defined;
 }
 
-/* Returns true if a node responds quickly and has a user-defined command called `name`. */
 bool cluster_defines(const struct console_options *o, const char *name)
 {
     const struct client_options co = {
@@ -414,8 +410,6 @@ bool cluster_defines(const struct console_options *o, const char *name)
     return defined;
 }
 
-/* Returns true if the command needs no cluster. That is the case for `usher plugin test` and `usher
- * plugin check` on a folder or on a plugin that ships with Usher. */
 bool plugin_is_local(int argc, char **argv)
 {
     if (argc < 2) {
@@ -428,11 +422,6 @@ bool plugin_is_local(int argc, char **argv)
            (path_exists(argv[1]) || strchr(argv[1], '/') != NULL || is_shipped(argv[1]));
 }
 
-/* Runs `usher plugin SUBCOMMAND ...`, and returns the exit status.
- * - If `o` is NULL, the subcommand is `test` or `check`, and runs without a cluster.
- * - `install PLUGIN` reads and checks the plugin on this machine, and then installs it in the
- *   cluster.
- * - Anything else is sent to the cluster unchanged. */
 int plugin_main(const struct console_options *o, int argc, char **argv)
 {
     if (o == NULL) {

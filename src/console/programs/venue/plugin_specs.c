@@ -10,9 +10,6 @@
 #include "base/mem.h"
 #include "console/programs/venue/venue_programs.h"
 
-/* Runs a plugin's specs by starting `usher policy test FOLDER ARG...` as a child process, and
- * returns its exit status. A plugin without specs passes. If `to_stderr` is true, the child's
- * standard output goes to standard error. */
 int plugin_run_specs(const char *folder, int argc, char **argv, bool to_stderr)
 {
     if (count_specs(folder) == 0) {
@@ -35,9 +32,6 @@ int plugin_run_specs(const char *folder, int argc, char **argv, bool to_stderr)
     return status;
 }
 
-/* Copies a plugin that is shipped with Usher to a temporary folder, runs its specs there, and
- * stores their exit status in *status. `word` is the plugin's name, written as NAME or
- * usher:NAME. */
 int plugin_run_shipped_specs(const char *word, int argc, char **argv, int *status, struct error *e)
 {
     char folder[PATH_MAX];

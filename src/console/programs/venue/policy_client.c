@@ -43,14 +43,12 @@ extern char **environ;
 /* Space for the words that a deploy or rollback command has in addition to the user's arguments. */
 #define EXTRA_WORDS  8
 
-/* Prints an error, and returns the exit status for it. */
 static int report_error(const struct error *e)
 {
     render_error(e, SPAN_EMPTY);
     return e->code == ERR_BADARG ? EXIT_USAGE : EXIT_FAILED;
 }
 
-/* Prints the usage text of `usher policy`. */
 void policy_usage(FILE *out)
 {
     (void)fputs(
@@ -104,7 +102,7 @@ static int check_text(struct span bundle, struct error *e)
     while (policy_bundle_next(&r, &name, &text) == 0) {
         size_t line = find_non_utf8_line(text);
         bool has_bom = text.len >= 3 && memcmp(text.data, "\xef\xbb\xbf", 3) == 0;
-        bool invalid = line > 0; /* `line` is 0 if the whole file is valid UTF-8. */
+        bool invalid = line > 0;
         if (invalid || has_bom) {
             return error_set(
                 e, ERR_BADARG, "%.*s:%zu: %s", SPAN_ARG(name), invalid ? line : 1,
@@ -214,8 +212,6 @@ static int put_bundle(const struct buf *bundle, struct buf *out, struct error *e
 
 /* ---- Running specs ---- */
 
-/* Runs this executable as a child process, and returns its exit status. If `to_stderr` is true, the
- * child's standard output goes to standard error. */
 int spawn_self(char **argv, bool to_stderr)
 {
     posix_spawn_file_actions_t actions;
@@ -256,7 +252,6 @@ static bool folder_of(const char *path, char *out)
     return true;
 }
 
-/* Returns the number of *_spec.lua files in the folder of the policy or plugin at `path`. */
 size_t count_specs(const char *path)
 {
     char folder[PATH_MAX], pattern[PATH_MAX + 16];
@@ -312,7 +307,6 @@ static int run_specs(const char *path, struct error *e)
 
 /* ---- Arguments and options ---- */
 
-/* Returns true if the arguments contain `option`, either alone or as OPTION=VALUE. */
 bool is_option_given(int argc, char **argv, const char *option)
 {
     size_t len = strlen(option);
@@ -324,7 +318,6 @@ bool is_option_given(int argc, char **argv, const char *option)
     return false;
 }
 
-/* Returns true if the argument is a policy version number. */
 static bool is_version(const char *word)
 {
     int64_t n;
@@ -451,7 +444,6 @@ struct policy_session {
     struct render *render;
 };
 
-/* Creates the output renderer and connects to the cluster. */
 static int session_open(struct policy_session *s, const struct console_options *o, struct error *e)
 {
     const struct client_options co = { .addresses = o->addresses,
@@ -500,8 +492,6 @@ static int newest_version(struct policy_session *s, char out[24], struct error *
     return rc;
 }
 
-/* Returns the local user's login name, which is recorded as the author of a policy or a plugin.
- * Returns "somebody" if the name is unknown or is not a valid ID. */
 const char *author_name(void)
 {
     const struct passwd *p = getpwuid(geteuid());
@@ -578,7 +568,6 @@ static int deploy_program(const struct console_options *o, const char *path, int
     return rc == 0 ? EXIT_DONE : report_error(&e);
 }
 
-/* Implements `usher policy rollback`, and returns the exit status. */
 static int rollback_program(const struct console_options *o, int argc, char **argv)
 {
     struct policy_session s = { NULL, NULL };
@@ -650,15 +639,11 @@ static bool is_debugger_verb(const char *verb)
     return strcmp(verb, "debug") == 0 || strcmp(verb, "requests") == 0;
 }
 
-/* Returns true if `usher policy` needs no cluster for these arguments. */
 bool policy_is_local(int argc, char **argv)
 {
     return argc == 0 || strcmp(argv[0], "test") == 0 || strcmp(argv[0], "check") == 0;
 }
 
-/* Runs `usher policy VERB ...` and returns the exit status. A verb that the client does not
- * implement is sent to the cluster unchanged. `o` holds the connection options, and may be NULL for
- * `test` and `check`, which need no cluster. */
 int policy_main(const struct console_options *o, int argc, char **argv)
 {
     const char *verb = argc > 0 ? argv[0] : "";
@@ -740,8 +725,6 @@ static bool is_policy_line(size_t n, char **words)
     return false;
 }
 
-/* Runs a console line that needs local files, such as `policy deploy PATH`, in a child process, and
- * stores its exit status. Returns false for any other line. */
 bool policy_line(const struct console_options *o, struct span line, int *status)
 {
     char text[4096], addresses[4096];
@@ -761,7 +744,7 @@ bool policy_line(const struct console_options *o, struct span line, int *status)
     if (!is_policy_line(n, words + 1)) {
         return false;
     }
-    n++; /* Count the program name too. */
+    n++;
     size_t len = 0;
     for (const char *const *a = o->addresses; *a != NULL && len < sizeof addresses; a++) {
         /* Pass the `rediss://` scheme on to the child process if TLS is in use. Without it, the

@@ -32,7 +32,6 @@ struct debugger {
 
 static struct debugger *debugger_of(lua_State *L) { return lua_touserdata(L, lua_upvalueindex(1)); }
 
-/* Pushes a buffer's contents as a Lua string, and frees the buffer. */
 static void push_and_free(lua_State *L, struct buf *b)
 {
     if (b->failed) {
@@ -72,7 +71,6 @@ static int call(lua_State *L)
     size_t count;
     const struct span *words = house_check_words(L, 1, &count);
     buf_clear(&d->json);
-    /* Connect on first use. */
     int rc = d->client == NULL ? client_open(&options, &d->client, &e) : 0;
     rc = rc != 0 ? rc : client_stream(d->client, count, words, &hooks, &d->json, &e);
     if (rc != 0) {
@@ -143,7 +141,6 @@ static int in_child(lua_State *L)
         run_child(L);
     }
     (void)close(ends[1]);
-    /* Read the child's reply until it closes the pipe. */
     for (ssize_t n; (n = read(ends[0], part, sizeof part)) > 0 || (n < 0 && errno == EINTR);) {
         buf_put(&d->data, part, n > 0 ? (size_t)n : 0);
     }
@@ -181,7 +178,6 @@ static int read_line(lua_State *L)
     return 1;
 }
 
-/* Closes the Lua file that take_output() returned. */
 static int close_output(lua_State *L)
 {
     const luaL_Stream *stream = lua_touserdata(L, 1);
@@ -252,9 +248,8 @@ static int run_protected(lua_State *L)
     luaL_setfuncs(L, functions, 1);
     lua_pushboolean(L, isatty(STDIN_FILENO) && isatty(STDOUT_FILENO));
     lua_setfield(L, -2, "on_terminal");
-    /* Store the module table as package.loaded["usher.debugger"]. */
     (void)luaL_getsubtable(L, LUA_REGISTRYINDEX, LUA_LOADED_TABLE);
-    lua_insert(L, -2); /* Move package.loaded below the module table. */
+    lua_insert(L, -2);
     lua_setfield(L, -2, "usher.debugger");
     /* Load the main module, which returns a function. Call that function with the arguments. */
     lua_pushcfunction(L, spec_host_require);

@@ -30,13 +30,13 @@ static bool push_override(lua_State *L, const char *name)
         const char *path = lua_pushfstring(L, "%s/%s.lua", dir, *n);
         int status = luaL_loadfilex(L, path, "t");
         if (status == LUA_OK) {
-            lua_remove(L, -2); /* Remove the path. */
+            lua_remove(L, -2);
             return true;
         }
         if (status != LUA_ERRFILE) { /* The file exists, but does not compile. */
             lua_error(L);
         }
-        lua_pop(L, 2); /* Pop the path and the error message. */
+        lua_pop(L, 2);
     }
     return false;
 }
@@ -57,7 +57,7 @@ static bool push_chunk(lua_State *L, const char *name)
     if (luaL_loadbufferx(L, file->text, file->len, chunk, "t") != LUA_OK) {
         lua_error(L);
     }
-    lua_remove(L, -2); /* Remove the chunk name. */
+    lua_remove(L, -2);
     return true;
 }
 
@@ -96,7 +96,6 @@ static bool push_module(lua_State *L, const char *name)
         if (lua_setupvalue(L, -2, 1) == NULL) {
             lua_pop(L, 1); /* There is no upvalue to set, so pop the unused table of globals. */
         }
-        /* Run the file, and store a copy of its result in the cache. */
         lua_call(L, 0, 1);
         lua_pushvalue(L, -1);
         lua_setfield(L, modules, name);
@@ -115,8 +114,6 @@ static const char *push_name(lua_State *L, const char *module)
     return name;
 }
 
-/* Implements `require` for Usher's built-in Lua modules. It returns the built-in module with the
- * given name, and falls back to the standard `require`. */
 int spec_host_require(lua_State *L)
 {
     const char *module = luaL_checkstring(L, 1);
@@ -147,8 +144,6 @@ static int search_built_in(lua_State *L)
     return 2;
 }
 
-/* Prepares a Lua state for running specs: opens the standard libraries, makes `require` look for
- * built-in modules before files, and preloads the test fixture's C module "usher.house". */
 void spec_host_open(lua_State *L)
 {
     luaL_openlibs(L);
@@ -162,7 +157,7 @@ void spec_host_open(lua_State *L)
     }
     lua_pushcfunction(L, search_built_in);
     lua_rawseti(L, -2, 2);
-    lua_pop(L, 1); /* Pop package.searchers, which leaves `package` on top. */
+    lua_pop(L, 1);
     lua_getfield(L, -1, "preload");
     lua_pushcfunction(L, luaopen_usher_house);
     lua_setfield(L, -2, "usher.house");
@@ -175,7 +170,6 @@ struct test_run {
     bool folder;
 };
 
-/* A message handler for lua_pcall(). Returns the error message with a stack traceback appended. */
 static int add_traceback(lua_State *L)
 {
     luaL_traceback(L, L, lua_tostring(L, 1), 1);

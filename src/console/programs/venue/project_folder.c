@@ -32,14 +32,12 @@
 
 /* ---- Copying built-in files ---- */
 
-/* An nftw() callback that removes one file or empty folder. */
 static int remove_entry(const char *path, const struct stat *s, int kind, struct FTW *position)
 {
     (void)s, (void)kind, (void)position;
     return remove(path);
 }
 
-/* Removes a folder with everything in it. It does not follow symbolic links. */
 void folder_remove(const char *path)
 {
     (void)nftw(path, remove_entry, OPEN_FOLDERS, FTW_DEPTH | FTW_PHYS);
@@ -102,8 +100,6 @@ static int copy_built_in(const char *prefix, const char *folder, const char *nam
     return rc;
 }
 
-/* Copies a plugin that is shipped with Usher into `folder`. `word` is the plugin's name, written as
- * NAME or usher:NAME. */
 int plugin_copy_shipped(const char *word, const char *folder, struct error *e)
 {
     char prefix[ID_BYTES_MAX];
@@ -149,7 +145,6 @@ static void push_sources(lua_State *L)
         lua_pushlightuserdata(L, (void *)(uintptr_t)f);
         lua_pushcclosure(L, load_built_in, 1);
         lua_settable(L, -3);
-        /* result[file name] = text */
         lua_pushlstring(L, f->text, f->len);
         lua_setfield(L, -3, f->name);
     }
@@ -178,7 +173,6 @@ static int write_editor_files(lua_State *L)
     lua_pushliteral(L, "console.editor_files");
     lua_call(L, 1, 1);
     int module = lua_gettop(L);
-    /* Call editor_files.files(kind, sources, commands), which maps each file name to its text. */
     lua_getfield(L, module, "files");
     lua_pushstring(L, r->kind);
     lua_pushvalue(L, sources);
@@ -283,8 +277,6 @@ static int create_folder(const char *kind, const char *folder, const char *shipp
 
 /* ---- The command line ---- */
 
-/* Returns true if `usher KIND VERB` works on a project folder: `new` or `types` for a policy,
- * plugin or script, or `script test`. */
 bool folder_is_command(const char *kind, const char *verb)
 {
     bool is_script = strcmp(kind, "script") == 0;
@@ -296,8 +288,6 @@ bool folder_is_command(const char *kind, const char *verb)
            (is_script && strcmp(verb, "test") == 0);
 }
 
-/* Runs `usher KIND new|types FOLDER` or `usher script test`, and returns the exit status. `kind` is
- * "policy", "plugin" or "script", and argv[0] is the verb. */
 int folder_main(const char *kind, int argc, char **argv)
 {
     const char *verb = argv[0], *folder = argv[1];

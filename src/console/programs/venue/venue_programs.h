@@ -34,7 +34,8 @@ void policy_usage(FILE *out);
 /* Returns true if `usher policy` needs no cluster for these arguments. */
 bool policy_is_local(int argc, char **argv);
 /* Runs `usher policy VERB [ARG...]` and returns the exit status. `o` is NULL if no cluster is
- * needed (see policy_is_local()). */
+ * needed (see policy_is_local()). A verb that the client does not implement is sent to the cluster
+ * unchanged. */
 int policy_main(const struct console_options *o, int argc, char **argv);
 
 /* If a console line needs local files, as `policy deploy PATH` and `plugin install PATH` do, runs
@@ -44,7 +45,8 @@ bool policy_line(const struct console_options *o, struct span line, int *status)
 
 /* Returns true if the option is given, as `--option value` or `--option=value`. */
 bool is_option_given(int argc, char **argv, const char *option);
-/* Returns the name of the local user, which is recorded as the author of a policy or a plugin. */
+/* Returns the name of the local user, which is recorded as the author of a policy or a plugin.
+ * Returns "somebody" if the name is unknown or is not a valid ID. */
 const char *author_name(void);
 /* Runs the `usher` binary as a child process with the NULL-terminated `argv`. Returns the child's
  * exit status. If `to_stderr` is true, the child's standard output goes to standard error. */
@@ -71,19 +73,22 @@ bool cluster_defines(const struct console_options *o, const char *name);
  * or usher:NAME. Returns 0, ERR_BADARG, ERR_NOTFOUND or ERR_IO. */
 int plugin_copy_shipped(const char *word, const char *folder, struct error *e);
 /* Runs the specs in a plugin's folder in a child process, with the options in `argv`. Returns the
- * exit status, which is EXIT_DONE if there are no specs. */
+ * exit status, which is EXIT_DONE if there are no specs. If `to_stderr` is true, the child's
+ * standard output goes to standard error. */
 int plugin_run_specs(const char *folder, int argc, char **argv, bool to_stderr);
 /* Copies the plugin named by `word`, which ships with Usher, to a temporary folder and runs its
  * specs there. Stores their exit status in *status. Returns an error code if the plugin could not
- * be copied. */
+ * be copied. `word` is NAME or usher:NAME. */
 int plugin_run_shipped_specs(const char *word, int argc, char **argv, int *status, struct error *e);
 
 void plugin_usage(FILE *out);
-/* Returns true if `usher plugin` needs no cluster for these arguments. */
+/* Returns true if `usher plugin` needs no cluster for these arguments. That is the case for `test`
+ * and `check` on a folder or on a plugin that ships with Usher. */
 bool plugin_is_local(int argc, char **argv);
 /* Runs `usher plugin VERB [ARG...]` and returns the exit status. `o` is NULL if no cluster is
  * needed (see plugin_is_local()). If the cluster has a user-defined command named `plugin`, the
- * arguments are sent to that command instead. */
+ * arguments are sent to that command instead. `install PLUGIN` reads and checks the plugin on this
+ * machine first. Other verbs are sent to the cluster unchanged. */
 int plugin_main(const struct console_options *o, int argc, char **argv);
 
 /* Returns true if the arguments of `usher plan` are `check FILE [OPTION...]`, and FILE exists or is

@@ -15,9 +15,6 @@
 
 #include "base/mem.h"
 
-/* Stores the path of the history file in `path`. If $XDG_STATE_HOME is an absolute path, the file
- * is $XDG_STATE_HOME/usher/history, and both folders are created if necessary. Otherwise the file
- * is ~/.usher_history. Returns false if there is no usable location. */
 bool history_path(char *path, size_t cap)
 {
     const char *state = getenv("XDG_STATE_HOME"), *home = getenv("HOME");
@@ -104,8 +101,6 @@ static void shorten_file(const char *path, char **lines, size_t count)
     buf_free(&b);
 }
 
-/* Calls `cb` with the newest HISTORY_LINES statements of the history file, oldest first. If the
- * file has at least twice that many, it is shortened to those statements. */
 void history_load(const char *path, void (*cb)(void *arg, const char *statement), void *arg)
 {
     FILE *in = fopen(path, "re");
@@ -146,7 +141,6 @@ void history_load(const char *path, void (*cb)(void *arg, const char *statement)
     }
 }
 
-/* Appends one statement to the history file. Errors are ignored. */
 void history_append(const char *path, struct span statement)
 {
     struct buf b = BUF_INIT;

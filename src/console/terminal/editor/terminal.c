@@ -91,8 +91,6 @@ static void disable_echo(void)
     }
 }
 
-/* Returns the next line in *out: a pending pasted line if there is one, and otherwise a line that
- * the user types. */
 enum read_result terminal_read_line(struct terminal *t, struct span *out)
 {
     int count = 0;
@@ -217,7 +215,6 @@ static void handle_line(struct terminal *t, struct span line)
     }
     bool proceed = true;
     if (is_first_line && !console_is_blank(line)) {
-        /* run_history_line() returns true if it has handled the line as a `history` command. */
         proceed = !run_history_line(t, line) && terminal_complete_arguments(t, &text) &&
                   terminal_confirm(t, &text);
     }
@@ -293,7 +290,6 @@ static bool run_edit_line(struct terminal *t, struct span line)
     return is_edit;
 }
 
-/* Initializes libedit with the history, the prompts and the key bindings. */
 static void open_editor(struct terminal *t)
 {
     HistEvent event;
@@ -358,8 +354,6 @@ static bool wait_for_prompt(struct terminal *t)
     return terminal_update_prompt(t);
 }
 
-/* Runs the interactive console: reads and runs typed lines until the user exits or the node
- * stops. */
 void terminal_run(struct console *c)
 {
     struct terminal t = { .c = c };
@@ -385,7 +379,7 @@ void terminal_run(struct console *c)
         if (r == READ_END && c->statement.len == 0) {
             break;
         }
-        if (r != READ_LINE) { /* Ctrl-C or Ctrl-D discards an unfinished statement. */
+        if (r != READ_LINE) {
             console_discard(c);
         } else if (!run_edit_line(&t, line)) {
             handle_line(&t, line);

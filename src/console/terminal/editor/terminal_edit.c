@@ -89,8 +89,6 @@ static int edit_file(const struct terminal *t, char *path, struct buf *out, stru
     return code;
 }
 
-/* Opens `file` in the user's editor, or a temporary copy of the previous statement if `file` is
- * empty. Appends the saved text to `out`. On failure, it prints the error and clears `out`. */
 void terminal_edit(const struct terminal *t, struct span file, struct buf *out)
 {
     char path[PATH_MAX];

@@ -58,14 +58,11 @@ static const struct key {
 
 #define KEY_COUNT (sizeof keys / sizeof keys[0])
 
-/* Returns true if the console runs inside a node's process, and that node has been asked to
- * stop. */
 bool terminal_node_stopping(const struct terminal *t)
 {
     return t->c->o->stop != NULL && *t->c->o->stop != 0;
 }
 
-/* Returns true if terminal input arrives within `ms` milliseconds. */
 static bool has_input(int ms)
 {
     struct pollfd p = { STDIN_FILENO, POLLIN, 0 };
@@ -126,7 +123,6 @@ static int read_byte(struct terminal *t, char *byte)
     }
 }
 
-/* Returns true if an escape sequence has a key binding. */
 static bool is_bound(const char *sequence)
 {
     for (size_t i = 0; i < KEY_COUNT; i++) {
@@ -163,8 +159,6 @@ static bool read_escape_sequence(struct terminal *t)
     return true;
 }
 
-/* Reads one character for libedit, decoding UTF-8 and dropping escape sequences that have no key
- * binding. Returns 1 on success, 0 at the end of input, and -1 on an interrupt. */
 int terminal_read_key(EditLine *el, wchar_t *out)
 {
     struct terminal *t = terminal_of(el);
@@ -303,9 +297,6 @@ static void echo_lines(struct terminal *t, struct span text)
     }
 }
 
-/* Echoes the next line of a multi-line paste and returns it in *out. If that line declares a Lua
- * `local`, it is joined with the following Lua lines into one statement. Returns false if no
- * complete line is left, or if the user pressed Ctrl-C. */
 bool terminal_next_pasted(struct terminal *t, struct span *out)
 {
     struct span rest =
@@ -339,7 +330,6 @@ bool terminal_next_pasted(struct terminal *t, struct span *out)
     return true;
 }
 
-/* Registers the paste handler and the console's key bindings with libedit. */
 void terminal_bind_keys(struct terminal *t)
 {
     /* Use el_wset() for EL_ADDFN, because el_set() leaks memory for that operation. */
@@ -349,8 +339,6 @@ void terminal_bind_keys(struct terminal *t)
     }
 }
 
-/* Turns the terminal's bracketed paste mode on or off. In that mode, the terminal surrounds pasted
- * text with escape sequences. */
 void terminal_bracketed_paste(bool on)
 {
     (void)printf(on ? "\33[?2004h" : "\33[?2004l");

@@ -20,7 +20,6 @@
 /* Moves the cursor to the start of its row, and erases from there to the end of the screen. */
 #define ERASE_FROM_ROW_START "\r\33[J"
 
-/* Returns the terminal that owns a libedit instance. */
 struct terminal *terminal_of(EditLine *el)
 {
     struct terminal *t = NULL;
@@ -28,8 +27,6 @@ struct terminal *terminal_of(EditLine *el)
     return t;
 }
 
-/* Returns the prompt for libedit to show: a pending question, the continuation prompt of an
- * unfinished statement, or the normal prompt. */
 char *terminal_prompt(EditLine *el)
 {
     struct terminal *t = terminal_of(el);
@@ -43,7 +40,6 @@ char *terminal_prompt(EditLine *el)
     return t->drawn;
 }
 
-/* Returns the current hint, which libedit displays as the right-hand prompt. */
 char *terminal_right_prompt(EditLine *el)
 {
     const struct terminal *t = terminal_of(el);
@@ -51,7 +47,6 @@ char *terminal_right_prompt(EditLine *el)
     return t->shown_hint.len > 0 ? (char *)t->shown_hint.data : (char *)(uintptr_t) "";
 }
 
-/* Rebuilds the prompt from the node's latest status. Returns true if the prompt has changed. */
 bool terminal_update_prompt(struct terminal *t)
 {
     struct console *c = t->c;
@@ -64,7 +59,6 @@ bool terminal_update_prompt(struct terminal *t)
         /* The node has not reported its status yet, so the prompt shows only its address. */
         buf_printf(&next, "%s> ", client_address(c->client));
     } else {
-        /* Pass the third element of `args` only if the node is not responding. */
         (void)call_line_help_with_json(c->render, "prompt", args, unresponsive ? 3 : 2, &next,
                                        NULL);
     }
@@ -82,8 +76,6 @@ bool terminal_update_prompt(struct terminal *t)
     return true;
 }
 
-/* Computes the argument hint for the current line, and shortens it to the free space on that line.
- * Returns true if the hint has changed. */
 bool terminal_update_hint(struct terminal *t)
 {
     const LineInfo *li = el_line(t->el);
@@ -120,7 +112,6 @@ bool terminal_update_hint(struct terminal *t)
     return true;
 }
 
-/* Reads the window size into t->size. Returns true if the size has changed. */
 bool terminal_update_size(struct terminal *t)
 {
     struct winsize now;
@@ -156,7 +147,6 @@ static void advance_cursor(struct span text, int columns, int *row, int *column)
     }
 }
 
-/* Erases the prompt and the typed line, which may span several rows of the screen. */
 void terminal_erase(const struct terminal *t)
 {
     const LineInfo *li = el_line(t->el);
@@ -168,7 +158,6 @@ void terminal_erase(const struct terminal *t)
     if (column >= columns) {
         row++; /* The text fills its last row, so the cursor is on the next row. */
     }
-    /* Move the cursor up to the prompt's row, and erase everything from the start of that row. */
     if (row > 0) {
         (void)printf("\33[%dA", row);
     }
@@ -176,16 +165,13 @@ void terminal_erase(const struct terminal *t)
     (void)fflush(stdout);
 }
 
-/* Redraws the prompt and the line. They are erased first, because libedit assumes that the cursor
- * is on the line's first row. */
+/* Erases first, because libedit assumes that the cursor is on the line's first row. */
 void terminal_redraw(struct terminal *t)
 {
     terminal_erase(t);
     (void)el_set(t->el, EL_REFRESH);
 }
 
-/* Redraws the prompt if a node in this process has printed log lines over it. Returns true if it
- * redrew the prompt. */
 bool terminal_draw_below_log(struct terminal *t)
 {
     unsigned lines = log_shared_lines();
@@ -199,8 +185,6 @@ bool terminal_draw_below_log(struct terminal *t)
     return true;
 }
 
-/* Fetches the node's command definitions for hints and prompts, unless the session and the node's
- * reported status are unchanged since the last fetch. */
 void terminal_load_commands(struct terminal *t)
 {
     struct buf json = BUF_INIT;
@@ -236,15 +220,12 @@ static void on_continued(int number)
     terminal_continued++;
 }
 
-/* Installs a SIGCONT handler, so that the line is redrawn after Ctrl-Z and `fg`. */
 void terminal_watch_resume(void)
 {
     struct sigaction notice = { .sa_handler = on_continued, .sa_flags = SA_RESTART };
     (void)sigaction(SIGCONT, &notice, NULL);
 }
 
-/* Runs periodically while the user types: polls the node, reconnects if necessary, and updates the
- * prompt and the window size. Returns true if the line must be redrawn. */
 bool terminal_refresh(struct terminal *t)
 {
     struct client *client = t->c->client;

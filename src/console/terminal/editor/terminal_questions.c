@@ -16,9 +16,6 @@ static bool prompt_line(struct terminal *t, const char *question, const char *pr
     return r == READ_LINE;
 }
 
-/* Prompts for each missing argument of a command, and appends the answers to `line`. If it has
- * prompted, it prints the completed line. Returns false if the user cancels. The answer "cancel"
- * counts as canceling, and so does a blank answer to a question without a default. */
 bool terminal_complete_arguments(struct terminal *t, struct buf *line)
 {
     struct buf question = BUF_INIT, default_value = BUF_INIT, next = BUF_INIT,
@@ -31,7 +28,7 @@ bool terminal_complete_arguments(struct terminal *t, struct buf *line)
         struct span args[] = { buf_span(line), span_of("started") };
         if (!call_line_help(t->c->render, "ask", args, prompted ? 2 : 1, &question,
                             &default_value)) {
-            break; /* There are no more questions. */
+            break;
         }
         /* `takes_many` stays empty unless the argument accepts several values. */
         (void)call_line_help(t->c->render, "asks_many", args, 1, &takes_many, NULL);
@@ -86,8 +83,6 @@ static bool show_dry_run(struct terminal *t, const struct buf *line)
     return ok;
 }
 
-/* Asks the user to confirm a dangerous command, and returns whether to run it. For some membership
- * changes, it shows a dry run first. `--yes` skips the question and is removed from `line`. */
 bool terminal_confirm(struct terminal *t, struct buf *line)
 {
     struct buf mode = BUF_INIT, question = BUF_INIT, without_yes = BUF_INIT;
@@ -98,7 +93,7 @@ bool terminal_confirm(struct terminal *t, struct buf *line)
     (void)call_line_help(t->c->render, "before", &arg, 1, &mode, NULL);
     bool skip_prompt = span_is(buf_span(&mode), "none");
     bool needs_dry_run = span_is(buf_span(&mode), "show");
-    bool proceed = !needs_dry_run || show_dry_run(t, line); /* False if the dry run fails. */
+    bool proceed = !needs_dry_run || show_dry_run(t, line);
     buf_free(&mode);
     if (!proceed || skip_prompt) {
         return proceed;

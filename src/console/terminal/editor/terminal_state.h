@@ -57,22 +57,26 @@ static inline void terminal_nul_terminate(struct buf *b)
 
 enum read_result { READ_LINE, READ_CANCELED, READ_END };
 
-/* Reads one line into *out, which is valid until the next call. */
+/* Reads one line into *out, which is valid until the next call. A pending pasted line comes before
+ * typed input. */
 enum read_result terminal_read_line(struct terminal *t, struct span *out);
 
+/* Returns true if the console runs inside a node's process, and that node has been asked to
+ * stop. */
 bool terminal_node_stopping(const struct terminal *t);
 
 /* ---- terminal_keys.c: terminal input ---- */
 
 /* Reads one character for libedit. Returns 1 on success, 0 at the end of input, and -1 on an
- * interrupt. */
+ * interrupt. Escape sequences that have no key binding are dropped. */
 int terminal_read_key(EditLine *el, wchar_t *out);
 void terminal_bind_keys(struct terminal *t);
-/* Turns the terminal's bracketed paste mode on or off. */
+/* Turns the terminal's bracketed paste mode on or off. In that mode, the terminal surrounds pasted
+ * text with escape sequences. */
 void terminal_bracketed_paste(bool on);
 /* Echoes the next pasted line and returns it in *out, which is valid until the next call. A line
  * that declares a Lua `local` is joined with the following Lua lines into one statement. Returns
- * false if no complete line is left. */
+ * false if no complete line is left, or if the user pressed Ctrl-C. */
 bool terminal_next_pasted(struct terminal *t, struct span *out);
 
 /* ---- terminal_prompt.c: the prompt and the hint ---- */
@@ -89,7 +93,6 @@ bool terminal_update_hint(struct terminal *t);
 bool terminal_update_size(struct terminal *t);
 /* Erases the prompt and the line, and leaves the cursor where the prompt began. */
 void terminal_erase(const struct terminal *t);
-/* Redraws the prompt and the line. */
 void terminal_redraw(struct terminal *t);
 /* If a node in this process has printed log lines over the prompt, redraws the prompt below them.
  * Returns true if it redrew the prompt. */
@@ -107,17 +110,20 @@ bool terminal_refresh(struct terminal *t);
 
 /* ---- terminal_questions.c: prompts before a command runs ---- */
 
-/* Prompts for missing arguments and appends them to the line. Returns false if the user cancels. */
+/* Prompts for missing arguments and appends them to the line. Returns false if the user cancels.
+ * The answer "cancel" counts as canceling, and so does a blank answer to a question without a
+ * default. If it has prompted, it prints the completed line. */
 bool terminal_complete_arguments(struct terminal *t, struct buf *line);
 /* Asks the user to confirm a dangerous command, and returns whether to run it. For some membership
- * changes, a dry run of the command is shown first. Returns false if that dry run fails. */
+ * changes, a dry run of the command is shown first. Returns false if that dry run fails. `--yes`
+ * skips the question and is removed from `line`. */
 bool terminal_confirm(struct terminal *t, struct buf *line);
 
 /* ---- terminal_edit.c: the external editor ---- */
 
 /* Opens `file` in the user's editor and appends the saved text to `out`. If `file` is empty, the
  * editor shows the previous statement instead. If nothing was saved or an error occurs, this
- * function prints the reason and appends nothing. */
+ * function prints the reason and clears `out`. */
 void terminal_edit(const struct terminal *t, struct span file, struct buf *out);
 
 /* ---- line_history.c: the history file ---- */
@@ -133,7 +139,7 @@ bool history_path(char *path, size_t cap);
  * HISTORY_LINES are deleted from it. */
 void history_load(const char *path, void (*cb)(void *arg, const char *statement), void *arg);
 /* Appends one statement, which may have several lines, to the history file. Only the file's owner
- * can read the file. */
+ * can read the file. Errors are ignored. */
 void history_append(const char *path, struct span statement);
 
 #endif
