@@ -49,6 +49,11 @@ local function interval_at(bounds, time)
     return low
 end
 
+local function is_forbidden(command, arguments)
+    arguments["local"] = true
+    return select(3, usher.call(command, arguments)) == "NOPERM"
+end
+
 local FIELDS = { "currency", "user", "method", "event", "category", "type", "production" }
 
 --- Sets `test` in those rows of `node.totals` that test payments contribute to. It is their net amount, or for a report
@@ -57,6 +62,10 @@ local FIELDS = { "currency", "user", "method", "event", "category", "type", "pro
 ---@param query { sales: boolean, bounds: integer[], by: table<string, true>, only: table } Its argument.
 ---@return boolean found Whether any row has `test`.
 function M.add(totals, query)
+    -- A plugin that may run a report need not have declared these commands. Its report then lacks the test part.
+    if is_forbidden("usher:payments", { test = true, limit = 1 }) or is_forbidden("usher:ledger", { "none" }) then
+        return false
+    end
     local sums, counted, production_of = {}, {}, production_finder()
     local function key_of(interval, fields)
         local key = { interval }

@@ -34,13 +34,13 @@ describe("the replay window", function()
         for event = 1, EVENTS do c:must(1, "add-event", tostring(event), "hall") end
 
         --- Returns a random request. A repeated one might succeed without changing anything, and so not be recorded.
-        local function new_request()
+        local function new_request(number)
             local row, first = random:pick { "A", "B", "C" }, random:int(1, 28)
             local words = { random:pick { "book", "hold" }, tostring(random:int(1, EVENTS)), "c" .. random:int(1, 12),
                 ("%s%d..%s%d"):format(row, first, row, first + random:pick { 0, 0, 0, 2 }) }
             local key = ("%s %s %s%d"):format(words[2], words[3], row, first)
-            if sent[key] then return new_request() end
-            sent[key] = true
+            if sent[key] then return new_request(number) end
+            sent[key] = number
             return words
         end
 
@@ -49,7 +49,8 @@ describe("the replay window", function()
             local client = c:connect(c:leader(), 60)
             for _ = 1, 50 do
                 for i = 1, 50 do
-                    local words, number = new_request(), #responses + i
+                    local number = #responses + i
+                    local words = new_request(number)
                     table.move({ "--metadata", ('{"n":%d}'):format(number) }, 1, 2, #words + 1, words)
                     if number % 2 == 0 then table.move({ "--request", "r" .. number }, 1, 2, #words + 1, words) end
                     client:send(table.unpack(words))
@@ -77,7 +78,7 @@ describe("the replay window", function()
         local rows, counts = require("cjson").decode(out), {}
         assert.equal(10000, #rows)
         for _, row in ipairs(rows) do
-            local number = tonumber(row.command:match '"n":(%d+)')
+            local number = sent[row.command:match "^%a+ (%d+ c%d+ %u%d+)"] -- The metadata is masked.
             assert.same({ responses[number], true }, { row.result, row.reproduced }, row.request)
             assert.is_true(row.result == "TAKEN" or row.steps > 0, row.request)
             local kind = row.rule or row.result

@@ -188,7 +188,7 @@ describe("the console in a terminal", function()
             t:press("C-c")
             idle()
         end
-        tab("tran", "transfer-leader")
+        tab("transfer-l", "transfer-leader")
         tab("event ga", "event gala")
         tab("hold gala ann A1", "hold gala ann A1") -- With several matches, only the common prefix is completed.
         tab("hold gala ann Ö12", "hold gala ann Ö12")

@@ -27,14 +27,18 @@ describe("the Lua API reference", function()
         local function offered(pattern, prefix)
             local out, pipe = {}, assert(io.popen("cat $(find src/policy -name '*.c')"))
             for name in pipe:read("a"):gmatch(pattern) do
-                -- The methods behind the commands that manage jobs and plugins are not published.
-                if not (name:find "^job" or name:find "^plugin_") then out[name] = true end
+                -- The methods behind the commands that manage jobs, plugins and restores are not published.
+                local is_copy = name == "order_copy" or name == "order_put" or name == "ledger_put"
+                if not (is_copy or name:find "^job" or name:find "^plugin_") then out[name] = true end
             end
             pipe:close()
             assert.truthy(next(out), prefix)
             return out
         end
-        assert.same(offered('{ "([%w_]+)", tx_[%w_]+ }', "tx"), annotated "Tx")
+        local methods = offered('{ "([%w_]+)", tx_[%w_]+ }', "tx")
+        -- The engine adds these to a plugin's tx in Lua.
+        for _, name in ipairs { "announce", "deposit", "deposit_status", "end_deposit" } do methods[name] = true end
+        assert.same(methods, annotated "Tx")
         assert.same(offered('{ "([%w_]+)", event_[%w_]+ }', "event"), annotated "Event")
     end)
 

@@ -427,7 +427,8 @@ static void join_at_random(struct vm_pair *t, unsigned counts[2])
          */
         uint64_t spent = direct->policy->sb.spent,
                  effects = 3 * (uint64_t)POLICY_INSTRUCTIONS_PER_EFFECT;
-        counts[direct->now_ms >= 120000] += spent >= effects && spent < effects + 40;
+        bool ran_lua = spent == t->play[IN_LUA].policy->sb.spent;
+        counts[direct->now_ms >= 120000] += !ran_lua && spent >= effects && spent < effects + 40;
         if (draw(t, 15) == 0) {
             pass_time(t);
         }

@@ -3,8 +3,10 @@
 #include "policy_fixture.h"
 
 /* Lua code that allocates enough strings of 25 and 50 bytes to overwrite any that were freed. */
-#define REUSE_MEMORY                                                                               \
-    "local t = {} for i = 1, 10000 do t[i % 100] = ('Z'):rep(i % 2 * 25 + 20) .. 10000 + i end"
+#define ALLOCATE(times)                                                                            \
+    "local t = {} for i = 1, " #times " do t[i % 100] = ('Z'):rep(i % 2 * 25 + 20) .. 10000 + i "  \
+                                      "end"
+#define REUSE_MEMORY ALLOCATE(10000)
 
 /* Seat arguments can be ranges, areas, typed, at other events or JSON. Each mistake gets a specific
  * error. */
@@ -105,22 +107,25 @@ static void test_judge_table_emptied_by_rule(void **state)
          { "t 1", "{'seen':'cccccccccccccccccccccccccccccccccccccccccccccccccc mmmm'}" });
 }
 
-/* A chart's fields may be inherited, or computed by an __index function. */
+/* A chart's fields may be inherited, or computed by an __index function. That function runs for
+ * every missing field, so each call allocates less, to stay far from the limit on CPU time. */
 static void test_chart_with_computed_fields(void **state)
 {
     (void)state;
     PLAY(VENUE,
-         { DO("",
-              "local function computed(t, field, letter) return setmetatable(t, { __index = "
-              "function(_, key) if key == field then return letter:rep(25) end " REUSE_MEMORY
-              " end }) end "
-              "tx:chart_put('c', { areas = { computed({ capacity = 1 }, 'name', 'a') }, rows = { "
-              "computed({ name = 'B', seats = { computed({}, 'label', 'b') } }, 'section', 's'), "
-              "computed({ name = 'P', seats = 1 }, 'prefix', 'p'), "
-              "setmetatable({ seats = 1 }, { __index = { name = 'R' } }) } }) "
-              "local e = tx:event_put { id = '2', chart = 'c' } "
-              "return { a = e:areas()[1].name, b = e:rows()[1][1].label, s = e:rows()[1].section, "
-              "p = e:rows()[2][1].label, r = e:rows()[3].name }"),
+         { DO("", "local function computed(t, field, letter) return setmetatable(t, { __index = "
+                  "function(_, key) if key == field then return letter:rep(25) end " ALLOCATE(
+                      3000) " end }) end "
+                            "tx:chart_put('c', { areas = { computed({ capacity = 1 }, 'name', 'a') "
+                            "}, rows = { "
+                            "computed({ name = 'B', seats = { computed({}, 'label', 'b') } }, "
+                            "'section', 's'), "
+                            "computed({ name = 'P', seats = 1 }, 'prefix', 'p'), "
+                            "setmetatable({ seats = 1 }, { __index = { name = 'R' } }) } }) "
+                            "local e = tx:event_put { id = '2', chart = 'c' } "
+                            "return { a = e:areas()[1].name, b = e:rows()[1][1].label, s = "
+                            "e:rows()[1].section, "
+                            "p = e:rows()[2][1].label, r = e:rows()[3].name }"),
            "" },
          { "t 1", "{'a':'aaaaaaaaaaaaaaaaaaaaaaaaa','b':'bbbbbbbbbbbbbbbbbbbbbbbbb',"
                   "'s':'sssssssssssssssssssssssss','p':'ppppppppppppppppppppppppp1','r':'R'}" });
