@@ -63,7 +63,7 @@ local FIELDS = { "currency", "user", "method", "event", "category", "type", "pro
 ---@return boolean found Whether any row has `test`.
 function M.add(totals, query)
     -- A plugin that may run a report need not have declared these commands. Its report then lacks the test part.
-    if is_forbidden("usher:payments", { test = true, limit = 1 }) or is_forbidden("usher:ledger", { "none" }) then
+    if is_forbidden("usher:payments", { test = true }) or is_forbidden("usher:ledger", { "none" }) then
         return false
     end
     local sums, counted, production_of = {}, {}, production_finder()
