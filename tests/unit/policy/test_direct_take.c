@@ -427,7 +427,8 @@ static void join_at_random(struct vm_pair *t, unsigned counts[2])
          */
         uint64_t spent = direct->policy->sb.spent,
                  effects = 3 * (uint64_t)POLICY_INSTRUCTIONS_PER_EFFECT;
-        bool ran_lua = spent == t->play[IN_LUA].policy->sb.spent;
+        /* Lua's instructions are counted in steps, so a run in Lua can cost the same by chance. */
+        bool ran_lua = t->play[IN_LUA].policy->sb.spent < spent + 200;
         counts[direct->now_ms >= 120000] += !ran_lua && spent >= effects && spent < effects + 40;
         if (draw(t, 15) == 0) {
             pass_time(t);
