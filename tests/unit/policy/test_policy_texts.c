@@ -5,7 +5,7 @@
 /* Lua code that allocates enough strings of 25 and 50 bytes to overwrite any that were freed. */
 #define ALLOCATE(times)                                                                            \
     "local t = {} for i = 1, " #times " do t[i % 100] = ('Z'):rep(i % 2 * 25 + 20) .. 10000 + i "  \
-                                      "end"
+    "end"
 #define REUSE_MEMORY ALLOCATE(10000)
 
 /* Seat arguments can be ranges, areas, typed, at other events or JSON. Each mistake gets a specific
