@@ -13,12 +13,17 @@
  * cached time is updated first. libuv's clock may also be coarser than mono_ms(). If a timer fires
  * before it is due according to mono_ms(), it is restarted for the remaining time.
  *
+ * libuv 1.44 runs timers until none is due, including those that the callbacks start. Work that
+ * yields by restarting a timer would then keep the loop from ever polling its sockets. Such a timer
+ * is therefore postponed to the next iteration.
+ *
  * libuv closes handles asynchronously. timer_free() stops the timer at once, and its memory is
  * freed in the next iteration. The I/O environment itself lives until its own handles are closed.
  *
  * Invariants
  *   1 A timer's callback never runs before mono_ms() has reached its due time.
- *   2 A timer's callback does not run after timer_stop() or timer_free() has returned. */
+ *   2 A timer's callback does not run after timer_stop() or timer_free() has returned.
+ *   3 The loop polls for I/O between a timer's callback and any timer that the callback starts. */
 #include "raftio/env_uv/env_uv.h"
 
 #include <time.h>
@@ -61,50 +66,72 @@ static void random_bytes(struct env *env, void *out, size_t len)
 
 struct env_timer {
     uv_timer_t uv;
+    struct env_uv *u;
     uint64_t due_ms;
+    uint64_t phase;            /* The value of u->phase when the timer was started. */
+    struct env_defer postpone; /* Hands the timer back to libuv just before the loop polls. */
     void (*cb)(void *arg);
     void *arg;
 };
+
+static void timer_arm(void *arg);
 
 static struct env_timer *timer_new(struct env *env, void (*cb)(void *arg), void *arg)
 {
     struct env_uv *u = (struct env_uv *)env;
     struct env_timer *t = mem_must_alloc(sizeof *t);
-    *t = (struct env_timer){ .cb = cb, .arg = arg };
+    *t = (struct env_timer){ .u = u, .cb = cb, .arg = arg };
+    t->postpone = (struct env_defer){ .cb = timer_arm, .arg = t };
     int rc = uv_timer_init(u->loop, &t->uv);
     ASSERT(rc == 0);
     t->uv.data = t;
     return t;
 }
 
-/* Calls a timer's callback, or restarts the timer if libuv fired it early. */
 static void timer_fired(uv_timer_t *uv)
 {
     struct env_timer *t = uv->data;
-    uint64_t now = mono_ms(NULL);
-    if (now < t->due_ms) {
-        int rc = uv_timer_start(uv, timer_fired, t->due_ms - now, 0);
-        ASSERT(rc == 0);
-        return;
+    if (mono_ms(NULL) < t->due_ms) {
+        timer_arm(t);
+    } else if (t->phase == t->u->phase) {
+        t->u->env.ops->defer(&t->u->env, &t->postpone);
+    } else {
+        t->cb(t->arg);
     }
-    t->cb(t->arg);
+}
+
+static void timer_arm(void *arg)
+{
+    struct env_timer *t = arg;
+    uint64_t now = mono_ms(NULL);
+    int rc = uv_timer_start(&t->uv, timer_fired, t->due_ms > now ? t->due_ms - now : 0, 0);
+    ASSERT(rc == 0);
+}
+
+static void timer_stop(struct env_timer *t)
+{
+    if (t->postpone.pending) {
+        t->u->env.ops->undefer(&t->u->env, &t->postpone);
+    }
+    (void)uv_timer_stop(&t->uv);
 }
 
 static void timer_start(struct env_timer *t, uint64_t after_ms)
 {
+    timer_stop(t);
     t->due_ms = mono_ms(NULL) + after_ms;
+    t->phase = t->u->phase;
     uv_update_time(t->uv.loop); /* libuv counts from its cached time, which may be old. */
     int rc = uv_timer_start(&t->uv, timer_fired, after_ms, 0);
     ASSERT(rc == 0);
 }
-
-static void timer_stop(struct env_timer *t) { (void)uv_timer_stop(&t->uv); }
 
 static void timer_closed(uv_handle_t *h) { mem_free(h->data); }
 
 static void timer_free(struct env_timer *t)
 {
     if (t != NULL) {
+        timer_stop(t);
         uv_close((uv_handle_t *)&t->uv, timer_closed);
     }
 }
@@ -167,6 +194,7 @@ static void run_queued_work(struct env_uv *u)
             }
         }
     }
+    u->phase++;
     /* All queues are empty, so let the event loop exit if it has nothing else to wait for. */
     uv_unref((uv_handle_t *)&u->prepare);
     env_uv_notify_if_idle(u);

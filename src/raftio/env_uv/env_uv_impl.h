@@ -27,6 +27,7 @@ struct env_uv {
     uv_loop_t *loop;
     uv_prepare_t prepare; /* Runs the queued work before the loop sleeps. */
     uv_check_t check;     /* Runs the queued work after the loop has delivered I/O events. */
+    uint64_t phase;       /* Counts the runs of those two, so it is constant while timers run. */
     /* Number of open libuv handles: `prepare`, `check`, `async`, `writes_poll` and `awake.idle`. */
     int handles;
     /* Callbacks to run at the end of the event loop iteration. deferred[1] holds those with the

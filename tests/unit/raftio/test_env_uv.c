@@ -78,6 +78,41 @@ static void test_timer_restarts_and_stops(void **state)
     ops->timer_free(b);
 }
 
+struct slices {
+    struct env_timer *timer;
+    int ran, polls;
+    bool finished;
+};
+
+static void count_poll(uv_check_t *check) { ((struct slices *)check->data)->polls++; }
+
+static void run_slice(void *arg)
+{
+    struct slices *s = arg;
+    s->finished = ++s->ran == 10;
+    if (!s->finished) {
+        ops->timer_start(s->timer, 0);
+    }
+}
+
+/* Long work runs in slices that restart a timer. Sockets must be served between the slices. */
+static void test_timer_restarted_by_its_callback_waits_for_io(void **state)
+{
+    struct fixture *f = *state;
+    struct slices s = { 0 };
+    uv_check_t after_poll = { .data = &s };
+    assert_int_equal(uv_check_init(&f->loop, &after_poll), 0);
+    assert_int_equal(uv_check_start(&after_poll, count_poll), 0);
+    uv_unref((uv_handle_t *)&after_poll);
+    s.timer = ops->timer_new(f->env, run_slice, &s);
+    ops->timer_start(s.timer, 0);
+    loop_run_until(f, &s.finished);
+    ops->timer_free(s.timer);
+    uv_close((uv_handle_t *)&after_poll, NULL);
+    (void)uv_run(&f->loop, UV_RUN_NOWAIT);
+    assert_in_range(s.polls, s.ran - 1, s.ran + 1);
+}
+
 struct turn {
     struct fixture *f;
     struct env_defer d[4];
@@ -379,6 +414,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_timer_is_not_early, loop_setup, loop_teardown),
         cmocka_unit_test_setup_teardown(test_timer_restarts_and_stops, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_timer_restarted_by_its_callback_waits_for_io,
+                                        loop_setup, loop_teardown),
         cmocka_unit_test_setup_teardown(test_deferred_calls_run_in_order, loop_setup,
                                         loop_teardown),
         cmocka_unit_test_setup_teardown(test_late_deferred_call_runs_last, loop_setup,
