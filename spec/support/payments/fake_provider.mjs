@@ -121,7 +121,9 @@ export class FakeProvider {
         const fails = this.#happens("errors");
         let response = fails && this.random() < 0.5 ? null : this.#respond(request, body);
         if (fails) response = this.#failure(500, "An internal error occurred.");
-        if (key && (response[0] < 400 || fails)) this.#responses.set(key, { request: request.url + body, response });
+        if (key && (response[0] < 400 || response[0] === 500)) {
+            this.#responses.set(key, { request: request.url + body, response });
+        }
         return response;
     }
 
@@ -220,6 +222,10 @@ export class FakeProvider {
         const payment = this.find(id), refund = { id: this.newId("re_"), amount, metadata, status: "pending" };
         if (!(Number.isInteger(amount) && amount > 0 && amount <= this.remaining(payment))) {
             throw new Rejection(this.invalidStatus, "This amount cannot be refunded.");
+        }
+        if (payment.failsNextRefund) {
+            payment.failsNextRefund = false;
+            throw new Rejection(500, "An internal error occurred.");
         }
         payment.refunds.push(refund);
         const complete = () => {

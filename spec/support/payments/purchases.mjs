@@ -49,6 +49,7 @@ let requestCount = 0;
 const write = (name, fields) => post(`/v1/${name}`, { ...fields, request: `proof-${++requestCount}` });
 const run = async (name, fields = {}) => bodyOf(await post(`/v1/${name}`, fields));
 const orderOf = (purchase) => run("order", { order: purchase.order, linearizable: true });
+const skipBackoff = (target) => write("jobs", { action: "retry", target, state: "failing" }).then(bodyOf);
 
 let failures = 0;
 
@@ -56,6 +57,14 @@ let failures = 0;
 function reportFailure(error) {
     console.log(error);
     if (++failures === 20) process.exit(1);
+}
+
+/** Prints the failure of a purchase, with what the provider and Usher know about it. */
+async function reportPurchase(error, { kind, order }, payment) {
+    const ledger = order && (await post("/v1/ledger", { order })).body;
+    const jobs = (await post("/v1/jobs", { state: "failing" })).body;
+    console.log(JSON.stringify({ kind, order, payment, ledger, jobs }));
+    reportFailure(error);
 }
 
 /** Calls `work` for each number below `count`, with many calls in flight. */
@@ -139,11 +148,22 @@ async function chooseSlowMethod(purchase, checkout) {
     await returnUntil(purchase, checkout, "is held for days", (order) => order.expires_at > Date.now() + 13 * DAY_MS);
 }
 
-let chargebackCount = 0, refusedCount = 0;
+let chargebackCount = 0, refusedCount = 0, wonCount = 0;
 
 function chargeBack(checkout) {
     chargebackCount++;
     checkout.fake.chargeBack(checkout.id);
+}
+
+/** Waits until the provider has `count` refunds of a payment. A provider replays a status 500 until the job changes its
+ * idempotency key, which takes hours unless the job's backoff is skipped. */
+function awaitRefunds(purchase, { name, payment }, count) {
+    const skipsFrom = Date.now() + 2000;
+    return until(`refund ${count} of ${purchase.order} starts`, async () => {
+        if (payment.refunds.length >= count) return true;
+        if (Date.now() > skipsFrom) await skipBackoff(`${name}/refund`);
+        return false;
+    });
 }
 
 /** Cancels the order, and disputes its payment while the refund is pending, which makes that refund fail. */
@@ -151,7 +171,7 @@ async function disputeDuringRefund(purchase, checkout) {
     checkout.payment.hasSlowRefunds = true;
     await payAndWait(purchase, checkout);
     bodyOf(await write("cancel", { order: purchase.order }));
-    await until(`the refund of ${purchase.order} starts`, () => checkout.payment.refunds.length > 0);
+    await awaitRefunds(purchase, checkout, 1);
     checkout.payment.hasSlowRefunds = false;
     chargeBack(checkout);
 }
@@ -183,12 +203,14 @@ const KINDS = {
     "refunded after a dispute was won": [1, 0, async (purchase, checkout) => {
         await disputeDuringRefund(purchase, checkout);
         await until(`the chargeback of ${purchase.order} is recorded`, async () => !(await orderOf(purchase)).refund_owed);
+        checkout.payment.failsNextRefund = wonCount++ % 100 === 0;
         checkout.fake.reverseChargeback(checkout.id);
-        await until(`${purchase.order} is refunded again`, async () => {
-            if (checkout.payment.refunds.length > 1) return true;
+        await until(`the reversal for ${purchase.order} is recorded`, async () => {
+            if (checkout.payment.refunds.length > 1 || (await orderOf(purchase)).refund_owed) return true;
             checkout.fake.notify(checkout.payment, "chargeback", checkout.payment.chargebacks[0]); // It may be lost.
-            return sleep(1000);
+            return sleep(500);
         });
+        await awaitRefunds(purchase, checkout, 2);
     }, { provider: "stripe" }],
     "cancelled, but the method has no refunds": [1, 0, async (purchase, checkout) => {
         checkout.fake.choose(checkout.id, "paysafecard");
@@ -241,16 +263,22 @@ async function hasFewJobs() {
     return (await run("jobs")).every((queue) => queue.waiting < JOBS_WAITING_MAX + chargebackCount);
 }
 
+const purchases = [];
+
+/** Makes a purchase and adds it to `purchases`, or reports its failure. */
 async function buy(kind) {
-    for (;;) {
-        const purchase = { kind, paid: [] };
+    const purchase = { kind, paid: [] };
+    let checkout;
+    try {
         await holdSeats(purchase);
-        const checkout = await checkOut(purchase, KINDS[kind][3]?.provider);
-        if (!checkout) continue;
-        const isDone = await KINDS[kind][2](purchase, checkout) !== false;
-        setTimeout(() => checkout.fake.finish(checkout.id, "expired"), CHECKOUT_MS); // If it was abandoned.
-        if (isDone) return purchase;
+        checkout = await checkOut(purchase, KINDS[kind][3]?.provider);
+        if (checkout && await KINDS[kind][2](purchase, checkout) !== false) return purchases.push(purchase);
+    } catch (error) {
+        return reportPurchase(error, purchase, checkout?.payment);
+    } finally {
+        if (checkout) setTimeout(() => checkout.fake.finish(checkout.id, "expired"), CHECKOUT_MS); // If abandoned.
     }
+    return buy(kind);
 }
 
 // ---- Checks ----
@@ -274,7 +302,7 @@ async function drain() {
         }
         const queues = await run("jobs");
         assert.deepEqual(queues.filter((queue) => queue.dead > (queue.queue === "mollie/refund" ? refusedCount : 0)), []);
-        if (queues.some((queue) => queue.failing > 0)) await write("jobs", { action: "retry" }); // Skips the backoff.
+        if (queues.some((queue) => queue.failing > 0)) await skipBackoff();
         return queues.every(({ queue, waiting, failing }) => failing === 0 && waiting <= (/poll$/.test(queue) ? slowPolls : 0));
     });
 }
@@ -366,22 +394,22 @@ bodyOf(await write("add-chart", { id: "hall", plan: [{ row: "A", seats: SEATS_PE
 bodyOf(await write("add-chart", { id: "box", plan: [{ row: "A", seats: 2 }] }));
 addForeignPayment();
 
-const purchases = [], startedAt = Date.now(), elapsed = () => `${Math.round((Date.now() - startedAt) / 1000)} s`;
+const startedAt = Date.now(), elapsed = () => `${Math.round((Date.now() - startedAt) / 1000)} s`;
 let room;
 await inParallel(options.purchases, async (i) => {
     if (i % 100 === 0) room = until("the jobs catch up", hasFewJobs);
     await room;
-    purchases[i] = await buy(LOTS[i * 37 % LOTS.length]);
+    await buy(LOTS[i * 37 % LOTS.length]);
     if (i % 10000 === 9999) console.log(`${i + 1} purchases after ${elapsed()}`);
 });
 console.log(`bought ${purchases.length} times in ${elapsed()}`);
 await inParallel(purchases.length, (i) => awaitPayments(purchases[i]));
-await drain();
+await drain().catch(reportFailure);
 await inParallel(purchases.length, (i) => checkPurchase(purchases[i]));
-const recorded = await checkReconciliation(), balance = await checkBalances();
+const recorded = await checkReconciliation().catch(reportFailure), balance = await checkBalances().catch(reportFailure);
 const paid = Object.values(fakes).flatMap((fake) => fake.payments)
     .filter((payment) => payment.status === "paid" && !payment.isForeign);
-await checkMarks(paid);
+await checkMarks(paid).catch(reportFailure);
 console.log(`${paid.length} payments, ${paid.flatMap(ownRefunds).length} refunds, ${recorded} corrections by `
     + `reconcile --record, and ${balance} cents both in the ledger and at the providers, after ${elapsed()}`);
 process.exit(failures > 0 ? 1 : 0);
