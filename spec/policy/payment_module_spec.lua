@@ -329,6 +329,19 @@ describe("a payment provider", function()
             assert.same({}, house:jobs())
         end)
 
+        it("asks again soon, because the reversal's webhook can overtake that of the chargeback", function()
+            install()
+            house:run_timers()
+            local order, payment = buy()
+            local chargeback = charge_back(payment)
+            notify(payment)
+            chargeback.status = "failed"
+            house:pass "1m"
+            house:run_jobs()
+            assert.equal(0, order_of(order).balance)
+            assert.same({}, house:grants "payments --disputed")
+        end)
+
         it("owes nothing if it made a refund fail, and refunds after the dispute is won", function()
             install()
             local order, payment = buy()

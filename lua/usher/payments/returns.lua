@@ -1,6 +1,7 @@
 --- Records the money that went back to a buyer at the provider: refunds and chargebacks, and their reversals.
 local deny = require("engine.policy").deny
 local mode = require "usher.payments.mode"
+local pacing = require "usher.payments.pacing"
 
 local M = {}
 
@@ -134,13 +135,23 @@ function M.attempt_of(ctx, reference)
     return attempt and attempt.received and attempt or nil
 end
 
+--- Adds a job that asks the provider again about a dispute that began at `since`, unless such a job exists.
+---@param id string The attempt's ID.
+---@param since integer
+function M.watch_dispute(ctx, id, since)
+    ctx:enqueue("poll", { payment = id, returns = true },
+        { key = "dispute " .. id, delay = pacing.poll_delay(ctx, since) })
+end
+
 --- Stores with an attempt how much of it is disputed, which `doctor` reports. The amount 0 ends the dispute.
 local function mark_dispute(ctx, attempt, amount)
     local dispute = (attempt.data or {}).dispute
     if amount == (dispute and dispute.amount or 0) then return end
     assert(ctx.usher.set_payment { attempt.payment,
         data = { dispute = amount > 0 and { amount = amount, since = ctx.now() } } })
-    if amount > 0 then ctx.log.warn(("the buyer disputes payment %s"):format(attempt.payment)) end
+    if amount == 0 then return end
+    ctx.log.warn(("the buyer disputes payment %s"):format(attempt.payment))
+    M.watch_dispute(ctx, attempt.payment, ctx.now()) -- Another request may have seen the dispute's end meanwhile.
 end
 
 --- Returns a payment's chargebacks. A key may lack the right to list them, which matters only if there are any.

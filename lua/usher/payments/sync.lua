@@ -170,8 +170,7 @@ local function watch_disputes(ctx)
     for attempt in ctx.usher.each("payments", { disputed = true }) do
         local since = attempt.data.dispute.since
         if attempt.provider == ctx.name and ctx.now() < since + DISPUTE_MS_MAX then
-            ctx:enqueue("poll", { payment = attempt.payment, returns = true },
-                { key = "dispute " .. attempt.payment, delay = pacing.poll_delay(ctx, since) })
+            returns.watch_dispute(ctx, attempt.payment, since)
         end
     end
 end
