@@ -1,5 +1,6 @@
 --- The commands that record and list payments and refunds: pay, refund and ledger.
 local helpers = require "engine.order_helpers"
+local removed_events = require "engine.removed_events"
 
 local PAGE_DEFAULT = 100
 
@@ -12,7 +13,8 @@ end
 local function pay(tx, req)
     reject_guest(tx)
     local order, balance = req.order, req.order.balance
-    local _, entry = tx:pay(order, { amount = req.amount, method = req.method, reference = req.reference })
+    local payment, entry = { amount = req.amount, method = req.method, reference = req.reference }, {}
+    removed_events.await_undo(tx, { order.id }, function() entry = select(2, tx:pay(order, payment)) end)
     if entry.already then return helpers.with(tx, order, { already = true }) end
     -- Check for overpayment only now, after tx:pay has ruled out a retry. A retry has the same reference as an earlier
     -- payment, and must succeed although nothing is due any more. A rejection here undoes the payment.

@@ -123,6 +123,14 @@ local function new_tx(record)
     end
     add_data_methods(members, name, tx)
     if members.waive then require("engine.deposits").add_methods(members, name, tx) end
+    if members.pay then
+        function members.await_undo(_, order_id, f)
+            if type(order_id) ~= "string" or type(f) ~= "function" then
+                error("tx:await_undo expects an order's ID and a function", 2)
+            end
+            require("engine.removed_events").await_undo(tx, { order_id }, f)
+        end
+    end
     function members.settings(_, event) return copy(tx:settings(event)) end
     -- `tx.plugin` has the plugin's name and settings. Reading any other field of it raises an error.
     local function reject_plugin_field(_, key)

@@ -295,6 +295,25 @@ function M.release(tx, id)
     return false
 end
 
+--- Calls `f`. If one of the orders lost tickets in a cancellation that is still waiting, the jobs that `f` adds wait
+--- with it, and the results are that cancellation's record and the order's part.
+---@param tx Tx
+---@param order_ids string[]
+---@param f fun()
+---@return Removal?, RemovalPart?
+function M.await_undo(tx, order_ids, f)
+    local removals = M.list(tx, nil, helpers.LIST_MAX)
+    for _, id in ipairs(order_ids) do
+        for _, removal in ipairs(removals) do
+            local held_until = M.jobs_held_until(tx, removal)
+            if held_until and M.order_part(tx, removal, id) then
+                return removal, M.add_jobs(tx, removal, id, tx:hold_jobs(held_until, f))
+            end
+        end
+    end
+    f()
+end
+
 --- Calls `refund`, which records that the money of a payment attempt must go back because it cannot pay for `order`.
 --- If any order of the attempt lost tickets in a cancellation that can still be undone, the refund waits too.
 ---@param tx Tx
@@ -302,19 +321,12 @@ end
 ---@param attempt Attempt
 ---@param refund fun()
 function M.refund_late_payment(tx, order, attempt, refund)
-    local removals, ids = M.list(tx, nil, helpers.LIST_MAX), { order.id }
+    local ids = { order.id }
     for _, part in ipairs(attempt.parts) do ids[#ids + 1] = part.order end
-    for _, id in ipairs(ids) do
-        for _, removal in ipairs(removals) do
-            local held_until = M.jobs_held_until(tx, removal)
-            if held_until and M.order_part(tx, removal, id) then
-                local part = M.add_jobs(tx, removal, id, tx:hold_jobs(held_until, refund))
-                part.late_payment = attempt.payment
-                return M.put_order_part(tx, removal, part)
-            end
-        end
-    end
-    refund()
+    local removal, part = M.await_undo(tx, ids, refund)
+    if not (removal and part) then return end
+    part.late_payment = attempt.payment
+    M.put_order_part(tx, removal, part)
 end
 
 return M

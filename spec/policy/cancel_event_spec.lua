@@ -70,6 +70,28 @@ describe("a cancelled event", function()
         assert.same({ true, 2200 }, { left.mails > 0, left.refunded })
     end)
 
+    for title, line in pairs {
+        ["a reversed chargeback"] = "test-pay-return ID --payment p-ID --reference cb --amount 2200 --reversed",
+        ["a payment that staff record"] = "pay ID 2200 --method test-pay --reference late --overpay",
+    } do
+        it("holds the refund of " .. title .. " until the wait ends, and an undo keeps the money", function()
+            for _, is_undone in ipairs { false, true } do
+                open_house()
+                local id = buy "A1 A2"
+                h:grants(("test-pay-return %s --payment p-%s --reference cb --amount 2200"):format(id, id))
+                left_after("5m", id)
+                h:grants "cancel-orders 1"
+                h:grants((line:gsub("ID", id)))
+                assert.same({ mails = 0, refunded = 2200 }, left_after("9m", id))
+                if is_undone then undo "1" end
+                local left, order = left_after("5m", id), h:grants("order " .. id)
+                assert.same(is_undone and { false, 2200, "booked", 0 } or { true, 4400, "cancelled", 0 },
+                    { left.mails > 0, left.refunded, order.status, order.balance or 0 })
+                assert.is_nil(order.refund_owed)
+            end
+        end)
+    end
+
     it("does not wait with --now, which also ends a wait", function()
         for _, lines in ipairs { { "cancel-orders 1 --now" }, { "cancel-orders 1", "cancel-orders 1 --now" } } do
             open_house()

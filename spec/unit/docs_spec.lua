@@ -37,7 +37,9 @@ describe("the Lua API reference", function()
         end
         local methods = offered('{ "([%w_]+)", tx_[%w_]+ }', "tx")
         -- The engine adds these to a plugin's tx in Lua.
-        for _, name in ipairs { "announce", "deposit", "deposit_status", "end_deposit" } do methods[name] = true end
+        for _, name in ipairs { "announce", "await_undo", "deposit", "deposit_status", "end_deposit" } do
+            methods[name] = true
+        end
         assert.same(methods, annotated "Tx")
         assert.same(offered('{ "([%w_]+)", event_[%w_]+ }', "event"), annotated "Event")
     end)

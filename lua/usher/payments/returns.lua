@@ -88,8 +88,10 @@ local function record_reversal(tx, holders, method, req)
     for _, holder in ipairs(holders) do
         if lost[holder.order] > 0 then
             -- The new payment's reference combines the IDs of the original payment and of the chargeback or refund.
-            tx:pay(holder.order, { amount = lost[holder.order], method = method,
-                reference = ("%s after %s"):format(req.payment, req.reference) })
+            tx:await_undo(holder.order, function()
+                tx:pay(holder.order, { amount = lost[holder.order], method = method,
+                    reference = ("%s after %s"):format(req.payment, req.reference) })
+            end)
             lost[holder.order] = 0
         end
     end

@@ -497,6 +497,13 @@ function Tx:hold_jobs(until_ms, f, ...) end
 ---@param order Order The order.
 function Tx:pin_tickets(order) end
 
+--- Calls a function that records a payment. If the order lost tickets in a cancellation that can still be undone, the
+--- resulting refunds and mails wait with those of the cancellation. Only plugins that declare `pay` have this method.
+--- Use it in a command, not in a hook.
+---@param order_id string The order's ID.
+---@param f fun() The function to call.
+function Tx:await_undo(order_id, f) end
+
 --- Records that the venue keeps the money for a ticket that a plugin is about to cancel, for example to resell it. The
 --- ticket's vouchers stay used. Calling off the ticket's event refunds the deposit, and calling off another event of
 --- the order does not. Only plugins that declare `waive` have the three methods for deposits, which need feature
