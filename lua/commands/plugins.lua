@@ -247,6 +247,8 @@ end
 local function install(tx, req)
     local files = files_of(tx, req.source)
     local manifest = tx:plugin_inspect(files)
+    local too_new = tx.feature_level < 4 and manifest.too_new
+    manifest.too_new = nil
     local old = tx:get(RECORD .. manifest.name)
     check_expected(req, manifest.name, old)
     local base64, sha256 = tx:plugin_bundle(files)
@@ -264,7 +266,6 @@ local function install(tx, req)
             reject("CONFLICT", ("the shipped plugin %s needs version 0.4.0 on every node"):format(manifest.name),
                 "finish the upgrade first")
         end
-        local too_new = manifests.too_new(manifest, tx.feature_level)
         if too_new then
             reject("CONFLICT", ("%s needs version 0.4.0 on every node"):format(too_new), "finish the upgrade first")
         end

@@ -25,6 +25,7 @@ local M = {}
 ---@field page? { menu?: table[], slots?: table<string, string> }
 ---@field shop? string[] The keys of the `shop` section.
 ---@field shipped? true Whether the files were those of a shipped plugin when they were installed.
+---@field too_new? string The result of M.too_new. Only tx:plugin_inspect returns it, and it is not stored.
 
 ---@class ManifestCommand
 ---@field name string
@@ -124,14 +125,28 @@ end
 
 local SINCE_LEVEL_4 = { "the hook 'notice'", "the hook 'unwait'", "'announce' in needs.tx" }
 
---- Returns a declaration that a node of this feature level would refuse to load, as a phrase, or nil.
----@param manifest PluginManifest
----@param feature_level integer
+--- Returns something in a plugin that version 0.3.0 would refuse to load, as a phrase, or nil.
+---@param definition table The result of engine.plugin's `define`.
+---@param required table<string, true> The built-in modules that the plugin required while it loaded.
 ---@return string?
-function M.too_new(manifest, feature_level)
-    local declared = declarations(manifest)
-    for _, phrase in ipairs(feature_level < 4 and SINCE_LEVEL_4 or {}) do
+function M.too_new(definition, required)
+    local declared = declarations(M.of(definition))
+    for _, phrase in ipairs(SINCE_LEVEL_4) do
         if declared[phrase] then return phrase end
+    end
+    if required["usher.email"] then return "the module usher.email" end
+    for _, name in ipairs(sorted_keys(definition.timers)) do
+        local is_from_library = name == "poll" and required["usher.payments"] -- Each node has its own version of it.
+        if definition.timers[name].at_start ~= nil and not is_from_library then return "a timer's at_start" end
+    end
+    for _, setting in ipairs(definition.settings) do
+        if setting.type == "iban" or setting.type == "bic" then return "a setting of type " .. setting.type end
+    end
+    for _, command in ipairs(definition.commands) do
+        if table_or_empty(table_or_empty(command.guest).form).ended then return "guest.form.ended" end
+    end
+    for _, key in ipairs { "test", "lead_ms" } do
+        if table_or_empty(definition.shop.payment)[key] ~= nil then return "shop.payment." .. key end
     end
 end
 

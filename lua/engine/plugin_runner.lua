@@ -57,13 +57,18 @@ local SCRIPT_GLOBALS = { "usher", "http", "mail", "now", "time", "date", "sleep"
 
 --- Runs a plugin's files, and returns its validated definition. The files get the policy's globals `rule`, `deny` and
 --- `print`, and placeholders for the globals that only scripts may call. `name` and `manifest` are nil before the
---- installation.
+--- installation. The second result is the set of the built-in modules that the files required.
 local function load_definition(files, name, manifest)
+    local require_builtin, required = M.native.new_require(), {}
+    local function builtin(module)
+        required[module] = true
+        return require_builtin(module)
+    end
     ---@type table<string, any>
     local globals = { rule = rule, deny = deny, print = print }
     for _, global in ipairs(SCRIPT_GLOBALS) do globals[global] = script_global(global) end
     return plugin.load { name = name, manifest = manifest, files = files, chunks = M.native.chunks, globals = globals,
-        builtin = M.native.new_require() }
+        builtin = builtin }, required
 end
 
 --- Adds the methods `get`, `set` and `keys` to `own`, the table behind the `tx` of the plugin `name`. They add the
@@ -376,7 +381,7 @@ end
 ---@param files table<string, string>
 ---@return table manifest, table definition
 function M.inspect(files)
-    local definition = load_definition(files)
+    local definition, required = load_definition(files)
     for kind, list in pairs { transaction = definition.commands, node = definition.node_commands } do
         for _, command in ipairs(list) do
             -- The last argument makes the check reject reserved names.
@@ -385,7 +390,9 @@ function M.inspect(files)
     end
     -- Check that the plugin does not try to share variables between the policy VM and the script VM.
     require("engine.plugin_sharing").check(definition, files["plugin.lua"], M.native)
-    return json.decode(json.encode(manifests.of(definition))), definition -- The round trip leaves only plain data.
+    local manifest = json.decode(json.encode(manifests.of(definition))) -- The round trip leaves only plain data.
+    manifest.too_new = manifests.too_new(definition, required)
+    return manifest, definition
 end
 
 return M

@@ -262,3 +262,32 @@ describe("an installed copy of a shipped plugin", function()
         assert(house:run "install-plugin mail --check")
     end)
 end)
+
+describe("while a node runs version 0.3.0, a plugin", function()
+    local function install(house, body)
+        return house:run { "install-plugin", json.encode { ["plugin.lua"] = body }, "--yes" }
+    end
+
+    for feature, body in pairs {
+        ["notice"] = source "hooks = { notice = next }",
+        ["at_start"] = source "timers = { poll = { every = '1m', at_start = false, run = next } }",
+        ["form.ended"] = source(command "guest = { form = { button = 'Go', ended = next } }"),
+        ["shop.payment.test"] = source "shop = { payment = { label = 'Card', test = true } }",
+        ["shop.payment.lead_ms"] = source "shop = { payment = { label = 'Card', lead_ms = 1 } }",
+        ["iban"] = source "settings = { account = { 'iban', optional = true } }",
+        ["bic"] = source "settings = { bank = { 'bic', optional = true } }",
+        ["usher.email"] = "require 'usher.email' " .. source "",
+    } do
+        it("is not installed if it uses " .. feature, function()
+            local _, rejection = install(new_house(3), body)
+            assert.equal("CONFLICT", rejection and rejection.code)
+            has(rejection.message, feature)
+            assert.truthy(install(new_house(), body))
+        end)
+    end
+
+    it("is installed if only usher.payments uses something new, because that node has its own library", function()
+        assert.truthy(install(new_house(3), [[return plugin(require("usher.payments").definition {
+            name = "p", label = "Card", start = next, fetch = next })]]))
+    end)
+end)
