@@ -233,6 +233,39 @@ describe("carry-over", function()
         assert.equal(400, run("codes")[1].used)
     end)
 
+    it("brings later transfers and disputes of an earlier payment back, and the count of a guest's changes", function()
+        run("deploy-policy", [[return policy { price = function() return 1000 end, commands = {
+            command { name = "changes", summary = "Count a change", args = { { "order", "order" } },
+                run = function(tx, req)
+                    local key = require("engine.guest_records").changes_key(req.order.id)
+                    local record = tx:get(key) or { order = req.order.id, changes = 0, fewest_tickets = 1 }
+                    record.changes = record.changes + 1
+                    tx:set(key, record)
+                    return record
+                end } } }]])
+        local function pay(seat)
+            local order = run("hold", "2", "a", seat).order
+            local attempt = run("start-payment", order, "--provider", "transfer").payment
+            run("set-payment", attempt, "--reference", "RF" .. seat)
+            run("transfer-received", "RF" .. seat, "10.00")
+            return attempt, order
+        end
+        local twice, order = pay "A1"
+        local disputed, changed_here = pay "A2", pay "A3"
+        local point = restored.last_index(c)
+        run("transfer-received", "RFA1", "10.00", "--id", "2")
+        run("changes", order)
+        run("set-payment", disputed, "--data", '{"dispute":{"amount":1000,"since":1}}')
+        run("set-payment", changed_here, "--data", '{"note":"old"}')
+        restored.restore(c, point)
+        run("set-payment", changed_here, "--data", '{"note":"new"}')
+        assert.same({}, conflicts(run("carry-over", "--mistake", "none")))
+        assert.same({ changes = 2, received = 2000, disputes = 1, note = "new" },
+            { changes = run("changes", order).changes, received = run("payment", twice).received.amount,
+                disputes = #run("payments", "--disputed"), note = run("payment", changed_here).data.note })
+        assert.equal(2000, run("transfer-received", "RFA1", "10.00", "--id", "3").refund_owed)
+    end)
+
     it("leaves out a cancellation whose refunds still wait, also for tickets that are offered for resale", function()
         for _, name in ipairs { "test-pay", "self-service" } do run("plugin", "install", "usher:" .. name, "--yes") end
         run("add-event", "3", '[{"row":"A","seats":4}]', "--currency", "EUR",

@@ -28,6 +28,7 @@ local MAIL_QUEUE, OWN_JOBS_MAX = "mail/send", 1000
 ---@field reserved CarryKey[]
 ---@field jobs? table[] The jobs for this order that the old cluster had not finished.
 ---@field attempts? Attempt[]
+---@field attempts_before (Attempt|false)[] Each of `attempts` at the restore point, or false if it is newer.
 
 ---@alias CarryKey { key: string, before?: string, after?: string } The key in hexadecimal, and its values as JSON.
 
@@ -209,8 +210,9 @@ end
 
 ---@param item CarryOrder
 local function put_attempts(tx, item)
-    for _, attempt in ipairs(item.attempts or {}) do
-        if not (attempts.find(tx, attempt.payment) or {}).received then attempts.save(tx, attempt) end
+    for i, attempt in ipairs(item.attempts or {}) do
+        local here = attempts.find(tx, attempt.payment) or {}
+        if not here.received or versions.same(here, item.attempts_before[i]) then attempts.save(tx, attempt) end
         if item.choice == "leave" then attempts.update_locks(tx, attempt) end
     end
 end

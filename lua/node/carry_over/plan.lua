@@ -90,6 +90,11 @@ end
 
 local function add_to_order(plan, _, at, id) table.insert(order_of(plan, id:sub(-ORDER_ID_BYTES)).keys, at) end
 
+local function add_to_changed_order(plan, item, at)
+    local order = item.after and named_order(plan, "", item)
+    if order then table.insert(order.keys, at) end
+end
+
 local function add_always(plan, _, at) table.insert(plan.always, at) end
 
 --- Links an order to the others that share the use of a voucher with it.
@@ -144,10 +149,8 @@ local KEYS = {
         for _, job in ipairs(part.jobs or {}) do order.deposits.jobs[job.id] = true end
     end },
     { "^\1guest%-key:", add_always }, -- A guest's link that was revoked stays revoked.
-    { "^\1import/", function(plan, item, at)
-        local order = item.after and named_order(plan, "", item)
-        if order then table.insert(order.keys, at) end
-    end },
+    { "^\1import/", add_to_changed_order },
+    { "^\1guests/changes ", add_to_changed_order },
     -- This key ends with the number of a ledger entry, which changes together with the order's entries.
     { "^\1plugin%-data/mail/paid/%d+$", function(plan, item, at)
         if item.after then add_to_order(plan, item, at, decoded(item.after).giver) end
@@ -282,6 +285,8 @@ local function carry_order(plan, source, planned, entries)
     item.reserved = M.items(plan, planned.reserved)
     item.attempts = M.items(plan, planned.attempts, "after")
     for i, text in ipairs(item.attempts) do item.attempts[i] = decoded(text) end
+    item.attempts_before = json.list()
+    for i, at in ipairs(planned.attempts) do item.attempts_before[i] = decoded(plan.line(at).before) or false end
     for _, entry in ipairs(M.items(plan, planned.entries)) do
         entry.card = entry.kind == "payment" and plan.cards[entry.entry] or nil
         entries[#entries + 1] = entry
