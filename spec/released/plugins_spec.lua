@@ -43,6 +43,24 @@ local function describe_plugins(release)
         end)
     end
 
+    it("keep their `transfer-received`, for which a repeat succeeds", function()
+        local c = plugin_cluster.new { n = 1 }
+        finally(function() c:close() end)
+        process.wait_for("feature level 4", 30, function() return c:must(1, "status").feature_level >= 4 end)
+        local status, out, err = c:run("plugin", "install", release.tree .. "/lua/plugins/transfer", "--yes",
+            "--set", "holder=Hall", "--set", "iban=DE02120300000000202051")
+        assert.equal(0, status, out .. err)
+        process.wait_for("the plugin runs", 20, function()
+            return select(2, c.web:get(1, "/x/transfer/return/none")) == "There is no such payment.", c:logs()
+        end)
+        c:must(1, "deploy-policy", "return policy { price = function() return 2500 end }")
+        c:must(1, "add-event", "1", '[{"row":"A","seats":9}]', "--currency", "EUR")
+        local attempt = c:must(1, "start-payment", c:must(1, "hold", "1", "ann", "A1").order, "--provider", "transfer")
+        c:must(1, "set-payment", attempt.payment, "--reference", "RF1")
+        assert.equal("paid", c:must(1, "transfer-received", "RF1", "25.00").status)
+        assert.is_true(c:must(1, "transfer-received", "RF1", "25.00").already)
+    end)
+
     it("keep selling, mailing and refunding after the upgrade, and after their own update", function()
         local relay_port = cluster.free_port()
         local c = plugin_cluster.new { n = 1, program = release.program, profile = PROFILE:format(relay_port),
