@@ -9,7 +9,7 @@ import { HEALTHY, seededRandom, send, sum } from "./fake_provider.mjs";
 import { FakeStripe } from "./fake_stripe.mjs";
 
 const options = JSON.parse(process.argv[2]), random = seededRandom(options.seed);
-const BUYERS = options.purchases > 10000 ? 160 : 64, JOBS_WAITING_MAX = 1000, SEATS_PER_EVENT = 2000, PATIENCE_MS = 180000;
+const BUYERS = options.purchases > 10000 ? 160 : 64, JOBS_LATE_MS_MAX = 10000, SEATS_PER_EVENT = 2000, PATIENCE_MS = 180000;
 const DAY_MS = 86400000, CHECKOUT_MS = 30000;
 const FAULTS = { ...HEALTHY, delayed: 0.1, delayMs: 100, lostRequests: 0.02, lostResponses: 0.02, errors: 0.01,
     rateLimited: 0.02, lostWebhooks: 0.1, repeatedWebhooks: 0.2, refundMs: 1000 };
@@ -259,8 +259,8 @@ const KINDS = {
 const LOTS = Object.entries(KINDS).flatMap(([kind, [weight]]) => Array(weight).fill(kind));
 
 /** Returns whether the jobs keep up. On a slow machine, new buyers would otherwise outrun them without limit. */
-async function hasFewJobs() {
-    return (await run("jobs")).every((queue) => queue.waiting < JOBS_WAITING_MAX + chargebackCount);
+async function jobsKeepUp() {
+    return (await run("jobs")).every((queue) => Date.now() - (queue.due_at ?? Infinity) < JOBS_LATE_MS_MAX);
 }
 
 const purchases = [];
@@ -397,7 +397,7 @@ addForeignPayment();
 const startedAt = Date.now(), elapsed = () => `${Math.round((Date.now() - startedAt) / 1000)} s`;
 let room;
 await inParallel(options.purchases, async (i) => {
-    if (i % 100 === 0) room = until("the jobs catch up", hasFewJobs);
+    if (i % 100 === 0) room = until("the jobs catch up", jobsKeepUp);
     await room;
     await buy(LOTS[i * 37 % LOTS.length]);
     if (i % 10000 === 9999) console.log(`${i + 1} purchases after ${elapsed()}`);
