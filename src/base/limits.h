@@ -20,9 +20,12 @@
 /* The maximum number of seats in one order, and thus the largest group that can book at once. */
 #define ORDER_SEATS_MAX         1000
 /* The maximum number of charges, such as fees, on one order. An event typically has two or three
- * charges. An order for several events has the charges of each event. */
-#define ORDER_CHARGES_MAX       32
+ * charges. An order for 50 events can have eight charges for each, and some named lines. */
+#define ORDER_CHARGES_MAX       416
+/* The maximum number of charges on one ticket, and below feature level 4 on one order. */
+#define TICKET_CHARGES_MAX      32
 #define CHARGE_TEXT_BYTES_MAX   60
+#define CHARGE_SOURCE_BYTES_MAX 48
 /* The maximum number of seats in a chart: ten times the largest stadium. */
 #define CHART_SEATS_MAX         1000000
 /* The maximum number of categories in a chart. A seat's category must fit into 16 bits together

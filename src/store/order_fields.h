@@ -26,7 +26,7 @@
 
 /* The maximum total size of an order's fields. An order must fit into one block of a snapshot. */
 #define ORDER_FIELDS_BYTES_MAX (832 * 1024)
-#define ORDER_COLUMNS_MAX      7
+#define ORDER_COLUMNS_MAX      8
 
 /* The tags of an order's optional fields. They are stored on disk, so they must never change or be
  * reused. */
@@ -48,11 +48,12 @@ enum order_field {
     ORDER_TICKETS = 12,
     ORDER_PAYMENT_LOCK = 14,      /* See lua/engine/payment_attempts.lua. */
     ORDER_CANCELLED_TICKETS = 15, /* See lua/engine/cancelled_tickets.lua (feature level 4). */
+    ORDER_SHARES = 16,            /* See policy/objects/orders/terms.h (feature level 4). */
     ORDER_FIELDS_END = 32
 };
 
 /* The positions of the columns that C code reads. */
-enum { CHARGE_TEXT, CHARGE_PRICE, CHARGE_RATE, CHARGE_EVENT, CHARGE_FLAGS };
+enum { CHARGE_TEXT, CHARGE_PRICE, CHARGE_RATE, CHARGE_EVENT, CHARGE_FLAGS, CHARGE_SOURCE };
 enum { REFUND_AT, REFUND_KEPT, REFUND_PRICE, REFUND_SEATS };
 enum { CONTACT_NAME, CONTACT_EMAIL, CONTACT_PHONE, CONTACT_LANGUAGE };
 enum { TICKET_STATE_SERIAL, TICKET_STATE_ID_ADMITS };

@@ -54,7 +54,7 @@ enum effect_kind {
 
 struct place; /* Defined in store.h. */
 
-/* Flags for effect.set. They select the fields that EFFECT_EVENT_SET or EFFECT_AMEND changes. */
+/* Flags for effect.set. They select what EFFECT_EVENT_SET, EFFECT_AMEND or EFFECT_LEDGER sets. */
 enum {
     SET_ATTRIBUTES = 1,
     SET_RULESET = 2,
@@ -62,7 +62,9 @@ enum {
     SET_OPEN = 8,
     SET_CURRENCY = 16,
     SET_METADATA = 32,
-    SET_PRICE = 64
+    SET_PRICE = 64,
+    SET_BILL = 128,   /* The sale has a bill, which may be empty (feature level 4). */
+    SET_OPENING = 256 /* With SET_BILL: the bill restates the order's earlier sales. */
 };
 
 struct effect {
@@ -140,6 +142,7 @@ struct effect {
      * - `number` is the serial number of the payment to refund or transfer.
      * - `id2` is the order that receives a transfer.
      * - A nonzero `time_ms` backdates the entry.
+     * - `fields` has the lines that a sale adds to the bill, from bill_encode().
      * The effect has no sale lines, because the store derives them from the order. */
 
     /* For a sale or payment in the ledger: true if the order is paid outside Usher. */

@@ -116,7 +116,7 @@ static const uint8_t members_by_kind[][MEMBERS_MAX + 1] = {
     [EFFECT_ORDER_FIELDS] = { M_ID, M_FIELDS, M_TIME },
     [EFFECT_ORDER_MIGRATE] = { M_ID, M_FIELDS, M_TIME },
     [EFFECT_LEDGER] = { M_ID, M_CODE, M_PRICE, M_USER, M_ELSEWHERE, M_METHOD, M_TEXT, M_NUMBER,
-                        M_ID2, M_KEPT, M_TIME },
+                        M_ID2, M_KEPT, M_TIME, M_SET, M_FIELDS },
     [EFFECT_REINSTATE] = { M_ID, M_ID2 },
     [EFFECT_JOB] = { M_ID, M_ID2, M_ID3, M_TEXT, M_CODE, M_UNTIL, M_REQUEST, M_NUMBER, M_SET },
     [EFFECT_ORDER_PUT] = { M_ID, M_CUSTOMER, M_PLACES, M_CODE, M_PRICE, M_TIME, M_FIRST_HELD,

@@ -7,7 +7,8 @@
  * A sale's amount can differ from the sum of its lines, for example because of fees or discounts.
  * This file calls the difference "charges". Charges count towards the event of their ledger entry.
  * When an order moves to another event, one entry reverses the order's charges at the old event,
- * and the next entry records them at the new event. */
+ * and the next entry records them at the new event. An order with a bill needs no such entry,
+ * because each line of the bill has its own event. */
 #include "store/effects/effects_impl.h"
 #include "store/order_fields.h"
 
@@ -117,7 +118,8 @@ static bool derive_sale(struct store *s, const struct order *o, struct ledger_en
         charges += earlier_charges;
     }
     /* If the order has moved to another event, first cancel its charges at the old event. */
-    if (charges != 0 && charged_event.len > 0 && !span_eq(charged_event, entry->event)) {
+    if (charges != 0 && charged_event.len > 0 && !span_eq(charged_event, entry->event) &&
+        !entry->account.billed) {
         return reverse_charges(entry, charged_event, charges);
     }
     /* Each total is the difference between the order's booked tickets and the tickets that the
@@ -130,7 +132,7 @@ static bool derive_sale(struct store *s, const struct order *o, struct ledger_en
         }
         if (++lines <= LEDGER_LINES_MAX) {
             ledger_encode_line(total, entry->event, &l->lines);
-        } else {
+        } else if (!entry->account.billed) {
             /* This ledger entry is full. Leave `total` and its amount for the next entry. */
             entry->sold -= total->amount;
         }
@@ -245,9 +247,53 @@ static void set_money(const struct effect *f, enum ledger_kind kind, struct ledg
     entry->reference = f->text;
 }
 
+/* Moves the next part of the effect's bill from `parts` to the entry. entry->sold must be all that
+ * is left to record, and becomes the total of that part. */
+static int take_bill_part(struct reader *parts, struct ledger_entry *entry, struct error *e)
+{
+    int64_t sum;
+    entry->bill = reader_left(parts) > 0 ? reader_bytes(parts) : SPAN_EMPTY;
+    if (parts->failed || !bill_sum(entry->bill, &sum)) {
+        return error_set(e, ERR_BADARG, "the lines of the bill are malformed");
+    }
+    if (reader_left(parts) == 0 && sum != entry->sold) {
+        return error_set(e, ERR_CONFLICT, "the bill of order %.*s does not add up to its price",
+                         SPAN_ARG(entry->order));
+    }
+    entry->sold = sum;
+    return 0;
+}
+
+/* Appends the entries that restate, as a bill, what an order's earlier entries record as sold. */
+static int open_bill(struct store *s, const struct effect *f, struct reader *parts, struct error *e)
+{
+    struct ledger_entry entry;
+    int64_t left = 0;
+    for (uint32_t serial = ledger_newest(s, f->id); serial != 0; serial = entry.previous) {
+        ledger_read(s, serial, &entry);
+        left += entry.sold;
+        if (entry.account.billed) {
+            return error_set(e, ERR_CONFLICT, "order %.*s already has a bill", SPAN_ARG(f->id));
+        }
+    }
+    int rc;
+    do {
+        uint32_t slot;
+        rc = begin_entry(s, f, f->id, &entry, &slot, e);
+        entry.account.billed = entry.opening = true;
+        entry.sold = left;
+        rc = rc != 0 ? rc : take_bill_part(parts, &entry, e);
+        left -= entry.sold;
+        entry.sold = 0;
+        rc = rc != 0 ? rc : append_entry(s, slot, &entry, e);
+    } while (rc == 0 && reader_left(parts) > 0);
+    return rc;
+}
+
 /* Appends the ledger entries that record how an order's tickets have changed since its previous
  * entry. If the effect is a payment, the first of these entries records the payment too. */
-static int record_sale(struct store *s, const struct effect *f, struct error *e)
+static int record_sale(struct store *s, const struct effect *f, struct reader *parts,
+                       struct error *e)
 {
     int rc = 0;
     /* A sale may need several entries, for example if it has too many lines for one. */
@@ -260,6 +306,10 @@ static int record_sale(struct store *s, const struct effect *f, struct error *e)
         }
         bool was_elsewhere = entry.account.elsewhere;
         entry.account.elsewhere = f->elsewhere;
+        if ((f->set & SET_BILL) != 0 && entry.previous != 0 && !entry.account.billed) {
+            return error_set(e, ERR_CONFLICT, "order %.*s has no bill yet", SPAN_ARG(f->id));
+        }
+        entry.account.billed |= (f->set & SET_BILL) != 0;
         if (first) {
             entry.account.kept += f->kept;
         }
@@ -270,13 +320,32 @@ static int record_sale(struct store *s, const struct effect *f, struct error *e)
         if (s->ledger.totals.failed || s->ledger.lines.failed) {
             return no_memory(e);
         }
+        if (entry.account.billed && take_bill_part(parts, &entry, e) != 0) {
+            return e->code;
+        }
+        complete = complete && reader_left(parts) == 0;
         /* Append the entry only if it records something: a payment, a sale, non-refundable charges
          * (`kept`), or a change in whether the order is paid outside Usher (`elsewhere`). */
-        bool has_sale = entry.sold != 0 || entry.lines.len > 0;
+        bool has_sale = entry.sold != 0 || entry.lines.len > 0 || entry.bill.len > 0;
         bool account_changed = first && (f->kept != 0 || entry.account.elsewhere != was_elsewhere);
         if (entry.kind == LEDGER_PAYMENT || has_sale || account_changed) {
             rc = append_entry(s, slot, &entry, e);
         }
+    }
+    return rc;
+}
+
+static int record_sale_and_bill(struct store *s, const struct effect *f, struct error *e)
+{
+    struct reader parts;
+    reader_init(&parts, f->fields.len > 0 ? f->fields.data : "", f->fields.len);
+    bool opens = f->set == (SET_BILL | SET_OPENING) && f->code == LEDGER_SALE;
+    if (!opens && f->set != SET_BILL && (f->set != 0 || f->fields.len > 0)) {
+        return error_set(e, ERR_BADARG, "the ledger entry has invalid flags");
+    }
+    int rc = opens ? open_bill(s, f, &parts, e) : record_sale(s, f, &parts, e);
+    if (rc == 0 && f->fields.len > 0) {
+        rc = bill_check(s, ledger_newest(s, f->id), &s->ledger.balances, e);
     }
     return rc;
 }
@@ -305,7 +374,7 @@ int do_ledger(struct store *s, const struct effect *f, struct error *e)
     }
     switch (f->code) {
     case LEDGER_SALE:
-    case LEDGER_PAYMENT: return record_sale(s, f, e);
+    case LEDGER_PAYMENT: return record_sale_and_bill(s, f, e);
     case LEDGER_REFUND_OWED:
     case LEDGER_REFUND_WITHDRAWN:
     case LEDGER_REFUND:

@@ -55,6 +55,7 @@ void ledger_close(struct store *s)
     buf_free(&l->entry);
     buf_free(&l->lines);
     buf_free(&l->totals);
+    bill_table_close(&l->balances);
 }
 
 /* ---- Writing ---- */

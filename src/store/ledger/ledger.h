@@ -16,6 +16,7 @@
 #define USHER_STORE_LEDGER_H
 
 #include "base/limits.h"
+#include "store/ledger/bill.h"
 #include "store/store.h"
 
 /* The maximum number of ledger entries. Their serial numbers have 32 bits, but memory runs out long
@@ -58,6 +59,7 @@ struct ledger_account {
     /* True if the order is paid outside Usher. If its price rises later, the increase is then
      * assumed to be paid outside Usher too. */
     bool elsewhere;
+    bool billed; /* The order's sales are recorded with the lines of its bill (bill.h). */
 };
 
 /* A decoded entry. Its spans are valid until the next write to the store. */
@@ -90,6 +92,10 @@ struct ledger_entry {
     /* The user who caused the entry. It is empty for a guest and for the node itself. */
     struct span user;
     struct span lines; /* The encoded sale lines. Read them with ledger_next_line(). */
+    struct span bill;  /* The lines that the entry adds to the order's bill. */
+    /* The entry's bill restates what was sold before feature level 4, so that later entries can
+     * credit it. `sold` is 0, and reports ignore the lines. */
+    bool opening;
 };
 
 /* A change in the booked tickets of one event, category and ticket type. Both numbers are negative

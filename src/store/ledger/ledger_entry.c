@@ -1,7 +1,7 @@
 /* Encodes and decodes ledger entries. The same encoding is used in memory, for the digest and in
  * snapshots.
  *
- *   head     1 byte: the kind, plus the flag HEAD_ELSEWHERE if the order is paid outside Usher.
+ *   head     1 byte: the kind, plus the flags HEAD_ELSEWHERE, HEAD_BILLED and HEAD_OPENING.
  *   varints  These members of struct ledger_entry, or differences between them: serial - previous
  *            (0 if `previous` is 0), serial - payment (0 if `payment` is 0), recorded_ms,
  *            recorded_ms - time_ms, order_serial, amount and sold. Only `sold` is zigzag-encoded.
@@ -9,6 +9,7 @@
  *   strings  order, other order, event, currency, method, reference and user. Each is a varint
  *            length and bytes. The most frequent payment method, LEDGER_ELSEWHERE, is stored as
  *            an empty string.
+ *   bill     Only with HEAD_BILLED: a varint length and the bill's lines (bill_codec.c).
  *   lines    The sale lines fill the rest. Each has an event (empty if it is the entry's event), a
  *            category and a ticket type as strings, and a count and an amount as zigzag varints. */
 #include "base/limits.h"
@@ -16,6 +17,8 @@
 
 #define HEAD_KIND      0x0f
 #define HEAD_ELSEWHERE 0x10
+#define HEAD_BILLED    0x20
+#define HEAD_OPENING   0x40
 
 const char *ledger_kind_name(enum ledger_kind kind)
 {
@@ -54,19 +57,18 @@ static inline uint8_t *put_text(uint8_t *to, struct span text)
     return text.len > 0 ? (uint8_t *)memcpy(to, text.data, text.len) + text.len : to;
 }
 
-/* The encoding is a head byte, 11 varints, 7 strings that each start with a varint length, and the
- * sale lines. */
 void ledger_encode(const struct ledger_entry *entry, struct buf *out)
 {
     const struct ledger_account *a = &entry->account;
     size_t texts = entry->order.len + entry->other_order.len + entry->event.len +
                    entry->currency.len + entry->method.len + entry->reference.len + entry->user.len;
-    /* The 18 varints are the 11 numbers and the lengths of the 7 strings. */
-    if (!buf_reserve(out, 1 + 18 * VARINT_BYTES_MAX + texts)) {
+    /* The 19 varints are the 11 numbers, and the lengths of the 7 strings and the bill. */
+    if (!buf_reserve(out, 1 + 19 * VARINT_BYTES_MAX + texts + entry->bill.len)) {
         return;
     }
     uint8_t *to = out->data + out->len;
-    *to++ = (uint8_t)((unsigned)entry->kind | (a->elsewhere ? HEAD_ELSEWHERE : 0));
+    *to++ = (uint8_t)((unsigned)entry->kind | (a->elsewhere ? HEAD_ELSEWHERE : 0) |
+                      (a->billed ? HEAD_BILLED : 0) | (entry->opening ? HEAD_OPENING : 0));
     /* `previous` and `payment` are stored as differences from `serial`, and `time_ms` as the
      * difference from `recorded_ms`. The differences are small, so their varints are short. */
     to = put_number(to, entry->previous != 0 ? entry->serial - entry->previous : 0);
@@ -88,6 +90,7 @@ void ledger_encode(const struct ledger_entry *entry, struct buf *out)
     to = put_text(to, span_is(entry->method, LEDGER_ELSEWHERE) ? SPAN_EMPTY : entry->method);
     to = put_text(to, entry->reference);
     to = put_text(to, entry->user);
+    to = a->billed ? put_text(to, entry->bill) : to;
     out->len = (size_t)(to - out->data);
     buf_put(out, entry->lines.data, entry->lines.len);
 }
@@ -149,6 +152,8 @@ bool ledger_decode(struct span bytes, uint32_t serial, struct ledger_entry *out)
     out->account.owed = (int64_t)read_at_most(&r, LEDGER_TOTAL_MAX);
     out->account.kept = (int64_t)read_at_most(&r, LEDGER_TOTAL_MAX);
     out->account.elsewhere = (head & HEAD_ELSEWHERE) != 0;
+    out->account.billed = (head & HEAD_BILLED) != 0;
+    out->opening = (head & HEAD_OPENING) != 0;
     out->order = reader_bytes(&r);
     out->other_order = reader_bytes(&r);
     out->event = reader_bytes(&r);
@@ -156,6 +161,7 @@ bool ledger_decode(struct span bytes, uint32_t serial, struct ledger_entry *out)
     out->method = reader_bytes(&r);
     out->reference = reader_bytes(&r);
     out->user = reader_bytes(&r);
+    out->bill = out->account.billed ? reader_bytes(&r) : SPAN_EMPTY;
     out->lines = unread_bytes(&r);
     /* Every entry that moves money reports a payment method. Use the default if none is stored. */
     if (out->kind != LEDGER_SALE && out->method.len == 0) {
@@ -166,7 +172,7 @@ bool ledger_decode(struct span bytes, uint32_t serial, struct ledger_entry *out)
          * is the entry's own serial number. */
         out->payment = serial;
     }
-    return !r.failed && (head & ~HEAD_ELSEWHERE) < LEDGER_KINDS;
+    return !r.failed && (head & ~(HEAD_ELSEWHERE | HEAD_BILLED | HEAD_OPENING)) < LEDGER_KINDS;
 }
 
 bool ledger_next_line(struct ledger_entry *entry, struct ledger_line *out)

@@ -14,6 +14,7 @@ struct ledger {
     uint32_t staged;
     struct ledger_account staged_account;
     struct buf entry, lines, totals; /* Scratch space for the entry that is being written. */
+    struct bill_table balances;      /* Scratch space for bill_check(). */
 };
 
 /* ---- Encoding (ledger_entry.c) ---- */
@@ -60,5 +61,14 @@ int ledger_admit(const struct store *s, struct ledger_entry *entry, struct error
 /* Verifies every ledger entry against the invariants listed in ledger.h. Returns 0 or
  * ERR_CORRUPT. */
 int ledger_check(const struct store *s, struct error *e);
+
+/* ---- Rules for bills (bill_rules.c) ---- */
+
+/* Sets *sum to the total of an entry's bill. Returns false if the lines are malformed. */
+bool bill_sum(struct span bytes, int64_t *sum);
+/* Checks the invariants B2 and B3 for the order whose newest entry has the serial number `newest`.
+ * `balances` is scratch space. Returns 0, ERR_CONFLICT or ERR_NOMEM. */
+int bill_check(const struct store *s, uint32_t newest, struct bill_table *balances,
+               struct error *e);
 
 #endif

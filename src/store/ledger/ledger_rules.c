@@ -193,6 +193,21 @@ static bool lines_are_valid(struct ledger_entry entry)
     return valid && entry.lines.len == 0;
 }
 
+/* Checks the invariant B1, and also B2 and B3 if `is_newest` of its order. */
+static int check_bill(const struct store *s, const struct ledger_entry *entry, bool is_newest,
+                      struct error *e)
+{
+    int64_t sum;
+    if (!bill_sum(entry->bill, &sum) || entry->sold != (entry->opening ? 0 : sum)) {
+        return fail_entry(e, "B1", entry->serial, "its bill does not add up");
+    }
+    struct bill_table balances = { 0 };
+    struct error reason;
+    int rc = is_newest ? bill_check(s, entry->serial, &balances, &reason) : 0;
+    bill_table_close(&balances);
+    return rc == ERR_CONFLICT ? fail_entry(e, "B2 or B3", entry->serial, reason.message) : 0;
+}
+
 static int check_entry(const struct store *s, uint32_t serial, struct error *e)
 {
     struct ledger_entry entry, previous;
@@ -231,7 +246,8 @@ static int check_entry(const struct store *s, uint32_t serial, struct error *e)
         record_at(s, slot)->ledger < serial) {
         return fail_entry(e, "L5", serial, "its order refers to an older entry");
     }
-    return 0;
+    bool is_newest = slot != 0 && record_at(s, slot)->ledger == serial;
+    return entry.account.billed ? check_bill(s, &entry, is_newest, e) : 0;
 }
 
 int ledger_check(const struct store *s, struct error *e)

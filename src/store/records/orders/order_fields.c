@@ -16,7 +16,7 @@
 static const struct order_field_def definitions[ORDER_FIELDS_END] = {
     [ORDER_CHARGES] = { "charges", SHAPE_LIST, 0, {
         { "text", COLUMN_TEXT }, { "price", COLUMN_INT }, { "rate", COLUMN_INT },
-        { "event", COLUMN_INT }, { "flags", COLUMN_INT } } },
+        { "event", COLUMN_INT }, { "flags", COLUMN_INT }, { "source", COLUMN_TEXT } } },
     [ORDER_CODES] = { "codes", SHAPE_LIST, 0, { { "code", COLUMN_TEXT } } },
     [ORDER_REFUNDS] = { "refunds", SHAPE_LIST, NOT_COPIED_BY_SPLIT, {
         { "at", COLUMN_INT }, { "kept", COLUMN_OPTIONAL_INT }, { "price", COLUMN_INT },
@@ -45,6 +45,7 @@ static const struct order_field_def definitions[ORDER_FIELDS_END] = {
         { "expires_at", COLUMN_INT }, { "hold_expires_at", COLUMN_OPTIONAL_INT } } },
     [ORDER_CANCELLED_TICKETS] = { "cancelled_tickets", SHAPE_LIST, PERSONAL | NOT_COPIED_BY_SPLIT, {
         { "event", COLUMN_TEXT }, { "serial", COLUMN_INT }, { "tickets", COLUMN_JSON } } },
+    [ORDER_SHARES] = { "shares", SHAPE_TICKETS, 0, { { "shares", COLUMN_TEXT } } },
 };
 /* clang-format on */
 

@@ -1,0 +1,67 @@
+/* Enforces the invariants of bills (bill.h). */
+#include "store/ledger/ledger_impl.h"
+
+#include <stddef.h>
+#include <string.h>
+
+#include "store/records/records.h"
+
+bool bill_sum(struct span bytes, int64_t *sum)
+{
+    struct bill_reader r = { .bytes = bytes };
+    struct bill_line line;
+    bool valid = bytes.len <= BILL_PART_BYTES_MAX;
+    *sum = 0;
+    while (valid && bill_next_line(&r, &line)) {
+        *sum += line.amount;
+        valid = *sum >= -2 * LEDGER_TOTAL_MAX && *sum <= 2 * LEDGER_TOTAL_MAX;
+    }
+    return valid && r.position == bytes.len;
+}
+
+/* Adds a line to the balance of its ticket or item, and to those of its taxes. The row of a tax has
+ * the kind BILL_FEE, and all others have BILL_TICKET. */
+static void add_to_balances(struct bill_table *balances, const struct bill_line *line)
+{
+    struct bill_line key;
+    memset(&key, 0, offsetof(struct bill_line, taxes));
+    if (line->text[BILL_PLACE].len > 0 || line->kind == BILL_ITEM) {
+        key.text[BILL_EVENT] = line->text[BILL_EVENT];
+        key.text[BILL_PLACE] = line->text[BILL_PLACE];
+        key.text[BILL_TYPE] = line->text[BILL_TYPE];
+        key.text[BILL_TEXT] = line->kind == BILL_ITEM ? line->text[BILL_TEXT] : SPAN_EMPTY;
+        key.count = line->kind == BILL_TICKET || line->kind == BILL_ITEM ? line->count : 0;
+        key.amount = line->amount;
+        bill_table_add(balances, &key, 1);
+        memset(&key, 0, offsetof(struct bill_line, taxes));
+    }
+    key.kind = BILL_FEE;
+    key.taxes_count = 1;
+    for (uint32_t i = 0; i < line->taxes_count; i++) {
+        key.taxes[0] = line->taxes[i];
+        key.amount = line->taxes[i].amount;
+        bill_table_add(balances, &key, 1);
+    }
+}
+
+int bill_check(const struct store *s, uint32_t newest, struct bill_table *balances, struct error *e)
+{
+    struct ledger_entry entry;
+    struct bill_line line;
+    bill_table_clear(balances);
+    for (uint32_t serial = newest; serial != 0; serial = entry.previous) {
+        ledger_read(s, serial, &entry);
+        for (struct bill_reader r = { .bytes = entry.bill }; bill_next_line(&r, &line);) {
+            add_to_balances(balances, &line);
+        }
+    }
+    for (uint32_t i = 0; i < balances->count; i++) {
+        const struct bill_line *row = &balances->rows[i];
+        if (row->amount < 0 || row->count < 0) {
+            struct span name = row->text[row->text[BILL_PLACE].len > 0 ? BILL_PLACE : BILL_TEXT];
+            return error_set(e, ERR_CONFLICT, "more would be credited than was charged for %.*s",
+                             SPAN_ARG(row->kind == BILL_FEE ? row->taxes[0].name : name));
+        }
+    }
+    return balances->failed ? no_memory(e) : 0;
+}
