@@ -295,7 +295,7 @@ function M.redirection(line)
 end
 
 local ANNOTATED = { "node/script_types", "usher/types/events", "usher/types/orders", "usher/types/tx",
-    "usher/types/tx_options", "usher/types/definitions", "usher/types/policy_globals" }
+    "usher/types/tx_options", "usher/types/bills", "usher/types/definitions", "usher/types/policy_globals" }
 
 --- Returns the help for a line such as `help show` or `help tx:take`, or nil.
 function M.lua_help(line)

@@ -4,10 +4,10 @@ local did_you_mean = require "engine.did_you_mean"
 local M = {}
 
 M.MOST = 8
-local TEXT_BYTES_MAX = 60
+local TEXT_BYTES_MAX, SOURCE_BYTES_MAX = 60, 48
 local PRICE_MAX <const> = 10 ^ 12 -- In minor units, such as cents.
 local KEYS = { text = true, price = true, percent = true, per = true, included = true, refundable = true,
-    same_base = true, skip_free = true }
+    same_base = true, skip_free = true, skip_discounted = true, tax = true, source = true }
 
 -- Converts a percentage to thousandths of a percent, so that 7.7 becomes 7700. Returns nil if it is out of range or has
 -- more than three decimals, because rounding it silently could change a price.
@@ -39,9 +39,16 @@ local function charge_error(charge)
         return 'per must be "ticket" or "order"'
     end
     if charge.per == "ticket" and charge.percent then return "percent applies to the whole order, not per ticket" end
-    for _, key in ipairs { "included", "refundable", "same_base", "skip_free" } do
+    for _, key in ipairs { "included", "refundable", "same_base", "skip_free", "skip_discounted", "tax" } do
         if charge[key] ~= nil and type(charge[key]) ~= "boolean" then return key .. " must be true or false" end
     end
+    local source = charge.source
+    if source ~= nil and (type(source) ~= "string" or source == "" or #source > SOURCE_BYTES_MAX
+        or not utf8.len(source)) then
+        return ("source must be a UTF-8 string of 1 to %d bytes"):format(SOURCE_BYTES_MAX)
+    end
+    if charge.tax and (charge.price or charge.percent) < 0 then return "a tax cannot be negative" end
+    if charge.tax and charge.refundable == false then return "a tax is refunded with the lines that it is on" end
     if charge.skip_free and charge.percent then return "skip_free applies only to a fixed price" end
     if charge.included and (charge.price or charge.percent) < 0 then return "an included charge cannot be negative" end
     if charge.same_base and (charge.included or not charge.percent) then
@@ -76,7 +83,8 @@ function M.read(list)
         out[i] = { text = charge.text, price = charge.price or 0,
             rate = charge.percent and rate_of(charge.percent) or 0, per_ticket = charge.per == "ticket",
             included = charge.included == true, kept = charge.refundable == false,
-            same_base = charge.same_base == true, skip_free = charge.skip_free == true }
+            same_base = charge.same_base == true, skip_free = charge.skip_free == true,
+            skip_discounted = charge.skip_discounted == true, tax = charge.tax, source = charge.source }
     end
     return out
 end
@@ -86,7 +94,8 @@ end
 ---@return Charge
 function M.describe(stored)
     local charge = { text = stored.text, per = stored.per_ticket and "ticket" or "order", refundable = not stored.kept,
-        included = stored.included or nil, same_base = stored.same_base or nil, skip_free = stored.skip_free or nil }
+        included = stored.included or nil, same_base = stored.same_base or nil, skip_free = stored.skip_free or nil,
+        skip_discounted = stored.skip_discounted or nil, tax = stored.tax, source = stored.source }
     if stored.rate == 0 then
         charge.price = stored.price
     else

@@ -281,9 +281,9 @@ function M.discounts(uses, is_first)
     for _, use in ipairs(uses) do
         if use.percent then
             percentage_count = percentage_count + 1
-            table.insert(list, percentage_count, { text = use.text, percent = -use.percent })
+            table.insert(list, percentage_count, { text = use.text, percent = -use.percent, source = "code" })
         elseif use.amount and (use.per == "ticket" or is_first) then
-            list[#list + 1] = { text = use.text, price = -use.amount, per = use.per }
+            list[#list + 1] = { text = use.text, price = -use.amount, per = use.per, source = "code" }
         end
     end
     return list

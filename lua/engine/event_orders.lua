@@ -65,7 +65,7 @@ end
 
 --- Cancels the order's tickets for `event`, and returns what is needed to restore them.
 ---@param removal? Removal
----@param options? table The options of tx:finish.
+---@param options table The options of tx:finish.
 ---@return RemovalPart
 local function cancel(tx, removal, event, order, options)
     local part, places, saved = { at = tx.now, order = order.id }, {}, {}
@@ -82,13 +82,16 @@ local function cancel(tx, removal, event, order, options)
     if removal and tx.feature_level >= 4 then
         part.lock, part.cards = tx:order_field(order, "payment_lock"), unless_empty(gift_cards.of(tx, order))
         local comes_back = removal.cancelled or not part.held_until
-        if is_partial and comes_back then cancelled_tickets.save(tx, order, event) end
+        if is_partial and comes_back then
+            cancelled_tickets.save(tx, order, event)
+            part.terms = tx:terms(order, places)
+        end
     end
     part.jobs = hold_jobs(tx, removal, function()
         part.attempts = unless_empty(close_attempts(tx, removal, order))
         tx:finish(order, "cancelled", is_partial and places or nil, options)
     end)
-    part.kept = options and kept_of(order) - kept
+    part.kept = options.refund_fees and kept_of(order) - kept
     -- Store the price reduction instead of the order's old price, because the order can change again before the event
     -- is restored.
     if is_partial then part.places, part.reduction = saved, price - order.price end
@@ -104,7 +107,7 @@ end
 ---@return integer refund
 function M.call_off(tx, removal, event, order)
     local returned = returned_of(order)
-    local options = { refund_fees = true, owed = true, force = true }
+    local options = { refund_fees = true, owed = true, force = true, venue = true }
     if tx.feature_level >= 4 then options.keep = math.min(deposits.sum(tx, order), kept_of(order)) end
     local part = cancel(tx, removal, event, order, options)
     if removal then removed_events.put_order_part(tx, removal, part) end
@@ -156,7 +159,7 @@ function M.recorder(tx, event, removal)
     local refund, plain, recorder = 0, {}, {}
     function recorder.cancel(order)
         local returned = returned_of(order)
-        local part = cancel(tx, removal, event, order)
+        local part = cancel(tx, removal, event, order, { venue = true })
         refund = refund + returned_of(order) - returned
         if part.held_until then return end -- Holds are not restored.
         local is_plain = not (part.codes or part.places or part.jobs or part.cards or part.attempts)
@@ -188,8 +191,8 @@ local function take_back_refund(tx, event, order, at)
     return 0
 end
 
---- Gives an order that has tickets for other events those for `event` again. Its total rises by as much as it had
---- fallen, regardless of current prices.
+--- Gives an order that has tickets for other events those for `event` again. They get their old terms, and the total
+--- rises by as much as it had fallen. A part from version 0.3.0 has no terms.
 local function add_places(tx, event, order, part)
     local restored_total = math.max(order.price + part.reduction, 0)
     local places = table.move(order.seats, 1, #order.seats, 1, {})
@@ -198,7 +201,7 @@ local function add_places(tx, event, order, part)
             type = place.type, area = place.area and place.label, count = place.area and place.count,
             seat = not place.area and place.label or nil })
     end
-    tx:reseat(order, places, { rules = false })
+    tx:reseat(order, places, { rules = false, terms = part.terms })
     cancelled_tickets.restore(tx, order, event)
     if order.price ~= restored_total then tx:amend(order, { price = restored_total }) end
 end

@@ -68,7 +68,7 @@ local function book_late(tx, order)
     local price, codes = order.price, {}
     for code in pairs(tx:codes(order)) do codes[#codes + 1] = code end
     tx:with_codes(codes)
-    tx:take { late = order, unpaid = true }
+    tx:take { late = order, terms = tx:terms(order), unpaid = true }
     if order.price ~= price then tx:amend(order, { price = price }) end
     tx:with_codes(nil)
 end

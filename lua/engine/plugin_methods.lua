@@ -20,8 +20,8 @@ return {
     --- Every plugin has these methods. Each either is read-only or changes only the plugin's own data.
     ---@type table<string, true>
     granted = set_of [[
-        attempt best chart chart_plan charts code_applied codes count each_order enqueue event events events_by_start
-        judge ledger near order order_field orders random raw rulesets seats_view single ticket tickets used within
+        attempt best bill chart chart_plan charts code_applied codes count each_order enqueue event events events_by_start
+        judge ledger near order order_field orders random raw rulesets seats_view single terms ticket tickets used within
     ]],
     --- A plugin has these methods if it lists them in `needs.tx`. Each maps to the kind of permission under which
     --- engine/plugin_permissions.lua shows it.

@@ -16,7 +16,7 @@ local M = {}
 
 M.PREFIX = "\1price-list:"
 M.RULESET = policy.PRODUCTIONS_RULESET
-local RULE_NAME = "price_list"
+local RULE_NAME, SOURCE = "price_list", "price-list"
 
 --- Returns the stored price list with this ID, or nil. A valid ID has at most 128 bytes, so a longer one is not looked
 --- up.
@@ -82,7 +82,7 @@ function M.charges_of(list)
             if (fee.percent ~= nil) == percentages then
                 out[#out + 1] = { text = fee.text, price = fee.amount, per = fee.per, percent = fee.percent,
                     refundable = fee.refundable, skip_free = fee.amount ~= nil or nil,
-                    same_base = percentages and #out > 0 or nil }
+                    same_base = percentages and #out > 0 or nil, tax = false, source = SOURCE }
             end
         end
     end
@@ -94,7 +94,7 @@ function M.charges_of(list)
             local tax = taxes[i]
             if (not tax.included) == added then
                 out[#out + 1] = { text = tax.text, percent = tax.percent, included = tax.included,
-                    same_base = added and #out > count_before or nil }
+                    same_base = added and #out > count_before or nil, tax = true, source = SOURCE }
             end
         end
     end

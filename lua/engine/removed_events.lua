@@ -18,7 +18,7 @@ M.WAIT_MS = 10 * 60000
 local JOBS_MARGIN_MS = 15000
 
 local RECORD, PART, ATTRIBUTES = "\1removed/", "\1removed-part/", "\1removed-attributes/"
-local PART_ITEMS = 100
+local PART_ITEMS, PART_BYTES_MAX = 100, 60000
 --- The deletion of expired records stops once the transaction has used this percentage of its budget.
 local CLEANUP_USED_MAX = 10
 local RELEASE_USED_MAX = 25
@@ -51,6 +51,7 @@ local QUOTED_BYTES_MAX = 16000
 ---@field codes? CodeUse[]
 ---@field places? { label: string, area?: boolean, count: integer, type?: string, position?: integer }[] The tickets
 --- that the order lost, if it kept others.
+---@field terms? Terms The terms of those tickets.
 ---@field reduction? integer The amount by which the order's total fell.
 ---@field kept? integer The amount by which the fees that the venue keeps rose.
 ---@field held_until? integer When the order would have expired, if it was a hold.
@@ -154,7 +155,11 @@ function M.order_part(tx, removal, order_id) return tx:get(order_key(removal.eve
 ---@param tx Tx
 ---@param removal Removal
 ---@param part RemovalPart
-function M.put_order_part(tx, removal, part) tx:set(order_key(removal.event, part.order, part.deposit), part) end
+function M.put_order_part(tx, removal, part)
+    -- The terms of hundreds of tickets may not fit. The order then gets only its total back.
+    if part.terms and #json.encode(part) > PART_BYTES_MAX then part.terms = nil end
+    tx:set(order_key(removal.event, part.order, part.deposit), part)
+end
 
 --- Adds held jobs to the stored part of an order, and returns that part.
 ---@param tx Tx

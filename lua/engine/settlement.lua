@@ -18,20 +18,20 @@ local function order_of(tx, part)
     return order
 end
 
---- Books an expired hold for which a payment has arrived, with the voucher and other codes that the hold had. If the
---- price has changed in the meantime, the buyer still pays the original price.
+--- Books an expired hold for which a payment has arrived, on its own terms and with its own codes. The buyer pays the
+--- original price even if a hook changes it.
 local function book_late(tx, order, payment)
-    local price, codes = order.price, {}
+    local price, terms, codes = order.price, tx:terms(order), {}
     for code in pairs(tx:codes(order)) do codes[#codes + 1] = code end
     tx:with_codes(codes) -- Make the rules see the hold's codes instead of the current request's codes and user.
     local booked_at_same_price = tx:attempt(function()
         -- The option `late` names the expired hold to book.
-        tx:take { late = order, method = payment.method, reference = payment.reference }
+        tx:take { late = order, terms = terms, method = payment.method, reference = payment.reference }
         assert(order.price == price) -- If the price differs, this error makes tx:attempt undo the booking.
     end)
     if not booked_at_same_price then
         -- Book the expired hold (`late`) as unpaid, set its price back to the hold's price, and record the payment.
-        tx:take { late = order, unpaid = true }
+        tx:take { late = order, terms = terms, unpaid = true }
         tx:amend(order, { price = price })
         tx:pay(order, payment)
     end

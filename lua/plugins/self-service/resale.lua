@@ -25,6 +25,7 @@ local CHECK_EVERY_MS, RECHECK_MS = 3600 * 1000, 60 * 1000
 ---@field type? string
 ---@field amount integer What the seller would have been refunded for cancelling without a fee.
 ---@field price integer That amount and the non-refundable charges. A returned ticket costs this.
+---@field terms? Terms The terms on which the ticket was sold.
 ---@field fees? integer The fees for changing the date that the venue has kept with the order's last ticket.
 ---@field deposit? string The name of the offer's deposit. An offer from version 1.0 of the plugin has none.
 ---@field ends_at integer
@@ -115,6 +116,7 @@ local function cancel_and_keep(tx, order, ticket, offer, event)
         deny "undone"
     end)
     offer.amount, offer.price, offer.fees = refund, math.max(refund, price_before - remaining_price), fees
+    if offer.deposit then offer.terms = tx:terms(order, { ticket }) end
     if offer.deposit then tx:deposit(order, offer.deposit, event, offer.price + fees) end
     -- Cancel the ticket. The venue keeps the amount `keep`, so the seller gets no refund yet.
     tx:finish(order, "cancelled", seats, { keep = refund + fees, owed = true })
@@ -265,7 +267,7 @@ local function return_ticket(tx, key, offer, event)
         seat = not offer.standing and event:seat(offer.label) or nil }
     -- `rules = false` bypasses the venue's booking rules.
     local order = tx:take { customer = seller_order.customer, seats = { place }, hold = true, rules = false,
-        metadata = seller_order.metadata }
+        metadata = seller_order.metadata, terms = offer.terms }
     tx:set_contact(order, seller_order.contact)
     tx:set_answers(order, seller_order.answers)
     tx:set("returning", order.id) -- Tells the `booked` hook that this order is not a resale purchase.

@@ -113,6 +113,9 @@
 ---@field skip_free? boolean Whether tickets that cost nothing are exempt from the fixed amount `price`. A charge per
 --- order then applies only if at least one ticket costs money.
 ---@field refundable? boolean False if the venue keeps the amount when the booking is cancelled.
+---@field tax? boolean Whether the charge is a tax. By default, an `included` percentage is a tax and nothing else is.
+---@field skip_discounted? boolean Whether tickets that discounts have made free are exempt from the charge.
+---@field source? string The source of the charge's lines on the bill. The default is `"policy"`.
 
 --- The argument of `rule`. A rule needs a `seat` function, a `check` function or both.
 ---@class RuleSpec: Closed

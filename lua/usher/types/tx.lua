@@ -217,10 +217,11 @@ function Tx:extend(order, until_ms, options) end
 ---@param order Order The order.
 ---@param how "released"|"cancelled"|"expired" How the order or the places end.
 ---@param seats? SeatLike[] The places to remove. By default the whole order ends.
----@param options? { refund_fees?: boolean, owed?: boolean, force?: boolean, keep?: integer } `refund_fees` also refunds
---- the non-refundable charges. `owed` records that the venue still owes the refund, even for an order that was paid
---- outside Usher. With `force`, a hook cannot reject the change. `keep` is the maximum amount to withhold from a
---- booking's refund, for example as a cancellation fee.
+---@param options? { refund_fees?: boolean, owed?: boolean, force?: boolean, keep?: integer, venue?: boolean }
+--- `refund_fees` also refunds the non-refundable charges. `owed` records that the venue still owes the refund, even for
+--- an order that was paid outside Usher. With `force`, a hook cannot reject the change. `keep` is the maximum amount to
+--- withhold from a booking's refund, for example as a cancellation fee. With `venue`, the order is not priced again, so
+--- exactly the share of the removed tickets is credited.
 ---@return Order order The order after the change.
 function Tx:finish(order, how, seats, options) end
 
@@ -261,13 +262,39 @@ function Tx:ledger(order) end
 ---@return integer? after If there are more entries, the `after` of the next page.
 function Tx:ledger_page(filter) end
 
---- Moves an order to other seats or standing places. The policy's rules check the move, and the order is priced again.
+--- Moves an order to other seats or standing places. The policy's rules check the move. A hold is priced again. In a
+--- booking, only the tickets that are moved or added get today's prices.
 ---@param order Order The order.
 ---@param seats SeatLike[] All places that the order has after the move.
----@param options? { rules?: boolean, overbook?: boolean } `rules = false` bypasses the rules. `overbook` lets an area
---- exceed its capacity.
+---@param options? { rules?: boolean, overbook?: boolean, terms?: Terms } `rules = false` bypasses the rules. `overbook`
+--- lets an area exceed its capacity. With `terms` from `tx:terms`, the tickets that are moved or added get these terms
+--- instead of today's, and the others stay exactly as they are.
 ---@return Order order The order after the move.
 function Tx:reseat(order, seats, options) end
+
+--- Returns the lines of an order's bill, oldest first. For a hold, they are a quote.
+---@param order Order|string The order, or the ID of an order that has been deleted.
+---@return BillLine[] lines The lines. An order in which everything is free has none.
+function Tx:bill(order) end
+
+--- Returns the terms on which tickets were sold, for `tx:take` or `tx:reseat`.
+---@param order Order The order.
+---@param seats? SeatLike[] The tickets. The default is the whole order.
+---@return Terms terms Their prices, fees, discounts and taxes.
+function Tx:terms(order, seats) end
+
+--- Adds a named fee or discount to a held or booked order. It is shared out among the tickets, and stays with them. The
+--- method needs feature level 4.
+---@param order Order The order.
+---@param line NewLine The line.
+---@return Order order The order with its new price.
+function Tx:add_line(order, line) end
+
+--- Takes a fee or a discount off a held or booked order, with its taxes. The method needs feature level 4.
+---@param order Order The order.
+---@param line { text: string } The name of the fee or discount.
+---@return Order order The order with its new price.
+function Tx:remove_line(order, line) end
 
 --- Exchanges seats between two orders. The policy's rules are checked for both orders. Each order keeps its ticket
 --- types and is priced again for its new seats. If both orders are holds, a seat cannot move to the hold with the

@@ -37,6 +37,7 @@
 ---@field unpaid? boolean Whether the booking has an open balance.
 ---@field price? integer For an import, the total price. It replaces the policy's prices and charges, and is divided
 --- evenly among the tickets.
+---@field terms? Terms The result of `tx:terms`, which replaces the policy's prices and charges.
 ---@field booked_at? integer For an import, the original time of the booking and its payment.
 
 --- The options of `tx:confirm`.

@@ -49,6 +49,20 @@ struct places *places_of_order(lua_State *L, const struct order *o);
  * The result's ticket types point to the strings of `all`, which must stay alive. [-0, +1] */
 struct places *places_minus(lua_State *L, const struct places *all, const struct places *other);
 
+/* Removes up to `count` tickets from `from`, and adds the price of those tickets to to->price.
+ * Returns the number of tickets removed. */
+static inline uint32_t place_take_share(struct place *from, struct place *to, uint32_t count)
+{
+    count = count < from->count ? count : from->count;
+    if (count > 0) {
+        int64_t price = place_share(from, count);
+        to->price += price;
+        from->price -= price;
+        from->count -= count;
+    }
+    return count;
+}
+
 /* These functions push a Lua list of seats and standing tickets, as `Place` objects. [-0, +1] */
 void places_push(lua_State *L, const struct places *p);
 void places_push_order(lua_State *L, const struct order *o);

@@ -321,9 +321,9 @@ static bool may_have_optional_fields(const struct order *o)
         return false;
     }
     struct span fields = order_fields(o), charges = order_fields_find(fields, ORDER_CHARGES);
-    /* An order's fields are sorted by tag, and the optional fields come after the field with the
-     * charges. So if the charges are the last field, the order has no optional fields. */
-    return charges.len == 0 || charges.data + charges.len != fields.data + fields.len;
+    /* The fields are sorted by tag, and those to write lie between the charges and the shares. */
+    size_t end = charges.len > 0 ? (size_t)(charges.data + charges.len - fields.data) : 0;
+    return end < fields.len && fields.data[end] != ORDER_SHARES;
 }
 
 /* Appends each of the JSON members "refunds", "contact", "answers" and "ticket_answers" for which

@@ -7,6 +7,7 @@
 #include "policy/rules/plugin_quota.h"
 #include "policy/rules/rules.h"
 #include "policy/rules/ticket_changes.h"
+#include "policy/tx/orders/order_bill.h"
 #include "policy/vm/vm_values.h"
 #include "store/order_fields.h"
 
@@ -162,7 +163,7 @@ static void apply_effect(lua_State *L, const struct effect *f)
     }
     size_t mark = store_tx_mark(s);
     migrate_changed_orders(L, f);
-    if (copy_guest_contact(s, f, &e) == 0 && store_do(s, f, &e) == 0) {
+    if (copy_guest_contact(s, f, &e) == 0 && bill_do_effect(s, f, &e) == 0) {
         p->wrote = true;
         return;
     }

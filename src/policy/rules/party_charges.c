@@ -4,9 +4,9 @@
 #include "policy/rules/rules.h"
 
 #include <lauxlib.h>
-#include <string.h>
 
 #include "policy/vm/vm_values.h"
+#include "store/ledger/bill.h"
 
 /* Returns an integer field of the table on top of the stack. A boolean counts as 0 or 1. */
 static lua_Integer integer_field(lua_State *L, const char *name)
@@ -25,21 +25,22 @@ void charges_read(lua_State *L, int index, uint32_t event, struct charges *out)
             vm_rejectf(L, ERR_TOOBIG, "an order can have at most %d charges", ORDER_CHARGES_MAX);
         }
         struct charge *charge = &out->list[out->count++];
+        *charge = (struct charge){ .event = event };
         lua_getfield(L, -1, "text");
-        struct span text = vm_to_span(L, -1);
-        charge->text_len =
-            (uint8_t)(text.len < sizeof charge->text ? text.len : sizeof charge->text);
-        memcpy(charge->text, text.data, charge->text_len);
-        lua_pop(L, 1);
+        lua_getfield(L, -2, "source");
+        charge_set_texts(charge, vm_to_span(L, -2),
+                         lua_isnil(L, -1) ? SPAN_EMPTY : vm_to_span(L, -1));
+        charge->marked = lua_getfield(L, -3, "tax") != LUA_TNIL;
+        charge->tax = lua_toboolean(L, -1);
+        lua_pop(L, 3);
         charge->price = integer_field(L, "price");
         charge->rate = (int32_t)integer_field(L, "rate");
-        charge->event = event;
         charge->per_ticket = integer_field(L, "per_ticket") != 0;
         charge->included = integer_field(L, "included") != 0;
         charge->kept = integer_field(L, "kept") != 0; /* True if not refundable. */
         charge->same_base = integer_field(L, "same_base") != 0;
         charge->skip_free = integer_field(L, "skip_free") != 0;
-        charge->split_off = false;
+        charge->skip_discounted = integer_field(L, "skip_discounted") != 0;
         lua_pop(L, 1);
     }
     lua_pop(L, 1); /* Pop the value that ended the loop. */
@@ -65,6 +66,10 @@ void charges_push(lua_State *L, const struct charges *c)
         lua_setfield(L, -2, "price");
         lua_pushinteger(L, one->rate);
         lua_setfield(L, -2, "rate");
+        if (one->marked) {
+            lua_pushboolean(L, one->tax);
+            lua_setfield(L, -2, "tax");
+        }
         for (size_t k = 0; k < sizeof flags / sizeof *flags; k++) {
             lua_pushboolean(L, flags[k].is);
             lua_setfield(L, -2, flags[k].name);
@@ -73,14 +78,23 @@ void charges_push(lua_State *L, const struct charges *c)
     }
 }
 
+static void cap_discounts(struct charges *c)
+{
+    for (uint32_t i = 0; i < c->count; i++) {
+        c->list[i].capped = c->list[i].per_ticket && c->list[i].price < 0;
+    }
+}
+
 int charges_order_total(lua_State *L)
 {
-    struct charges c = { .count = 0 };
+    struct charges c;
+    c.count = 0;
     int64_t amounts[ORDER_CHARGES_MAX], total = 0;
     luaL_checktype(L, 1, LUA_TTABLE);
     luaL_checktype(L, 2, LUA_TTABLE);
     luaL_argcheck(L, lua_rawlen(L, 2) <= ORDER_SEATS_MAX, 2, "too many tickets");
     charges_read(L, 1, 0, &c); /* Event 0 means that the charges apply to the whole order. */
+    cap_discounts(&c);
     struct places *tickets = places_new(L, (uint32_t)lua_rawlen(L, 2));
     for (uint32_t i = 0; i < tickets->count; i++) {
         lua_rawgeti(L, 2, (lua_Integer)i + 1);
@@ -243,15 +257,37 @@ static bool is_first_of_event(const struct places *seats, uint32_t i)
 
 /* Rejects the request if a charge has the flag `same_base` or `skip_free` and the cluster has not
  * reached feature level 3. Until then, some nodes may run an older version that ignores these flags
- * and would compute different amounts. */
-static void check_feature_level(lua_State *L, const struct charges *c)
+ * and would compute different amounts. Below feature level 4, the charges work as they do there. */
+static void adapt_to_feature_level(lua_State *L, struct charges *c)
 {
+    if (store_feature_level(vm_store(L)) >= LEVEL_BILL) {
+        cap_discounts(c);
+        return;
+    }
+    if (c->count > TICKET_CHARGES_MAX) {
+        vm_rejectf(L, ERR_TOOBIG,
+                   "an order can have at most %d charges while a node runs an older version",
+                   TICKET_CHARGES_MAX);
+    }
     for (uint32_t i = 0; i < c->count; i++) {
+        c->list[i].skip_discounted = false;
+        c->list[i].source_len = 0;
         if ((c->list[i].same_base || c->list[i].skip_free) &&
             store_feature_level(vm_store(L)) < LEVEL_ORDERS_AND_PLUGINS) {
             vm_rejectf(L, ERR_CONFLICT, "a charge cannot use %s while a node runs an older version",
                        c->list[i].same_base ? "same_base" : "skip_free");
         }
+    }
+}
+
+void check_ticket_count(lua_State *L, const struct places *seats)
+{
+    uint64_t tickets = 0;
+    for (uint32_t i = 0; i < seats->count; i++) {
+        tickets += seats->place[i].count;
+    }
+    if (tickets > ORDER_SEATS_MAX) {
+        vm_rejectf(L, ERR_TOOBIG, "an order can have at most %d tickets", ORDER_SEATS_MAX);
     }
 }
 
@@ -262,6 +298,7 @@ void charges_find(lua_State *L, const struct ask *ask, struct charges *out)
     if (seats->count == 0 || !charges_apply(L, seats)) {
         return;
     }
+    check_ticket_count(L, seats);
     /* If the order's events share their charges, add the charges once. Otherwise `shared` is NULL,
      * and the loop adds the charges of each event separately. */
     const struct ruleset *shared = shared_ruleset(L, ask);
@@ -273,7 +310,7 @@ void charges_find(lua_State *L, const struct ask *ask, struct charges *out)
             add_charges(L, ask, ruleset_at(L, seats, i), seats->place[i].event, out);
         }
     }
-    check_feature_level(L, out);
+    adapt_to_feature_level(L, out);
     /* If the request changes an existing order, check the order's stored charges. An order that was
      * split off another order must not pay the fixed per-order fees a second time. */
     if (ask->order != 0 && order_live(object_order(L, ask->order))) {

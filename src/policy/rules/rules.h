@@ -2,7 +2,7 @@
 #ifndef USHER_POLICY_RULES_H
 #define USHER_POLICY_RULES_H
 
-#include "policy/objects/orders/charges.h"
+#include "policy/objects/orders/terms.h"
 #include "policy/objects/places.h"
 #include "policy/vm/vm.h"
 
@@ -114,6 +114,8 @@ void charges_push(lua_State *L, const struct charges *c);
  * prices, and returns the order's total and a list with the amount of each charge. */
 int charges_order_total(lua_State *L);
 
+/* Raises TOOBIG if `seats` has more tickets than an order can have. */
+void check_ticket_count(lua_State *L, const struct places *seats);
 /* Returns whether any ticket in `seats` is for an event that has charges (fees, taxes or
  * discounts). */
 bool charges_apply(lua_State *L, const struct places *seats);

@@ -269,13 +269,18 @@ static int read_amount(lua_State *L, struct span key, struct charge *c)
 }
 
 /* Stores the string on top of the stack in the charge `c`. `key` is the name of the Lua field that
- * holds the string. Returns false if `key` is not "per" or "text", or if the string is invalid. */
+ * holds the string. Returns false for an unknown key, or if the string is invalid. */
 static bool read_text(lua_State *L, struct span key, struct charge *c)
 {
     struct span text = vm_to_span(L, -1);
     if (span_is(key, "per")) {
         c->per_ticket = span_is(text, "ticket");
         return c->per_ticket || span_is(text, "order");
+    }
+    if (span_is(key, "source") && text.len <= sizeof c->source && text_is_utf8(text)) {
+        c->source_len = (uint8_t)text.len;
+        memcpy(c->source, text.data, text.len);
+        return text.len > 0;
     }
     if (!span_is(key, "text") || text.len > sizeof c->text || !text_is_utf8(text)) {
         return false;
@@ -297,6 +302,9 @@ static bool read_flag(lua_State *L, struct span key, struct charge *c)
         c->kept = !value;
     } else if (span_is(key, "skip_free")) {
         c->skip_free = value;
+    } else if (span_is(key, "tax")) {
+        c->marked = true;
+        c->tax = value;
     } else {
         return false;
     }
@@ -331,9 +339,9 @@ static bool read_charge(lua_State *L, struct charge *c)
      * are allowed only with a fixed amount. */
     bool amount_is_valid =
         amounts == HAS_PRICE || (amounts == HAS_PERCENT && !c->per_ticket && !c->skip_free);
-    /* A charge must have a label (`text`). A charge that is included in the ticket price must not
-     * be negative. */
-    return amount_is_valid && c->text_len > 0 && !(c->included && (c->price < 0 || c->rate < 0));
+    /* A charge must have a label (`text`). A tax or an included charge must not be negative. */
+    return amount_is_valid && c->text_len > 0 &&
+           !((c->included || c->tax) && (c->price < 0 || c->rate < 0)) && !(c->tax && c->kept);
 }
 
 static bool repeats_text(const struct charge *list, uint32_t count)

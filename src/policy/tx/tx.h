@@ -47,7 +47,7 @@ void take_new_order(lua_State *L, const struct new_order *order, char id[ORDER_I
 extern const luaL_Reg tx_read_methods[], tx_write_methods[], tx_order_methods[], tx_admin_methods[],
     tx_attempt_methods[], tx_codes_methods[], tx_field_methods[];
 extern const luaL_Reg tx_job_methods[];
-extern const luaL_Reg tx_ledger_methods[], tx_copy_methods[];
+extern const luaL_Reg tx_ledger_methods[], tx_copy_methods[], tx_bill_methods[];
 /* Implements tx:chart_put(id, layout), which creates a seating chart. `layout` is either {rows =
  * {...}, areas = {...}}, or {encoded = TEXT} with a prebuilt chart in base64. */
 int tx_chart_put(lua_State *L);

@@ -172,3 +172,38 @@ int vm_rejectf(lua_State *L, int code, const char *fmt, ...)
     va_end(args);
     return vm_reject(L, &e);
 }
+
+struct span vm_text_member(lua_State *L, int table, const char *name)
+{
+    int type = lua_getfield(L, table, name);
+    if (type != LUA_TNIL) {
+        vm_check_type(L, -1, LUA_TSTRING, name);
+    }
+    struct span text = type != LUA_TNIL ? vm_to_span(L, -1) : SPAN_EMPTY;
+    lua_pop(L, 1);
+    return text;
+}
+
+int64_t vm_integer_member(lua_State *L, int table, const char *name)
+{
+    int64_t value = lua_getfield(L, table, name) != LUA_TNIL ? vm_check_integer(L, -1, name) : 0;
+    lua_pop(L, 1);
+    return value;
+}
+
+uint64_t vm_unsigned_member(lua_State *L, int table, const char *name, int64_t max)
+{
+    int64_t value = vm_integer_member(L, table, name);
+    if (value < 0 || value > max) {
+        vm_rejectf(L, ERR_BADARG, "%s is out of range", name);
+    }
+    return (uint64_t)value;
+}
+
+bool vm_flag_member(lua_State *L, int table, const char *name)
+{
+    lua_getfield(L, table, name);
+    bool value = lua_toboolean(L, -1) != 0;
+    lua_pop(L, 1);
+    return value;
+}

@@ -66,4 +66,11 @@ int vm_rejectf(lua_State *L, int code, const char *fmt, ...)
 /* Raises a rejection whose response also names the seat. */
 int vm_reject_seat(lua_State *L, const struct error *e, struct span seat) __attribute__((cold));
 
+/* These read a member of the table at `table`, which counts as empty, 0 or false if it is nil. A
+ * text stays valid while the table has it. */
+struct span vm_text_member(lua_State *L, int table, const char *name);
+int64_t vm_integer_member(lua_State *L, int table, const char *name);
+uint64_t vm_unsigned_member(lua_State *L, int table, const char *name, int64_t max);
+bool vm_flag_member(lua_State *L, int table, const char *name);
+
 #endif

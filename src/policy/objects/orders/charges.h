@@ -1,8 +1,8 @@
 /* A charge is an amount that is added to an order's ticket prices, such as a booking fee, a tax or
  * a discount.
  *
- * An order stores how to calculate each charge. The amount is computed from the order's current
- * tickets. The order's price includes the charges. No function here raises a Lua error. */
+ * An order stores how to calculate each charge, and terms.h says which tickets pay how much of it.
+ * The order's price includes the charges. No function here raises a Lua error. */
 #ifndef USHER_POLICY_CHARGES_H
 #define USHER_POLICY_CHARGES_H
 
@@ -26,8 +26,16 @@ struct charge {
      * order keeps each fixed per-order charge. The new order gets a placeholder, so that the buyer
      * does not pay the charge twice. */
     bool split_off;
-    uint8_t text_len;
+    bool marked, tax; /* `marked` is true if the policy has said whether the charge is a tax. */
+    /* The members below need feature level 4. */
+    bool capped;          /* A discount per ticket never spills onto other tickets. */
+    bool skip_discounted; /* The charge does not count tickets that discounts have made free. */
+    /* A line that was added to an existing order. Only its shares have amounts, which include
+     * taxes. */
+    bool named;
+    uint8_t text_len, source_len;
     char text[CHARGE_TEXT_BYTES_MAX];
+    char source[CHARGE_SOURCE_BYTES_MAX]; /* As BILL_SOURCE, or empty for "policy". */
 };
 
 struct charges {
@@ -35,18 +43,38 @@ struct charges {
     struct charge list[ORDER_CHARGES_MAX];
 };
 
-/* Returns how many of the tickets in `places` the charge applies to. */
-uint32_t charge_tickets(const struct charge *c, const struct place *places, uint32_t count);
-/* Computes the amount of each charge (fee, discount or tax) for the priced tickets in `places`, and
- * returns how much the charges add to the price.
- *
- * The base of a percentage is the price of the tickets plus the preceding charges. The amount is
- * rounded to the nearest minor unit, with halves away from zero. An included charge, such as VAT,
- * is already part of its base and adds nothing. Consecutive included percentages are all computed
- * from the same net amount. A discount is capped so that the total does not become negative. */
-int64_t charges_amounts(const struct charges *c, const struct place *places, uint32_t count,
-                        int64_t out[ORDER_CHARGES_MAX]);
+static inline struct span charge_text(const struct charge *c)
+{
+    return span_make(c->text, c->text_len);
+}
+static inline struct span charge_source(const struct charge *c)
+{
+    return span_make(c->source, c->source_len);
+}
+/* Sets a charge's text and source. Each is cut after the last character that fits. */
+void charge_set_texts(struct charge *c, struct span text, struct span source);
 
+static inline bool charge_is_tax(const struct charge *c)
+{
+    return !c->named && (c->marked ? c->tax : c->included && c->rate != 0);
+}
+/* Returns whether the charge is a fixed amount for the whole order, such as a voucher. */
+static inline bool charge_is_per_order(const struct charge *c)
+{
+    return c->rate == 0 && !c->per_ticket && !c->named;
+}
+static inline bool charge_applies_at(const struct charge *c, uint32_t event)
+{
+    return c->event == 0 || c->event == event;
+}
+/* Returns whether two tickets with these charges share one charge of their order. Of fixed charges
+ * per order, only the events and the texts are compared. */
+bool charges_are_equal(const struct charge *a, const struct charge *b);
+void charges_copy(struct charges *to, const struct charges *from);
+
+/* Convert between a charge's boolean members and the number in the column CHARGE_FLAGS. */
+int64_t charge_flags(const struct charge *c);
+void charge_set_flags(struct charge *c, int64_t flags);
 /* Reads the charges stored for an order. */
 void charges_of_order(const struct store *s, const struct order *o, struct charges *out);
 /* Appends the charges as a value of the field ORDER_CHARGES. */
@@ -56,10 +84,5 @@ void charges_put(struct buf *out, const struct charges *c);
  * stored charge that is marked `split_off`, the function finds the fee with the same text in
  * `computed`. It marks that fee too, and sets its price to 0. */
 void charges_keep_split_off(struct charges *computed, const struct charges *stored);
-/* Updates `stored`, the charges of an order, after the order's seats have changed. `previous` and
- * `after` are the charges that the policy computes for the old and the new seats. Only their
- * difference is applied. Returns whether `stored` changed. */
-bool charges_apply_difference(struct charges *stored, const struct charges *previous,
-                              const struct charges *after);
 
 #endif

@@ -1,6 +1,7 @@
 /* Breaks an order's price down into lines, as on a receipt. */
 #include "policy/objects/orders/order_lines.h"
 
+#include "policy/objects/orders/statement.h"
 #include "policy/objects/places.h"
 #include "store/order_fields.h"
 
@@ -21,6 +22,23 @@ struct place_names removed_place_names(const struct store *s, const struct order
     (void)order_row_next(ORDER_REMOVED_PLACES, &names, &row);
     return (struct place_names){ row.text[REMOVED_EVENT], row.text[REMOVED_SEAT],
                                  row.text[REMOVED_CATEGORY], row.text[REMOVED_CURRENCY] };
+}
+
+struct place_names order_place_names(const struct store *s, const struct order *o, uint32_t i)
+{
+    const struct event *ev = store_event_number(s, o->places[i].event);
+    if (ev == NULL) {
+        return removed_place_names(s, o, i);
+    }
+    uint32_t number = o->places[i].number;
+    struct place_names names = { .event = ev->id, .currency = ev->currency };
+    /* An ended order keeps its numbers when its event gets a smaller chart. */
+    if ((number & ~PLACE_AREA) <
+        (number & PLACE_AREA ? chart_areas(ev->chart) : chart_seats(ev->chart))) {
+        names.seat = place_label(ev, number);
+        names.category = chart_category_name(ev->chart, place_category(ev, number));
+    }
+    return names;
 }
 
 static bool same_line(const struct order_line *a, const struct order_line *b)
@@ -63,22 +81,80 @@ static void add_ticket_line(struct order_lines *out, const struct order_line *li
     }
 }
 
-/* Appends a price line for each charge (fee, tax or discount) with a nonzero amount, and returns
- * the sum that the charges add to the order's price. */
-static int64_t add_charges(const struct store *s, const struct order *o, struct order_lines *out)
+/* Moves the taxes of a named line or an adjustment to the totals of the order's taxes. An
+ * adjustment keeps its added taxes, so that it stays the exact difference that tx:amend has made.
+ */
+static void move_taxes(const struct store *s, const struct bill_line *line, const struct charges *c,
+                       int64_t *amounts)
 {
-    int64_t amounts[ORDER_CHARGES_MAX];
-    charges_of_order(s, o, &out->charges);
-    if (out->charges.count == 0) {
-        return 0;
+    const struct event *ev = store_event(s, line->text[BILL_EVENT]);
+    uint32_t named = 0;
+    while (named < c->count &&
+           !(c->list[named].named && line->text[BILL_PLACE].len > 0 &&
+             span_eq(charge_text(&c->list[named]), line->text[BILL_TEXT]) &&
+             span_eq(charge_source(&c->list[named]), line->text[BILL_SOURCE]))) {
+        named++;
     }
-    int64_t sum = charges_amounts(&out->charges, o->places, o->places_count, amounts);
-    for (uint32_t i = 0; i < out->charges.count; i++) {
-        const struct charge *c = &out->charges.list[i];
+    if (named == c->count && line->text[BILL_PLACE].len > 0) {
+        return;
+    }
+    for (const struct bill_tax *tax = line->taxes; tax < line->taxes + line->taxes_count; tax++) {
+        uint32_t best = c->count;
+        for (uint32_t i = 0; i < c->count && (tax->included || named < c->count); i++) {
+            const struct charge *one = &c->list[i];
+            bool is_better = best == c->count || (ev != NULL && one->event == ev->number);
+            if (is_better && charge_is_tax(one) && one->rate == tax->rate &&
+                one->included == tax->included && span_eq(charge_text(one), tax->name)) {
+                best = i;
+            }
+        }
+        if (best < c->count) {
+            amounts[best] += tax->amount;
+        }
+        if (best < c->count && !tax->included) {
+            amounts[named] -= tax->amount;
+        }
+    }
+}
+
+/* Sets `amounts` to the total of each charge, and returns how much the charges add to the price. */
+static int64_t sum_charges(const struct store *s, const struct order *o, const struct terms *t,
+                           int64_t *amounts)
+{
+    int64_t total = terms_total(t, amounts), sum = 0;
+    bool has_later_lines = total != o->price;
+    for (uint32_t i = 0; i < t->charges.count; i++) {
+        has_later_lines = has_later_lines || t->charges.list[i].named;
+        sum += t->charges.list[i].included ? 0 : amounts[i];
+    }
+    if (has_later_lines) {
+        struct bill_table lines = { 0 };
+        statement_add(&lines, s, o, t, o->price);
+        for (uint32_t i = 0; i < lines.count; i++) {
+            move_taxes(s, &lines.rows[i], &t->charges, amounts);
+        }
+        bill_table_close(&lines);
+    }
+    return sum;
+}
+
+/* Appends a price line for each charge (fee, tax or discount) with a nonzero amount, and returns
+ * the sum that the charges add to the order's price. It is not inlined, because its stack frame is
+ * large. */
+static __attribute__((noinline)) int64_t add_charges(const struct store *s, const struct order *o,
+                                                     struct order_lines *out)
+{
+    struct ticket_terms storage[ORDER_SEATS_MAX];
+    int64_t amounts[ORDER_CHARGES_MAX];
+    struct terms *t = &out->terms;
+    terms_load(t, storage, s, o);
+    int64_t sum = sum_charges(s, o, t, amounts);
+    for (uint32_t i = 0; i < t->charges.count; i++) {
+        const struct charge *c = &t->charges.list[i];
         /* A charge that the ticket prices already include, such as VAT, adds nothing to the
          * total. */
         int64_t total = c->included ? 0 : amounts[i];
-        uint32_t tickets = c->per_ticket ? charge_tickets(c, o->places, o->places_count) : 1;
+        uint32_t tickets = c->per_ticket ? terms_charged_tickets(t, i) : 1;
         /* The line's quantity is the number of tickets if that number times the charge's price
          * equals the total. Otherwise the quantity is 1. */
         uint32_t count = tickets > 0 && total == c->price * tickets ? tickets : 1;
@@ -88,11 +164,13 @@ static int64_t add_charges(const struct store *s, const struct order *o, struct 
                                      .count = count,
                                      .each = total / (int64_t)count,
                                      .total = total,
-                                     .text = span_make(c->text, c->text_len),
+                                     .text = charge_text(c),
                                      .included = c->included ? amounts[i] : 0,
                                      .kept = c->kept };
         }
     }
+    t->tickets = NULL;
+    t->count = 0;
     return sum;
 }
 
@@ -139,7 +217,7 @@ void order_lines(const struct store *s, const struct order *o, struct order_line
         add_ticket_line(out, &line);
     }
     uint32_t ticket_lines = out->count;
-    unexplained -= add_charges(s, o, out);
+    unexplained -= store_order_field(s, o, ORDER_CHARGES).len > 0 ? add_charges(s, o, out) : 0;
     /* Any part of the price that the tickets and charges do not account for is shown as a manual
      * adjustment. */
     if (unexplained != 0) {
@@ -156,18 +234,12 @@ void order_lines(const struct store *s, const struct order *o, struct order_line
     }
 }
 
-int64_t order_refund(const struct store *s, const struct order *o)
+__attribute__((noinline)) int64_t order_refund(const struct store *s, const struct order *o)
 {
-    struct charges charges;
-    int64_t amounts[ORDER_CHARGES_MAX], non_refundable = 0;
-    charges_of_order(s, o, &charges);
-    (void)charges_amounts(&charges, o->places, o->places_count, amounts);
-    for (uint32_t i = 0; i < charges.count; i++) {
-        const struct charge *c = &charges.list[i];
-        /* `kept` marks a non-refundable charge. It does not reduce the refund if the ticket prices
-         * already include it, or if it is a discount (a negative amount). */
-        non_refundable += c->kept && !c->included && amounts[i] > 0 ? amounts[i] : 0;
-    }
+    struct ticket_terms tickets[ORDER_SEATS_MAX];
+    struct terms terms;
+    terms_load(&terms, tickets, s, o);
+    int64_t non_refundable = statement_not_refundable(&terms);
     return o->price > non_refundable ? o->price - non_refundable : 0;
 }
 

@@ -2,7 +2,7 @@
 #ifndef USHER_POLICY_ORDER_LINES_H
 #define USHER_POLICY_ORDER_LINES_H
 
-#include "policy/objects/orders/charges.h"
+#include "policy/objects/orders/terms.h"
 
 #define PLACE_LINES_MAX 64
 #define ORDER_LINES_MAX (PLACE_LINES_MAX + ORDER_CHARGES_MAX + 1)
@@ -22,7 +22,7 @@ struct order_line {
 };
 struct order_lines {
     uint32_t count;
-    struct charges charges; /* Storage for the `text` of the charge lines. */
+    struct terms terms; /* Storage for the `text` of the charge lines. It has no tickets. */
     struct order_line line[ORDER_LINES_MAX];
 };
 /* Breaks an order's price down into lines, as on a receipt. Tickets are grouped by event, category,
@@ -32,7 +32,7 @@ struct order_lines {
  * holds the difference, so the lines always add up to the price. */
 void order_lines(const struct store *s, const struct order *o, struct order_lines *out);
 /* Returns the amount that the customer gets back if this booked order is cancelled. That is its
- * price minus the non-refundable charges, but at least 0. */
+ * price minus the non-refundable charges with their taxes, but at least 0. */
 int64_t order_refund(const struct store *s, const struct order *o);
 /* The event ID, seat label, category and currency of a ticket. Each is empty if it is unknown. */
 struct place_names {
@@ -42,6 +42,8 @@ struct place_names {
  * names were saved when the event was removed. They are empty if the cluster was below feature
  * level 3 at that time. */
 struct place_names removed_place_names(const struct store *s, const struct order *o, uint32_t i);
+/* Like removed_place_names(), but also works if the event exists. */
+struct place_names order_place_names(const struct store *s, const struct order *o, uint32_t i);
 /* Returns the currency of the order's first event, or an empty span if no currency is known. This
  * works even if that event has been removed. */
 struct span order_currency(const struct store *s, const struct order *o);

@@ -91,8 +91,7 @@ int tx_code_applied(lua_State *L)
 
 static int64_t quote_total(const struct quote *q)
 {
-    int64_t amounts[ORDER_CHARGES_MAX];
-    int64_t total = charges_amounts(&q->charges, q->places->place, q->places->count, amounts);
+    int64_t total = charges_amounts(&q->charges, q->places->place, q->places->count, NULL);
     for (uint32_t i = 0; i < q->places->count; i++) {
         total += q->places->place[i].price;
     }
@@ -126,7 +125,8 @@ static int trial_entry(lua_State *L)
         ask.verb = VERB_TAKE;
         ask.gains = ask.seats; /* `gains` lists the seats that the request adds. */
     }
-    struct quote quote = { .places = &priced };
+    struct quote quote;
+    quote.places = &priced;
     rules_push_ask(L, &ask);
     (void)rules_price(L, -1, &priced);
     ask.seats = &priced;
@@ -200,36 +200,6 @@ void code_effects_find(lua_State *L, const struct ask *ask, bool rules)
 
 /* ---- Codes given with a confirmation --------------------------------------------------------- */
 
-/* Wraps party_quote() so that it can be called with lua_pcall(). The Lua arguments are the order, a
- * pointer to the tickets to price, and a pointer to the struct quote to fill. Returns the userdata
- * that owns the priced tickets. */
-static int quote_entry(lua_State *L)
-{
-    party_quote(L, 1, lua_touserdata(L, 2), lua_touserdata(L, 3));
-    lua_pop(L, 1); /* Discard party_quote()'s second result, which is a rejection or nil. */
-    return 1;
-}
-
-/* Computes in `out` what `seats` would cost for the order at stack index `order` with only the
- * codes that are stored in the order, ignoring those of the current request. Pushes the userdata
- * that owns out->places. [-0, +1] */
-static void quote_without_new_codes(lua_State *L, int order, struct places *seats,
-                                    struct quote *out)
-{
-    struct policy *p = vm_of(L);
-    lua_pushcfunction(L, quote_entry);
-    lua_pushvalue(L, order);
-    lua_pushlightuserdata(L, seats);
-    lua_pushlightuserdata(L, out);
-    p->code_effects.hiding = HIDE_REQUEST_CODES;
-    /* Catch any error, so that `hiding` is reset before the error is raised again. */
-    int status = lua_pcall(L, 3, 1, 0);
-    p->code_effects.hiding = HIDE_NO_CODES;
-    if (status != LUA_OK) {
-        lua_error(L);
-    }
-}
-
 /* Applies the request's discount codes to the price of the hold `id`.
  *
  * A new price is treated like a change of seats (a "reseat"), although the seats stay the same. The
@@ -242,7 +212,9 @@ static void reprice_hold(lua_State *L, struct span id, struct ask *ask, struct p
                          bool rules)
 {
     struct quote old_quote, new_quote; /* The hold's prices without and with the new codes. */
-    quote_without_new_codes(L, ask->order, seats, &old_quote);
+    if (party_quote_with_own_codes(L, ask->order, seats, /*as_move=*/false, &old_quote) != LUA_OK) {
+        lua_error(L);
+    }
     if (old_quote.places == NULL) {
         /* The policy returned no price for the hold as it was before the new discount codes.
          * The price difference therefore cannot be computed. */

@@ -127,12 +127,36 @@ bool order_key_push(lua_State *L, struct span key)
     return true;
 }
 
+/* Returns whether a note that was read and written back still has the order's `stored` charges. A
+ * note lacks their sources. */
+static bool has_same_charges(struct span written, struct span stored)
+{
+    struct order_row a, b;
+    bool same = true;
+    while (same && (written.len > 0 || stored.len > 0)) {
+        same = order_row_next(ORDER_CHARGES, &written, &a) &&
+               order_row_next(ORDER_CHARGES, &stored, &b) &&
+               span_eq(a.text[CHARGE_TEXT], b.text[CHARGE_TEXT]) &&
+               memcmp(a.number, b.number, sizeof a.number) == 0;
+    }
+    return same;
+}
+
 bool order_key_set(lua_State *L, struct span key, struct span json)
 {
     const struct order *o = typed_order_of_key(L, key);
     if (o != NULL) {
         uint64_t booked_ms = order_note_parse(json, /*patch=*/true, empty_scratch(L));
-        fields_save(L, order_id(o), fields_built(L, &vm_of(L)->scratch), booked_ms);
+        struct span patch = push_copy(L, fields_built(L, &vm_of(L)->scratch));
+        struct span charges = store_order_field(vm_store(L), o, ORDER_CHARGES);
+        bool same = has_same_charges(order_fields_find(patch, ORDER_CHARGES), charges);
+        bool has_shares = store_order_field(vm_store(L), o, ORDER_SHARES).len > 0;
+        fields_save(L, order_id(o), patch, booked_ms);
+        if (has_shares) { /* Other charges get new shares. */
+            field_save(L, order_id(o), same ? ORDER_CHARGES : ORDER_SHARES,
+                       same ? charges : SPAN_EMPTY);
+        }
+        lua_pop(L, 1);
     }
     return o != NULL;
 }
@@ -165,25 +189,31 @@ void field_save(lua_State *L, struct span id, enum order_field tag, struct span 
     lua_pop(L, 1);
 }
 
-void charges_save(lua_State *L, struct span id, const struct charges *c)
+void patch_put_charges(lua_State *L, struct buf *patch, const struct terms *t)
 {
-    charges_put(empty_scratch(L), c);
-    field_save(L, id, ORDER_CHARGES, fields_built(L, &vm_of(L)->scratch));
+    bool has_bills = store_feature_level(vm_store(L)) >= LEVEL_BILL;
+    for (uint32_t i = 0; !has_bills && i < t->charges.count; i++) {
+        const struct charge *c = &t->charges.list[i];
+        if (i == TICKET_CHARGES_MAX || c->named || c->source_len > 0) {
+            vm_rejectf(L, ERR_CONFLICT,
+                       "the order cannot have these charges while a node runs an older version");
+        }
+    }
+    size_t start = order_field_begin(patch, ORDER_CHARGES);
+    charges_put(patch, &t->charges);
+    order_field_end(patch, start);
 }
 
-/* ---- Takes and reseats ---- */
-
-/* Finishes writing a field to `patch`, a list of changes to an order's fields. The field's value
- * begins at offset `start`. If the value is empty and `deletes` is true, the patch deletes the
- * field from the order. If the value is empty and `deletes` is false, the patch omits the field. */
-static void end_field(struct buf *patch, size_t start, bool deletes)
+void patch_put_shares(lua_State *L, struct buf *patch, const struct terms *t)
 {
-    if (patch->len == start && !deletes && !patch->failed) {
-        patch->len -= 2; /* Remove the field's tag and length bytes. */
-    } else {
+    if (store_feature_level(vm_store(L)) >= LEVEL_BILL) {
+        size_t start = order_field_begin(patch, ORDER_SHARES);
+        terms_put_shares(patch, t);
         order_field_end(patch, start);
     }
 }
+
+/* ---- Takes and reseats ---- */
 
 /* Appends the field ORDER_TICKET_DATA, which holds the custom JSON data of each seat or standing
  * ticket. Each run of adjacent entries of `places` with equal data is written as the number of
@@ -222,13 +252,13 @@ void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale)
     /* An order that moves to other seats keeps its stored codes, in addition to the request's. */
     struct span codes = codes_encode(L, f->kind == EFFECT_RESEAT ? vm_order(L, f->id) : NULL);
     struct buf *patch = empty_scratch(L);
-    if (sale->charges != NULL || confirms_expired_hold) {
-        size_t start = order_field_begin(patch, ORDER_CHARGES);
-        if (sale->charges != NULL) {
-            charges_put(patch, sale->charges);
-        }
-        /* If no charges were written above, the patch deletes an existing order's old charges. */
-        end_field(patch, start, /*deletes=*/!is_new);
+    static struct terms no_terms; /* Not const, so that it takes no space in the program. */
+    const struct terms *terms = sale->terms != NULL ? sale->terms : &no_terms;
+    /* Terms without charges delete those of an existing order. */
+    bool sets_terms =
+        is_new ? terms->charges.count > 0 : sale->terms != NULL || confirms_expired_hold;
+    if (sets_terms) {
+        patch_put_charges(L, patch, terms);
     }
     if (codes.len > 0 || confirms_expired_hold) {
         buf_put_u8(patch, ORDER_CODES);
@@ -243,6 +273,9 @@ void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale)
     if (typed && sale->places->data != NULL &&
         places_tickets(sale->places->place, sale->places->count) <= ORDER_SEATS_MAX) {
         put_ticket_data(patch, sale->places);
+    }
+    if (sets_terms) {
+        patch_put_shares(L, patch, terms);
     }
     struct span fields = fields_built(L, patch);
     f->typed = typed;

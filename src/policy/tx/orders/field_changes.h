@@ -10,7 +10,7 @@
 #ifndef USHER_POLICY_FIELD_CHANGES_H
 #define USHER_POLICY_FIELD_CHANGES_H
 
-#include "policy/objects/orders/charges.h"
+#include "policy/objects/orders/terms.h"
 #include "policy/objects/places.h"
 #include "store/order_fields.h"
 
@@ -30,9 +30,13 @@ void field_save(lua_State *L, struct span id, enum order_field tag, struct span 
 /* Returns the buffer's contents, or raises NOMEM if memory ran out while it was being written. */
 struct span fields_built(lua_State *L, const struct buf *b);
 
+/* Append the field ORDER_CHARGES, and from feature level 4 the field ORDER_SHARES, to a patch. */
+void patch_put_charges(lua_State *L, struct buf *patch, const struct terms *t);
+void patch_put_shares(lua_State *L, struct buf *patch, const struct terms *t);
+
 /* The details that tx:take or tx:reseat stores in the order's fields. */
 struct sale_details {
-    const struct charges *charges; /* NULL if the request was not priced. */
+    const struct terms *terms; /* NULL if the request was not priced. */
     const struct places *places;
 };
 /* Creates an order or moves it to other seats, by applying `f` (EFFECT_TAKE or EFFECT_RESEAT). Also

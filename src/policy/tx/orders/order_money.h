@@ -93,6 +93,10 @@ struct payment_shares *money_shares(lua_State *L, uint32_t newest);
  * that has already been applied to the order. In a read-only command, this raises an error without
  * calling `f`. */
 int money_atomic(lua_State *L, lua_CFunction f);
+/* Returns the ID of the order at stack index 2, or raises NOTFOUND. The ID of a deleted order is
+ * accepted if that order still has ledger entries. If index 2 holds an order object, the ID string
+ * replaces that object. The returned span points into the string at index 2. */
+struct span money_check_order_id(lua_State *L);
 /* Pushes the ledger entry with this serial number as a table. It is defined in tx_ledger.c.
  * [-0, +1] */
 void money_push_entry(lua_State *L, uint32_t serial);

@@ -1,11 +1,75 @@
 /* Reprices an order after its seats change. The log records the new ticket prices as a move to the
  * same seats (EFFECT_RESEAT), because every version of Usher can read that kind of record. */
-#include "policy/tx/orders/order_changes.h"
+#include "policy/tx/orders/party_price.h"
 
 #include <string.h>
 
-#include "policy/rules/rules.h"
+#include "policy/tx/orders/field_changes.h"
+#include "policy/tx/orders/order_changes.h"
 #include "policy/vm/vm_values.h"
+
+static struct ticket_terms *push_tickets(lua_State *L, const struct place *places, uint32_t count)
+{
+    return lua_newuserdatauv(L, places_tickets(places, count) * sizeof(struct ticket_terms), 0);
+}
+
+void terms_push(lua_State *L, struct terms *t, const struct places *places)
+{
+    check_ticket_count(L, places);
+    terms_init(t, push_tickets(L, places->place, places->count), places->place, places->count);
+}
+
+void terms_push_order(lua_State *L, struct terms *t, const struct order *o)
+{
+    terms_load(t, push_tickets(L, o->places, o->places_count), vm_store(L), o);
+}
+
+void terms_assign(lua_State *L, struct terms *t, uint32_t ticket,
+                  const struct ticket_charges *charges)
+{
+    if (!terms_set_charges(t, ticket, charges)) {
+        vm_rejectf(L, ERR_TOOBIG, "an order can have at most %d charges", ORDER_CHARGES_MAX);
+    }
+}
+
+void ticket_charges_add(lua_State *L, struct ticket_charges *all, const struct charge *c,
+                        int64_t amount)
+{
+    if (all->count == TICKET_CHARGES_MAX) {
+        vm_rejectf(L, ERR_TOOBIG, "a ticket can have at most %d fees, discounts and taxes",
+                   TICKET_CHARGES_MAX);
+        return;
+    }
+    all->list[all->count] = *c;
+    all->amounts[all->count++] = amount;
+}
+
+void terms_price_places(const struct terms *t, struct places *places)
+{
+    for (uint32_t i = 0; i < places->count; i++) {
+        places->place[i].price = 0;
+    }
+    for (uint32_t i = 0; i < t->count; i++) {
+        places->place[t->tickets[i].place].price += t->tickets[i].price;
+    }
+}
+
+void terms_save(lua_State *L, struct span id, struct terms *t)
+{
+    struct buf *patch = &vm_of(L)->scratch;
+    buf_clear(patch);
+    terms_drop_unused(t);
+    patch_put_charges(L, patch, t);
+    patch_put_shares(L, patch, t);
+    struct span fields = fields_built(L, patch);
+    const struct order *o = vm_order(L, id);
+    if (!span_eq(order_fields_find(fields, ORDER_CHARGES),
+                 store_order_field(vm_store(L), o, ORDER_CHARGES)) ||
+        !span_eq(order_fields_find(fields, ORDER_SHARES),
+                 store_order_field(vm_store(L), o, ORDER_SHARES))) {
+        fields_save(L, id, fields, /*booked_ms=*/0);
+    }
+}
 
 static int64_t sum_prices(const struct place *places, uint32_t count)
 {
@@ -31,11 +95,14 @@ int64_t price_excluding_places(const struct order *o)
 
 int64_t price_adjustment(lua_State *L, const struct order *o)
 {
-    struct charges charges;
-    int64_t amounts[ORDER_CHARGES_MAX];
-    charges_of_order(vm_store(L), o, &charges);
-    return price_excluding_places(o) -
-           charges_amounts(&charges, o->places, o->places_count, amounts);
+    if (store_order_field(vm_store(L), o, ORDER_CHARGES).len == 0) {
+        return price_excluding_places(o);
+    }
+    struct terms t;
+    terms_push_order(L, &t, o);
+    int64_t adjustment = o->price - terms_total(&t, NULL);
+    lua_pop(L, 1);
+    return adjustment;
 }
 
 /* Returns the event's ruleset, or NULL if the event is gone or the active policy does not define
@@ -65,7 +132,8 @@ static bool is_priced(lua_State *L, const struct places *party)
     return any;
 }
 
-void party_quote(lua_State *L, int order, const struct places *party, struct quote *quote)
+static void quote_party(lua_State *L, int order, const struct places *party, bool as_move,
+                        struct quote *quote)
 {
     struct places *out = places_new(L, party->count);
     int top = lua_gettop(L);
@@ -73,7 +141,7 @@ void party_quote(lua_State *L, int order, const struct places *party, struct quo
     memcpy(out->place, party->place, party->count * sizeof(*out->place));
     out->typed = party->typed;
     out->data = party->data;
-    for (uint32_t i = 0; i < out->count; i++) {
+    for (uint32_t i = 0; i < out->count && !as_move; i++) {
         out->place[i].price = 0;
     }
     quote->places = NULL;
@@ -89,6 +157,10 @@ void party_quote(lua_State *L, int order, const struct places *party, struct quo
                        .order = order,
                        .seats = out,
                        .gains = out };
+    if (as_move) {
+        ask.verb = VERB_RESEAT;
+        ask.gains = ask.leaves = places_new(L, 0);
+    }
     rules_push_ask(L, &ask);
     rules_try_price(L, -1, out);
     if (lua_isnil(L, -1)) {
@@ -99,6 +171,36 @@ void party_quote(lua_State *L, int order, const struct places *party, struct quo
     lua_replace(L, top + 1);
     lua_settop(L, top + 1);
     quote->places = lua_isnil(L, -1) ? out : NULL;
+}
+
+void party_quote(lua_State *L, int order, const struct places *party, struct quote *out)
+{
+    quote_party(L, order, party, /*as_move=*/false, out);
+}
+
+/* The Lua arguments are those of quote_party(). Returns the userdata that owns the priced tickets.
+ */
+static int quote_entry(lua_State *L)
+{
+    quote_party(L, 1, lua_touserdata(L, 2), lua_toboolean(L, 3), lua_touserdata(L, 4));
+    lua_pop(L, 1); /* Discard the second result, which is a rejection or nil. */
+    return 1;
+}
+
+int party_quote_with_own_codes(lua_State *L, int order, const struct places *party, bool as_move,
+                               struct quote *out)
+{
+    struct policy *p = vm_of(L);
+    struct places copy = *party;
+    lua_pushcfunction(L, quote_entry);
+    lua_pushvalue(L, order);
+    lua_pushlightuserdata(L, &copy);
+    lua_pushboolean(L, as_move);
+    lua_pushlightuserdata(L, out);
+    p->code_effects.hiding = HIDE_REQUEST_CODES;
+    int status = lua_pcall(L, 4, 1, 0);
+    p->code_effects.hiding = HIDE_NO_CODES;
+    return status;
 }
 
 /* Returns the quoted price of one ticket of this `type` for the seat or standing area `p`. Returns
@@ -146,22 +248,108 @@ static bool reprice_places(lua_State *L, const struct order *o, const struct pla
     return differs;
 }
 
-/* Compares the charges (fees, taxes and discounts) of `old_quote` and `new_quote`, and applies the
- * difference to the order's stored charges. Returns the sum of the updated charges for the tickets
- * in `all`. */
+const struct charge *charges_find_like(const struct charge *list, uint32_t count,
+                                       const struct charge *like, uint32_t event)
+{
+    for (const struct charge *c = list; c < list + count; c++) {
+        if (!c->named && (event == 0 || charge_applies_at(c, event)) &&
+            span_eq(charge_text(c), charge_text(like))) {
+            return c;
+        }
+    }
+    return NULL;
+}
+
+void charge_add_difference(struct charge *c, const struct charge *before,
+                           const struct charge *after)
+{
+    if (c->split_off) {
+        return;
+    }
+    c->price += after->price - before->price;
+    c->rate += after->rate - before->rate;
+    /* A discount must not turn into a fee, or a fee into a discount. */
+    if (c->price != 0 && after->price != 0 && (c->price < 0) != (after->price < 0) &&
+        before->price != after->price) {
+        c->price = 0;
+    }
+    c->rate = c->rate > BILL_FULL_RATE ? BILL_FULL_RATE : c->rate;
+    c->rate = c->rate < 0 && charge_is_tax(c) ? 0 : c->rate;
+}
+
+/* Inserts after->list[i] before the ticket's charges that follow it in `after`. The position
+ * matters, because a tax applies only to the discounts and fees that precede it. */
+static void insert_charge(lua_State *L, struct ticket_charges *own, uint32_t event,
+                          const struct charges *after, uint32_t i)
+{
+    const struct charge *next = NULL;
+    for (uint32_t k = i + 1; k < after->count && next == NULL; k++) {
+        if (charge_applies_at(&after->list[k], event)) {
+            next = charges_find_like(own->list, own->count, &after->list[k], 0);
+        }
+    }
+    uint32_t at = next != NULL ? (uint32_t)(next - own->list) : own->count;
+    ticket_charges_add(L, own, &after->list[i], 0);
+    for (uint32_t k = own->count - 1; k > at; k--) {
+        own->list[k] = own->list[k - 1];
+        own->amounts[k] = own->amounts[k - 1];
+    }
+    own->list[at] = after->list[i];
+    own->amounts[at] = 0;
+}
+
+void party_change_charges(lua_State *L, struct ticket_charges *own, uint32_t event,
+                          const struct charges *before, const struct charges *after, bool regroups)
+{
+    uint32_t count = 0;
+    for (uint32_t k = 0; k < own->count; k++) {
+        struct charge c = own->list[k];
+        const struct charge *old =
+            charges_find_like(before->list, before->count, &c, c.event != 0 ? c.event : event);
+        const struct charge *new = charges_find_like(after->list, after->count, &c, event);
+        if (!c.named && old != NULL && new == NULL) {
+            continue; /* The charge no longer applies. */
+        }
+        if (!c.named && old != NULL) {
+            charge_add_difference(&c, old, new);
+            c.event = regroups || !charge_is_per_order(&c) ? new->event : c.event;
+        }
+        own->list[count] = c;
+        own->amounts[count++] = own->amounts[k];
+    }
+    own->count = count;
+    for (uint32_t i = 0; i < after->count; i++) {
+        const struct charge *c = &after->list[i];
+        if (charge_applies_at(c, event) && charges_find_like(own->list, own->count, c, 0) == NULL &&
+            charges_find_like(before->list, before->count, c, event) == NULL) {
+            insert_charge(L, own, event, after, i);
+        }
+    }
+}
+
+/* Applies the difference between the charges of two quotes to the order's own, and stores the new
+ * shares of the tickets in `all`. Returns the total of the tickets with their charges. [-0, +2] */
 static int64_t reprice_charges(lua_State *L, const struct order *o, const struct places *all,
                                const struct quote *old_quote, const struct quote *new_quote)
 {
-    struct charges stored;
-    int64_t amounts[ORDER_CHARGES_MAX];
-    charges_of_order(vm_store(L), o, &stored);
-    /* `places` is NULL in a quote that could not be computed. The stored charges then stay as they
-     * are. */
-    if (old_quote->places != NULL && new_quote->places != NULL &&
-        charges_apply_difference(&stored, &old_quote->charges, &new_quote->charges)) {
-        charges_save(L, order_id(o), &stored);
+    struct terms old, new;
+    struct ticket_charges own;
+    terms_push_order(L, &old, o);
+    terms_push(L, &new, all);
+    new.charges.count = 0;
+    int64_t total = sum_prices(all->place, all->count) - terms_total(&new, NULL);
+    for (uint32_t i = 0; i < new.count; i++) {
+        terms_get_charges(&old, i, &own);
+        /* `places` is NULL in a quote that could not be computed. */
+        if (old_quote->places != NULL && new_quote->places != NULL) {
+            party_change_charges(L, &own, new.tickets[i].event, &old_quote->charges,
+                                 &new_quote->charges, /*regroups=*/true);
+        }
+        terms_assign(L, &new, i, &own);
     }
-    return charges_amounts(&stored, all->place, all->count, amounts);
+    terms_compute(&new, NULL);
+    terms_save(L, order_id(o), &new);
+    return total + terms_total(&new, NULL);
 }
 
 void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
@@ -171,8 +359,8 @@ void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
     struct places *all; /* Receives all tickets of the order, with their new prices. */
     bool place_prices_changed =
         reprice_places(L, store_order(vm_store(L), id), old_quote->places, new_quote->places, &all);
-    int64_t price = sum_prices(all->place, all->count) + adjustment +
-                    reprice_charges(L, store_order(vm_store(L), id), all, old_quote, new_quote);
+    int64_t price =
+        adjustment + reprice_charges(L, store_order(vm_store(L), id), all, old_quote, new_quote);
     int64_t old_price = store_order(vm_store(L), id)->price, price_min = lowest_price(old_price);
     if (strict && price < price_min) {
         reject_negative_price(L, id, price);
@@ -200,7 +388,8 @@ static int reprice_remaining_entry(lua_State *L)
     const struct places *after = places_of_order(L, object_order(L, 1));
     /* If args->quote is false, the price functions are not called. The tickets then keep their
      * prices, and only the total is recomputed. */
-    struct quote old_quote = { .places = NULL }, new_quote = { .places = NULL };
+    struct quote old_quote, new_quote;
+    old_quote.places = new_quote.places = NULL;
     if (args->quote) {
         party_quote(L, 1, args->before, &old_quote);
         party_quote(L, 1, after, &new_quote);
@@ -215,17 +404,16 @@ void party_reprice_remaining(lua_State *L, struct span id, struct places *before
 {
     int top = lua_gettop(L);
     const struct order *o = store_order(vm_store(L), id);
-    struct charges charges;
     if (o == NULL || !order_live(o)) {
         return;
     }
-    charges_of_order(vm_store(L), o, &charges);
+    bool has_charges = store_order_field(vm_store(L), o, ORDER_CHARGES).len > 0;
     struct reprice_args args = { .before = before,
                                  .adjustment = adjustment,
                                  .quote = is_priced(L, before) };
     /* Recalculate the order's price if the order has charges or the policy has price functions
      * (`args.quote`). The loop runs at most twice. */
-    for (bool done = charges.count == 0 && !args.quote; !done;) {
+    for (bool done = !has_charges && !args.quote; !done;) {
         lua_settop(L, top);
         lua_pushcfunction(L, reprice_remaining_entry);
         object_push_order(L, id);
@@ -233,68 +421,21 @@ void party_reprice_remaining(lua_State *L, struct span id, struct places *before
         /* If the call fails while using the price functions (`args.quote`), and the order has
          * charges, repeat the call without the price functions. The second call still removes the
          * charges for the released seats. */
-        done = lua_pcall(L, 2, 0, 0) == LUA_OK || !args.quote || charges.count == 0;
+        done = lua_pcall(L, 2, 0, 0) == LUA_OK || !args.quote || !has_charges;
         args.quote = false;
     }
     lua_settop(L, top);
 }
 
-/* Prevents a fixed per-order charge, such as a booking fee, from being paid twice after an order is
- * split. If the original order `id` still pays the charge, the new order `part` does not pay it.
- *
- * Below feature level 3, the charge is removed from `part`. From level 3 on, `part` keeps the
- * charge with a price of 0, so that a later change of seats does not add the charge again. */
-static void drop_shared_charges(lua_State *L, struct span id, struct span part)
+void party_keep_remaining(lua_State *L, struct span id, int64_t adjustment)
 {
-    const struct order *o = store_order(vm_store(L), id);
-    struct charges all, for_part = { .count = 0 };
-    bool changed = false;
-    charges_of_order(vm_store(L), o, &all);
-    for (uint32_t i = 0; i < all.count; i++) {
-        struct charge c = all.list[i];
-        /* A fixed per-order charge must be paid only once. If the original order still pays the
-         * charge, the order that was split off must not pay it. */
-        if (c.rate == 0 && !c.per_ticket && charge_tickets(&c, o->places, o->places_count) > 0) {
-            c.split_off = true;
-            c.price = 0;
-            changed = true;
-        }
-        /* Below feature level 3 (LEVEL_ORDERS_AND_PLUGINS), omit the charges marked `split_off`. */
-        if (!c.split_off || store_feature_level(vm_store(L)) >= LEVEL_ORDERS_AND_PLUGINS) {
-            for_part.list[for_part.count++] = c;
-        }
-    }
-    if (changed) {
-        charges_save(L, part, &for_part);
-    }
-}
-
-void party_divide_price(lua_State *L, struct span id, struct span part, int64_t total,
-                        int64_t adjustment)
-{
-    drop_shared_charges(L, id, part);
-    const struct order *o = store_order(vm_store(L), id);
-    /* Replace the original order's current manual adjustment with `adjustment`. Clamp the resulting
-     * price to the range 0 to `total`. The new order gets the rest of `total`. */
-    int64_t price = o->price - price_adjustment(L, o) + adjustment;
-    price = price < 0 ? 0 : price;
-    price = price < total ? price : total;
-    price_set(L, id, price);
-    price_set(L, part, total - price);
-}
-
-/* Removes up to `count` tickets from `from`, and adds the price of those tickets to to->price.
- * Returns the number of tickets removed. */
-static uint32_t take_share(struct place *from, struct place *to, uint32_t count)
-{
-    count = count < from->count ? count : from->count;
-    if (count > 0) {
-        int64_t price = place_share(from, count);
-        to->price += price;
-        from->price -= price;
-        from->count -= count;
-    }
-    return count;
+    struct terms t;
+    terms_push_order(L, &t, vm_order(L, id));
+    terms_freeze(&t, /*only_discounts=*/false);
+    int64_t price = terms_total(&t, NULL) + adjustment;
+    terms_save(L, id, &t);
+    price_set(L, id, price < 0 ? 0 : price);
+    lua_pop(L, 1);
 }
 
 void party_spread_price(lua_State *L, struct places *places, int64_t total)
@@ -310,38 +451,6 @@ void party_spread_price(lua_State *L, struct places *places, int64_t total)
     }
     for (uint32_t i = 0; i < places->count; i++) {
         places->place[i].price = 0;
-        (void)take_share(&all, &places->place[i], places->place[i].count);
+        (void)place_take_share(&all, &places->place[i], places->place[i].count);
     }
-}
-
-/* If a new ticket's event has a price function, the ticket gets the price 0 and is priced later. */
-void party_keep_prices(lua_State *L, struct places *after, const struct places *before)
-{
-    struct places *old_places = places_new(L, before->count);
-    /* unmatched[i] counts the tickets in after->place[i] that have not yet been matched with a
-     * ticket in `before`. */
-    uint32_t *unmatched = lua_newuserdatauv(L, (after->count + 1) * sizeof(*unmatched), 0);
-    memcpy(old_places->place, before->place, before->count * sizeof(*old_places->place));
-    /* First match the seats that the order has both before and after the move. Then match the
-     * remaining old and new tickets in list order. */
-    for (int pass = 0; pass < 2; pass++) {
-        bool same_seat = pass == 0;
-        for (uint32_t i = 0; i < after->count; i++) {
-            struct place *to = &after->place[i];
-            /* Initialize to->price and unmatched[i] in the first pass. If the event has a price
-             * function, that function prices the tickets later, so no old price is copied. */
-            if (pass == 0) {
-                bool priced = ruleset_of(L, vm_event(L, to->event))->price != LUA_NOREF;
-                unmatched[i] = priced ? 0 : to->count;
-                to->price = 0;
-            }
-            for (uint32_t k = 0; k < old_places->count && unmatched[i] > 0; k++) {
-                struct place *from = &old_places->place[k];
-                if (from->event == to->event && (!same_seat || from->number == to->number)) {
-                    unmatched[i] -= take_share(from, to, unmatched[i]);
-                }
-            }
-        }
-    }
-    lua_pop(L, 2);
 }

@@ -10,46 +10,9 @@
 #include "sandbox/lua_json.h"
 #include "store/order_copy.h"
 
-/* These read a member of the table at `table`. A text stays valid while the table has it. */
-
-static struct span text_member(lua_State *L, int table, const char *name)
-{
-    int type = lua_getfield(L, table, name);
-    if (type != LUA_TNIL) {
-        vm_check_type(L, -1, LUA_TSTRING, name);
-    }
-    struct span text = type != LUA_TNIL ? vm_to_span(L, -1) : SPAN_EMPTY;
-    lua_pop(L, 1);
-    return text;
-}
-
-static int64_t integer_member(lua_State *L, int table, const char *name)
-{
-    int64_t value = lua_getfield(L, table, name) != LUA_TNIL ? vm_check_integer(L, -1, name) : 0;
-    lua_pop(L, 1);
-    return value;
-}
-
-static uint64_t unsigned_member(lua_State *L, int table, const char *name, int64_t max)
-{
-    int64_t value = integer_member(L, table, name);
-    if (value < 0 || value > max) {
-        vm_rejectf(L, ERR_BADARG, "%s is out of range", name);
-    }
-    return (uint64_t)value;
-}
-
 static uint64_t time_member(lua_State *L, int table, const char *name)
 {
-    return unsigned_member(L, table, name, INT64_C(1) << 48);
-}
-
-static bool flag_member(lua_State *L, int table, const char *name)
-{
-    lua_getfield(L, table, name);
-    bool value = lua_toboolean(L, -1) != 0;
-    lua_pop(L, 1);
-    return value;
+    return vm_unsigned_member(L, table, name, INT64_C(1) << 48);
 }
 
 /* tx:order_copy(id) returns the copy of an order (store/order_copy.h), or nothing. */
@@ -73,9 +36,9 @@ static int tx_order_copy(lua_State *L)
 static struct place read_place(lua_State *L, int table)
 {
     vm_check_type(L, table, LUA_TTABLE, "a place");
-    struct span id = text_member(L, table, "event"), label = text_member(L, table, "label");
+    struct span id = vm_text_member(L, table, "event"), label = vm_text_member(L, table, "label");
     const struct event *ev = store_event(vm_store(L), id);
-    bool is_area = flag_member(L, table, "area");
+    bool is_area = vm_flag_member(L, table, "area");
     int64_t number = -1;
     if (ev != NULL) {
         number = is_area ? chart_find_area(ev->chart, label) : chart_find(ev->chart, label);
@@ -87,8 +50,9 @@ static struct place read_place(lua_State *L, int table)
     }
     return (struct place){ .event = ev->number,
                            .number = (uint32_t)number | (is_area ? PLACE_AREA : 0),
-                           .count = (uint32_t)unsigned_member(L, table, "count", ORDER_SEATS_MAX),
-                           .price = integer_member(L, table, "price") };
+                           .count =
+                               (uint32_t)vm_unsigned_member(L, table, "count", ORDER_SEATS_MAX),
+                           .price = vm_integer_member(L, table, "price") };
 }
 
 /* Sets the places of `f` from the copy at `copy`. [-0, +3] */
@@ -104,7 +68,7 @@ static void read_places(lua_State *L, int copy, struct effect *f)
     for (size_t i = 0; i < count; i++, lua_pop(L, 1)) {
         lua_rawgeti(L, list, (lua_Integer)i + 1);
         places[i] = read_place(L, lua_gettop(L));
-        types[i] = text_member(L, lua_gettop(L), "type");
+        types[i] = vm_text_member(L, lua_gettop(L), "type");
     }
     f->places = places;
     f->types = types;
@@ -139,7 +103,7 @@ static void read_fields(lua_State *L, int copy, struct effect *f)
         const char *group = def->flags & ERASED_BY_FORGET ? "personal" : "fields";
         lua_getfield(L, copy, group);
         vm_check_type(L, -1, LUA_TTABLE, group);
-        struct span value = push_bytes(L, text_member(L, lua_gettop(L), def->name));
+        struct span value = push_bytes(L, vm_text_member(L, lua_gettop(L), def->name));
         if (value.len > 0) {
             order_copy_put_field(fields, tag, value, f->places, f->places_count);
         }
@@ -163,15 +127,15 @@ static int tx_order_put(lua_State *L)
     vm_check_type(L, COPY, LUA_TTABLE, "the copy");
     struct effect f = { .kind = EFFECT_ORDER_PUT,
                         .id = vm_check_span(L, 2, "the order's ID"),
-                        .code = order_status_parse(text_member(L, COPY, "status")),
-                        .customer = text_member(L, COPY, "customer"),
-                        .price = integer_member(L, COPY, "price"),
-                        .version = (uint32_t)unsigned_member(L, COPY, "policy", UINT32_MAX),
+                        .code = order_status_parse(vm_text_member(L, COPY, "status")),
+                        .customer = vm_text_member(L, COPY, "customer"),
+                        .price = vm_integer_member(L, COPY, "price"),
+                        .version = (uint32_t)vm_unsigned_member(L, COPY, "policy", UINT32_MAX),
                         .until_ms = time_member(L, COPY, "expires_at"),
                         .first_held_ms = time_member(L, COPY, "first_held_at"),
                         .time_ms = time_member(L, COPY, "booked_at"),
-                        .unjudged = flag_member(L, COPY, "unjudged"),
-                        .overbook = flag_member(L, COPY, "overbook") };
+                        .unjudged = vm_flag_member(L, COPY, "unjudged"),
+                        .overbook = vm_flag_member(L, COPY, "overbook") };
     luaL_argcheck(L, f.code >= 0, COPY, "unknown status");
     lua_getfield(L, COPY, "metadata");
     f.text = vm_check_json(L, -1, "metadata");
@@ -191,20 +155,20 @@ static int tx_ledger_put(lua_State *L)
     vm_check_type(L, ENTRY, LUA_TTABLE, "the entry");
     struct effect f = { .kind = EFFECT_LEDGER,
                         .id = vm_check_span(L, 2, "the order's ID"),
-                        .id2 = text_member(L, ENTRY, "other_order"),
-                        .price = integer_member(L, ENTRY, "amount"),
-                        .kept = integer_member(L, ENTRY, "kept"),
-                        .method = text_member(L, ENTRY, "method"),
-                        .text = text_member(L, ENTRY, "reference"),
-                        .user = text_member(L, ENTRY, "user"),
-                        .number = (uint32_t)unsigned_member(L, ENTRY, "payment", UINT32_MAX),
+                        .id2 = vm_text_member(L, ENTRY, "other_order"),
+                        .price = vm_integer_member(L, ENTRY, "amount"),
+                        .kept = vm_integer_member(L, ENTRY, "kept"),
+                        .method = vm_text_member(L, ENTRY, "method"),
+                        .text = vm_text_member(L, ENTRY, "reference"),
+                        .user = vm_text_member(L, ENTRY, "user"),
+                        .number = (uint32_t)vm_unsigned_member(L, ENTRY, "payment", UINT32_MAX),
                         .time_ms = time_member(L, ENTRY, "at"),
-                        .elsewhere = flag_member(L, ENTRY, "elsewhere") };
+                        .elsewhere = vm_flag_member(L, ENTRY, "elsewhere") };
     const struct order *o = store_order(vm_store(L), f.id);
     if (lua_getfield(L, ENTRY, "elsewhere") == LUA_TNIL && o != NULL) {
         f.elsewhere = order_account(vm_store(L), o).elsewhere;
     }
-    struct span kind = text_member(L, ENTRY, "kind");
+    struct span kind = vm_text_member(L, ENTRY, "kind");
     while (f.code < LEDGER_KINDS && !span_is(kind, ledger_kind_name((enum ledger_kind)f.code))) {
         f.code++;
     }

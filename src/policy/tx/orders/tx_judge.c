@@ -176,12 +176,12 @@ int tx_judge(lua_State *L)
     if (!j.price) {
         return 1;
     }
-    int64_t subtotal = 0, amounts[ORDER_CHARGES_MAX];
+    int64_t subtotal = 0;
     for (uint32_t i = 0; i < seats->count; i++) {
         /* This cannot overflow, because rules_price() has checked the sum. */
         subtotal += seats->place[i].price;
     }
-    lua_pushinteger(L, subtotal + charges_amounts(&charges, seats->place, seats->count, amounts));
+    lua_pushinteger(L, subtotal + charges_amounts(&charges, seats->place, seats->count, NULL));
     lua_pushinteger(L, subtotal);
     charges_push(L, &charges);
     return 4;

@@ -33,10 +33,7 @@ struct money_request {
     bool owed;
 };
 
-/* Returns the ID of the order at stack index 2, or raises NOTFOUND. The ID of a deleted order is
- * accepted if that order still has ledger entries. If index 2 holds an order object, the ID string
- * replaces that object. The returned span points into the string at index 2. */
-static struct span check_order_id(lua_State *L)
+struct span money_check_order_id(lua_State *L)
 {
     if (lua_type(L, 2) != LUA_TSTRING) {
         vm_push_span(L, order_id(object_order(L, 2)));
@@ -72,7 +69,7 @@ static void read_request(lua_State *L, const char *const *names, const char *wha
     /* Reserve two stack slots for the strings of the options `method` and `reference`. The garbage
      * collector does not free a string that is on the stack. */
     lua_settop(L, SLOT_REFERENCE);
-    *r = (struct money_request){ .id = check_order_id(L) };
+    *r = (struct money_request){ .id = money_check_order_id(L) };
     money_need_ledger(L);
     if (!lua_isnil(L, 3)) {
         luaL_checktype(L, 3, LUA_TTABLE);
@@ -315,7 +312,7 @@ static int tx_ledger(lua_State *L)
     object_check_tx(L);
     lua_settop(L, 2);
     const struct store *s = vm_store(L);
-    uint32_t newest = ledger_newest(s, check_order_id(L));
+    uint32_t newest = ledger_newest(s, money_check_order_id(L));
     struct ledger_entry entry;
     /* The entries are linked from newest to oldest. Count them first, and then fill the list from
      * its end. */
@@ -418,7 +415,7 @@ static int do_waive(lua_State *L)
     if (amount < 0) {
         vm_rejectf(L, ERR_BADARG, "the amount must not be negative");
     }
-    struct span id = check_order_id(L);
+    struct span id = money_check_order_id(L);
     amount = amount < kept ? amount : kept;
     begin_change(L, id);
     money_record_sale(L, id, -amount);

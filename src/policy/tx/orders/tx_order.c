@@ -154,15 +154,16 @@ struct finish_options {
     bool refund_fees; /* Also refund the charges that are normally non-refundable. */
     bool owed;        /* Record the refund as still owed, even if the order was paid elsewhere. */
     bool force;       /* Do not let a hook reject the change. */
+    bool venue;       /* The remaining tickets keep their shares. */
     int64_t keep;     /* The largest extra fee to withhold from the refund. */
 };
 
 static struct finish_options read_finish_options(lua_State *L, int index)
 {
-    enum { OPTION_REFUND_FEES, OPTION_OWED, OPTION_FORCE, OPTION_KEEP };
-    static const char *const names[] = { "refund_fees", "owed", "force", "keep", NULL };
+    enum { OPTION_REFUND_FEES, OPTION_OWED, OPTION_FORCE, OPTION_VENUE, OPTION_KEEP };
+    static const char *const names[] = { "refund_fees", "owed", "force", "venue", "keep", NULL };
     struct finish_options options = { 0 };
-    bool *const flags[] = { &options.refund_fees, &options.owed, &options.force };
+    bool *const flags[] = { &options.refund_fees, &options.owed, &options.force, &options.venue };
     if (!lua_isnil(L, index)) {
         luaL_checktype(L, index, LUA_TTABLE);
         lua_pushnil(L);
@@ -234,7 +235,11 @@ static int do_finish(lua_State *L)
     do_effect(L, &f);
     clamp_price(L, id, price);
     if (has_seats_arg && order_live(store_order(vm_store(L), id))) {
-        reprice_after_finish(L, id, before, price, adjustment);
+        if (options.venue && store_feature_level(vm_store(L)) >= LEVEL_BILL) {
+            party_keep_remaining(L, id, adjustment);
+        } else {
+            reprice_after_finish(L, id, before, price, adjustment);
+        }
         removed = lost_places(L, id, before);
     }
     int64_t fees_kept = purchase_save_refund(L, id, &refundable_before, selected,

@@ -336,7 +336,7 @@ static void exchange(lua_State *L, struct side *one, struct side *two, bool rule
  * 6. */
 static int do_swap(lua_State *L)
 {
-    struct side one = { 0 }, two = { 0 };
+    struct side one, two;
     bool rules = true;
     object_check_tx(L);
     lua_settop(L, 6);

@@ -32,7 +32,8 @@ enum {
     SLOT_METADATA,
     SLOT_METHOD,
     SLOT_REFERENCE,
-    SLOT_LAST = SLOT_REFERENCE
+    SLOT_TERMS,
+    SLOT_LAST = SLOT_TERMS
 };
 
 /* The state of one request while it is evaluated, priced and applied. */
@@ -44,9 +45,10 @@ struct seat_request {
     bool rules, priced;
     bool has_price; /* The caller supplied the total price, e.g. for an imported order. */
     int64_t price;
+    int saved_terms; /* The stack index of the option `terms`, or 0. */
     char id[ORDER_ID_BYTES], old_id[ID_BYTES_MAX];
     struct places_storage storage;
-    struct charges charges; /* Valid only if `priced`. */
+    struct terms terms; /* Valid only if `priced`. */
 };
 
 /* Returns whether every numbered seat is free or belongs to the order `own`, which may be NULL. */
@@ -70,7 +72,8 @@ static bool are_free(lua_State *L, const struct places *seats, const struct orde
     return true;
 }
 
-/* Evaluates the rules and prices the request, setting t->f.price. Raises any rejection. [-0, +0] */
+/* Evaluates the rules and prices the request, setting t->f.price. Raises any rejection. It may
+ * leave the memory of t->terms on the stack. */
 static void evaluate_and_price(lua_State *L, struct seat_request *t)
 {
     bool has_rules, has_prices;
@@ -79,7 +82,7 @@ static void evaluate_and_price(lua_State *L, struct seat_request *t)
     /* t->rules is false if the caller wants to skip the rules. The order records that choice. */
     t->f.unjudged = !t->rules;
     t->f.version = vm_of(L)->active.version;
-    t->priced = has_prices && !t->has_price && t->ask.verb != VERB_CONFIRM;
+    t->priced = has_prices && !t->has_price && t->saved_terms == 0 && t->ask.verb != VERB_CONFIRM;
     bool runs_rules = has_rules && t->rules;
     if (!runs_rules && !t->priced) {
         return;
@@ -96,12 +99,15 @@ static void evaluate_and_price(lua_State *L, struct seat_request *t)
         rules_enforce_after(L, -1, passed);
     }
     if (t->priced) {
-        int64_t amounts[ORDER_CHARGES_MAX];
         t->f.price = rules_price(L, lua_gettop(L), t->places);
-        charges_find(L, &t->ask, &t->charges);
-        t->f.price += charges_amounts(&t->charges, t->places->place, t->places->count, amounts);
+        charges_find(L, &t->ask, &t->terms.charges);
     }
     lua_settop(L, top);
+    if (t->priced && t->terms.charges.count > 0) {
+        terms_push(L, &t->terms, t->places);
+        terms_apply_by_event(&t->terms);
+        t->f.price = terms_total(&t->terms, NULL);
+    }
 }
 
 /* Creates the order in the store, or moves it to other seats. Also stores its charges, its discount
@@ -110,7 +116,7 @@ static void apply_sale(lua_State *L, struct seat_request *t)
 {
     sale_apply(
         L, &t->f,
-        &(struct sale_details){ .charges = t->priced ? &t->charges : NULL, .places = t->places });
+        &(struct sale_details){ .terms = t->priced ? &t->terms : NULL, .places = t->places });
 }
 
 /* Copies the request's tickets and their types to t->f, the pending change to the store. If the
@@ -220,7 +226,8 @@ enum take_field {
     TAKE_REFERENCE,
     TAKE_UNPAID,
     TAKE_PRICE,
-    TAKE_BOOKED_AT
+    TAKE_BOOKED_AT,
+    TAKE_TERMS
 };
 
 /* Reads the argument table of tx:take at stack index 2 into `t` and `hold`. Some options are also
@@ -230,7 +237,7 @@ static void read_take(lua_State *L, struct seat_request *t, struct hold *hold)
 {
     static const char *const names[] = { "customer", "seats", "hold",      "metadata", "rules",
                                          "overbook", "event", "late",      "method",   "reference",
-                                         "unpaid",   "price", "booked_at", NULL };
+                                         "unpaid",   "price", "booked_at", "terms",    NULL };
     lua_pushnil(L);
     for (int i; (i = vm_fields_next(L, 2, names, "tx:take")) >= 0; lua_pop(L, 1)) {
         switch ((enum take_field)i) {
@@ -265,6 +272,10 @@ static void read_take(lua_State *L, struct seat_request *t, struct hold *hold)
             t->price = vm_check_integer(L, -1, "price");
             break;
         case TAKE_BOOKED_AT: t->payment.booked_ms = money_read_date(L); break;
+        case TAKE_TERMS:
+            t->saved_terms = SLOT_TERMS;
+            lua_copy(L, -1, SLOT_TERMS);
+            break;
         }
     }
 }
@@ -325,6 +336,14 @@ static void make_order(lua_State *L, struct seat_request *t)
     if (t->has_price) {
         party_spread_price(L, t->places, t->price);
         t->f.price = t->price;
+    } else if (t->saved_terms != 0) {
+        terms_push(L, &t->terms, t->places);
+        t->terms.charges.count = 0;
+        int64_t rest = terms_restore(L, t->saved_terms, &t->terms, NULL);
+        int64_t price = terms_total(&t->terms, NULL) + rest;
+        terms_price_places(&t->terms, t->places);
+        t->f.price = price < 0 ? 0 : price;
+        t->priced = true;
     }
     set_places(L, t);
     apply_sale(L, t);
@@ -389,6 +408,9 @@ static int do_take(lua_State *L)
     luaL_checktype(L, 2, LUA_TTABLE);
     lua_settop(L, SLOT_LAST); /* Reserve the stack slots that read_take() fills. */
     read_take(L, &t, &hold);
+    if (t.has_price && t.saved_terms != 0) {
+        vm_script_error(L, "tx:take: give either price or terms");
+    }
     read_places(L, &t);
     set_hold(L, &t, &hold);
     if (t.f.late) { /* An expired hold is being confirmed. */
@@ -423,9 +445,9 @@ void take_new_order(lua_State *L, const struct new_order *order, char id[ORDER_I
 /* ---- confirm and reseat ------------------------------------------------------------------ */
 
 /* Reads the optional last argument {rules=, metadata=, overbook=}, and for a confirmation also
- * {method=, reference=, unpaid=}. Pushes three values: the metadata, the method and the reference,
- * each nil if missing. On the stack, these strings stay alive even if a rule clears the options
- * table. [-0, +3] */
+ * {method=, reference=, unpaid=} and for a move {terms=}. Pushes three values: the metadata, the
+ * method or the terms, and the reference, each nil if missing. On the stack, they stay alive even
+ * if a rule clears the options table. [-0, +3] */
 static void read_options(lua_State *L, int index, struct seat_request *t, const char *what)
 {
     enum {
@@ -434,9 +456,10 @@ static void read_options(lua_State *L, int index, struct seat_request *t, const 
         OPTION_OVERBOOK,
         OPTION_METHOD,
         OPTION_REFERENCE,
-        OPTION_UNPAID
+        OPTION_UNPAID,
+        OPTION_TERMS = OPTION_METHOD
     };
-    static const char *const reseat_names[] = { "rules", "metadata", "overbook", NULL };
+    static const char *const reseat_names[] = { "rules", "metadata", "overbook", "terms", NULL };
     static const char *const confirm_names[] = { "rules",     "metadata", "overbook", "method",
                                                  "reference", "unpaid",   NULL };
     const char *const *names = t->f.kind == EFFECT_CONFIRM ? confirm_names : reseat_names;
@@ -457,6 +480,9 @@ static void read_options(lua_State *L, int index, struct seat_request *t, const 
             lua_copy(L, -1, metadata_slot);
         } else if (i == OPTION_OVERBOOK) {
             t->f.overbook = lua_toboolean(L, -1);
+        } else if (i == OPTION_TERMS && t->f.kind == EFFECT_RESEAT) {
+            t->saved_terms = method_slot;
+            lua_copy(L, -1, method_slot);
         } else if (i == OPTION_METHOD) {
             t->payment.method = money_read_method(L, method_slot);
         } else if (i == OPTION_REFERENCE) {
@@ -592,8 +618,31 @@ static void restore_adjustment(lua_State *L, const struct seat_request *t, int64
     }
 }
 
-/* tx:reseat(order, seats[, {rules=, overbook=}]) replaces all of the order's tickets with `seats`
- * and returns the order. */
+/* Replaces today's prices in `t` for the tickets that do not get them. `adjustment` is the result
+ * of adjustment_to_keep(). Returns the part of it that must be restored after the hooks. */
+static int64_t keep_terms(lua_State *L, struct seat_request *t, const struct move *move,
+                          int64_t adjustment)
+{
+    const struct order *o = object_order(L, move->order);
+    if (t->saved_terms != 0) {
+        adjustment = price_adjustment(L, o);
+        move_with_terms(L, move, t->saved_terms, &t->terms);
+        int64_t price = terms_total(&t->terms, NULL) + adjustment;
+        t->f.price = price < 0 ? 0 : price;
+        t->priced = true;
+        return 0;
+    }
+    /* A hold is only a quote. An order that stores only a total has no terms to keep. */
+    if (t->priced && o->status == ORDER_BOOKED && store_feature_level(vm_store(L)) >= LEVEL_BILL &&
+        adjustment == price_adjustment(L, o)) {
+        move_price(L, move, &t->terms);
+        t->f.price = terms_total(&t->terms, NULL);
+    }
+    return t->priced ? adjustment : 0;
+}
+
+/* tx:reseat(order, seats[, {rules=, overbook=, terms=}]) replaces all of the order's tickets with
+ * `seats` and returns the order. */
 static int do_reseat(lua_State *L)
 {
     struct seat_request t;
@@ -636,13 +685,14 @@ static int do_reseat(lua_State *L)
     if (are_free(L, t.places, o)) {
         evaluate_and_price(L, &t);
         code_effects_find(L, &t.ask, t.rules);
+        adjustment = keep_terms(L, &t, &(struct move){ ORDER_INDEX, before, t.places }, adjustment);
     }
     set_places(L, &t);
     purchase_save_booking_time(L, t.f.id);
     apply_sale(L, &t);
     object_push_order(L, t.f.id);
     hooks_run(L, HOOK_RESEAT, lua_gettop(L), leaves, 0);
-    if (t.priced && adjustment != 0) {
+    if (adjustment != 0) {
         restore_adjustment(L, &t, adjustment);
     }
     money_settle(L, t.f.id, price_before);

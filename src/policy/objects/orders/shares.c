@@ -1,0 +1,242 @@
+/* Computes the amounts of an order's charges, and shares them out among its tickets. */
+#include "policy/objects/orders/terms.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "store/ledger/bill.h"
+
+__extension__ typedef __int128 wide_int; /* Holds the product of two amounts. */
+
+/* Far above any valid price. It keeps the sums of hostile terms from overflowing. */
+#define RUNNING_TOTAL_MAX (4 * PRICE_MAX)
+
+int64_t proportion(int64_t amount, int64_t part, int64_t whole)
+{
+    wide_int product = (wide_int)amount * part, magnitude = product < 0 ? -product : product;
+    magnitude = (magnitude * 2 + whole) / ((wide_int)whole * 2);
+    return (int64_t)(product < 0 ? -magnitude : magnitude);
+}
+
+struct remainder {
+    int64_t size;
+    uint32_t index;
+};
+
+static int largest_first(const void *a, const void *b)
+{
+    const struct remainder *x = a, *y = b;
+    return x->size != y->size ? (x->size < y->size ? 1 : -1) : (x->index > y->index ? 1 : -1);
+}
+
+void share_out(int64_t amount, int64_t *weights, uint32_t count)
+{
+    struct remainder remainders[ORDER_SEATS_MAX];
+    int64_t sum = 0, sign = amount < 0 ? -1 : 1, left = amount * sign;
+    for (uint32_t i = 0; i < count; i++) {
+        sum += weights[i];
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        wide_int product = (wide_int)(amount * sign) * (sum > 0 ? weights[i] : 1);
+        int64_t whole = sum > 0 ? sum : count, share = (int64_t)(product / whole);
+        remainders[i] = (struct remainder){ (int64_t)(product - (wide_int)share * whole), i };
+        weights[i] = share * sign;
+        left -= share;
+    }
+    if (left > 0) {
+        qsort(remainders, count, sizeof *remainders, largest_first);
+    }
+    for (uint32_t i = 0; i < count && i < left; i++) {
+        weights[remainders[i].index] += sign;
+    }
+}
+
+int64_t terms_included_rate(const struct terms *t, const struct ticket_terms *ticket,
+                            uint32_t share)
+{
+    const struct charge *list = t->charges.list;
+    int64_t rate = 0;
+    while (share > 0 && list[ticket->shares[share - 1].charge].included) {
+        share--;
+    }
+    for (; share < ticket->count && list[ticket->shares[share].charge].included; share++) {
+        rate += list[ticket->shares[share].charge].rate;
+    }
+    return rate > 0 ? rate : 0;
+}
+
+/* The state of one ticket while its charges are computed in turn. */
+struct progress {
+    struct ticket_terms *ticket;
+    uint32_t next;        /* The ticket's next share. */
+    int64_t total;        /* The price plus the charges so far. */
+    int64_t percent_base; /* What the current charge is a percentage of. */
+};
+
+/* The tickets that pay the current charge. */
+struct payers {
+    uint32_t count;
+    struct progress *list[ORDER_SEATS_MAX];
+    int64_t amounts[ORDER_SEATS_MAX];
+};
+
+/* Shares out `amount` in proportion to what the tickets cost so far. A discount is capped. */
+static void share_by_totals(struct payers *p, int64_t amount)
+{
+    int64_t sum = 0;
+    for (uint32_t i = 0; i < p->count; i++) {
+        p->amounts[i] = p->list[i]->total;
+        sum += p->amounts[i];
+    }
+    share_out(amount < -sum ? -sum : amount, p->amounts, p->count);
+}
+
+static void compute_per_ticket(const struct charge *c, struct payers *p)
+{
+    bool spills = false;
+    for (uint32_t i = 0; i < p->count; i++) {
+        bool exceeds = c->price < -p->list[i]->total;
+        p->amounts[i] = exceeds ? -p->list[i]->total : c->price;
+        spills = spills || (exceeds && !c->capped);
+    }
+    if (spills) {
+        share_by_totals(p, c->price * p->count);
+    }
+}
+
+/* Returns what a ticket's percentage is divided by. An included VAT of 20% is 20/120 of the price.
+ */
+static int64_t whole_rate(const struct terms *t, const struct charge *c, const struct progress *p)
+{
+    return BILL_FULL_RATE + (c->included ? terms_included_rate(t, p->ticket, p->next) : 0);
+}
+
+static void compute_percentage(const struct terms *t, const struct charge *c, struct payers *p,
+                               const int64_t *given)
+{
+    int64_t base = 0, whole = whole_rate(t, c, p->list[0]);
+    bool uniform = true;
+    for (uint32_t i = 0; i < p->count; i++) {
+        p->amounts[i] = p->list[i]->percent_base;
+        base += p->amounts[i];
+        uniform = uniform && whole_rate(t, c, p->list[i]) == whole;
+    }
+    int64_t amount = given != NULL ? *given : proportion(base, c->rate, whole);
+    amount = (amount < 0) == (c->rate < 0) ? amount : 0;
+    if (amount < 0) {
+        share_by_totals(p, amount);
+    } else if (uniform) {
+        share_out(amount, p->amounts, p->count);
+    } else { /* The tickets were sold with different combinations of included taxes. */
+        for (uint32_t i = 0; i < p->count; i++) {
+            p->amounts[i] = proportion(p->amounts[i], c->rate, whole_rate(t, c, p->list[i]));
+        }
+    }
+}
+
+static void find_payers(const struct terms *t, uint32_t charge, struct progress *all,
+                        struct payers *out)
+{
+    const struct charge *c = &t->charges.list[charge];
+    out->count = 0;
+    for (struct progress *p = all; p < all + t->count; p++) {
+        if (p->next == p->ticket->count || p->ticket->shares[p->next].charge != charge) {
+            continue;
+        }
+        if (c->named) {
+            p->next++;
+            continue;
+        }
+        p->percent_base = c->same_base ? p->percent_base : p->total;
+        if ((c->skip_free && p->ticket->price == 0) || (c->skip_discounted && p->total == 0)) {
+            p->ticket->shares[p->next++].amount = 0;
+        } else {
+            out->list[out->count++] = p;
+        }
+    }
+}
+
+/* Returns the part of `amount` that can be added to a ticket that costs `total` so far. */
+static int64_t capped(int64_t amount, int64_t total)
+{
+    amount = amount < -total ? -total : amount;
+    return amount > RUNNING_TOTAL_MAX - total ? RUNNING_TOTAL_MAX - total : amount;
+}
+
+void terms_compute(struct terms *t, const int64_t *percentages)
+{
+    struct progress all[ORDER_SEATS_MAX];
+    struct payers payers;
+    for (uint32_t i = 0; i < t->count; i++) {
+        struct ticket_terms *ticket = &t->tickets[i];
+        all[i] = (struct progress){ ticket, 0, ticket->price, ticket->price };
+    }
+    for (uint32_t charge = 0; charge < t->charges.count; charge++) {
+        const struct charge *c = &t->charges.list[charge];
+        find_payers(t, charge, all, &payers);
+        if (payers.count == 0) {
+            continue;
+        }
+        if (c->rate != 0) {
+            compute_percentage(t, c, &payers, percentages != NULL ? &percentages[charge] : NULL);
+        } else if (c->per_ticket) {
+            compute_per_ticket(c, &payers);
+        } else {
+            share_by_totals(&payers, c->price);
+        }
+        for (uint32_t i = 0; i < payers.count; i++) {
+            struct progress *p = payers.list[i];
+            p->ticket->shares[p->next++].amount = payers.amounts[i];
+            p->total += c->included ? 0 : capped(payers.amounts[i], p->total);
+        }
+    }
+    terms_cap(t);
+}
+
+void terms_cap(struct terms *t)
+{
+    for (struct ticket_terms *ticket = t->tickets; ticket < t->tickets + t->count; ticket++) {
+        int64_t total = ticket->price;
+        for (int named = 0; named < 2; named++) { /* Named lines come after all other charges. */
+            for (struct share *s = ticket->shares; s < ticket->shares + ticket->count; s++) {
+                const struct charge *c = &t->charges.list[s->charge];
+                if (c->named != named) {
+                    continue;
+                }
+                s->amount = s->amount < 0 && (c->included || charge_is_tax(c)) ? 0 : s->amount;
+                s->amount = c->included ? s->amount : capped(s->amount, total);
+                total += c->included ? 0 : s->amount;
+            }
+        }
+    }
+}
+
+void terms_apply_by_event(struct terms *t)
+{
+    for (struct ticket_terms *ticket = t->tickets; ticket < t->tickets + t->count; ticket++) {
+        ticket->count = 0;
+        for (uint32_t c = 0; c < t->charges.count && ticket->count < TICKET_CHARGES_MAX; c++) {
+            if (charge_applies_at(&t->charges.list[c], ticket->event)) {
+                ticket->shares[ticket->count++] = (struct share){ .charge = c };
+            }
+        }
+    }
+    terms_compute(t, NULL);
+}
+
+/* Not inlined, because its callers can be nested and its stack frame is large. */
+__attribute__((noinline)) int64_t charges_amounts(const struct charges *c,
+                                                  const struct place *places, uint32_t count,
+                                                  int64_t *amounts)
+{
+    struct ticket_terms tickets[ORDER_SEATS_MAX];
+    struct terms t;
+    if (c->count == 0) {
+        return 0;
+    }
+    terms_init(&t, tickets, places, count);
+    charges_copy(&t.charges, c);
+    int64_t before = terms_total(&t, NULL);
+    terms_apply_by_event(&t);
+    return terms_total(&t, amounts) - before;
+}

@@ -1,0 +1,240 @@
+/* Turns an order's terms into the lines of a bill, and puts each tax on the lines that it is for.
+ */
+#include "policy/objects/orders/statement.h"
+
+#include <stddef.h>
+#include <string.h>
+
+#include "policy/objects/orders/order_lines.h"
+#include "policy/objects/places.h"
+#include "policy/vm/ruleset.h"
+
+/* A net amount that is large enough for exact proportions of any tax rates. */
+#define NOMINAL_NET ((int64_t)BILL_FULL_RATE * 1000)
+
+static void clear_line(struct bill_line *line)
+{
+    memset(line, 0, offsetof(struct bill_line, taxes));
+}
+
+void line_accumulate(struct bill_line *sum, const struct bill_line *line, int sign)
+{
+    sum->amount += line->amount * sign;
+    for (const struct bill_tax *tax = line->taxes; tax < line->taxes + line->taxes_count; tax++) {
+        struct bill_tax *own = sum->taxes, *end = sum->taxes + sum->taxes_count;
+        while (own < end && (own->rate != tax->rate || own->included != tax->included ||
+                             !span_eq(own->name, tax->name))) {
+            own++;
+        }
+        if (own == sum->taxes + BILL_TAXES_MAX) {
+            continue;
+        }
+        if (own == end) {
+            *own = (struct bill_tax){ tax->name, tax->rate, tax->included, 0, 0 };
+            sum->taxes_count++;
+        }
+        own->base += tax->base * sign;
+        own->amount += tax->amount * sign;
+    }
+}
+
+void line_scale(struct bill_line *line, int64_t amount)
+{
+    struct bill_tax *end = line->taxes + line->taxes_count;
+    if (line->amount <= 0) {
+        line->amount = NOMINAL_NET;
+        for (struct bill_tax *tax = line->taxes; tax < end; tax++) {
+            tax->base = amount > 0 ? NOMINAL_NET : 0;
+            tax->amount = proportion(tax->base, tax->rate, BILL_FULL_RATE);
+            line->amount += tax->amount;
+        }
+    }
+    int64_t whole = line->amount, part = amount < -whole ? -whole : amount;
+    int64_t old_net = whole - bill_line_tax(line);
+    for (struct bill_tax *tax = line->taxes; tax < end; tax++) {
+        tax->amount = proportion(tax->amount, part, whole);
+    }
+    int64_t net = part - bill_line_tax(line);
+    for (struct bill_tax *tax = line->taxes; tax < end; tax++) {
+        tax->base = tax->base == old_net ? net : proportion(tax->base, part, whole);
+    }
+    line->amount = amount;
+}
+
+/* ---- The lines of one ticket ---- */
+
+struct ticket_lines {
+    uint32_t count;
+    struct bill_line list[TICKET_CHARGES_MAX + 1]; /* The first is for the ticket itself. */
+    /* The part of each line that the current charge is a percentage of. */
+    int64_t percent_base[TICKET_CHARGES_MAX + 1];
+    struct bill_line sum;
+};
+
+static void describe_charge(struct bill_line *line, const struct charge *c, int64_t amount)
+{
+    bool unmarked = c->rate > 0 && !c->included && !c->marked;
+    line->kind = amount < 0 ? BILL_DISCOUNT : BILL_FEE;
+    line->flags = (c->kept && !c->included && amount > 0 ? BILL_NOT_REFUNDABLE : 0u) |
+                  (unmarked ? BILL_UNMARKED : 0u);
+    line->text[BILL_TEXT] = charge_text(c);
+    line->text[BILL_SOURCE] = c->source_len > 0 ? charge_source(c) : span_of("policy");
+    line->count = 1;
+    line->amount = amount;
+}
+
+static void add_charge_line(struct ticket_lines *l, const struct charge *c, int64_t amount)
+{
+    if (c->included) { /* An included fee is a part of the ticket's price. */
+        amount = amount < l->list[0].amount ? amount : l->list[0].amount;
+        l->list[0].amount -= amount;
+    }
+    if (amount != 0) {
+        l->percent_base[l->count] = 0;
+        clear_line(&l->list[l->count]);
+        describe_charge(&l->list[l->count++], c, amount);
+    }
+}
+
+static int64_t magnitude(int64_t n) { return n < 0 ? -n : n; }
+
+/* Divides a ticket's share of a tax among its lines. Each line gets its own rounded tax, except the
+ * largest, which gets the rest. A fixed tax belongs to the line of the ticket itself. */
+static void add_tax(struct ticket_lines *l, const struct charge *c, int64_t amount, int64_t whole)
+{
+    uint32_t count = c->rate != 0 ? l->count : 1, largest = 0;
+    int64_t parts[TICKET_CHARGES_MAX + 1] = { 0 };
+    for (uint32_t i = 0; i < count; i++) {
+        parts[i] = proportion(l->percent_base[i], c->rate, whole);
+        amount -= parts[i];
+        largest = magnitude(l->percent_base[i]) > magnitude(l->percent_base[largest]) ? i : largest;
+    }
+    parts[largest] += amount;
+    for (uint32_t i = 0; i < count; i++) {
+        struct bill_line *line = &l->list[i];
+        if ((i == 0 || l->percent_base[i] != 0) && line->taxes_count < BILL_TAXES_MAX) {
+            line->taxes[line->taxes_count++] =
+                (struct bill_tax){ charge_text(c), c->rate, c->included, l->percent_base[i],
+                                   parts[i] };
+        }
+        line->amount += c->included ? 0 : parts[i];
+    }
+}
+
+/* The base of an included tax is the line's net amount. */
+static void set_included_bases(struct bill_line *line)
+{
+    int64_t net = line->amount - bill_line_tax(line);
+    for (uint32_t i = 0; i < line->taxes_count; i++) {
+        line->taxes[i].base = line->taxes[i].included ? net : line->taxes[i].base;
+    }
+}
+
+/* Lists a ticket's lines, without its event and its place. */
+static void list_ticket_lines(const struct terms *t, const struct ticket_terms *ticket,
+                              struct ticket_lines *l)
+{
+    const struct share *end = ticket->shares + ticket->count;
+    clear_line(&l->list[0]);
+    l->count = 1;
+    l->list[0].count = 1;
+    l->list[0].amount = l->percent_base[0] = ticket->price;
+    for (const struct share *s = ticket->shares; s < end; s++) {
+        const struct charge *c = &t->charges.list[s->charge];
+        for (uint32_t i = 0; !c->named && !c->same_base && i < l->count; i++) {
+            l->percent_base[i] = l->list[i].amount;
+        }
+        if (charge_is_tax(c)) {
+            uint32_t share = (uint32_t)(s - ticket->shares);
+            add_tax(l, c, s->amount,
+                    BILL_FULL_RATE + (c->included ? terms_included_rate(t, ticket, share) : 0));
+        } else if (!c->named) {
+            add_charge_line(l, c, s->amount);
+        }
+    }
+    clear_line(&l->sum);
+    for (uint32_t i = 0; i < l->count; i++) {
+        set_included_bases(&l->list[i]);
+        line_accumulate(&l->sum, &l->list[i], 1);
+    }
+    /* The amount of a named line includes taxes in the same proportion as the ticket's total. */
+    for (const struct share *s = ticket->shares; s < end; s++) {
+        if (t->charges.list[s->charge].named && s->amount != 0) {
+            struct bill_line *line = &l->list[l->count++];
+            *line = l->sum;
+            line_scale(line, s->amount);
+            describe_charge(line, &t->charges.list[s->charge], s->amount);
+            line_accumulate(&l->sum, line, 1);
+        }
+    }
+}
+
+int64_t statement_not_refundable(const struct terms *t)
+{
+    struct ticket_lines lines;
+    int64_t sum = 0;
+    for (uint32_t i = 0; t->charges.count > 0 && i < t->count; i++) {
+        list_ticket_lines(t, &t->tickets[i], &lines);
+        for (uint32_t k = 0; k < lines.count; k++) {
+            sum += lines.list[k].flags & BILL_NOT_REFUNDABLE ? lines.list[k].amount : 0;
+        }
+    }
+    return sum;
+}
+
+/* ---- The lines of an order ---- */
+
+static void set_place(struct ticket_lines *l, const struct store *s, const struct order *o,
+                      uint32_t place)
+{
+    const struct event *ev = store_event_number(s, o->places[place].event);
+    struct place_names names = order_place_names(s, o, place);
+    bool has_list = ev != NULL && span_is(ev->ruleset, PRODUCTIONS_RULESET);
+    l->list[0].text[BILL_SOURCE] = span_of(has_list ? "price-list" : "policy");
+    for (struct bill_line *line = l->list; line < l->list + l->count; line++) {
+        line->text[BILL_EVENT] = names.event;
+        line->text[BILL_PLACE] = names.seat;
+        line->text[BILL_CATEGORY] = names.category;
+        line->text[BILL_TYPE] = store_name(s, o->places[place].type);
+    }
+}
+
+static bool has_amounts(const struct terms *t, int64_t price)
+{
+    bool any = price != 0;
+    for (uint32_t i = 0; i < t->count && !any; i++) {
+        any = t->tickets[i].price != 0;
+    }
+    return any || terms_total(t, NULL) != 0;
+}
+
+void statement_add(struct bill_table *out, const struct store *s, const struct order *o,
+                   const struct terms *t, int64_t price)
+{
+    struct ticket_lines lines;
+    struct bill_line rest;
+    if (!has_amounts(t, price)) {
+        return;
+    }
+    clear_line(&rest);
+    for (uint32_t i = 0; i < t->count; i++) {
+        list_ticket_lines(t, &t->tickets[i], &lines);
+        set_place(&lines, s, o, t->tickets[i].place);
+        for (uint32_t k = 0; k < lines.count; k++) {
+            bill_table_add(out, &lines.list[k], 1);
+        }
+        /* If all tickets are free, the first one alone decides the taxes of an adjustment. */
+        if (i == 0 || lines.sum.amount != 0) {
+            line_accumulate(&rest, &lines.sum, 1);
+        }
+        rest.text[BILL_EVENT] = i == 0 ? lines.list[0].text[BILL_EVENT] : rest.text[BILL_EVENT];
+    }
+    if (price != rest.amount) {
+        line_scale(&rest, price - rest.amount);
+        rest.kind = rest.amount < 0 ? BILL_DISCOUNT : BILL_FEE;
+        rest.text[BILL_TEXT] = span_of(ADJUSTMENT_TEXT);
+        rest.text[BILL_SOURCE] = span_of("policy");
+        rest.count = 1;
+        bill_table_add(out, &rest, 1);
+    }
+}

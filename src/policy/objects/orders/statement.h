@@ -1,0 +1,25 @@
+/* An order's statement: the lines that its bill must add up to while it has its current tickets.
+ * The ledger records the differences between successive statements. No function here raises. */
+#ifndef USHER_POLICY_STATEMENT_H
+#define USHER_POLICY_STATEMENT_H
+
+#include "policy/objects/orders/terms.h"
+#include "store/ledger/bill.h"
+
+/* The text of the line for the part of a price that no other line explains (tx:amend). */
+#define ADJUSTMENT_TEXT "adjustment"
+
+/* Adds to `out` the lines of the order `o`, whose terms are `t`, for the total `price`. The lines
+ * refer to texts in `t` and in the store. An order without any amounts has no lines. */
+void statement_add(struct bill_table *out, const struct store *s, const struct order *o,
+                   const struct terms *t, int64_t price);
+/* Returns the sum of the non-refundable lines, including their taxes. */
+int64_t statement_not_refundable(const struct terms *t);
+
+/* Adds the amount and the taxes of `line`, multiplied by `sign`, to those of `sum`. */
+void line_accumulate(struct bill_line *sum, const struct bill_line *line, int sign);
+/* Sets a line's amount, and changes its taxes in proportion. If the line's amount was 0, the taxes
+ * follow from their rates. A negative amount takes back at most the taxes that the line had. */
+void line_scale(struct bill_line *line, int64_t amount);
+
+#endif

@@ -1,0 +1,250 @@
+/* Reads, changes and encodes the terms of an order's tickets. */
+#include "policy/objects/orders/terms.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+#include "store/order_fields.h"
+
+void terms_init(struct terms *t, struct ticket_terms *tickets, const struct place *places,
+                uint32_t count)
+{
+    t->tickets = tickets;
+    t->count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        struct place left = places[i];
+        left.price = left.price < 0 ? 0 : left.price; /* Older releases could store less. */
+        for (; left.count > 0; left.count--) {
+            ASSERT(t->count < ORDER_SEATS_MAX);
+            struct ticket_terms *ticket = &tickets[t->count++];
+            ticket->price = place_share(&left, 1);
+            ticket->event = left.event;
+            ticket->place = i;
+            ticket->count = 0;
+            left.price -= ticket->price;
+        }
+    }
+}
+
+/* A policy can write any bytes to the field, so invalid shares are skipped. */
+static void read_shares(struct ticket_terms *ticket, struct span encoded_row, uint32_t charges)
+{
+    struct order_row row;
+    if (!order_row_next(ORDER_SHARES, &encoded_row, &row) || row.text[0].len == 0) {
+        return;
+    }
+    struct reader r;
+    reader_init(&r, row.text[0].data, row.text[0].len);
+    uint64_t next = 0;
+    for (uint64_t n = reader_varint(&r); n > 0 && !r.failed; n--) {
+        uint64_t charge = reader_varint(&r);
+        int64_t amount = reader_svarint(&r);
+        if (!r.failed && charge >= next && charge < charges && amount >= -PRICE_MAX &&
+            amount <= PRICE_MAX && ticket->count < TICKET_CHARGES_MAX) {
+            ticket->shares[ticket->count++] = (struct share){ amount, (uint32_t)charge };
+            next = charge + 1;
+        }
+    }
+}
+
+void terms_load(struct terms *t, struct ticket_terms *tickets, const struct store *s,
+                const struct order *o)
+{
+    terms_init(t, tickets, o->places, o->places_count);
+    charges_of_order(s, o, &t->charges);
+    if (t->charges.count == 0) {
+        return;
+    }
+    struct span value = store_order_field(s, o, ORDER_SHARES), rows[ORDER_SEATS_MAX];
+    if (value.len == 0) {
+        terms_apply_by_event(t);
+        return;
+    }
+    order_tickets_read(value, rows, t->count);
+    for (uint32_t i = 0; i < t->count; i++) {
+        read_shares(&tickets[i], rows[i], t->charges.count);
+    }
+    terms_cap(t);
+}
+
+static bool same_shares(const struct ticket_terms *a, const struct ticket_terms *b)
+{
+    bool same = a->count == b->count;
+    for (uint32_t k = 0; same && k < a->count; k++) {
+        same = a->shares[k].charge == b->shares[k].charge &&
+               a->shares[k].amount == b->shares[k].amount;
+    }
+    return same;
+}
+
+void terms_put_shares(struct buf *out, const struct terms *t)
+{
+    struct buf shares = BUF_INIT, row = BUF_INIT;
+    for (uint32_t first = 0, end = 0; t->charges.count > 0 && first < t->count; first = end) {
+        const struct ticket_terms *ticket = &t->tickets[first];
+        while (end < t->count && same_shares(&t->tickets[end], ticket)) {
+            end++;
+        }
+        buf_clear(&shares);
+        buf_clear(&row);
+        buf_put_varint(&shares, ticket->count);
+        for (uint32_t k = 0; k < ticket->count; k++) {
+            buf_put_varint(&shares, ticket->shares[k].charge);
+            buf_put_svarint(&shares, ticket->shares[k].amount);
+        }
+        order_row_put(&row, ORDER_SHARES, &(struct order_row){ .text = { buf_span(&shares) } });
+        out->failed |= shares.failed || row.failed;
+        buf_put_varint(out, end - first);
+        buf_put_span(out, buf_span(&row));
+    }
+    buf_free(&shares);
+    buf_free(&row);
+}
+
+int64_t terms_ticket_total(const struct terms *t, uint32_t ticket)
+{
+    const struct ticket_terms *one = &t->tickets[ticket];
+    int64_t total = one->price;
+    for (uint32_t k = 0; k < one->count; k++) {
+        total += t->charges.list[one->shares[k].charge].included ? 0 : one->shares[k].amount;
+    }
+    return total;
+}
+
+int64_t terms_total(const struct terms *t, int64_t *amounts)
+{
+    int64_t total = 0;
+    if (amounts != NULL) {
+        memset(amounts, 0, t->charges.count * sizeof *amounts);
+    }
+    for (uint32_t i = 0; i < t->count; i++) {
+        const struct ticket_terms *ticket = &t->tickets[i];
+        total += terms_ticket_total(t, i);
+        for (uint32_t k = 0; amounts != NULL && k < ticket->count; k++) {
+            amounts[ticket->shares[k].charge] += ticket->shares[k].amount;
+        }
+    }
+    return total;
+}
+
+uint32_t terms_charged_tickets(const struct terms *t, uint32_t charge)
+{
+    const struct charge *c = &t->charges.list[charge];
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < t->count; i++) {
+        const struct ticket_terms *ticket = &t->tickets[i];
+        for (uint32_t k = 0; k < ticket->count; k++) {
+            n += ticket->shares[k].charge == charge && !(c->skip_free && ticket->price == 0) &&
+                 !(c->skip_discounted && c->per_ticket && ticket->shares[k].amount == 0);
+        }
+    }
+    return n;
+}
+
+/* ---- Changing the charges ---- */
+
+void terms_get_charges(const struct terms *t, uint32_t ticket, struct ticket_charges *out)
+{
+    const struct ticket_terms *one = &t->tickets[ticket];
+    out->count = one->count;
+    for (uint32_t k = 0; k < one->count; k++) {
+        out->list[k] = t->charges.list[one->shares[k].charge];
+        out->amounts[k] = one->shares[k].amount;
+    }
+}
+
+/* Returns the index of a charge that equals `c`, or all->count. The position of a charge decides
+ * what it is computed from, so the search starts at `from`. A fixed charge per order is found
+ * anywhere, because it must never be charged twice. */
+static uint32_t find_equal(const struct charges *all, const struct charge *c, uint32_t from)
+{
+    uint32_t at = charge_is_per_order(c) || c->named ? 0 : from;
+    while (at < all->count && !charges_are_equal(&all->list[at], c)) {
+        at++;
+    }
+    return at;
+}
+
+static void insert_charge(struct terms *t, uint32_t at, const struct charge *c)
+{
+    struct charges *all = &t->charges;
+    for (uint32_t i = 0; at < all->count && i < t->count; i++) {
+        for (uint32_t k = 0; k < t->tickets[i].count; k++) {
+            t->tickets[i].shares[k].charge += t->tickets[i].shares[k].charge >= at;
+        }
+    }
+    memmove(&all->list[at + 1], &all->list[at], (all->count - at) * sizeof all->list[0]);
+    all->list[at] = *c;
+    all->count++;
+}
+
+static void add_share(struct ticket_terms *ticket, uint32_t charge, int64_t amount)
+{
+    uint32_t k = 0;
+    while (k < ticket->count && ticket->shares[k].charge < charge) {
+        k++;
+    }
+    if (k == ticket->count || ticket->shares[k].charge != charge) {
+        memmove(&ticket->shares[k + 1], &ticket->shares[k],
+                (ticket->count++ - k) * sizeof ticket->shares[0]);
+        ticket->shares[k] = (struct share){ .charge = charge };
+    }
+    ticket->shares[k].amount += amount;
+}
+
+bool terms_set_charges(struct terms *t, uint32_t ticket, const struct ticket_charges *charges)
+{
+    struct charges *all = &t->charges;
+    t->tickets[ticket].count = 0;
+    for (uint32_t k = 0, from = 0; k < charges->count; k++) {
+        uint32_t at = find_equal(all, &charges->list[k], from);
+        if (at == all->count) {
+            if (all->count == ORDER_CHARGES_MAX) {
+                return false;
+            }
+            /* Insert the charge before the next one of the ticket that the order already has. */
+            for (uint32_t next = k + 1; next < charges->count && at == all->count; next++) {
+                at = find_equal(all, &charges->list[next], from);
+                at = at < from ? all->count : at;
+            }
+            insert_charge(t, at, &charges->list[k]);
+        }
+        add_share(&t->tickets[ticket], at, charges->amounts[k]);
+        from = at < from ? from : at + 1;
+    }
+    return true;
+}
+
+void terms_drop_unused(struct terms *t)
+{
+    uint32_t new_index[ORDER_CHARGES_MAX] = { 0 }, count = 0;
+    for (uint32_t i = 0; i < t->count; i++) {
+        for (uint32_t k = 0; k < t->tickets[i].count; k++) {
+            new_index[t->tickets[i].shares[k].charge] = 1;
+        }
+    }
+    for (uint32_t c = 0; c < t->charges.count; c++) {
+        if (new_index[c] != 0) {
+            new_index[c] = count;
+            memmove(&t->charges.list[count++], &t->charges.list[c], sizeof(struct charge));
+        }
+    }
+    t->charges.count = count;
+    for (uint32_t i = 0; i < t->count; i++) {
+        for (uint32_t k = 0; k < t->tickets[i].count; k++) {
+            t->tickets[i].shares[k].charge = new_index[t->tickets[i].shares[k].charge];
+        }
+    }
+}
+
+void terms_freeze(struct terms *t, bool only_discounts)
+{
+    int64_t amounts[ORDER_CHARGES_MAX];
+    (void)terms_total(t, amounts);
+    for (uint32_t i = 0; i < t->charges.count; i++) {
+        struct charge *c = &t->charges.list[i];
+        if (charge_is_per_order(c) && (c->price < 0 || !only_discounts)) {
+            c->price = amounts[i];
+        }
+    }
+}

@@ -1,0 +1,101 @@
+/* The terms on which an order's tickets are sold: each ticket's price, the charges that apply to
+ * it, and its share of each of them.
+ *
+ * From feature level 4, the field ORDER_SHARES stores the shares. A ticket's row is a varint count,
+ * and then for each share the charge's position as a varint and the amount as a zigzag varint. In
+ * an order without that field, a charge applies to all tickets of its event, and the shares are
+ * computed.
+ *
+ * No ticket ever costs less than 0. No function here allocates memory or raises a Lua error. */
+#ifndef USHER_POLICY_TERMS_H
+#define USHER_POLICY_TERMS_H
+
+#include "policy/objects/orders/charges.h"
+
+struct share {
+    int64_t amount;
+    uint32_t charge; /* An index into the order's charges. */
+};
+
+struct ticket_terms {
+    int64_t price;
+    uint32_t event;
+    uint32_t place; /* An index into the list of places that the ticket comes from. */
+    uint32_t count;
+    struct share shares[TICKET_CHARGES_MAX]; /* In the order of the charges. */
+};
+
+struct terms {
+    uint32_t count;
+    struct ticket_terms *tickets; /* The caller owns this array. */
+    struct charges charges;
+};
+
+/* One ticket's charges and its shares of them, apart from any order. */
+struct ticket_charges {
+    uint32_t count;
+    struct charge list[TICKET_CHARGES_MAX];
+    int64_t amounts[TICKET_CHARGES_MAX];
+};
+
+/* Lists the tickets of `places` without any shares, and leaves t->charges as it is. `tickets` must
+ * have room for all of them, which are at most ORDER_SEATS_MAX. */
+void terms_init(struct terms *t, struct ticket_terms *tickets, const struct place *places,
+                uint32_t count);
+/* Reads an order's stored terms. `tickets` is as for terms_init(). */
+void terms_load(struct terms *t, struct ticket_terms *tickets, const struct store *s,
+                const struct order *o);
+/* Appends the shares as a value of the field ORDER_SHARES. It is empty if there are no charges. */
+void terms_put_shares(struct buf *out, const struct terms *t);
+
+/* Returns a ticket's price with all of its charges. */
+int64_t terms_ticket_total(const struct terms *t, uint32_t ticket);
+/* Returns the price of all tickets with their charges. Unless it is NULL, `amounts` receives the
+ * total of each charge. */
+int64_t terms_total(const struct terms *t, int64_t *amounts);
+/* Returns how many tickets a charge applies to, without the free ones that it skips. */
+uint32_t terms_charged_tickets(const struct terms *t, uint32_t charge);
+
+void terms_get_charges(const struct terms *t, uint32_t ticket, struct ticket_charges *out);
+/* Gives a ticket these charges and shares instead of its own. A charge is added to the order unless
+ * it has an equal one. Fixed charges per order are equal whatever their prices, and the order's own
+ * price stays. Returns false if the order would have too many charges. */
+bool terms_set_charges(struct terms *t, uint32_t ticket, const struct ticket_charges *charges);
+/* Removes the charges that apply to no ticket. */
+void terms_drop_unused(struct terms *t);
+/* Sets the price of each fixed charge per order to the sum of its shares, so that computing the
+ * shares again does not bring back those of tickets that have left. */
+void terms_freeze(struct terms *t, bool only_discounts);
+
+/* ---- Computing the shares (shares.c) ---- */
+
+/* Computes each charge once for all tickets that it applies to, and shares it out among them.
+ *
+ * The base of a percentage is the price of the tickets plus the preceding charges. The amount is
+ * rounded to the nearest minor unit, with halves away from zero. An included charge, such as VAT,
+ * is already part of its base and adds nothing. Consecutive included percentages are all computed
+ * from the same net amount. A discount is capped at its base. Named lines keep their shares.
+ *
+ * Unless it is NULL, `percentages` has the total of each charge that is a percentage. */
+void terms_compute(struct terms *t, const int64_t *percentages);
+/* Makes each charge apply to all tickets of its event, and computes the shares. */
+void terms_apply_by_event(struct terms *t);
+/* Lowers the discounts that would make a ticket cost less than 0. */
+void terms_cap(struct terms *t);
+/* Returns the sum of the rates of the consecutive included charges around a ticket's share number
+ * `share`, in thousandths of a percent. */
+int64_t terms_included_rate(const struct terms *t, const struct ticket_terms *ticket,
+                            uint32_t share);
+/* Returns what the charges add to the priced tickets of a new sale, which are at most
+ * ORDER_SEATS_MAX. Unless it is NULL, `amounts` receives the total of each charge. */
+int64_t charges_amounts(const struct charges *c, const struct place *places, uint32_t count,
+                        int64_t *amounts);
+
+/* Returns amount * part / whole, with halves rounded away from zero. `whole` must be positive. */
+int64_t proportion(int64_t amount, int64_t part, int64_t whole);
+/* Divides `amount` in proportion to `count` weights by largest remainder, and replaces the weights
+ * with the results. Ties go to the earlier one. If all weights are 0, they count as equal. There
+ * must be 1 to ORDER_SEATS_MAX weights, and none may be negative. */
+void share_out(int64_t amount, int64_t *weights, uint32_t count);
+
+#endif

@@ -1,0 +1,182 @@
+/* Prices an order whose tickets are moved, added or removed by tx:reseat. */
+#include "policy/tx/orders/party_price.h"
+
+#include <string.h>
+
+#include "policy/vm/vm_values.h"
+
+#define NO_TICKET UINT32_MAX
+
+/* If a new ticket's event has a price function, the ticket gets the price 0 and is priced later. */
+void party_keep_prices(lua_State *L, struct places *after, const struct places *before)
+{
+    struct places *old_places = places_new(L, before->count);
+    /* unmatched[i] counts the tickets in after->place[i] that have not yet been matched with a
+     * ticket in `before`. */
+    uint32_t *unmatched = lua_newuserdatauv(L, (after->count + 1) * sizeof(*unmatched), 0);
+    memcpy(old_places->place, before->place, before->count * sizeof(*old_places->place));
+    /* First match the seats that the order has both before and after the move. Then match the
+     * remaining old and new tickets in list order. */
+    for (int pass = 0; pass < 2; pass++) {
+        bool same_seat = pass == 0;
+        for (uint32_t i = 0; i < after->count; i++) {
+            struct place *to = &after->place[i];
+            /* Initialize to->price and unmatched[i] in the first pass. If the event has a price
+             * function, that function prices the tickets later, so no old price is copied. */
+            if (pass == 0) {
+                bool priced = ruleset_of(L, vm_event(L, to->event))->price != LUA_NOREF;
+                unmatched[i] = priced ? 0 : to->count;
+                to->price = 0;
+            }
+            for (uint32_t k = 0; k < old_places->count && unmatched[i] > 0; k++) {
+                struct place *from = &old_places->place[k];
+                if (from->event == to->event && (!same_seat || from->number == to->number)) {
+                    unmatched[i] -= place_take_share(from, to, unmatched[i]);
+                }
+            }
+        }
+    }
+    lua_pop(L, 2);
+}
+
+/* Which old ticket each new one comes from. */
+struct pairing {
+    uint32_t old[ORDER_SEATS_MAX]; /* NO_TICKET for a ticket that is added. */
+    bool stays[ORDER_SEATS_MAX];   /* The ticket keeps its place and its type. */
+};
+
+static void pair_tickets(const struct move *m, const struct terms *old, const struct terms *new,
+                         struct pairing *out)
+{
+    enum { STAYS, SAME_PLACE, SAME_TYPE, ANY, PASSES };
+    bool paired[ORDER_SEATS_MAX] = { false };
+    for (uint32_t i = 0; i < new->count; i++) {
+        out->old[i] = NO_TICKET;
+        out->stays[i] = false;
+    }
+    for (int pass = STAYS; pass < PASSES; pass++) {
+        for (uint32_t i = 0; i < new->count; i++) {
+            for (uint32_t k = 0; k < old->count && out->old[i] == NO_TICKET; k++) {
+                uint32_t to = new->tickets[i].place, from = old->tickets[k].place;
+                const struct place *a = &m->after->place[to], *b = &m->before->place[from];
+                if (paired[k] ||
+                    (pass <= SAME_PLACE && (a->event != b->event || a->number != b->number)) ||
+                    ((pass == STAYS || pass == SAME_TYPE) &&
+                     !span_eq(m->after->type[to], m->before->type[from]))) {
+                    continue;
+                }
+                paired[k] = true;
+                out->old[i] = k;
+                out->stays[i] = pass == STAYS;
+            }
+        }
+    }
+}
+
+/* Loads the order's terms into `old`, and lists the new tickets without any charges in `new`.
+ * [-0, +2] */
+static void begin_move(lua_State *L, const struct move *m, struct terms *old, struct terms *new,
+                       struct pairing *pairs)
+{
+    terms_push_order(L, old, object_order(L, m->order));
+    terms_push(L, new, m->after);
+    new->charges.count = 0;
+    pair_tickets(m, old, new, pairs);
+}
+
+/* Lists today's charges for a ticket at `event`. A fixed charge per order that the order already
+ * has is the stored one, so that it is charged once and at its old price. */
+static void list_new_charges(lua_State *L, uint32_t event, const struct charges *stored,
+                             const struct quote *old_quote, const struct charges *today,
+                             struct ticket_charges *out)
+{
+    out->count = 0;
+    for (const struct charge *c = today->list; c < today->list + today->count; c++) {
+        if (!charge_applies_at(c, event)) {
+            continue;
+        }
+        ticket_charges_add(L, out, c, 0);
+        const struct charge *own = charges_find_like(stored->list, stored->count, c, event);
+        if (own != NULL && charge_is_per_order(own) && charge_is_per_order(c)) {
+            const struct charges *old = &old_quote->charges;
+            const struct charge *before = charges_find_like(old->list, old->count, c, event);
+            out->list[out->count - 1] = *own;
+            charge_add_difference(&out->list[out->count - 1], before != NULL ? before : c, c);
+        }
+    }
+}
+
+/* Returns the price of a ticket that stays: its own, changed by what the move does to today's price
+ * of the same ticket, for example by ending a group discount. */
+static int64_t price_of_staying(lua_State *L, const struct ticket_terms *old,
+                                const struct quote *old_quote, const struct place *today)
+{
+    if (old_quote->places == NULL || ruleset_of(L, vm_event(L, old->event))->price == LUA_NOREF) {
+        return old->price;
+    }
+    const struct place *before = &old_quote->places->place[old->place];
+    int64_t price = old->price + today->price / today->count - before->price / before->count;
+    return price < 0 ? 0 : price;
+}
+
+void move_price(lua_State *L, const struct move *m, struct terms *t)
+{
+    struct terms old;
+    struct pairing pairs;
+    struct quote old_quote;
+    struct charges today;
+    struct ticket_charges own, replaced;
+    charges_copy(&today, &t->charges);
+    begin_move(L, m, &old, t, &pairs);
+    if (party_quote_with_own_codes(L, m->order, m->before, /*as_move=*/true, &old_quote) !=
+            LUA_OK ||
+        old_quote.places == NULL) {
+        old_quote.places = NULL;
+        charges_copy(&old_quote.charges, &today); /* The tickets that stay do not change. */
+    }
+    for (uint32_t i = 0; i < t->count; i++) {
+        struct ticket_terms *ticket = &t->tickets[i];
+        if (pairs.stays[i]) {
+            ticket->price = price_of_staying(L, &old.tickets[pairs.old[i]], &old_quote,
+                                             &m->after->place[ticket->place]);
+            terms_get_charges(&old, pairs.old[i], &own);
+            party_change_charges(L, &own, ticket->event, &old_quote.charges, &today, false);
+            terms_assign(L, t, i, &own);
+        }
+    }
+    for (uint32_t i = 0; i < t->count; i++) {
+        if (pairs.stays[i]) {
+            continue;
+        }
+        list_new_charges(L, t->tickets[i].event, &old.charges, &old_quote, &today, &own);
+        replaced.count = 0;
+        if (pairs.old[i] != NO_TICKET) {
+            terms_get_charges(&old, pairs.old[i], &replaced);
+        }
+        for (uint32_t k = 0; k < replaced.count; k++) {
+            if (replaced.list[k].named) {
+                ticket_charges_add(L, &own, &replaced.list[k], replaced.amounts[k]);
+            }
+        }
+        terms_assign(L, t, i, &own);
+    }
+    terms_compute(t, NULL);
+    terms_price_places(t, m->after);
+}
+
+void move_with_terms(lua_State *L, const struct move *m, int saved, struct terms *t)
+{
+    struct terms old;
+    struct pairing pairs;
+    struct ticket_charges own;
+    begin_move(L, m, &old, t, &pairs);
+    for (uint32_t i = 0; i < t->count; i++) {
+        if (pairs.stays[i]) {
+            t->tickets[i].price = old.tickets[pairs.old[i]].price;
+            terms_get_charges(&old, pairs.old[i], &own);
+            terms_assign(L, t, i, &own);
+        }
+    }
+    (void)terms_restore(L, saved, t, pairs.stays);
+    terms_price_places(t, m->after);
+}

@@ -1,0 +1,311 @@
+/* Decides which lines a change adds to an order's bill.
+ *
+ * A cancellation credits all lines of its tickets. What the venue keeps is charged again in lines
+ * with the flag BILL_KEPT, which belong to the order and add up to its account's `kept`. */
+#include "policy/tx/orders/order_bill.h"
+
+#include "policy/objects/orders/statement.h"
+#include "store/order_fields.h"
+
+static int64_t smaller(int64_t a, int64_t b) { return a < b ? a : b; }
+
+/* Adds to `out` the part `amount` of a positive line. */
+static void add_part(struct bill_table *out, struct bill_line line, int64_t amount, int sign)
+{
+    if (amount != line.amount) {
+        line_scale(&line, amount);
+        line.count = 0;
+    }
+    bill_table_add(out, &line, sign);
+}
+
+static void add_retained(struct bill_table *out, struct bill_line line, int64_t amount)
+{
+    line_scale(&line, amount);
+    for (uint32_t i = 0; i < line.taxes_count; i++) {
+        if (line.taxes[i].amount < 0) { /* The cancellation has raised this tax on other tickets. */
+            line.taxes[i].base = line.taxes[i].amount = 0;
+        }
+    }
+    line.kind = BILL_FEE;
+    line.flags = BILL_KEPT;
+    line.text[BILL_TEXT] = span_of(RETAINED_TEXT);
+    line.text[BILL_SOURCE] = span_of("policy");
+    line.count = 1;
+    bill_table_add(out, &line, 1);
+}
+
+/* What the ledger has recorded for an order. */
+struct history {
+    struct bill_table change; /* The lines to add. At first, the credits of all other lines. */
+    struct bill_table kept;
+    struct bill_table waived; /* The kept lines that the latest waiver credited. */
+};
+
+static void read_history(const struct store *s, uint32_t newest, struct history *h)
+{
+    struct ledger_entry entry;
+    struct bill_line line;
+    for (uint32_t serial = newest; serial != 0; serial = entry.previous) {
+        ledger_read(s, serial, &entry);
+        bool is_latest_waiver = h->waived.count == 0;
+        for (struct bill_reader r = { .bytes = entry.bill }; bill_next_line(&r, &line);) {
+            bool kept = (line.flags & BILL_KEPT) != 0;
+            bill_table_add(kept ? &h->kept : &h->change, &line, kept ? 1 : -1);
+            if (kept && line.amount < 0 && is_latest_waiver) {
+                bill_table_add(&h->waived, &line, -1);
+            }
+        }
+    }
+}
+
+/* Adds up what `change` credits: each non-refundable fee in `fees`, and the rest in `rest`. */
+static void sum_credits(const struct bill_table *change, struct bill_table *fees,
+                        struct bill_line *rest)
+{
+    for (uint32_t i = 0; i < change->count; i++) {
+        struct bill_line line = change->rows[i];
+        if (line.flags & BILL_NOT_REFUNDABLE) {
+            line.flags |= BILL_KEPT;
+            line.text[BILL_PLACE] = line.text[BILL_CATEGORY] = line.text[BILL_TYPE] = SPAN_EMPTY;
+            bill_table_add(fees, &line, -1);
+        } else if (line.count != 0 || line.amount != 0) {
+            line_accumulate(rest, &line, -1);
+        }
+        if (line.count < 0 && rest->text[BILL_EVENT].len == 0) {
+            rest->text[BILL_EVENT] = line.text[BILL_EVENT];
+        }
+    }
+}
+
+/* Returns how much of row `i` can be kept. A fee that moves to the order's tickets at another event
+ * is not cancelled. */
+static int64_t cancelled_amount(const struct bill_table *fees, uint32_t i)
+{
+    const struct bill_line *fee = &fees->rows[i];
+    int64_t net = 0;
+    for (uint32_t k = 0; k < fees->count; k++) {
+        const struct bill_line *other = &fees->rows[k];
+        bool counts = k <= i || other->amount < 0;
+        net += counts && span_eq(other->text[BILL_TEXT], fee->text[BILL_TEXT]) ? other->amount : 0;
+    }
+    return smaller(fee->amount, net);
+}
+
+/* Adds kept lines for `amount`: the non-refundable fees that the change credits, and then a line
+ * with the taxes of its other credits. If it credits nothing, it undoes the latest waiver. */
+static void keep(struct history *h, int64_t amount)
+{
+    struct bill_table fees = { 0 };
+    struct bill_line rest = { 0 };
+    sum_credits(&h->change, &fees, &rest);
+    for (int pass = 0; pass < (rest.amount > 0 ? 1 : 2); pass++) {
+        const struct bill_table *from = pass == 0 ? &fees : &h->waived;
+        for (uint32_t i = 0; i < from->count; i++) {
+            int64_t part = smaller(amount, cancelled_amount(from, i));
+            if (part > 0) {
+                add_part(&h->change, from->rows[i], part, 1);
+                amount -= part;
+            }
+        }
+    }
+    if (amount > 0) {
+        add_retained(&h->change, rest, amount);
+    }
+    h->change.failed |= fees.failed;
+    bill_table_close(&fees);
+}
+
+/* Credits kept lines for `amount`. The request names no line, so a line of exactly that amount is
+ * preferred, then the non-refundable fees if they add up to it, and then the other lines. */
+static void waive(struct history *h, int64_t amount)
+{
+    int64_t fees = 0;
+    for (uint32_t i = 0; i < h->kept.count; i++) {
+        fees += h->kept.rows[i].flags & BILL_NOT_REFUNDABLE ? h->kept.rows[i].amount : 0;
+    }
+    bool fees_first = fees == amount;
+    for (int pass = 0; pass < 3; pass++) {
+        for (uint32_t i = 0; i < h->kept.count && amount > 0; i++) {
+            const struct bill_line *line = &h->kept.rows[i];
+            bool is_first = ((line->flags & BILL_NOT_REFUNDABLE) != 0) == fees_first;
+            if (line->amount > 0 &&
+                (pass == 0 ? line->amount == amount : is_first == (pass == 1))) {
+                int64_t part = smaller(amount, line->amount);
+                add_part(&h->change, *line, part, -1);
+                amount -= part;
+            }
+        }
+    }
+}
+
+/* Applies the EFFECT_LEDGER `f` with the lines of `table`. */
+static int record_lines(struct store *s, struct effect f, const struct bill_table *table,
+                        struct error *e)
+{
+    struct buf lines = BUF_INIT;
+    bill_encode(table->rows, table->count, &lines);
+    f.set |= SET_BILL;
+    f.fields = buf_span(&lines);
+    int rc = table->failed || lines.failed ? error_set(e, ERR_NOMEM, "out of memory for the bill")
+                                           : store_do(s, &f, e);
+    buf_free(&lines);
+    return rc;
+}
+
+/* Not inlined, because its stack frame is large. */
+static __attribute__((noinline)) int record_sale(struct store *s, const struct effect *f,
+                                                 struct error *e)
+{
+    struct ticket_terms tickets[ORDER_SEATS_MAX];
+    struct terms terms;
+    struct history h = { 0 };
+    const struct order *o = store_order(s, f->id);
+    read_history(s, ledger_newest(s, f->id), &h);
+    if (o != NULL && o->status == ORDER_BOOKED) {
+        terms_load(&terms, tickets, s, o);
+        statement_add(&h.change, s, o, &terms, o->price);
+    }
+    if (f->kept > 0) {
+        keep(&h, f->kept);
+    } else if (f->kept < 0) {
+        waive(&h, -f->kept);
+    }
+    h.change.failed |= h.kept.failed || h.waived.failed;
+    int rc = record_lines(s, *f, &h.change, e);
+    bill_table_close(&h.change);
+    bill_table_close(&h.kept);
+    bill_table_close(&h.waived);
+    return rc;
+}
+
+/* ---- Orders from before feature level 4 ---- */
+
+/* Returns the serial number of the order's newest ledger entry if that has no bill, and else 0. */
+static uint32_t newest_without_bill(const struct store *s, struct span id)
+{
+    struct ledger_entry entry;
+    uint32_t newest = ledger_newest(s, id);
+    if (newest != 0) {
+        ledger_read(s, newest, &entry);
+    }
+    return newest != 0 && !entry.account.billed ? newest : 0;
+}
+
+/* The taxes of fees that were kept before feature level 4 are unknown. */
+static void add_earlier_fees(struct bill_table *out, const struct store *s, const struct order *o)
+{
+    struct ledger_entry entry;
+    uint32_t newest = ledger_newest(s, order_id(o));
+    if (newest != 0) {
+        ledger_read(s, newest, &entry);
+    }
+    if (newest != 0 && entry.account.kept > 0) {
+        add_retained(out, (struct bill_line){ .text[BILL_EVENT] = entry.event },
+                     entry.account.kept);
+    }
+}
+
+void bill_add_unrecorded(struct bill_table *out, const struct store *s, const struct order *o,
+                         const struct terms *t)
+{
+    if (order_live(o)) {
+        statement_add(out, s, o, t, o->price);
+    }
+    add_earlier_fees(out, s, o);
+}
+
+static int open_bill(struct store *s, const struct order *o, const struct terms *t, uint32_t newest,
+                     struct error *e)
+{
+    struct bill_table lines = { 0 };
+    struct ledger_entry entry;
+    int64_t price = -order_account(s, o).kept;
+    for (uint32_t serial = newest; serial != 0; serial = entry.previous) {
+        ledger_read(s, serial, &entry);
+        price += entry.sold;
+    }
+    if (o->status == ORDER_BOOKED || price != 0) {
+        statement_add(&lines, s, o, t, price);
+    }
+    add_earlier_fees(&lines, s, o);
+    struct effect f = {
+        .kind = EFFECT_LEDGER, .code = LEDGER_SALE, .id = order_id(o), .set = SET_OPENING
+    };
+    int rc = record_lines(s, f, &lines, e);
+    bill_table_close(&lines);
+    return rc;
+}
+
+static int save_shares(struct store *s, const struct order *o, const struct terms *t,
+                       struct error *e)
+{
+    struct buf patch = BUF_INIT;
+    size_t start = order_field_begin(&patch, ORDER_SHARES);
+    terms_put_shares(&patch, t);
+    order_field_end(&patch, start);
+    struct effect f = { .kind = EFFECT_ORDER_FIELDS,
+                        .id = order_id(o),
+                        .fields = buf_span(&patch) };
+    int rc = patch.failed ? error_set(e, ERR_NOMEM, "out of memory") : store_do(s, &f, e);
+    buf_free(&patch);
+    return rc;
+}
+
+static __attribute__((noinline)) int convert_order(struct store *s, const struct order *o,
+                                                   bool lacks_shares, uint32_t newest,
+                                                   struct error *e)
+{
+    struct ticket_terms tickets[ORDER_SEATS_MAX];
+    struct terms terms;
+    terms_load(&terms, tickets, s, o);
+    int rc = newest != 0 ? open_bill(s, o, &terms, newest, e) : 0;
+    return rc == 0 && lacks_shares ? save_shares(s, o, &terms, e) : rc;
+}
+
+static int prepare_order(struct store *s, struct span id, struct error *e)
+{
+    const struct order *o = id.len > 0 ? store_order(s, id) : NULL;
+    if (o == NULL || !order_typed(o)) {
+        return 0;
+    }
+    bool lacks_shares = store_order_field(s, o, ORDER_CHARGES).len > 0 &&
+                        store_order_field(s, o, ORDER_SHARES).len == 0;
+    uint32_t newest = newest_without_bill(s, id);
+    return lacks_shares || newest != 0 ? convert_order(s, o, lacks_shares, newest, e) : 0;
+}
+
+static bool changes_amounts(const struct effect *f)
+{
+    switch (f->kind) {
+    case EFFECT_CONFIRM:
+    case EFFECT_FINISH:
+    case EFFECT_RESEAT:
+    case EFFECT_SPLIT:
+    case EFFECT_REINSTATE:
+    case EFFECT_ORDER_PUT: return true;
+    case EFFECT_TAKE: return f->late;
+    case EFFECT_AMEND: return (f->set & SET_PRICE) != 0;
+    case EFFECT_ORDER_FIELDS: return order_fields_find(f->fields, ORDER_SHARES).len > 0;
+    case EFFECT_LEDGER: return f->kept != 0;
+    default: return false;
+    }
+}
+
+int bill_do_effect(struct store *s, const struct effect *f, struct error *e)
+{
+    bool is_sale =
+        f->kind == EFFECT_LEDGER && (f->code == LEDGER_SALE || f->code == LEDGER_PAYMENT);
+    bool changes = changes_amounts(f);
+    if ((!is_sale && !changes) || store_feature_level(s) < LEVEL_BILL) {
+        return store_do(s, f, e);
+    }
+    int rc = changes ? prepare_order(s, f->id, e) : 0;
+    if (rc == 0 && f->kind == EFFECT_RESEAT) {
+        rc = prepare_order(s, f->id2, e);
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    return is_sale && newest_without_bill(s, f->id) == 0 ? record_sale(s, f, e) : store_do(s, f, e);
+}

@@ -1,0 +1,25 @@
+/* Keeps an order's bill in step with the order, whichever effect changes it.
+ *
+ * Each sale in the ledger gets the difference between the order's statement
+ * (objects/orders/statement.h) and the lines that the ledger already has. No function here raises a
+ * Lua error, and none does anything below feature level 4. */
+#ifndef USHER_POLICY_ORDER_BILL_H
+#define USHER_POLICY_ORDER_BILL_H
+
+#include "policy/objects/orders/terms.h"
+#include "store/ledger/ledger.h"
+
+/* The text of the line for an amount that the venue keeps, other than a non-refundable fee. */
+#define RETAINED_TEXT "retained"
+
+/* Applies the effect like store_do(), with the lines of the bill if it records a sale. If it
+ * changes the amounts of an order from before feature level 4, the order first gets its shares and
+ * an opening bill. After an error, the caller must undo what was done. */
+int bill_do_effect(struct store *s, const struct effect *f, struct error *e);
+
+/* Adds to `out` the lines of an order that has no bill in the ledger: its statement if it is held
+ * or booked, and the fees that the venue keeps. `t` has the order's terms. */
+void bill_add_unrecorded(struct bill_table *out, const struct store *s, const struct order *o,
+                         const struct terms *t);
+
+#endif

@@ -1,0 +1,128 @@
+/* Prices the changes of an existing order. Its tickets keep the terms on which they were sold
+ * (objects/orders/terms.h). All of these functions may raise rejections. */
+#ifndef USHER_POLICY_PARTY_PRICE_H
+#define USHER_POLICY_PARTY_PRICE_H
+
+#include "policy/objects/orders/terms.h"
+#include "policy/objects/places.h"
+#include "policy/rules/rules.h"
+
+/* ---- Reading and saving terms (party_price.c) ------------------------------------------------ */
+
+/* Like terms_init() and terms_load(), but they push the userdata that owns the tickets. [-0, +1] */
+void terms_push(lua_State *L, struct terms *t, const struct places *places);
+void terms_push_order(lua_State *L, struct terms *t, const struct order *o);
+/* Like terms_set_charges(), but raises TOOBIG. */
+void terms_assign(lua_State *L, struct terms *t, uint32_t ticket,
+                  const struct ticket_charges *charges);
+/* Appends a charge to a ticket's charges, or raises TOOBIG. */
+void ticket_charges_add(lua_State *L, struct ticket_charges *all, const struct charge *c,
+                        int64_t amount);
+/* Sets the price of each place to that of its tickets. */
+void terms_price_places(const struct terms *t, struct places *places);
+/* Stores the charges and shares of the order `id`, but not its prices. [-0, +0] */
+void terms_save(lua_State *L, struct span id, struct terms *t);
+
+/* Sets the order's price. Does nothing if the price is unchanged. */
+void price_set(lua_State *L, struct span id, int64_t price);
+/* Returns the order's price minus the prices of its tickets. The result equals the order's charges
+ * plus any manual adjustment. */
+int64_t price_excluding_places(const struct order *o);
+/* Returns the order's manual price adjustment (tx:amend), which is the total minus the prices of
+ * the tickets and charges. */
+int64_t price_adjustment(lua_State *L, const struct order *o);
+/* Returns the lowest total price that an order may have after a change. That is normally 0. If an
+ * older version of Usher left the order with a negative total (`before`), that total is the
+ * minimum. */
+static inline int64_t lowest_price(int64_t before) { return before < 0 ? before : 0; }
+
+/* Divides the price `total` evenly among the tickets in `places`. Raises BADARG if `total` is
+ * negative or greater than PRICE_MAX. */
+void party_spread_price(lua_State *L, struct places *places, int64_t total);
+
+/* ---- A customer's changes (party_price.c) ---------------------------------------------------- */
+
+/* The prices and charges that a set of tickets would have in a new sale. */
+struct quote {
+    /* The priced tickets. NULL if the policy has no prices, or if pricing raised a rejection. */
+    struct places *places;
+    struct charges charges;
+};
+/* Computes what the tickets in the list `party` would cost as a new sale to the customer of the
+ * order at stack index `order`, and stores that in `out`. Pushes the userdata that owns the priced
+ * tickets, and then the policy's rejection or nil. Sets `out->places` to NULL if is_priced() in
+ * party_price.c is false or the policy rejects the sale. [-0, +2] */
+void party_quote(lua_State *L, int order, const struct places *party, struct quote *out);
+/* Like party_quote(), but ignores the request's codes unless the order already has them. If
+ * `as_move` is true, the request is a move that changes nothing. Pushes the userdata or an error,
+ * and returns the status of lua_pcall(). [-0, +1] */
+int party_quote_with_own_codes(lua_State *L, int order, const struct places *party, bool as_move,
+                               struct quote *out);
+
+/* Changes one ticket's charges by the difference between the charges of two quotes. `event` is the
+ * ticket's event in the second quote. A fixed charge per order stays with its event unless
+ * `regroups` is true. */
+void party_change_charges(lua_State *L, struct ticket_charges *own, uint32_t event,
+                          const struct charges *before, const struct charges *after, bool regroups);
+/* Changes a stored charge by the difference between two quoted ones. */
+void charge_add_difference(struct charge *c, const struct charge *before,
+                           const struct charge *after);
+/* Returns the charge that has the text of `like` and applies at `event`, or NULL. */
+const struct charge *charges_find_like(const struct charge *list, uint32_t count,
+                                       const struct charge *like, uint32_t event);
+
+/* Reprices an order after a change of seats. `old_quote` and `new_quote` are what the old and the
+ * new seats would cost in a new sale now. Each ticket price and each charge of the order changes by
+ * the difference between the two quotes. Price changes since the purchase, due to time, demand or a
+ * new policy, affect both quotes and so cancel out.
+ *
+ * `adjustment` is the order's price_adjustment() before the change. If the new total is below
+ * lowest_price(), the request is rejected when `strict` is true, and the total is raised to
+ * lowest_price() when `strict` is false. [-0, +0] */
+void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
+                   const struct quote *new_quote, int64_t adjustment, bool strict);
+
+/* Reprices a held or booked order after some of its tickets were removed. `before` has the order's
+ * previous tickets, and `adjustment` is its previous price_adjustment(). If the price function
+ * fails, the remaining tickets keep their prices, because releasing seats must never fail.
+ * [-0, +0] */
+void party_reprice_remaining(lua_State *L, struct span id, struct places *before,
+                             int64_t adjustment);
+/* Like party_reprice_remaining(), but for the venue's change: the tickets keep their shares. */
+void party_keep_remaining(lua_State *L, struct span id, int64_t adjustment);
+
+/* ---- Splits (split_price.c) ------------------------------------------------------------------ */
+
+/* Divides `total`, the price of the order `id` before a split, between that order and the new order
+ * `part`. The original order keeps the fixed fees per order and the manual `adjustment`. The price
+ * of `part` is the rest of `total`. [-0, +0] */
+void party_divide_price(lua_State *L, struct span id, struct span part, int64_t total,
+                        int64_t adjustment);
+
+/* ---- Moves (move_price.c) -------------------------------------------------------------------- */
+
+/* When an order moves to other seats, copies the prices that the customer paid from the old tickets
+ * `before` to the new tickets `after`. It does this only at events that have no price function. */
+void party_keep_prices(lua_State *L, struct places *after, const struct places *before);
+
+/* A change of the tickets of the order at stack index `order`. */
+struct move {
+    int order;
+    const struct places *before;
+    struct places *after; /* The functions below set its prices. */
+};
+/* Prices a customer's move of a booking. m->after and t->charges must have today's prices and
+ * charges, which only the tickets that are moved or added get. Sets `t` to the order's new terms,
+ * and leaves its memory on the stack. */
+void move_price(lua_State *L, const struct move *m, struct terms *t);
+/* Like move_price(), but the tickets that are moved or added get the terms at stack index `saved`,
+ * from tx:terms, and the others keep their shares. */
+void move_with_terms(lua_State *L, const struct move *m, int saved, struct terms *t);
+
+/* ---- Terms as Lua values (tx_terms.c) -------------------------------------------------------- */
+
+/* Gives the terms at stack index `saved` to those tickets of `t` for which `skipped` is false, or
+ * to all if it is NULL. Returns the member `rest` of the saved terms. [-0, +0] */
+int64_t terms_restore(lua_State *L, int saved, struct terms *t, const bool *skipped);
+
+#endif

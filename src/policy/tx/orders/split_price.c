@@ -1,0 +1,84 @@
+/* Divides an order's price when the order is split. */
+#include "policy/tx/orders/party_price.h"
+
+#include "store/ledger/bill.h"
+
+/* Prevents a fixed charge per order from being paid twice. If the original order still pays the
+ * charge, `part` keeps it with a price of 0, so that a later change of seats does not add it again.
+ * Returns whether an amount has moved to the original order. */
+static bool leave_charges(const struct terms *original, struct terms *part, bool only_fees)
+{
+    int64_t amounts[ORDER_CHARGES_MAX];
+    bool moved = false;
+    (void)terms_total(part, amounts);
+    for (uint32_t i = 0; i < part->charges.count; i++) {
+        struct charge *c = &part->charges.list[i];
+        bool stays = charge_is_per_order(c) && terms_charged_tickets(original, i) > 0;
+        if (stays && (!only_fees || c->price > 0)) {
+            c->split_off = true;
+            c->price = 0;
+            moved = moved || amounts[i] != 0;
+        }
+    }
+    return moved;
+}
+
+/* Below feature level 3, an order cannot store a charge that is marked `split_off`. */
+static void remove_placeholders(struct terms *t)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < t->charges.count; i++) {
+        if (!t->charges.list[i].split_off) {
+            t->charges.list[count++] = t->charges.list[i];
+        }
+    }
+    t->charges.count = count;
+    terms_apply_by_event(t);
+}
+
+/* The tickets of a booking keep their shares, except those of fixed fees per order. The taxes on
+ * these fees move with them, and the total of each percentage stays the same. */
+static void divide_booking(struct terms *original, struct terms *part)
+{
+    int64_t left[ORDER_CHARGES_MAX], own[ORDER_CHARGES_MAX];
+    terms_freeze(original, /*only_discounts=*/true);
+    terms_freeze(part, /*only_discounts=*/true);
+    if (!leave_charges(original, part, /*only_fees=*/true)) {
+        return;
+    }
+    (void)terms_total(part, left);
+    for (int sign = 1; sign >= -1; sign -= 2) {
+        (void)terms_total(original, own);
+        for (uint32_t i = 0; i < part->charges.count; i++) {
+            left[i] += sign * own[i];
+        }
+        terms_compute(sign > 0 ? original : part, sign > 0 ? NULL : left);
+    }
+}
+
+void party_divide_price(lua_State *L, struct span id, struct span part_id, int64_t total,
+                        int64_t adjustment)
+{
+    struct terms original, part;
+    uint32_t level = store_feature_level(vm_store(L));
+    terms_push_order(L, &original, vm_order(L, id));
+    terms_push_order(L, &part, vm_order(L, part_id));
+    if (vm_order(L, id)->status == ORDER_BOOKED && level >= LEVEL_BILL) {
+        divide_booking(&original, &part);
+    } else {
+        (void)leave_charges(&original, &part, /*only_fees=*/false);
+        terms_compute(&original, NULL);
+        terms_compute(&part, NULL);
+    }
+    if (level < LEVEL_ORDERS_AND_PLUGINS) {
+        remove_placeholders(&part);
+    }
+    int64_t price = terms_total(&original, NULL) + adjustment;
+    price = price < 0 ? 0 : price;
+    price = price < total ? price : total;
+    terms_save(L, id, &original);
+    terms_save(L, part_id, &part);
+    price_set(L, id, price);
+    price_set(L, part_id, total - price);
+    lua_pop(L, 2);
+}

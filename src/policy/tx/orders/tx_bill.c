@@ -1,0 +1,224 @@
+/* Implements tx:bill, tx:add_line and tx:remove_line. lua/usher/types/bills.lua describes them. */
+#include "policy/tx/orders/tx_bill.h"
+
+#include <lauxlib.h>
+
+#include "base/text.h"
+#include "policy/objects/orders/bill_values.h"
+#include "policy/tx/orders/field_changes.h"
+#include "policy/tx/orders/order_bill.h"
+#include "policy/tx/orders/order_money.h"
+#include "policy/tx/orders/party_price.h"
+#include "policy/tx/tx.h"
+#include "policy/vm/vm_values.h"
+#include "sandbox/lua_json.h"
+
+enum { ORDER_ARG = 2, LINE_ARG };
+
+/* ---- Reading ---- */
+
+/* Appends the lines of the ledger's entries up to `newest` to the list on top of the stack. */
+static void append_recorded(lua_State *L, uint32_t newest)
+{
+    struct ledger_entry entry;
+    lua_Integer count = 0;
+    lua_newtable(L); /* The entries are linked from the newest to the oldest. */
+    for (uint32_t serial = newest; serial != 0; serial = entry.previous) {
+        ledger_read(vm_store(L), serial, &entry);
+        lua_pushinteger(L, serial);
+        lua_rawseti(L, -2, ++count);
+    }
+    lua_insert(L, -2);
+    for (; count > 0; count--) {
+        lua_rawgeti(L, -2, count);
+        ledger_read(vm_store(L), (uint32_t)lua_tointeger(L, -1), &entry);
+        lua_pop(L, 1);
+        sandbox_charge(L, entry.bill.len);
+        bill_append_lines(L, entry.bill, &entry);
+    }
+}
+
+/* Pushes the list of lines of an order that has no bill in the ledger. */
+static void push_unrecorded(lua_State *L, const struct order *o)
+{
+    struct terms terms;
+    struct bill_table lines = { 0 };
+    struct buf *encoded = &vm_of(L)->scratch;
+    terms_push_order(L, &terms, o);
+    bill_add_unrecorded(&lines, vm_store(L), o, &terms);
+    buf_clear(encoded);
+    bill_encode(lines.rows, lines.count, encoded);
+    encoded->failed |= lines.failed;
+    bill_table_close(&lines);
+    vm_push_span(L, fields_built(L, encoded));
+    struct span parts = vm_to_span(L, -1);
+    struct reader r;
+    sandbox_charge(L, parts.len);
+    lua_newtable(L);
+    for (reader_init(&r, parts.data, parts.len); reader_left(&r) > 0;) {
+        bill_append_lines(L, reader_bytes(&r), NULL);
+    }
+}
+
+static int tx_bill(lua_State *L)
+{
+    object_check_tx(L);
+    lua_settop(L, ORDER_ARG);
+    struct span id = money_check_order_id(L);
+    const struct order *o = store_order(vm_store(L), id);
+    bool is_recorded =
+        o == NULL || (o->status != ORDER_HELD && order_account(vm_store(L), o).billed);
+    if (is_recorded) {
+        lua_newtable(L);
+        append_recorded(L, ledger_newest(vm_store(L), id));
+    } else {
+        push_unrecorded(L, o);
+    }
+    lua_json_mark_list(L);
+    return 1;
+}
+
+/* ---- Changing ---- */
+
+/* Validates the arguments of a method that changes lines, and returns the order. Its ID replaces it
+ * on the stack. */
+static const struct order *begin_change(lua_State *L, const char *const *names, const char *what)
+{
+    object_check_tx(L);
+    luaL_checktype(L, LINE_ARG, LUA_TTABLE);
+    lua_settop(L, LINE_ARG);
+    for (lua_pushnil(L); vm_fields_next(L, LINE_ARG, names, what) >= 0;) {
+        lua_pop(L, 1);
+    }
+    if (store_feature_level(vm_store(L)) < LEVEL_BILL) {
+        vm_rejectf(L, ERR_CONFLICT, "a bill cannot be changed while a node runs an older version");
+    }
+    (void)money_check_order_id(L);
+    const struct order *o = object_order(L, ORDER_ARG);
+    if (!order_live(o)) {
+        vm_rejectf(L, o->status == ORDER_EXPIRED ? ERR_EXPIRED : ERR_CONFLICT, "order %.*s is %s",
+                   SPAN_ARG(order_id(o)), order_status_name(o->status));
+    }
+    return o;
+}
+
+/* Stores the order's new terms and price, settles the difference, and returns the order. */
+static int finish_change(lua_State *L, struct terms *t, int64_t price)
+{
+    struct span id = vm_to_span(L, ORDER_ARG);
+    int64_t price_before = vm_order(L, id)->price;
+    terms_save(L, id, t);
+    /* Watchers notice the amendment even if the price stays the same. */
+    do_effect(L,
+              &(struct effect){ .kind = EFFECT_AMEND, .id = id, .set = SET_PRICE, .price = price });
+    money_settle(L, id, price_before);
+    object_push_order(L, id);
+    return 1;
+}
+
+/* Returns the line's `text` or `source`, which stays on the stack. [-0, +1] */
+static struct span push_text(lua_State *L, const char *name, size_t bytes_max, bool optional)
+{
+    if (lua_getfield(L, LINE_ARG, name) == LUA_TNIL && optional) {
+        return SPAN_EMPTY;
+    }
+    struct span text = vm_check_span(L, -1, name);
+    if (text.len == 0 || text.len > bytes_max || !text_is_utf8(text)) {
+        vm_rejectf(L, ERR_BADARG, "the line's %s must be UTF-8 text of 1 to %zu bytes", name,
+                   bytes_max);
+    }
+    return text;
+}
+
+static int do_add_line(lua_State *L)
+{
+    static const char *const names[] = { "text", "amount", "seats", "refundable", "source", NULL };
+    (void)begin_change(L, names, "tx:add_line");
+    struct charge line = { .named = true };
+    struct span text = push_text(L, "text", CHARGE_TEXT_BYTES_MAX, false);
+    charge_set_texts(&line, text, push_text(L, "source", 2 * NAME_BYTES_MAX, true));
+    lua_getfield(L, LINE_ARG, "amount");
+    int64_t amount = vm_check_integer(L, -1, "amount"), total = 0;
+    if (amount == 0 || amount < -PRICE_MAX || amount > PRICE_MAX) {
+        vm_rejectf(L, ERR_BADARG, "the line's amount is 0 or out of range");
+    }
+    line.kept = lua_getfield(L, LINE_ARG, "refundable") != LUA_TNIL && !lua_toboolean(L, -1);
+    lua_getfield(L, LINE_ARG, "seats");
+    int seats = lua_gettop(L);
+
+    struct terms t;
+    struct ticket_charges own;
+    uint32_t selected[ORDER_SEATS_MAX];
+    int64_t shares[ORDER_SEATS_MAX];
+    const struct order *o = object_order(L, ORDER_ARG);
+    terms_push_order(L, &t, o);
+    uint32_t count = terms_select(L, o, &t, seats, selected);
+    for (uint32_t i = 0; i < count; i++) {
+        shares[i] = terms_ticket_total(&t, selected[i]);
+        total += shares[i];
+    }
+    total = total < o->price ? total : o->price;
+    if (amount < 0 && -amount > total) {
+        vm_rejectf(L, ERR_CONFLICT, "the discount can be at most %lld, not %lld", (long long)total,
+                   (long long)-amount);
+    }
+    share_out(amount, shares, count);
+    for (uint32_t i = 0; i < count; i++) {
+        terms_get_charges(&t, selected[i], &own);
+        ticket_charges_add(L, &own, &line, shares[i]);
+        terms_assign(L, &t, selected[i], &own);
+    }
+    return finish_change(L, &t, o->price + amount);
+}
+
+static int do_remove_line(lua_State *L)
+{
+    static const char *const names[] = { "text", NULL };
+    (void)begin_change(L, names, "tx:remove_line");
+    struct span text = push_text(L, "text", CHARGE_TEXT_BYTES_MAX, false);
+    const struct order *o = object_order(L, ORDER_ARG);
+    struct terms t;
+    struct ticket_charges own;
+    terms_push_order(L, &t, o);
+    int64_t adjustment = o->price - terms_total(&t, NULL);
+    bool found = false, has_dependents = false;
+    for (struct charge *c = t.charges.list; c < t.charges.list + t.charges.count; c++) {
+        if (span_eq(charge_text(c), text) && !charge_is_tax(c) && !c->split_off) {
+            /* The charge stays as a placeholder, so that a later change does not add it again. */
+            found = c->split_off = true;
+            has_dependents = has_dependents || !c->named;
+            c->price = c->rate = 0;
+        }
+    }
+    if (!found) {
+        vm_rejectf(L, ERR_NOTFOUND, "the order has no fee or discount called '%.*s'",
+                   SPAN_ARG(text));
+    }
+    for (uint32_t i = 0; i < t.count; i++) {
+        terms_get_charges(&t, i, &own);
+        uint32_t left = 0;
+        for (uint32_t k = 0; k < own.count; k++) {
+            if (!own.list[k].named || !own.list[k].split_off) {
+                t.tickets[i].shares[left++] = t.tickets[i].shares[k];
+            }
+        }
+        t.tickets[i].count = left;
+    }
+    if (has_dependents) {
+        terms_compute(&t, NULL);
+    }
+    terms_cap(&t);
+    int64_t price = terms_total(&t, NULL) + adjustment;
+    return finish_change(L, &t, price < 0 ? 0 : price);
+}
+
+static int tx_add_line(lua_State *L) { return money_atomic(L, do_add_line); }
+static int tx_remove_line(lua_State *L) { return money_atomic(L, do_remove_line); }
+
+const luaL_Reg tx_bill_methods[] = {
+    { "bill", tx_bill },
+    { "terms", tx_terms },
+    { "add_line", tx_add_line },
+    { "remove_line", tx_remove_line },
+    { NULL, NULL },
+};

@@ -1,0 +1,18 @@
+/* What the `tx` methods for bills share. */
+#ifndef USHER_POLICY_TX_BILL_H
+#define USHER_POLICY_TX_BILL_H
+
+#include <lua.h>
+
+#include "policy/objects/orders/terms.h"
+
+/* Finds the tickets that the list of seats at stack index `seats` names, or all if that is nil. `t`
+ * has the terms of `o`. Stores their indexes in the sequence of the list, and returns their number.
+ * Raises NOTFOUND if the order lacks a ticket. [-0, +0] */
+uint32_t terms_select(lua_State *L, const struct order *o, const struct terms *t, int seats,
+                      uint32_t selected[ORDER_SEATS_MAX]);
+
+/* tx:terms(order[, seats]) returns the terms of these tickets. */
+int tx_terms(lua_State *L);
+
+#endif

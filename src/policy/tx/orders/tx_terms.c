@@ -1,0 +1,219 @@
+/* Implements tx:terms, which returns the terms of an order's tickets as a Lua value, and reads that
+ * value for the option `terms` of tx:take and tx:reseat. lua/usher/types/bills.lua describes it. It
+ * does not depend on event numbers, so it can be stored and used after an event is restored. */
+#include <lauxlib.h>
+
+#include "base/text.h"
+#include "policy/tx/orders/party_price.h"
+#include "policy/tx/orders/tx_bill.h"
+#include "policy/vm/vm_values.h"
+#include "sandbox/lua_json.h"
+#include "store/ledger/bill.h"
+
+static void set_integer(lua_State *L, const char *name, int64_t value)
+{
+    lua_pushinteger(L, value);
+    lua_setfield(L, -2, name);
+}
+
+static void push_charge(lua_State *L, const struct charge *c)
+{
+    lua_createtable(L, 0, 6);
+    vm_push_span(L, charge_text(c));
+    lua_setfield(L, -2, "text");
+    vm_push_span(L, charge_source(c));
+    lua_setfield(L, -2, "source");
+    set_integer(L, "price", c->price);
+    set_integer(L, "rate", c->rate);
+    set_integer(L, "flags", charge_flags(c));
+    lua_pushboolean(L, c->event != 0);
+    lua_setfield(L, -2, "per_event");
+}
+
+static void push_ticket(lua_State *L, const struct ticket_terms *ticket)
+{
+    lua_createtable(L, 0, 2);
+    set_integer(L, "price", ticket->price);
+    lua_createtable(L, 2 * (int)ticket->count, 0);
+    for (uint32_t k = 0; k < ticket->count; k++) {
+        lua_pushinteger(L, ticket->shares[k].charge + 1);
+        lua_rawseti(L, -2, 2 * (lua_Integer)k + 1);
+        lua_pushinteger(L, ticket->shares[k].amount);
+        lua_rawseti(L, -2, 2 * (lua_Integer)k + 2);
+    }
+    lua_json_mark_list(L);
+    lua_setfield(L, -2, "shares");
+}
+
+uint32_t terms_select(lua_State *L, const struct order *o, const struct terms *t, int seats,
+                      uint32_t selected[ORDER_SEATS_MAX])
+{
+    uint32_t count = 0;
+    if (lua_isnoneornil(L, seats)) {
+        for (; count < t->count; count++) {
+            selected[count] = count;
+        }
+        return count;
+    }
+    bool taken[ORDER_SEATS_MAX] = { false };
+    const struct event *ev =
+        o->places_count > 0 ? store_event_number(vm_store(L), o->places[0].event) : NULL;
+    const struct places *want = places_read(L, seats, ev);
+    for (uint32_t k = 0; k < want->count; k++) {
+        const struct place *p = &want->place[k];
+        uint32_t left = p->count;
+        for (uint32_t i = 0; i < t->count && left > 0; i++) {
+            const struct place *own = &o->places[t->tickets[i].place];
+            if (!taken[i] && own->event == p->event && own->number == p->number &&
+                (want->type[k].len == 0 || !(p->number & PLACE_AREA) ||
+                 span_eq(want->type[k], store_name(vm_store(L), own->type)))) {
+                taken[i] = true;
+                selected[count++] = i;
+                left--;
+            }
+        }
+        if (left > 0) {
+            vm_rejectf(L, ERR_NOTFOUND, "%.*s is not part of this order",
+                       SPAN_ARG(place_label(vm_event(L, p->event), p->number)));
+        }
+    }
+    lua_pop(L, 1);
+    return count;
+}
+
+int tx_terms(lua_State *L)
+{
+    enum { ORDER_ARG = 2, SEATS_ARG };
+    struct terms all, t;
+    uint32_t selected[ORDER_SEATS_MAX];
+    object_check_tx(L);
+    lua_settop(L, SEATS_ARG);
+    const struct order *o = object_order(L, ORDER_ARG);
+    terms_push_order(L, &all, o);
+    t.count = terms_select(L, o, &all, SEATS_ARG, selected);
+    t.tickets = lua_newuserdatauv(L, t.count * sizeof *t.tickets, 0);
+    for (uint32_t i = 0; i < t.count; i++) {
+        t.tickets[i] = all.tickets[selected[i]];
+    }
+    charges_copy(&t.charges, &all.charges);
+    terms_drop_unused(&t);
+    terms_freeze(&t, /*only_discounts=*/false);
+    lua_createtable(L, 0, 3);
+    set_integer(L, "rest", lua_isnil(L, SEATS_ARG) ? o->price - terms_total(&all, NULL) : 0);
+    lua_createtable(L, (int)t.charges.count, 0);
+    for (uint32_t i = 0; i < t.charges.count; i++) {
+        push_charge(L, &t.charges.list[i]);
+        lua_rawseti(L, -2, (lua_Integer)i + 1);
+    }
+    lua_json_mark_list(L);
+    lua_setfield(L, -2, "charges");
+    lua_createtable(L, (int)t.count, 0);
+    for (uint32_t i = 0; i < t.count; i++) {
+        push_ticket(L, &t.tickets[i]);
+        lua_rawseti(L, -2, (lua_Integer)i + 1);
+    }
+    lua_json_mark_list(L);
+    lua_setfield(L, -2, "tickets");
+    return 1;
+}
+
+/* ---- Reading saved terms ---- */
+
+static int64_t check_amount(lua_State *L, int64_t amount, int64_t max)
+{
+    if (amount < -max || amount > max) {
+        vm_rejectf(L, ERR_BADARG, "an amount in the terms is out of range");
+    }
+    return amount;
+}
+
+/* Pushes element `i` of the list at `list`, which must be a table, and returns its stack index. */
+static int push_element(lua_State *L, int list, lua_Integer i)
+{
+    lua_rawgeti(L, list, i);
+    vm_check_type(L, -1, LUA_TTABLE, "a part of the terms");
+    return lua_gettop(L);
+}
+
+static int push_list(lua_State *L, int table, const char *name)
+{
+    lua_getfield(L, table, name);
+    vm_check_type(L, -1, LUA_TTABLE, name);
+    return lua_gettop(L);
+}
+
+static void read_charge(lua_State *L, int table, uint32_t event, struct charge *c)
+{
+    /* The texts are read last, because a metamethod could free them. */
+    c->price = check_amount(L, vm_integer_member(L, table, "price"), PRICE_MAX);
+    c->rate = (int32_t)check_amount(L, vm_integer_member(L, table, "rate"), BILL_FULL_RATE);
+    c->event = vm_flag_member(L, table, "per_event") ? event : 0;
+    charge_set_flags(c, vm_integer_member(L, table, "flags"));
+    lua_getfield(L, table, "text");
+    lua_getfield(L, table, "source");
+    struct span text = vm_check_span(L, -2, "text"), source = vm_check_span(L, -1, "source");
+    if (text.len == 0 || !text_is_utf8(text) || !text_is_utf8(source) ||
+        (c->rate < 0 && (c->included || charge_is_tax(c)))) {
+        vm_rejectf(L, ERR_BADARG, "a charge in the terms is invalid");
+    }
+    charge_set_texts(c, text, source);
+    lua_pop(L, 2);
+}
+
+static void read_ticket(lua_State *L, int table, int charges, struct terms *t, uint32_t i)
+{
+    struct ticket_charges own;
+    struct charge c;
+    own.count = 0;
+    t->tickets[i].price = (int64_t)vm_unsigned_member(L, table, "price", PRICE_MAX);
+    int shares = push_list(L, table, "shares");
+    for (lua_Integer k = 1; lua_rawgeti(L, shares, k) != LUA_TNIL; k += 2) {
+        lua_rawgeti(L, shares, k + 1);
+        int64_t amount = check_amount(L, vm_check_integer(L, -1, "a share"), PRICE_MAX);
+        read_charge(L, push_element(L, charges, vm_check_integer(L, -2, "a share")),
+                    t->tickets[i].event, &c);
+        ticket_charges_add(L, &own, &c, amount);
+        lua_settop(L, shares);
+    }
+    terms_assign(L, t, i, &own);
+}
+
+int64_t terms_restore(lua_State *L, int saved, struct terms *t, const bool *skipped)
+{
+    struct terms part;
+    struct ticket_charges own;
+    int top = lua_gettop(L);
+    vm_check_type(L, saved, LUA_TTABLE, "terms");
+    int charges = push_list(L, saved, "charges"), tickets = push_list(L, saved, "tickets");
+    part.tickets = lua_newuserdatauv(L, t->count * sizeof *part.tickets, 0);
+    part.count = part.charges.count = 0;
+    for (uint32_t i = 0; i < t->count; i++) {
+        if (skipped == NULL || !skipped[i]) {
+            part.tickets[part.count] = t->tickets[i];
+            part.tickets[part.count++].place = i;
+        }
+    }
+    if (lua_rawlen(L, tickets) != part.count) {
+        vm_rejectf(L, ERR_BADARG, "the terms are for %d tickets, not for %u",
+                   (int)lua_rawlen(L, tickets), part.count);
+    }
+    for (uint32_t i = 0; i < part.count; i++) {
+        read_ticket(L, push_element(L, tickets, (lua_Integer)i + 1), charges, &part, i);
+        lua_settop(L, tickets + 1);
+    }
+    terms_cap(&part);
+    terms_freeze(&part, /*only_discounts=*/false);
+    if (vm_flag_member(L, saved, "recompute")) {
+        terms_compute(&part, NULL);
+    }
+    for (uint32_t i = 0; i < part.count; i++) {
+        terms_get_charges(&part, i, &own);
+        t->tickets[part.tickets[i].place].price = part.tickets[i].price;
+        terms_assign(L, t, part.tickets[i].place, &own);
+    }
+    terms_cap(t);
+    terms_freeze(t, /*only_discounts=*/false);
+    int64_t rest = check_amount(L, vm_integer_member(L, saved, "rest"), 2 * PRICE_MAX);
+    lua_settop(L, top);
+    return rest;
+}
