@@ -1,0 +1,44 @@
+--- The command `bill`.
+local test = require "usher.test"
+
+local POLICY = [[return policy { name = "taxed",
+    price = require("usher.rules").price_zones { default = 4000 },
+    charges = { { text = "Fee", per = "ticket", price = 200, refundable = false, source = "staff:eve" },
+        { text = "VAT", percent = 10, tax = true } } }]]
+
+local function house() return test.house { rows = { "A: ...." }, events = { "1" }, policy = POLICY } end
+
+local function lines(bill)
+    local out = {}
+    for i, line in ipairs(bill.lines) do out[i] = ("%s %s %d"):format(line.kind, line.seat or "-", line.gross) end
+    return out
+end
+
+describe("bill", function()
+    it("lists the lines of a hold and of a booking, with the total of each tax", function()
+        local h = house()
+        h:play "o = hold 1 ann A1 A2"
+        for _, status in ipairs { "held", "booked" } do
+            local bill = h:grants("bill $o", { status = status, net = 8400, tax = 840, gross = 9240 })
+            assert.same({ "ticket A1 4400", "fee A1 220", "ticket A2 4400", "fee A2 220" }, lines(bill))
+            assert.same({ { name = "VAT", percent = 10, base = 8400, amount = 840 } }, bill.taxes)
+            h:grants "confirm $o"
+        end
+    end)
+
+    it("ends with the kept fee and its tax after a cancellation", function()
+        local h = house()
+        h:play "o = book 1 ann A1"
+        h:grants "cancel $o"
+        local bill = h:grants("bill $o", { status = "cancelled", gross = 220 })
+        assert.same({ { name = "VAT", percent = 10, base = 200, amount = 20 } }, bill.taxes)
+    end)
+
+    it("shows guests only their own order, without the names of staff", function()
+        local h = house()
+        local order = h:as { guest = "ann" }:grants "hold 1 ann A1"
+        assert.equal("staff:eve", h:grants("bill " .. order.order).lines[2].source)
+        assert.equal("staff", h:as { guest = "ann" }:grants("bill " .. order.order).lines[2].source)
+        h:as { guest = "bob" }:refuses("bill " .. order.order, { code = "NOPERM" })
+    end)
+end)
