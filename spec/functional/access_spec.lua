@@ -12,7 +12,7 @@ local LEVEL = {
         get-showtimes get-state questions shop-features waiting-room draw]],
     client = [[hold book best extend confirm release cancel cancel-seat move set-seats swap split give set-order order
         agenda my-orders explain wait unwait reserve-seat guest-forms join place verify-draw
-        explain-times plugin-menu set-answers tickets reissue enqueue pay refund ledger
+        explain-times plugin-menu set-answers tickets reissue enqueue pay refund ledger bill
         start-payment set-payment settle expire-payment payment payments latest-payment]],
     operator = [[add-chart chart charts remove-chart add-event set-event open-event close-event remove-event block
         restore-event removed-events uncancel-event uncancel-production

@@ -48,7 +48,7 @@ local SUCCEEDING = {
     { "start-payment", "{8}", "--provider", "bank" }, { "set-payment", "{9}", "--reference", "r1" },
     { "payment", "{9}" }, { "payments", "{8}" }, { "expire-payment", "{9}" }, { "settle", "{9}", "5", "EUR" },
     { "search", "olga" }, { "lookup-orders", "{5}" }, { "takings" }, { "sales" }, { "cancel-event", "2" },
-    { "plugins" }, { "plugin-menu" },
+    { "plugins" }, { "plugin-menu" }, { "bill", "{8}" },
 }
 
 --- Commands whose responses vary over time, that change the cluster, or that exist only in the console. Their errors
