@@ -29,6 +29,10 @@ M.questions = {}
 ---@type { plugin: string, section: table }[]
 M.shop = {}
 
+--- The enabled plugins that take payments, by name. `refunds` says whether the plugin also pays refunds back.
+---@type table<string, { refunds: boolean }>
+M.providers = {}
+
 --- For each loaded plugin whose stored manifest is from version 0.3.0, the manifest with today's fields, by the hash of
 --- the plugin's files. It only serves to describe the plugin.
 ---@type table<string, PluginManifest>
@@ -273,7 +277,7 @@ local records, prepared, reschedule_hooks = {}, {}, {}
 function M.begin(installed)
     records, prepared, reschedule_hooks, notice_hooks, unwait_hooks = {}, {}, {}, {}, {}
     M.rules, M.seat_rules = nil, false
-    M.questions, M.shop, M.completed_manifests = {}, {}, {}
+    M.questions, M.shop, M.providers, M.completed_manifests = {}, {}, {}, {}
     for _, record in ipairs(installed) do
         if record.enabled then records[#records + 1] = record end
     end
@@ -322,6 +326,7 @@ function M.finish()
         table.move(loaded.rules, 1, #loaded.rules, #rules + 1, rules)
         table.move(loaded.questions, 1, #loaded.questions, #M.questions + 1, M.questions)
         if next(loaded.shop) then table.insert(M.shop, { plugin = loaded.name, section = loaded.shop }) end
+        M.providers[loaded.name] = loaded.shop.payment and { refunds = loaded.hooks.refund ~= nil }
         for _, definition in ipairs(loaded.commands) do
             -- If two plugins define the same command, the earlier plugin wins.
             commands[definition.name] = commands[definition.name] or definition
