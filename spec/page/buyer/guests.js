@@ -1,7 +1,7 @@
 /* Scenes for questions, codes and guest commands. With SHOTS set to a folder, they also save a screenshot of each view. */
 "use strict";
 const assert = require("node:assert");
-const { source } = require("axe-core");
+const { violationsOf } = require("../support/axe.js");
 
 /** @typedef {import("playwright-core").Page} Page */
 
@@ -11,9 +11,8 @@ const HOSTILE = "<img src=x onerror=alert(1)>";
  * @param {Page} page @param {string} view */
 async function inspect(page, view) {
     if (process.env.SHOTS) await page.screenshot({ path: `${process.env.SHOTS}/${view}.png`, fullPage: true });
-    await page.evaluate(source);
-    const { violations } = await page.evaluate(() => /** @type {any} */ (window).axe.run(document));
-    assert.deepEqual(violations.map((/** @type {any} */ one) => `${one.id}: ${one.nodes[0].html}`), [], view);
+    const found = await violationsOf(page);
+    assert.deepEqual(found, [], `${view}: ${found.join("\n")}`);
     assert.equal(await page.locator("img[src=x]").count(), 0, view);
     assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${view} is too wide`);
 }

@@ -2,7 +2,7 @@
  * from venues and buyers is never interpreted as HTML. */
 "use strict";
 const assert = require("node:assert");
-const { source } = require("axe-core");
+const { violationsOf } = require("../support/axe.js");
 
 /** @typedef {import("playwright-core").Page} Page */
 
@@ -39,13 +39,7 @@ exports.axe = async (/** @type {any} */ tools) => {
         const page = await buyer({ phone, colorScheme });
         const inspect = async (/** @type {string} */ view) => {
             inspected++;
-            await page.evaluate(source);
-            const { violations, passes } = await page.evaluate(() => /** @type {any} */ (window).axe.run(document));
-            assert.ok(passes.length > 10, `${view}: axe ran too few checks`);
-            for (const one of violations) {
-                found.push(`${view}, ${colorScheme}: ${one.id}: ${one.help}\n    ${one.nodes.slice(0, 3)
-                    .map((/** @type {any} */ node) => `${node.html.slice(0, 160)} ${node.failureSummary}`).join("\n    ")}`);
-            }
+            for (const fault of await violationsOf(page)) found.push(`${view}, ${colorScheme}: ${fault}`);
         };
         await visitAll(tools, page, "1", "Eve", inspect);
         for (const [view, path] of [["sold out", "/events/3"], ["areas", "/events/4"], ["nothing", "/events/none"]]) {

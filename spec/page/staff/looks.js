@@ -2,11 +2,11 @@
  * phone. */
 const assert = require("node:assert");
 const box = require("./box.js");
-const { readFile } = require("node:fs/promises");
+const { violationsOf } = require("../support/axe.js");
 
 exports.everywhere = async (tools) => {
     const { buyer, open, command, seat, show } = box(tools);
-    const event = await show("Measure for Measure"), axe = await readFile(require.resolve("axe-core/axe.min.js"), "utf8");
+    const event = await show("Measure for Measure");
     const { order } = await command("book", { event, customer: "ann", seats: ["A1", "A2"], metadata: { name: "Ann Baker" } });
     await command("hold", { event, customer: "bob", seats: ["A3"] });
     await command("block", { event, seats: ["D1"] });
@@ -19,10 +19,7 @@ exports.everywhere = async (tools) => {
         const page = await buyer({ colorScheme, phone, bypassCSP: true });
         /** @param {string} view */
         const check = async (view) => {
-            for (const fault of await page.evaluate(`${axe}; axe.run().then((result) => result.violations)`)) {
-                const where = fault.nodes.map((/** @type {any} */ node) => node.html).join(" ");
-                found.push(`${view}, ${colorScheme}: ${fault.help}: ${where}`);
-            }
+            for (const fault of await violationsOf(page)) found.push(`${view}, ${colorScheme}: ${fault}`);
             const over = await page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth);
             if (over > 0) found.push(`${view}, ${colorScheme}: ${over} px are cut off`);
         };

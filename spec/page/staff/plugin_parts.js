@@ -1,15 +1,14 @@
 /* What plugins add to the shop and the box office. With SHOTS set to a folder, the scene saves a screenshot of each view. */
 "use strict";
 const assert = require("node:assert/strict");
-const { source } = require("axe-core");
+const { violationsOf } = require("../support/axe.js");
 const { avoidVenueMidnight } = require("./clock.js");
 
 /** Checks that the view passes axe-core and has not parsed text as HTML. @param {any} page @param {string} view */
 async function inspect(page, view) {
     if (process.env.SHOTS) await page.screenshot({ path: `${process.env.SHOTS}/${view}.png`, fullPage: true });
-    await page.evaluate(source);
-    const { violations } = await page.evaluate(() => /** @type {any} */ (window).axe.run(document));
-    assert.deepEqual(violations.map((/** @type {any} */ one) => `${one.id}: ${one.nodes[0].html}`), [], view);
+    const found = await violationsOf(page);
+    assert.deepEqual(found, [], `${view}: ${found.join("\n")}`);
     assert.equal(await page.locator("img[src=x]").count(), 0, view);
 }
 

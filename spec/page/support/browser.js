@@ -29,7 +29,7 @@ async function command(name, values = {}, node = 0) {
 }
 
 async function main() {
-    const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
+    const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium-headless-shell",
         // The browser treats each NAME.test as a separate site.
         args: ["--host-resolver-rules=MAP *.test 127.0.0.1", "--no-proxy-server"] });
     /** Returns a page in a new browser context, which has its own cookies and storage. */

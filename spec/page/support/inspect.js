@@ -1,7 +1,7 @@
 /* Checks the current view of a page in light mode on a desktop and in dark mode on a phone. */
 "use strict";
 const assert = require("node:assert");
-const { source } = require("axe-core");
+const { violationsOf } = require("./axe.js");
 
 const LOOKS = { light: { width: 1280, height: 800 }, dark: { width: 390, height: 844 } };
 
@@ -10,14 +10,12 @@ const LOOKS = { light: { width: 1280, height: 800 }, dark: { width: 390, height:
 exports.inspect = async (page, view) => {
     // While the next view loads, the page still shows the previous one, dimmed.
     await page.locator("main[aria-busy=true]").waitFor({ state: "detached" });
-    await page.evaluate(source);
     for (const colorScheme of /** @type {const} */ (["dark", "light"])) {
         await page.emulateMedia({ colorScheme });
         await page.setViewportSize(LOOKS[colorScheme]);
         const folder = process.env.USHER_SCREENSHOTS;
         if (folder) await page.screenshot({ path: `${folder}/${view}-${colorScheme}.png`, fullPage: true });
-        const { violations } = await page.evaluate(() => /** @type {any} */ (window).axe.run(document));
-        const found = violations.map((/** @type {any} */ one) => `${one.id}: ${one.nodes[0].html}`);
+        const found = await violationsOf(page);
         assert.deepEqual(found, [], `${view}: ${found.join("\n")}`);
         assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${view} is too wide`);
     }
