@@ -59,7 +59,9 @@ describe("charges", function()
         assert.equal(5650, h:order("o").price)
         local orders = h:grants("split $o LAWN*1").orders
         assert.same({ 4500, 1150 }, { orders[1].price, orders[2].price })
-        assert.same({ "Booking fee 1*150=150 kept", "VAT 7 %, included 1*0=0 of it 75" },
+        -- The two orders still have the 370 of VAT that was charged, although 7 % of this one rounds to 75.
+        assert.equal(294, orders[1].lines[#orders[1].lines].included)
+        assert.same({ "Booking fee 1*150=150 kept", "VAT 7 %, included 1*0=0 of it 76" },
             bill(orders[2]))
         h:grants("cancel $o LAWN*1", { price = 3350 })
         assert.truthy(h.store:check())

@@ -300,9 +300,10 @@ describe("an order that was split off", function()
             price = function() return 1000 end, codes = { C = { kind = "voucher", amount = 100 } },
             charges = { { text = "Service", price = 200 }, { text = "Rebate", price = -50 } } }]] }
         h:play "o = book 1 ann A1 A2 A3\npart = split $o A2 A3\nlast = split $part A3"
-        h:grants("move $part A2 A4", { price = 1000 })
-        h:grants("move $part A4 2:A4", { price = 1000 })
-        h:grants("move $last A3 A5 --code C", { price = 900 })
-        h:grants("move $o A1 A6", { price = 1150 })
+        -- Each ticket has taken its third of the rebate along.
+        h:grants("move $part A2 A4", { price = 1000 - 17 })
+        h:grants("move $part A4 2:A4", { price = 1000 - 17 })
+        h:grants("move $last A3 A5 --code C", { price = 900 - 16 })
+        h:grants("move $o A1 A6", { price = 1200 - 17 })
     end)
 end)

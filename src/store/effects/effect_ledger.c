@@ -7,8 +7,7 @@
  * A sale's amount can differ from the sum of its lines, for example because of fees or discounts.
  * This file calls the difference "charges". Charges count towards the event of their ledger entry.
  * When an order moves to another event, one entry reverses the order's charges at the old event,
- * and the next entry records them at the new event. An order with a bill needs no such entry,
- * because each line of the bill has its own event. */
+ * and the next entry records them at the new event. */
 #include "store/effects/effects_impl.h"
 #include "store/order_fields.h"
 
@@ -118,8 +117,7 @@ static bool derive_sale(struct store *s, const struct order *o, struct ledger_en
         charges += earlier_charges;
     }
     /* If the order has moved to another event, first cancel its charges at the old event. */
-    if (charges != 0 && charged_event.len > 0 && !span_eq(charged_event, entry->event) &&
-        !entry->account.billed) {
+    if (charges != 0 && charged_event.len > 0 && !span_eq(charged_event, entry->event)) {
         return reverse_charges(entry, charged_event, charges);
     }
     /* Each total is the difference between the order's booked tickets and the tickets that the
@@ -132,7 +130,7 @@ static bool derive_sale(struct store *s, const struct order *o, struct ledger_en
         }
         if (++lines <= LEDGER_LINES_MAX) {
             ledger_encode_line(total, entry->event, &l->lines);
-        } else if (!entry->account.billed) {
+        } else {
             /* This ledger entry is full. Leave `total` and its amount for the next entry. */
             entry->sold -= total->amount;
         }
@@ -247,46 +245,26 @@ static void set_money(const struct effect *f, enum ledger_kind kind, struct ledg
     entry->reference = f->text;
 }
 
-/* Moves the next part of the effect's bill from `parts` to the entry. entry->sold must be all that
- * is left to record, and becomes the total of that part. */
-static int take_bill_part(struct reader *parts, struct ledger_entry *entry, struct error *e)
+static struct span next_bill_part(struct reader *parts)
 {
-    int64_t sum;
-    entry->bill = reader_left(parts) > 0 ? reader_bytes(parts) : SPAN_EMPTY;
-    if (parts->failed || !bill_sum(entry->bill, &sum)) {
-        return error_set(e, ERR_BADARG, "the lines of the bill are malformed");
-    }
-    if (reader_left(parts) == 0 && sum != entry->sold) {
-        return error_set(e, ERR_CONFLICT, "the bill of order %.*s does not add up to its price",
-                         SPAN_ARG(entry->order));
-    }
-    entry->sold = sum;
-    return 0;
+    return reader_left(parts) > 0 ? reader_bytes(parts) : SPAN_EMPTY;
 }
 
 /* Appends the entries that restate, as a bill, what an order's earlier entries record as sold. */
 static int open_bill(struct store *s, const struct effect *f, struct reader *parts, struct error *e)
 {
-    struct ledger_entry entry;
-    int64_t left = 0;
-    for (uint32_t serial = ledger_newest(s, f->id); serial != 0; serial = entry.previous) {
-        ledger_read(s, serial, &entry);
-        left += entry.sold;
-        if (entry.account.billed) {
-            return error_set(e, ERR_CONFLICT, "order %.*s already has a bill", SPAN_ARG(f->id));
-        }
-    }
-    int rc;
-    do {
+    int rc = 0;
+    for (bool first = true; rc == 0 && (first || reader_left(parts) > 0); first = false) {
+        struct ledger_entry entry;
         uint32_t slot;
         rc = begin_entry(s, f, f->id, &entry, &slot, e);
+        if (rc == 0 && first && entry.account.billed) {
+            rc = error_set(e, ERR_CONFLICT, "order %.*s already has a bill", SPAN_ARG(f->id));
+        }
         entry.account.billed = entry.opening = true;
-        entry.sold = left;
-        rc = rc != 0 ? rc : take_bill_part(parts, &entry, e);
-        left -= entry.sold;
-        entry.sold = 0;
+        entry.bill = next_bill_part(parts);
         rc = rc != 0 ? rc : append_entry(s, slot, &entry, e);
-    } while (rc == 0 && reader_left(parts) > 0);
+    }
     return rc;
 }
 
@@ -320,9 +298,7 @@ static int record_sale(struct store *s, const struct effect *f, struct reader *p
         if (s->ledger.totals.failed || s->ledger.lines.failed) {
             return no_memory(e);
         }
-        if (entry.account.billed && take_bill_part(parts, &entry, e) != 0) {
-            return e->code;
-        }
+        entry.bill = complete ? next_bill_part(parts) : SPAN_EMPTY;
         complete = complete && reader_left(parts) == 0;
         /* Append the entry only if it records something: a payment, a sale, non-refundable charges
          * (`kept`), or a change in whether the order is paid outside Usher (`elsewhere`). */
@@ -343,9 +319,15 @@ static int record_sale_and_bill(struct store *s, const struct effect *f, struct 
     if (!opens && f->set != SET_BILL && (f->set != 0 || f->fields.len > 0)) {
         return error_set(e, ERR_BADARG, "the ledger entry has invalid flags");
     }
+    for (struct reader r = parts; reader_left(&r) > 0;) {
+        if (!bill_is_valid(reader_bytes(&r)) || r.failed) {
+            return error_set(e, ERR_BADARG, "the lines of the bill are malformed");
+        }
+    }
+    uint32_t count = s->ledger.count;
     int rc = opens ? open_bill(s, f, &parts, e) : record_sale(s, f, &parts, e);
-    if (rc == 0 && f->fields.len > 0) {
-        rc = bill_check(s, ledger_newest(s, f->id), &s->ledger.balances, e);
+    if (rc == 0 && s->ledger.count > count && s->ledger.staged_account.billed) {
+        rc = bill_check(s, s->ledger.count, &s->ledger.balances, e);
     }
     return rc;
 }

@@ -6,17 +6,13 @@
 
 #include "store/records/records.h"
 
-bool bill_sum(struct span bytes, int64_t *sum)
+bool bill_is_valid(struct span bytes)
 {
     struct bill_reader r = { .bytes = bytes };
     struct bill_line line;
-    bool valid = bytes.len <= BILL_PART_BYTES_MAX;
-    *sum = 0;
-    while (valid && bill_next_line(&r, &line)) {
-        *sum += line.amount;
-        valid = *sum >= -2 * LEDGER_TOTAL_MAX && *sum <= 2 * LEDGER_TOTAL_MAX;
+    while (bill_next_line(&r, &line)) {
     }
-    return valid && r.position == bytes.len;
+    return r.position == bytes.len && bytes.len <= BILL_PART_BYTES_MAX;
 }
 
 /* Adds a line to the balance of its ticket or item, and to those of its taxes. The row of a tax has
@@ -48,12 +44,18 @@ int bill_check(const struct store *s, uint32_t newest, struct bill_table *balanc
 {
     struct ledger_entry entry;
     struct bill_line line;
+    uint64_t unexplained = 0; /* Unsigned, so that it wraps around instead of overflowing. */
     bill_table_clear(balances);
     for (uint32_t serial = newest; serial != 0; serial = entry.previous) {
         ledger_read(s, serial, &entry);
+        unexplained += (uint64_t)entry.sold;
         for (struct bill_reader r = { .bytes = entry.bill }; bill_next_line(&r, &line);) {
+            unexplained -= (uint64_t)line.amount;
             add_to_balances(balances, &line);
         }
+    }
+    if (unexplained != 0) {
+        return error_set(e, ERR_CONFLICT, "the lines of the bill do not add up to the price");
     }
     for (uint32_t i = 0; i < balances->count; i++) {
         const struct bill_line *row = &balances->rows[i];

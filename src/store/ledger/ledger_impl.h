@@ -64,9 +64,9 @@ int ledger_check(const struct store *s, struct error *e);
 
 /* ---- Rules for bills (bill_rules.c) ---- */
 
-/* Sets *sum to the total of an entry's bill. Returns false if the lines are malformed. */
-bool bill_sum(struct span bytes, int64_t *sum);
-/* Checks the invariants B2 and B3 for the order whose newest entry has the serial number `newest`.
+/* Returns whether the bytes are well-formed lines that fit into one entry. */
+bool bill_is_valid(struct span bytes);
+/* Checks the invariants of bills for the order whose newest entry has the serial number `newest`.
  * `balances` is scratch space. Returns 0, ERR_CONFLICT or ERR_NOMEM. */
 int bill_check(const struct store *s, uint32_t newest, struct bill_table *balances,
                struct error *e);

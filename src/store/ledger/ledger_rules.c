@@ -193,19 +193,18 @@ static bool lines_are_valid(struct ledger_entry entry)
     return valid && entry.lines.len == 0;
 }
 
-/* Checks the invariant B1, and also B2 and B3 if `is_newest` of its order. */
+/* Checks the entry's lines, and the whole bill if the entry `is_newest` of its order. */
 static int check_bill(const struct store *s, const struct ledger_entry *entry, bool is_newest,
                       struct error *e)
 {
-    int64_t sum;
-    if (!bill_sum(entry->bill, &sum) || entry->sold != (entry->opening ? 0 : sum)) {
-        return fail_entry(e, "B1", entry->serial, "its bill does not add up");
+    if (!bill_is_valid(entry->bill)) {
+        return fail_entry(e, "B1", entry->serial, "its bill is malformed");
     }
     struct bill_table balances = { 0 };
     struct error reason;
     int rc = is_newest ? bill_check(s, entry->serial, &balances, &reason) : 0;
     bill_table_close(&balances);
-    return rc == ERR_CONFLICT ? fail_entry(e, "B2 or B3", entry->serial, reason.message) : 0;
+    return rc == ERR_CONFLICT ? fail_entry(e, "B1, B2 or B3", entry->serial, reason.message) : 0;
 }
 
 static int check_entry(const struct store *s, uint32_t serial, struct error *e)
