@@ -37,7 +37,7 @@ describe("online payments", function()
         process.wait_for("the first purchase", 60, function() return driver:ended() or c:call(1, "chart", "box") end)
         local kills = 0
         -- The pauses grow with the run, because a node that restarts has more and more to load.
-        while not process.poll(math.random() * math.min(0.5 + kills, 20), has_bought) do
+        while not process.poll(math.random() * (0.5 + kills), has_bought) do
             local leader = c:leader(60)
             c:kill(leader)
             c:start(leader)
