@@ -74,9 +74,9 @@ local function cancel_batch(tx, event, removal, response)
     if more then return refund end
     for i, deposit in ipairs(deposits.of_event(tx, event)) do
         local is_step_full = #orders + i > STEP_ORDERS or tx:used() >= STEP_PERCENT
-        if tx.dry_run then -- A dry run could not continue in another step.
+        if tx.dry_run and tx:used() >= 2 * STEP_PERCENT then -- A dry run could not continue in another step.
             refund = refund + deposit.amount
-        elseif is_step_full and (#orders > 0 or refund > 0) then
+        elseif is_step_full and not tx.dry_run and (#orders > 0 or refund > 0) then
             return refund
         else
             attempt(deposit.order, event_orders.refund_deposit, tx, removal, deposit)

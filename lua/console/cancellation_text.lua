@@ -1,5 +1,6 @@
 --- Describes for a terminal what a dry run of `cancel-event`, its siblings or `remove-event --cancel-orders` found.
 local money = require "usher.money"
+local settlement_text = require "console.settlement_text"
 
 local function is_preview(value)
     return type(value) == "table" and type(value.preview) == "table" and value.event and value.cancelled
@@ -9,6 +10,12 @@ end
 local function summary(orders, refund, currency)
     return ("%d order%s, with refunds of %s%s"):format(orders, orders == 1 and "" or "s",
         money.decimal(refund, currency), currency and " " .. currency or "")
+end
+
+--- Returns a line that says how the refunds go back, or "" if there are none.
+local function ways_back(result)
+    local text = result.settlement and settlement_text.of(result.settlement)
+    return text and "\nOf these: " .. text or ""
 end
 
 local function describe(result)
@@ -23,12 +30,12 @@ end
 ---@param value table A response.
 ---@return string|nil text Nil if the response is not such a dry run.
 return function(value)
-    if is_preview(value) then return describe(value) end
+    if is_preview(value) then return describe(value) .. ways_back(value) end
     local events = value.production and value.events
     if type(events) ~= "table" or not is_preview(events[1]) then return nil end
     local lines, refund = {}, 0
     for i, result in ipairs(events) do lines[i], refund = describe(result), refund + result.preview.refund end
     -- The dates of a production share a price list, and so a currency.
     lines[#lines + 1] = "In total: " .. summary(value.cancelled, refund, events[1].preview.currency)
-    return table.concat(lines, "\n")
+    return table.concat(lines, "\n") .. ways_back(value)
 end

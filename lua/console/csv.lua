@@ -2,6 +2,7 @@
 local amounts = require "console.amounts"
 local answer_rows = require "console.answer_rows"
 local csv_columns = require "console.csv_columns"
+local settlement_text = require "console.settlement_text"
 local syntax = require "engine.csv_syntax"
 
 local is_list, sorted_keys, cell, COUNTS = answer_rows.is_list, answer_rows.sorted_keys, answer_rows.cell,
@@ -126,6 +127,7 @@ end
 --- note with the command that continues it.
 ---@return string text, string? note
 local function as_csv(context, value, columns, header)
+    value = settlement_text.split(value) -- Programs read columns by position, and any command can have a settlement.
     if answer_rows.is_seat_map(value) then
         value, columns = seat_rows(value)
     elseif answer_rows.is_price_list(value) then

@@ -4,6 +4,7 @@ local answer_rows = require "console.answer_rows"
 local cancellation_text = require "console.cancellation_text"
 local csv = require "console.csv"
 local seat_map = require "console.seat_map"
+local settlement_text = require "console.settlement_text"
 local width = require "console.text_width"
 
 local M = {}
@@ -350,6 +351,10 @@ local function as_table(context, value, columns)
     if type(value) ~= "table" then return cell(context, "", value) end
     local cancellation = cancellation_text(value)
     if cancellation then return wrap_text(context, cancellation) end
+    local rest, settlement = settlement_text.split(value)
+    if settlement then -- The balance of a hold says all.
+        value, rest.settlement = rest, rest.status ~= "held" and settlement_text.of(settlement) or nil
+    end
     if answer_rows.is_seat_map(value) then return seats(context, value) end
     if answer_rows.is_price_list(value) and #value.prices + #value.charges == 0 then
         return wrap_text(context, "no prices: the policy has no `price` for this event, so its seats cost nothing")

@@ -50,6 +50,10 @@ async function main() {
       validate(operation, document.components.schemas.DryRun, { dry_run, rules, costs, printed });
       for (const name of ["dry_run", "rules", "costs", "printed"]) delete body[name];
     }
+    if (body.settlement) { // Any command can have this member.
+      validate(operation, document.components.schemas.Settlement, body.settlement);
+      delete body.settlement;
+    }
     validate(operation, schemaOf(document, operation, status), body);
   }
   if (failures.length > 0) throw new Error(failures.join("\n"));

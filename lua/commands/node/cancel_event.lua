@@ -4,6 +4,13 @@
 local FAILURES_SHOWN = 20
 local RUN_AGAIN = "run the command again to continue"
 
+--- Adds the settlement of a response, if it has one, to that of `total`.
+local function add_settlement(total, response)
+    if response.settlement then
+        total.settlement = require("engine.money_summary").add(total.settlement, response.settlement)
+    end
+end
+
 --- Returns the empty totals of an event's cancellation, and a function that runs the next step and adds to them. That
 --- function returns whether the step was the last, or nil and the error.
 local function cancellation(event, req)
@@ -17,6 +24,7 @@ local function cancellation(event, req)
         end
         total.cancelled, total.failed_count = total.cancelled + step.cancelled, total.failed_count + #step.failed
         if step.preview and total.preview then step.preview.refund = step.preview.refund + total.preview.refund end
+        add_settlement(total, step)
         -- A leader that runs 0.3.0 would repeat a dry run forever if it cannot delete the waiting list in one step.
         local done = step.done or req.dry_run == true and step.after == after
         total.preview, total.restorable_until, after = step.preview, step.restorable_until, step.after
@@ -53,6 +61,7 @@ local function cancel_production(ctx, req)
         end
         total.cancelled = total.cancelled + result.cancelled
         total.failed_count = total.failed_count + result.failed_count
+        add_settlement(total, result)
         total.restorable_until = total.restorable_until or result.restorable_until
     end
     return total
@@ -75,6 +84,7 @@ local function uncancel(ctx, field, value)
             local step, message, code, hint = usher.call("usher:restore-event", { event })
             if not step then return nil, message, code, total.orders > 0 and RUN_AGAIN or hint end
             total.orders = total.orders + (step.orders or 0)
+            add_settlement(total, step)
             append(total.failed, step.failed or {})
             append(total.unpaid, step.unpaid or {})
             if not step.restored then ctx:progress(("restored %d orders"):format(total.orders)) end

@@ -19,8 +19,10 @@
 #include "policy/objects/places.h"
 #include "policy/response/response.h"
 #include "policy/response/response_json.h"
+#include "policy/response/settlement.h"
 #include "policy/vm/diagnostics.h"
 #include "policy/vm/vm_values.h"
+#include "store/ledger/ledger.h"
 
 /* Raises a rejection from a command's three results, which are on top of the stack: nil, a message,
  * and an error code or nil. Never returns. */
@@ -67,11 +69,11 @@ static void restrict_response(lua_State *L)
 
 /* Handles the three results of the command's `run`, which are on top of the stack. run_command()
  * normally calls this function directly. It is also the continuation for lua_callk(), so Lua calls
- * it if a caught error has unwound the C stack. */
-static int handle_results(lua_State *L, int status, lua_KContext k)
+ * it if a caught error has unwound the C stack. `ledger_before` is the size of the ledger before
+ * the command ran. */
+static int handle_results(lua_State *L, int status, lua_KContext ledger_before)
 {
     (void)status;
-    (void)k;
     enum { FIRST_RESULT = -3, SECOND_RESULT = -2 };
     if (lua_isnil(L, FIRST_RESULT) && lua_istable(L, SECOND_RESULT)) {
         /* The command returned nil and an error table. Pop its third result to raise the table. */
@@ -90,8 +92,10 @@ static int handle_results(lua_State *L, int status, lua_KContext k)
             vm_of(L)->call->def->name, luaL_typename(L, SECOND_RESULT));
     }
     lua_pop(L, 2);
+    settlement_push(L, (uint32_t)ledger_before);
+    lua_insert(L, -2);
     restrict_response(L);
-    response_put(L, -1);
+    response_put_settled(L, -1, -2);
     return 0;
 }
 
@@ -132,8 +136,9 @@ static int run_command(lua_State *L)
         lua_pushcfunction(L, guest_count_records);
     }
     int argument_count = guest ? 6 : 2, result_count = 3;
-    lua_callk(L, argument_count, result_count, 0, handle_results);
-    return handle_results(L, LUA_OK, 0);
+    lua_KContext ledger_before = ledger_count(p->store);
+    lua_callk(L, argument_count, result_count, ledger_before, handle_results);
+    return handle_results(L, LUA_OK, ledger_before);
 }
 
 static int evaluate_entry(lua_State *L) { return engine_catch_errors(L, run_command); }

@@ -183,12 +183,15 @@ static void put_codes(lua_State *L, const char *name, bool applied)
     buf_put(out, "]", 1);
 }
 
-void response_put(lua_State *L, int index)
+void response_put(lua_State *L, int index) { response_put_settled(L, index, 0); }
+
+void response_put_settled(lua_State *L, int index, int settlement)
 {
     struct policy *p = vm_of(L);
     struct policy_response *out = p->out;
     uint64_t log_index = vm_response_index(p);
     int value = lua_absindex(L, index);
+    bool add_settlement = settlement != 0 && !lua_isnil(L, settlement);
     const struct object *o = object_test(L, value, OBJECT_ORDER);
     if (o != NULL) {
         record_order_id(p, &out->order, 0, span_make(o->id, o->id_len));
@@ -196,13 +199,14 @@ void response_put(lua_State *L, int index)
     }
     bool is_table = lua_type(L, value) == LUA_TTABLE;
     bool has_index = is_table && clamp_own_index(L, value, log_index);
-    /* The member "index" (the log index) must come last, after the lists of applied and ignored
-     * discount codes. If the response has those lists, this function appends "index" itself.
+    /* The member "index" (the log index) must come last, after the settlement and the lists of
+     * applied and ignored codes. If the response has those, this function appends "index" itself.
      * Passing a log index of 0 makes render_object_at() omit the member. */
     bool add_codes = has_code_effects(p) && (o != NULL || is_table);
+    bool adds_members = add_codes || add_settlement;
     if (lua_isnil(L, value)) {
         buf_put(&out->json, "{}", 2);
-    } else if (!render_object_at(L, value, &out->json, add_codes ? 0 : log_index)) {
+    } else if (!render_object_at(L, value, &out->json, adds_members ? 0 : log_index)) {
         lua_json_encode(L, value, &out->json, render_object);
     }
     if (is_table) {
@@ -216,9 +220,16 @@ void response_put(lua_State *L, int index)
         put_codes(L, "codes_ignored", false);
         buf_put(&out->json, "}", 1);
     }
+    if (is_json_object && add_settlement) {
+        reopen_object(&out->json);
+        json_put_key(&out->json, "settlement");
+        lua_json_encode(L, lua_absindex(L, settlement), &out->json, NULL);
+        buf_put(&out->json, "}", 1);
+    }
     /* Append the member "index" for nil and for a table that lacks it. Also append it if
-     * render_object_at() omitted it because of `add_codes`. */
-    bool add_index = is_json_object && !has_index && (lua_isnil(L, value) || is_table || add_codes);
+     * render_object_at() omitted it because of `adds_members`. */
+    bool add_index =
+        is_json_object && !has_index && (lua_isnil(L, value) || is_table || adds_members);
     if (add_index) {
         reopen_object(&out->json);
         json_field_int(&out->json, "index", (int64_t)log_index);

@@ -86,6 +86,7 @@ object("EventRemoved", "The result of removing an event.", {
     { "cancelled?", "integer", "The number of orders that were cancelled." },
     { "next?", "string", "The command that continues the removal." },
     { "preview?", "CancellationPreview", "For a dry run with `--cancel-orders`, what would be refunded." },
+    declare.SETTLEMENT,
     INDEX,
 })
 
@@ -102,6 +103,7 @@ object("CancellationUndone", "The result of undoing the cancellation of one or m
     { "orders", "integer", "The number of orders that were restored." },
     { "failed", "OrderNotRestored[]", "The orders that could not be restored." },
     { "unpaid", "string[]", "The restored bookings with a balance." },
+    declare.SETTLEMENT,
 })
 
 object("ChartChange", "A dry run's preview of how a change of chart would affect an event's occupied seats.", {

@@ -39,6 +39,7 @@ object("Order", "A hold or a booking.", {
     { "codes_applied?", "string[]", "The request's codes that had an effect, as they were typed. Only if the "
         .. "request had `--code` and changed the order. A repeated request omits it." },
     { "codes_ignored?", "string[]", "The request's other codes, for example mistyped ones." },
+    declare.SETTLEMENT,
     { "event?", "string", "The event's ID. Only in the response to a repeated `wait`." },
     { "waiting?", "boolean", "False, because the customer was served. Only in the response to a repeated `wait`." },
 })
@@ -83,12 +84,17 @@ object("Basket", "Several orders that were confirmed together.", {
     { "already?", "boolean", "True if all of them were already booked." },
     { "codes_applied?", "string[]", "The request's codes that had an effect on any of the orders." },
     { "codes_ignored?", "string[]", "The request's other codes." },
+    declare.SETTLEMENT,
     INDEX,
 })
 
 alias("Confirmed", "Order|Basket", "One order, or a basket if several orders were confirmed.")
 
-object("OrderPair", "The two orders that a command changed.", { { "orders", "Order[]", "Exactly two orders." }, INDEX })
+object("OrderPair", "The two orders that a command changed.", {
+    { "orders", "Order[]", "Exactly two orders." },
+    declare.SETTLEMENT,
+    INDEX,
+})
 
 alias("Orders", "(Order|More)[]", "A list of orders.")
 

@@ -79,6 +79,7 @@ object("EventCancelled", "The result of `cancel-event`.", {
     { "failed", "FailedCancellation[]", "The first 20 of those orders." },
     { "restorable_until?", "time", "When the wait ends, until which `uncancel-event` can undo the cancellation." },
     { "preview?", "CancellationPreview", "For a dry run, what would be refunded." },
+    declare.SETTLEMENT,
 })
 
 object("CancellationStep", "The result of `cancel-orders`.", {
@@ -89,6 +90,7 @@ object("CancellationStep", "The result of `cancel-orders`.", {
     { "after?", "string", "The `--after` of the next step." },
     { "restorable_until?", "time", "When the wait ends, until which `uncancel-event` can undo the cancellation." },
     { "preview?", "CancellationPreview", "For a dry run, what would be refunded." },
+    declare.SETTLEMENT,
     declare.INDEX,
 })
 

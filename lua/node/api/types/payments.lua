@@ -42,12 +42,44 @@ object("SaleLine", "A change in the booked tickets of one event, category and ti
 
 alias("LedgerEntries", "(LedgerEntry|More)[]", "A list of ledger entries.")
 
+object("SettledPayment", "An amount that comes from a payment or goes back to it.", {
+    { "payment?", "integer", "The payment's ledger entry. Guests do not get it. It is also absent if the row is the "
+        .. "sum for a method." },
+    { "method", "string", "The payment's method, such as `gift-card` or the name of a provider." },
+    { "amount", "money", "The amount." },
+})
+
+object("SettledAmounts", "What a command means for the money of one or more orders.", {
+    { "collect", "money", "What the customer pays for this change, whether or not the command has recorded it." },
+    { "hand_back", "money", "What staff give back, whether or not the command has recorded it." },
+    { "automatic", "SettledPayment[]", "The refunds that go back to a gift card or through a payment provider." },
+    { "covered", "SettledPayment[]", "The payments that nobody collects: gift cards, `comp` and payment providers." },
+    { "elsewhere", "money", "What the command has recorded as paid outside Usher, or as refunded there if it is "
+        .. "negative." },
+    { "sold", "money", "The change in what the bookings cost, including fees that the venue keeps." },
+    { "due", "money", "The balance after the change, including what was unpaid before." },
+    { "currency?", "string", "The ISO 4217 code." },
+})
+
+object("OrderSettlement", "One order's part of a settlement.", {
+    extends = "SettledAmounts",
+    { "order", "string", "The order's ID." },
+})
+
+object("Settlement", "The field `settlement`, which every command that changes money adds to its response, also in a "
+    .. "dry run. A repeated request omits it, and so do `book` and `hold` unless they are a dry run or a guest's.", {
+    extends = "SettledAmounts",
+    { "orders?", "OrderSettlement[]", "The amounts of each order, if there are 2 to 20 orders or several currencies. "
+        .. "The totals leave out orders that have another currency than the first." },
+})
+
 object("Account", "The totals of an order that has been deleted.", {
     { "order", "string", "The order's ID." },
     { "paid", "money", "The amount that the venue keeps." },
     { "refund_owed", "money", "The refunds that are owed and have not been made." },
     { "currency?", "string", "The ISO 4217 code." },
     { "already?", "boolean", "True if a refund with this reference was already recorded." },
+    declare.SETTLEMENT,
     declare.INDEX,
 })
 
