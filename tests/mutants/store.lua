@@ -128,4 +128,22 @@ return {
         from = "index << 2 | sequence >> 30", to = "(index & 0) << 2 | sequence >> 30",
         spec = "spec/functional/jobs_spec.lua", case = "are restored with their IDs",
     },
+    {
+        name = "bill-need-not-add-up", breaks = "an order's lines add up to its price",
+        file = "src/store/ledger/bill_rules.c",
+        from = "if (unexplained != 0) {", to = "if (unexplained == 2) {",
+        test = "test_bill", case = "test_lines_add_up_to_the_price",
+    },
+    {
+        name = "ticket-credited-too-much", breaks = "no ticket is credited more than was charged for it",
+        file = "src/store/ledger/bill_rules.c",
+        from = "key.amount = line->amount;", to = "key.amount = 0;",
+        test = "test_bill", case = "test_ticket_is_not_credited_more_than_charged",
+    },
+    {
+        name = "tax-credited-too-much", breaks = "no tax is credited more than was charged",
+        file = "src/store/ledger/bill_rules.c",
+        from = "key.amount = line->taxes[i].amount;", to = "key.amount = 0;",
+        test = "test_bill", case = "test_tax_is_not_credited_more_than_charged",
+    },
 }
