@@ -38,6 +38,7 @@ nav:
           - guides/debug-policy.md
           - guides/price-lists.md
           - guides/prices.md
+          - guides/bills.md
           - guides/payments.md
           - guides/online-payments.md
           - guides/codes.md

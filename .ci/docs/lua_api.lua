@@ -78,6 +78,7 @@ local OBJECT_SECTIONS = {
         .. "JudgeOptions NearOptions StartFilter PolicyRecord HeldJob" },
     { "Events and seats", "Event Counts Section Row Seat Area" },
     { "Orders", "Order Place Ticket OrderLine Contact Refund LedgerEntry" },
+    { "Bills", "BillLine BillTax NewLine Terms" },
     { "Other types", "SeatLike Score Date" },
 }
 

@@ -5,6 +5,7 @@ local manual = require "spec.support.manual"
 local PAGES = {
     { "concepts/consistency", 3, manual.CINEMA },
     { "guides/best-seats", 3, manual.CINEMA },
+    { "guides/bills", 5 },
     { "guides/codes", 4, manual.CINEMA },
     { "guides/command-line", 6, manual.CINEMA },
     { "guides/console", 4, manual.CINEMA },
