@@ -8,7 +8,8 @@ local M = {}
 
 --- The `guest` field of a transaction command. It lets guests of the shop call the command.
 ---@class GuestDeclaration
----@field args? string[] The arguments and options that a guest may pass. All others are rejected.
+---@field args? string[] The arguments and options that a guest may pass. All others are rejected. With
+--- `"dry-run"`, which needs `order`, the shop shows the amounts of a dry run before the guest confirms the form.
 ---@field customer? string The argument, of type `customer`, that receives the guest's customer ID.
 ---@field order? string The argument that must be the guest's own order. The transaction checks this.
 ---@field held? boolean That order must be a hold.
@@ -165,6 +166,7 @@ local function form_for(tx, declaration, definition, event, order)
     local default_title = definition.summary ~= "" and definition.summary or definition.name
     local out = { route = definition.guest.route, title = form.title or default_title, text = details.text or form.text,
         button = form.button, done = form.done, contact = definition.guest.contact, values = {}, fields = json.list {} }
+    out.dry_run = allowed["dry-run"]
     local has_event = false
     for _, arg in ipairs(definition.args) do
         -- `out.values` receives the fixed arguments, and `out.fields` receives the input fields.

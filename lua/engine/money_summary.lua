@@ -43,12 +43,31 @@ end
 
 local function provider(method) return require("engine.plugin_runner").providers[method] end
 
---- Returns whether a plugin pays back what is owed from a payment.
----@param method string
----@param has_reference boolean A provider cannot find a payment that has no reference.
-function M.is_refunded_by_provider(method, has_reference)
+--- Returns whether a plugin pays back what is owed from a payment. It cannot find one that has no reference.
+local function is_refunded_by_provider(method, has_reference)
     local plugin = provider(method)
     return plugin ~= nil and plugin.refunds and has_reference
+end
+
+--- Returns the newest `refund_owed` entry for each payment of which a part is still owed. It adds the fields `open`,
+--- which is that part, and `automatic`.
+---@param entries LedgerEntry[] All entries of one order.
+---@return LedgerEntry[]
+function M.open_refunds(entries)
+    local open, newest, owed_before, rows = {}, {}, 0, json.list()
+    for _, entry in ipairs(entries --[[@as table[] ]]) do
+        if entry.payment then open[entry.payment] = (open[entry.payment] or 0) + entry.refund_owed - owed_before end
+        if entry.kind == "refund_owed" then newest[entry.payment] = entry end
+        owed_before = entry.refund_owed
+    end
+    for _, entry in ipairs(entries --[[@as table[] ]]) do
+        if newest[entry.payment] == entry and open[entry.payment] > 0 then
+            entry.open = open[entry.payment]
+            entry.automatic = is_refunded_by_provider(entry.method, entry.payment_reference ~= nil)
+            rows[#rows + 1] = entry
+        end
+    end
+    return rows
 end
 
 --- Adds `part` to `total`, and returns the sum. If the currencies differ, `total` stays as it is.
@@ -117,7 +136,7 @@ end
 local function finish(tally, order, read_entry)
     local amounts = tally.amounts
     for _, row in ipairs(tally.owed) do
-        if row.amount > 0 and M.is_refunded_by_provider(row.method, (select(9, read_entry(row.payment)))) then
+        if row.amount > 0 and is_refunded_by_provider(row.method, (select(9, read_entry(row.payment)))) then
             table.insert(amounts.automatic, row)
         else
             amounts.hand_back = amounts.hand_back + row.amount

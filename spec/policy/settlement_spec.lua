@@ -5,6 +5,7 @@ local POLICY = [[return policy {
     price = function(_, _, place) return place.label:find "^A" and 4000 or 3000 end,
     codes = { CARD = { kind = "gift-card", amount = 2000 },
         OLD = { kind = "gift-card", amount = 900, events = { "1" } } },
+    rules = { rule { name = "secret", on = { "reseat" }, check = function() return true end } },
     commands = {
         command { name = "sell-each", summary = "Sell one order for each seat", access = "operator",
             args = { { "event", "event" }, { "seats", "seat", many = true } },
@@ -13,6 +14,9 @@ local POLICY = [[return policy {
                     tx:take { customer = seat.label, seats = { seat }, method = "cash" }
                 end
             end },
+        command { name = "upgrade", summary = "Move to a better seat", args = { { "order", "order" } },
+            guest = { args = { "order", "dry-run" }, order = "order", form = {} },
+            run = function(tx, req) return tx:reseat(req.order, { tx:event("1"):seat "A9" }) end },
         command { name = "own", summary = "Respond with a settlement of its own", access = "operator",
             args = { { "order", "order" } },
             run = function(tx, req) return { settlement = tx:finish(req.order, "cancelled").status } end },
@@ -185,5 +189,20 @@ describe("the settlement of a policy's or a plugin's command", function()
         local id = sell "ann A1 --method test-pay --reference p1"
         local settlement = h:grants(("cancel-tickets %s all"):format(id), { user = { guest = "ann" } }).settlement
         assert.same({ { method = "test-pay", amount = 4000 } }, settlement.automatic)
+    end)
+end)
+
+describe("a guest's dry run", function()
+    it("has the settlement, but not the rules", function()
+        local id, ann = sell "ann B1 --method cash", { user = { guest = "ann" } }
+        assert.is_true(h:grants("guest-forms 1 --order " .. id, ann)[1].dry_run)
+        local response = h:grants(("upgrade %s --dry-run"):format(id), ann)
+        assert.same({ { collect = 1000, due = 1000 }, {} }, { amounts(response.settlement), response.rules })
+        assert.equal("secret", h:grants(("upgrade %s --dry-run"):format(id)).rules[2].rule)
+    end)
+
+    it("cannot be offered for a command that reserves seats", function()
+        local policy = POLICY:gsub('order = "order", form', 'order = "order", reserves = true, form')
+        assert.error_matches(function() test.house { rows = { "A: ." }, policy = policy } end, "'dry%-run' needs")
     end)
 end)

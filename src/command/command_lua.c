@@ -324,12 +324,28 @@ static void check_special_arg(lua_State *L, const struct command_def *def, const
     }
 }
 
+/* Raises an error unless guests may try the command out. A dry run must not let them try codes, and
+ * the shop would count the seats of its response against their limits. */
+static void check_guest_dry_run(lua_State *L, const struct command_def *def)
+{
+    const struct guest_def *guest = def->guest;
+    if (def->read != READ_NONE || guest->order == NULL || guest->reserves || guest->books ||
+        guest->waiting_list || guest_may_pass(guest, span_of("code"))) {
+        luaL_error(L, "guest: 'dry-run' needs a write with 'order', and without 'reserves', "
+                      "'books', 'waiting_list' or a code");
+    }
+}
+
 /* Raises an error if the `guest` declaration does not fit the command, or is unsafe. */
 static void check_guest(lua_State *L, const struct command_def *def)
 {
     const struct guest_def *guest = def->guest;
     for (char **name = guest->args; *name != NULL; name++) {
         const struct arg_def *arg = find_arg(def, *name);
+        if (strcmp(*name, "dry-run") == 0) {
+            check_guest_dry_run(L, def);
+            continue;
+        }
         /* A read-only command accepts --min-index without declaring that option. */
         if (arg == NULL && (def->read == READ_NONE || strcmp(*name, "min-index") != 0)) {
             luaL_error(L, "guest: the command has no argument '%s'", *name);

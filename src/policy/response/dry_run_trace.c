@@ -18,12 +18,27 @@ int trace_begin(lua_State *L)
     return 0;
 }
 
+/* Pushes the list of the rules' results. It is empty for a command whose dry run is open to guests,
+ * who must not learn the venue's rules. [-0, +1] */
+static void push_trace(lua_State *L)
+{
+    struct policy *p = vm_of(L);
+    const struct guest_def *guest = p->call->def->guest;
+    if (p->user != NULL && p->user->guest != NULL && guest != NULL &&
+        guest_may_pass(guest, span_of("dry-run"))) {
+        lua_newtable(L);
+        lua_json_mark_list(L);
+    } else {
+        lua_rawgetp(L, LUA_REGISTRYINDEX, &p->trace);
+    }
+}
+
 void trace_put(lua_State *L, struct buf *out)
 {
     struct policy *p = vm_of(L);
     json_field_bool(out, "dry_run", true);
     json_put_key(out, "rules");
-    lua_rawgetp(L, LUA_REGISTRYINDEX, &p->trace);
+    push_trace(L);
     lua_json_encode(L, -1, out, render_object);
     lua_pop(L, 1);
     diagnostics_put(p, out);
@@ -43,7 +58,7 @@ size_t trace_text(lua_State *L, char *out, size_t cap)
 {
     size_t n = 0;
     out[0] = 0;
-    lua_rawgetp(L, LUA_REGISTRYINDEX, &vm_of(L)->trace);
+    push_trace(L);
     lua_Integer count = (lua_Integer)lua_rawlen(L, -1);
     for (lua_Integer i = 1; i <= count; i++) {
         lua_rawgeti(L, -1, i);

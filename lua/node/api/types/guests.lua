@@ -34,6 +34,7 @@ object("GuestForm", "The form for a command that guests can run from a page of t
     { "button?", "Label", "The text of the button." },
     { "done?", "Label", "The text that confirms success, unless the command's response has a `message`." },
     { "contact", "boolean", "Whether the guest must also send `contact`." },
+    { "dry_run?", "true", "The guest may send `dry_run`, to see the `settlement` before confirming." },
     { "values", "table<string, string>", "The arguments that name the page's event or order." },
     { "fields", "Question[]", "The arguments that the guest enters." },
 })

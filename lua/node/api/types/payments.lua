@@ -30,6 +30,8 @@ object("LedgerEntry", "An entry of the ledger. It never changes and contains no 
     { "lines?", "SaleLine[]", "The tickets that were sold or cancelled." },
     { "paid", "money", "The order's `paid` after this entry." },
     { "refund_owed", "money", "The order's `refund_owed` after this entry." },
+    { "open?", "money", "For `ledger ORDER --owed`, what is still owed from this entry's payment." },
+    { "automatic?", "boolean", "For `ledger ORDER --owed`, whether a payment provider pays `open` back." },
 })
 
 object("SaleLine", "A change in the booked tickets of one event, category and ticket type.", {
