@@ -62,11 +62,11 @@ end
 --- Implements `ledger`, which returns an order's entries or, for operators, one page of all entries.
 local function ledger(tx, req)
     if req.order then
-        if req.from or req.to or req.after or req.limit or req.owed then
+        if req.from or req.to or req.after or req.limit then
             deny { code = "BADARG", message = "an order's entries cannot be filtered or paged",
                 hint = "leave out either the order or the options" }
         end
-        return tx:ledger(req.order)
+        return req.owed and require("engine.money_summary").open_refunds(tx:ledger(req.order)) or tx:ledger(req.order)
     end
     if LEVELS[tx.user.access] < LEVELS.operator then
         deny { code = "NOPERM", message = "only an operator can list the entries of all orders",
@@ -153,12 +153,12 @@ return {
         options = {
             { "from", "time", meta = "TIME", help = "only entries at or after this time" },
             { "to", "time", meta = "TIME", help = "only entries before this time" },
-            { "owed", "bool", help = "only the newest entry of each order to which a refund is owed" },
+            { "owed", "bool", help = "only the newest entry of each order, or payment of ORDER, with a refund owed" },
             { "limit", "int", help = "the maximum number of entries, from 1 to 1000; defaults to 100" },
             { "after", "int", meta = "ENTRY", help = "continue the list after this entry" },
         },
         errors = {
-            BADARG = "`--limit` is out of range, or an order is combined with an option.",
+            BADARG = "`--limit` is out of range, or an order is combined with an option other than `--owed`.",
             NOTFOUND = "The order does not exist and has no ledger entries.",
             NOPERM = "A client did not name an order.",
         },

@@ -144,6 +144,9 @@ function M.too_new(definition, required)
     end
     for _, command in ipairs(definition.commands) do
         if table_or_empty(table_or_empty(command.guest).form).ended then return "guest.form.ended" end
+        for _, name in ipairs(table_or_empty(table_or_empty(command.guest).args)) do
+            if name == "dry-run" then return "dry-run in guest.args" end
+        end
     end
     for _, key in ipairs { "test", "lead_ms" } do
         if table_or_empty(definition.shop.payment)[key] ~= nil then return "shop.payment." .. key end
