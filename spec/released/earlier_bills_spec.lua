@@ -4,7 +4,8 @@ local process = require "spec.support.process"
 local releases = require "spec.support.released"
 
 local CHARGES = [[charges = { { text = "Rebate", price = -1000 },
-    { text = "Fee", per = "ticket", price = 214, refundable = false }, { text = "VAT", percent = 7, included = true } }]]
+    { text = "Fee", per = "ticket", price = 214, refundable = false },
+    { text = "VAT", percent = 7, included = true } }]]
 
 --- Returns the sum of the lines, and the sum of their taxes.
 local function sums(lines)
