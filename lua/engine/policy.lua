@@ -384,6 +384,7 @@ local function settings(spec, base, what, level)
     check_type(what .. ": price", spec.price, "function", level + 1)
     check_called(what .. ": price", spec.price, level + 1)
     out.charges = spec.charges ~= nil and charge_list(spec.charges, what, level + 1) or base.charges
+    out.declared_charges = out.charges -- engine/code_uses.lua may wrap `charges` in a function.
     if spec.questions ~= nil then
         local problem
         out.questions, problem = require("engine.questions").read(spec.questions)
