@@ -36,9 +36,13 @@ end
 --- that were paid and that must still be refunded.
 local function refund(tx, req)
     reject_guest(tx)
+    local balance = (tx:order(req.order) or {}).balance
     local order, entry = tx:refund(req.order, { amount = req.amount, method = req.method, reference = req.reference,
         owed = req.owed, payment = req.payment })
     if not order then return refund_response(entry) end
+    if order.balance > balance and tx.feature_level >= 4 then
+        require("engine.kept_money").waive(tx, order, order.balance - balance)
+    end
     return entry.already and helpers.with(tx, order, { already = true }) or order
 end
 
@@ -117,10 +121,10 @@ return {
             amount, it defaults to the whole refund that the customer is owed, for example after `cancel`. The command
             also works after a cancelled order has been deleted.
 
-            A refund does not cancel seats or lower the price, so if you refund more than the customer is owed, the
-            excess becomes a balance that the customer must pay. Refunds can never exceed the order's payments. If the
-            order already has a refund with this reference, the command records nothing and responds with
-            `"already": true`.]],
+            If you refund more than the customer is owed, the excess first waives fees that the venue has kept. A refund
+            does not cancel seats or lower the price, so the rest becomes a balance that the customer must pay. To
+            avoid that, use `goodwill`. Refunds can never exceed the order's payments. If the order already has a refund
+            with this reference, the command records nothing and responds with `"already": true`.]],
         args = {
             { "order", "string", meta = "ORDER", help = "the order's ID" },
             { "amount", "money", optional = true, help = "the amount in minor units; defaults to the amount owed" },

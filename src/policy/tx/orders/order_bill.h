@@ -14,7 +14,10 @@
 
 /* Applies the effect like store_do(), with the lines of the bill if it records a sale. If it
  * changes the amounts of an order from before feature level 4, the order first gets its shares and
- * an opening bill. After an error, the caller must undo what was done. */
+ * an opening bill. After an error, the caller must undo what was done.
+ *
+ * In a sale with `kept`, `id2` may be the text of the kept lines to credit, or of the line without
+ * taxes to add. `customer` is the source of the latter. Neither is passed to the store. */
 int bill_do_effect(struct store *s, const struct effect *f, struct error *e);
 
 /* Adds to `out` the lines of an order that has no bill in the ledger: its statement if it is held

@@ -146,10 +146,20 @@ static const struct order *order_in_ledger(const struct store *s, struct span id
 
 void money_record_sale(lua_State *L, struct span id, int64_t kept)
 {
+    money_record_kept(L, id, kept, SPAN_EMPTY, SPAN_EMPTY);
+}
+
+void money_record_kept(lua_State *L, struct span id, int64_t kept, struct span text,
+                       struct span source)
+{
     const struct order *o = order_in_ledger(vm_store(L), id);
     if (o != NULL) {
         struct effect f = money_effect(L, id, LEDGER_SALE);
         f.kept = kept;
+        if (kept != 0 && store_feature_level(vm_store(L)) >= LEVEL_BILL) {
+            f.id2 = text;
+            f.customer = source;
+        }
         f.elsewhere = order_account(vm_store(L), o).elsewhere;
         do_effect(L, &f);
     }
@@ -272,7 +282,7 @@ void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
     lua_settop(L, top);
 }
 
-void money_withdraw_refunds(lua_State *L, struct span id)
+void money_withdraw_refunds(lua_State *L, struct span id, int64_t most)
 {
     struct store *s = vm_store(L);
     int top = lua_gettop(L);
@@ -283,8 +293,9 @@ void money_withdraw_refunds(lua_State *L, struct span id)
         struct ledger_account account = order_account(s, o);
         struct effect f = money_effect(L, id, LEDGER_REFUND_WITHDRAWN);
         f.number = shares->list[i].payment;
-        f.price = smaller(order_balance(o, &account), shares->list[i].share.owed);
+        f.price = smaller(smaller(order_balance(o, &account), shares->list[i].share.owed), most);
         if (f.price > 0) {
+            most -= f.price;
             (void)copy_method(L, &f);
             do_effect(L, &f);
             /* Pop the strings that copy_method() pushed. The userdata that owns `shares` stays at

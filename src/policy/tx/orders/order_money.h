@@ -51,6 +51,10 @@ void money_pay_booking(lua_State *L, struct span id, const struct payment_detail
  * the venue retains from a cancellation as fees. A negative value waives fees that earlier
  * cancellations retained. Does nothing if the order has no ledger entries. */
 void money_record_sale(lua_State *L, struct span id, int64_t kept);
+/* Like money_record_sale(), but names the kept line that is added or credited. Only a new line
+ * needs a `source`. The names are ignored below feature level 4. */
+void money_record_kept(lua_State *L, struct span id, int64_t kept, struct span text,
+                       struct span source);
 /* If the order `id` is overpaid, transfers the surplus, but at most `most`, to the order `to`. The
  * money is taken from the newest payments first. */
 void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_t most);
@@ -71,8 +75,8 @@ void money_settle(lua_State *L, struct span id, int64_t price_before);
  * or if the payment was made outside Usher and `always_owed` is false. */
 void money_refund_surplus(lua_State *L, struct span id, bool always_owed);
 /* If an order has both an unpaid balance and outstanding refunds, offsets the refunds against the
- * balance. */
-void money_withdraw_refunds(lua_State *L, struct span id);
+ * balance, up to the amount `most`. */
+void money_withdraw_refunds(lua_State *L, struct span id, int64_t most);
 
 /* For each payment of an order, newest first: how much of it still counts as paid, and how much is
  * owed back to the customer. */

@@ -1,6 +1,8 @@
-/* Implements tx:pay, tx:refund, tx:waive, tx:reinstate, tx:ledger and tx:ledger_page. */
+/* Implements tx:pay, tx:refund, tx:waive, tx:waive_refund, tx:reinstate, tx:ledger and
+ * tx:ledger_page. */
 #include <lauxlib.h>
 
+#include "base/text.h"
 #include "policy/response/response_json.h"
 #include "policy/rules/rules.h"
 #include "policy/rules/ticket_changes.h"
@@ -400,16 +402,13 @@ static int tx_ledger_page(lua_State *L)
     return 2;
 }
 
-/* tx:waive(order, amount[, to]) waives up to `amount` of the fees that the venue kept when the
- * order was cancelled, and returns the amount waived. `to` is an optional second order, whose
- * unpaid balance is paid first from the waived money. The rest is recorded as a refund that the
- * customer is owed. */
 static int do_waive(lua_State *L)
 {
     struct store *s = vm_store(L);
     object_check_tx(L);
-    lua_settop(L, 4);
+    lua_settop(L, 5);
     money_need_ledger(L);
+    struct span text = lua_isnil(L, 5) ? SPAN_EMPTY : vm_check_span(L, 5, "the text");
     int64_t kept = order_account(s, object_order(L, 2)).kept;
     int64_t amount = vm_check_integer(L, 3, "the amount");
     if (amount < 0) {
@@ -418,16 +417,16 @@ static int do_waive(lua_State *L)
     struct span id = money_check_order_id(L);
     amount = amount < kept ? amount : kept;
     begin_change(L, id);
-    money_record_sale(L, id, -amount);
+    money_record_kept(L, id, -amount, text, SPAN_EMPTY);
     if (!lua_isnil(L, 4)) {
         const struct order *to = object_order(L, 4);
         struct ledger_account account = order_account(s, to);
         int64_t balance = order_balance(to, &account);
-        /* Keep a copy of the ID on the Lua stack, at index 5. The calls below change the store,
+        /* Keep a copy of the ID on the Lua stack, at index 6. The calls below change the store,
          * which can invalidate the pointer `to`. */
         vm_push_span(L, order_id(to));
-        begin_change(L, vm_to_span(L, 5));
-        money_transfer_surplus(L, id, vm_to_span(L, 5), balance);
+        begin_change(L, vm_to_span(L, 6));
+        money_transfer_surplus(L, id, vm_to_span(L, 6), balance);
     }
     money_refund_surplus(L, id, true); /* Record the rest as owed to the customer. */
     lua_pushinteger(L, amount);
@@ -435,6 +434,41 @@ static int do_waive(lua_State *L)
 }
 
 static int tx_waive(lua_State *L) { return money_atomic(L, do_waive); }
+
+static struct span check_line_text(lua_State *L, int index, const char *what, size_t bytes_max)
+{
+    struct span text = vm_check_span(L, index, what);
+    if (text.len == 0 || text.len > bytes_max || !text_is_utf8(text)) {
+        vm_rejectf(L, ERR_BADARG, "%s must be UTF-8 text of 1 to %zu bytes", what, bytes_max);
+    }
+    return text;
+}
+
+static int do_waive_refund(lua_State *L)
+{
+    enum { ORDER_ARG = 2, AMOUNT_ARG, TEXT_ARG, SOURCE_ARG };
+    object_check_tx(L);
+    lua_settop(L, SOURCE_ARG);
+    if (store_feature_level(vm_store(L)) < LEVEL_BILL) {
+        vm_rejectf(L, ERR_CONFLICT, "a refund cannot be waived while a node runs an older version");
+    }
+    int64_t owed = order_account(vm_store(L), object_order(L, ORDER_ARG)).owed;
+    int64_t amount = vm_check_integer(L, AMOUNT_ARG, "the amount");
+    struct span text = check_line_text(L, TEXT_ARG, "the text", CHARGE_TEXT_BYTES_MAX);
+    struct span source = check_line_text(L, SOURCE_ARG, "the source", 2 * NAME_BYTES_MAX);
+    if (amount <= 0 || amount > owed) {
+        vm_rejectf(L, amount <= 0 ? ERR_BADARG : ERR_CONFLICT,
+                   "the refund that is owed is %lld, so %lld cannot be waived", (long long)owed,
+                   (long long)amount);
+    }
+    struct span id = money_check_order_id(L);
+    begin_change(L, id);
+    money_record_kept(L, id, amount, text, source);
+    money_withdraw_refunds(L, id, amount);
+    return 0;
+}
+
+static int tx_waive_refund(lua_State *L) { return money_atomic(L, do_waive_refund); }
 
 /* Runs `hook` for the order `id`, if both exist. Errors in the hook are ignored, so it cannot
  * reject the request. */
@@ -548,7 +582,7 @@ static int do_reinstate(lua_State *L)
         call_without_settling(L, ADD_PLACES);
     }
     money_record_sale(L, id, -kept); /* A negative amount waives the fees. */
-    money_withdraw_refunds(L, id);
+    money_withdraw_refunds(L, id, LEDGER_TOTAL_MAX);
     /* Refund any overpayment. If the order is paid outside Usher, passing 0 as the previous price
      * also records the unpaid balance as paid. */
     money_settle(L, id, options.unpaid ? vm_order(L, id)->price : 0);
@@ -567,6 +601,7 @@ const luaL_Reg tx_ledger_methods[] = {
     { "pin_tickets", tx_pin_tickets },
     { "reinstate", tx_reinstate },
     { "waive", tx_waive },
+    { "waive_refund", tx_waive_refund },
     { "pay", tx_pay },
     { "refund", tx_refund },
     { "ledger", tx_ledger },
