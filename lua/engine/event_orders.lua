@@ -10,6 +10,7 @@ local deny = require("engine.policy").deny
 local deposits = require "engine.deposits"
 local gift_cards = require "engine.gift_cards"
 local instalments = require "engine.instalments"
+local kept_money = require "engine.kept_money"
 local productions = require "engine.productions"
 local removed_events = require "engine.removed_events"
 
@@ -20,8 +21,7 @@ local HOLD_MS_MIN = 60000 -- A hold that has run out during the wait comes back 
 local function unless_empty(list) return next(list) and list or nil end
 local function is_live(order) return order.status == "held" or order.status == "booked" end
 
---- Returns the fees that the venue keeps from the order's earlier cancellations.
-local function kept_of(order) return order.balance + order.paid - (is_live(order) and math.max(order.price, 0) or 0) end
+local kept_of = kept_money.total
 
 --- Returns what has been refunded for the order or is owed to its buyer.
 local function returned_of(order) return order.refund_owed + order.refunded end
@@ -77,6 +77,7 @@ local function cancel(tx, removal, event, order, options)
         end
     end
     local is_partial, price, kept = #places < #order.seats, order.price, kept_of(order)
+    part.waived = kept_money.waived_refunds(tx, order)
     part.held_until = order.status == "held" and order.expires_at or nil
     part.codes = not is_partial and unless_empty(code_uses.of(tx, order)) or nil
     if removal and tx.feature_level >= 4 then
@@ -108,7 +109,7 @@ end
 function M.call_off(tx, removal, event, order)
     local returned = returned_of(order)
     local options = { refund_fees = true, owed = true, force = true, venue = true }
-    if tx.feature_level >= 4 then options.keep = math.min(deposits.sum(tx, order), kept_of(order)) end
+    if tx.feature_level >= 4 then options.keep = kept_of(order) - kept_money.fees(tx, order) end
     local part = cancel(tx, removal, event, order, options)
     if removal then removed_events.put_order_part(tx, removal, part) end
     return returned_of(order) - returned
@@ -123,7 +124,7 @@ function M.refund_deposit(tx, removal, deposit)
     local order = tx:order(deposit.order)
     if not order then return 0 end -- The deposit's plugin refunds an order that has been deleted.
     local part = { at = tx.now, order = order.id, deposit = deposit.name }
-    part.cards = unless_empty(gift_cards.of(tx, order))
+    part.cards, part.waived = unless_empty(gift_cards.of(tx, order)), kept_money.waived_refunds(tx, order)
     part.jobs = hold_jobs(tx, removal, function()
         part.kept = -tx:waive(order, deposit.amount)
         require("engine.plugin_runner").announce(tx, order, "deposit_refunded", { event = deposit.event })
@@ -162,7 +163,7 @@ function M.recorder(tx, event, removal)
         local part = cancel(tx, removal, event, order, { venue = true })
         refund = refund + returned_of(order) - returned
         if part.held_until then return end -- Holds are not restored.
-        local is_plain = not (part.codes or part.places or part.jobs or part.cards or part.attempts)
+        local is_plain = not (part.codes or part.places or part.jobs or part.cards or part.attempts or part.waived)
         if is_plain then plain[#plain + 1] = order.id else removed_events.put_order_part(tx, removal, part) end
     end
     function recorder.finish()
@@ -236,6 +237,7 @@ end
 
 ---@param part RemovalPart
 local function reinstate(tx, event, order, part)
+    kept_money.revive_refund(tx, order, part)
     if part.deposit then
         tx:reinstate(order, nil, part.kept, { unpaid = true })
         deposits.set_refunded(tx, order.id, part.deposit, false)

@@ -54,6 +54,7 @@ local QUOTED_BYTES_MAX = 16000
 ---@field terms? Terms The terms of those tickets.
 ---@field reduction? integer The amount by which the order's total fell.
 ---@field kept? integer The amount by which the fees that the venue keeps rose.
+---@field waived? integer The refunds that the customer had given up before.
 ---@field held_until? integer When the order would have expired, if it was a hold.
 ---@field attempts? string[] The payment attempts that were open.
 ---@field lock? table The order's field `payment_lock`.

@@ -4,7 +4,8 @@ local M = {}
 
 local FILES = "lua/commands/*.lua lua/commands/node/*.lua lua/scripts/classic-console.lua"
 -- The modules from which definitions take options, choices or wrappers. All others are replaced by empty tables.
-local DEFINING_MODULES = { ["engine.order_helpers"] = true, ["engine.audit"] = true, ["engine.overrides"] = true }
+local DEFINING_MODULES = { ["engine.order_helpers"] = true, ["engine.audit"] = true, ["engine.overrides"] = true,
+    ["engine.staff_changes"] = true }
 local OPTION_PLACEHOLDERS = { duration = "DURATION", json = "JSON", int = "N" }
 
 local function argument_of(spec, option)

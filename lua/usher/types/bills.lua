@@ -38,6 +38,7 @@
 ---@class Terms
 ---@field tickets { price: integer, shares: integer[] }[] Each ticket's price, and its shares of the charges.
 ---@field charges table[] The fees, discounts and taxes, in an internal form.
+---@field total integer What the tickets cost with their charges. It is ignored when the terms are used.
 ---@field rest integer What a whole order costs beyond its tickets and their charges.
 ---@field recompute? boolean Set this after you change a `price`, so that the charges follow it.
 

@@ -247,8 +247,17 @@ function Tx:refund(order, options) end
 ---@param order Order The order, which may have any status.
 ---@param amount integer The maximum amount of withheld money to waive, in minor units.
 ---@param to? Order Another order. The waived money pays that order's balance first, and only the rest is refunded.
+---@param text? string The name of the kept lines of the bill that are credited first.
 ---@return integer waived The amount that was actually waived.
-function Tx:waive(order, amount, to) end
+function Tx:waive(order, amount, to, text) end
+
+--- Ends a refund that is owed, because the customer gives it up. The venue keeps the money, on a line without taxes.
+--- The method needs feature level 4, and plugins cannot call it.
+---@param order Order The order, which may have any status.
+---@param amount integer At most `order.refund_owed`.
+---@param text string The name of the line, up to 60 bytes.
+---@param source string The source of the line.
+function Tx:waive_refund(order, amount, text, source) end
 
 --- Returns an order's ledger entries, oldest first.
 ---@param order Order|string The order, or the ID of an order that has been deleted.

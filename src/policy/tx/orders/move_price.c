@@ -119,13 +119,51 @@ static int64_t price_of_staying(lua_State *L, const struct ticket_terms *old,
     return price < 0 ? 0 : price;
 }
 
+static void add_named_lines(lua_State *L, const struct terms *old, uint32_t ticket,
+                            struct ticket_charges *out)
+{
+    for (uint32_t k = 0; ticket != NO_TICKET && k < old->tickets[ticket].count; k++) {
+        const struct share *share = &old->tickets[ticket].shares[k];
+        if (old->charges.list[share->charge].named) {
+            ticket_charges_add(L, out, &old->charges.list[share->charge], share->amount);
+        }
+    }
+}
+
+bool move_hold(lua_State *L, const struct move *m, struct terms *t)
+{
+    struct terms old;
+    struct pairing pairs;
+    struct charges today;
+    struct ticket_charges own;
+    bool has_named = false;
+    charges_of_order(vm_store(L), object_order(L, m->order), &old.charges);
+    for (uint32_t i = 0; i < old.charges.count; i++) {
+        has_named = has_named || old.charges.list[i].named;
+    }
+    if (!has_named) {
+        return false;
+    }
+    charges_copy(&today, &t->charges);
+    begin_move(L, m, &old, t, &pairs);
+    charges_copy(&t->charges, &today);
+    terms_apply_by_event(t);
+    for (uint32_t i = 0; i < t->count; i++) {
+        terms_get_charges(t, i, &own);
+        add_named_lines(L, &old, pairs.old[i], &own);
+        terms_assign(L, t, i, &own);
+    }
+    terms_cap(t);
+    return true;
+}
+
 void move_price(lua_State *L, const struct move *m, struct terms *t)
 {
     struct terms old;
     struct pairing pairs;
     struct quote old_quote;
     struct charges today;
-    struct ticket_charges own, replaced;
+    struct ticket_charges own;
     charges_copy(&today, &t->charges);
     begin_move(L, m, &old, t, &pairs);
     if (party_quote_with_own_codes(L, m->order, m->before, /*as_move=*/true, &old_quote) !=
@@ -149,15 +187,7 @@ void move_price(lua_State *L, const struct move *m, struct terms *t)
             continue;
         }
         list_new_charges(L, t->tickets[i].event, &old.charges, &old_quote, &today, &own);
-        replaced.count = 0;
-        if (pairs.old[i] != NO_TICKET) {
-            terms_get_charges(&old, pairs.old[i], &replaced);
-        }
-        for (uint32_t k = 0; k < replaced.count; k++) {
-            if (replaced.list[k].named) {
-                ticket_charges_add(L, &own, &replaced.list[k], replaced.amounts[k]);
-            }
-        }
+        add_named_lines(L, &old, pairs.old[i], &own);
         terms_assign(L, t, i, &own);
     }
     terms_compute(t, NULL);

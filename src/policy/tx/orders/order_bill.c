@@ -116,24 +116,50 @@ static void keep(struct history *h, int64_t amount)
     bill_table_close(&fees);
 }
 
-/* Credits kept lines for `amount`. The request names no line, so a line of exactly that amount is
- * preferred, then the non-refundable fees if they add up to it, and then the other lines. */
-static void waive(struct history *h, int64_t amount)
+static void keep_named(struct history *h, const struct effect *f, struct span event)
 {
-    int64_t fees = 0;
+    struct bill_line line = {
+        .kind = BILL_FEE,
+        .flags = BILL_KEPT,
+        .text = { [BILL_EVENT] = event, [BILL_TEXT] = f->id2, [BILL_SOURCE] = f->customer },
+        .count = 1,
+        .amount = f->kept
+    };
+    bill_table_add(&h->change, &line, 1);
+}
+
+enum waiver_rank { RANK_EXACT, RANK_FIRST, RANK_SECOND, RANK_LAST, RANKS };
+
+/* A waiver that names no line prefers one of exactly its amount, then the non-refundable fees if
+ * they add up to it, and then the other lines. Refunds that the customer gave up come last. */
+static enum waiver_rank rank_of(const struct bill_line *line, int64_t amount, bool fees_first)
+{
+    bool is_fee = (line->flags & BILL_NOT_REFUNDABLE) != 0;
+    if (!is_fee && !span_is(line->text[BILL_TEXT], RETAINED_TEXT)) {
+        return RANK_LAST;
+    }
+    if (line->amount == amount) {
+        return RANK_EXACT;
+    }
+    return is_fee == fees_first ? RANK_FIRST : RANK_SECOND;
+}
+
+/* Credits kept lines for `total`, beginning with those that are called `text`. */
+static void waive(struct history *h, int64_t total, struct span text)
+{
+    int64_t fees = 0, left = total;
     for (uint32_t i = 0; i < h->kept.count; i++) {
         fees += h->kept.rows[i].flags & BILL_NOT_REFUNDABLE ? h->kept.rows[i].amount : 0;
     }
-    bool fees_first = fees == amount;
-    for (int pass = 0; pass < 3; pass++) {
-        for (uint32_t i = 0; i < h->kept.count && amount > 0; i++) {
+    for (unsigned pass = 0; pass < 2 * RANKS; pass++) {
+        for (uint32_t i = 0; i < h->kept.count && left > 0; i++) {
             const struct bill_line *line = &h->kept.rows[i];
-            bool is_first = ((line->flags & BILL_NOT_REFUNDABLE) != 0) == fees_first;
-            if (line->amount > 0 &&
-                (pass == 0 ? line->amount == amount : is_first == (pass == 1))) {
-                int64_t part = smaller(amount, line->amount);
+            unsigned rank = rank_of(line, total, fees == total);
+            rank += span_eq(line->text[BILL_TEXT], text) ? 0u : RANKS;
+            if (line->amount > 0 && rank == pass) {
+                int64_t part = smaller(left, line->amount);
                 add_part(&h->change, *line, part, -1);
-                amount -= part;
+                left -= part;
             }
         }
     }
@@ -145,6 +171,7 @@ static int record_lines(struct store *s, struct effect f, const struct bill_tabl
 {
     struct buf lines = BUF_INIT;
     bill_encode(table->rows, table->count, &lines);
+    f.id2 = f.customer = SPAN_EMPTY;
     f.set |= SET_BILL;
     f.fields = buf_span(&lines);
     int rc = table->failed || lines.failed ? error_set(e, ERR_NOMEM, "out of memory for the bill")
@@ -166,10 +193,14 @@ static __attribute__((noinline)) int record_sale(struct store *s, const struct e
         terms_load(&terms, tickets, s, o);
         statement_add(&h.change, s, o, &terms, o->price);
     }
-    if (f->kept > 0) {
+    if (f->kept > 0 && f->id2.len > 0) {
+        struct ledger_entry newest;
+        ledger_read(s, ledger_newest(s, f->id), &newest);
+        keep_named(&h, f, newest.event);
+    } else if (f->kept > 0) {
         keep(&h, f->kept);
     } else if (f->kept < 0) {
-        waive(&h, -f->kept);
+        waive(&h, -f->kept, f->id2);
     }
     h.change.failed |= h.kept.failed || h.waived.failed;
     int rc = record_lines(s, *f, &h.change, e);

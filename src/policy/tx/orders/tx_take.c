@@ -637,6 +637,8 @@ static int64_t keep_terms(lua_State *L, struct seat_request *t, const struct mov
         adjustment == price_adjustment(L, o)) {
         move_price(L, move, &t->terms);
         t->f.price = terms_total(&t->terms, NULL);
+    } else if (t->priced && o->status == ORDER_HELD && move_hold(L, move, &t->terms)) {
+        t->f.price = terms_total(&t->terms, NULL);
     }
     return t->priced ? adjustment : 0;
 }
