@@ -6,14 +6,18 @@ local overrides = require "engine.overrides"
 --- on such a version, so the module is loaded on first use instead of at the top of the file.
 local function counter() return require "engine.counter" end
 
---- Books the request's seats with the given contact details. An order with an email address is first held and then
---- confirmed, so that the address is already stored when the booking hooks run. The mail plugin's hook needs it.
+--- Books the request's seats with the given contact details. An order with an email address or a manager's price is
+--- first held and then confirmed, so that both are already stored when the booking hooks run. The mail plugin's hook
+--- needs them.
 local function book(tx, req, contact)
     local payment = { method = req.method, reference = req.reference, unpaid = req.unpaid or nil }
-    local options = { customer = req.customer, seats = req.seats }
-    if contact and contact.email then
+    local options, has_price = { customer = req.customer, seats = req.seats }, req.set_price or req.reason
+    if has_price or contact and contact.email then
         options.hold = true
-        return tx:confirm(tx:set_contact(tx:take(options), contact), payment)
+        local hold = tx:take(options)
+        if contact then tx:set_contact(hold, contact) end
+        if has_price then require("engine.staff_changes").price_sale(tx, hold, req) end
+        return tx:confirm(hold, payment)
     end
     for name, value in pairs(payment) do options[name] = value end
     local order = tx:take(options)
@@ -115,6 +119,8 @@ return {
             { "code", "string", many = true, help = "a discount or other code that the policy checks" },
             { "answers", "json", help = "the answers to the event's `questions`, as for `set-answers`" },
             { "unblock", "bool", help = "also sell blocked seats, such as house seats" },
+            { "set-price", "money", meta = "PRICE", help = "for a manager: the total, instead of the usual one" },
+            { "reason", "string", help = "why `--set-price` is given, for the audit trail" },
             helpers.OVERRIDE,
         },
         errors = {

@@ -70,7 +70,7 @@ end
 ---@param before { balance: integer, refund_owed: integer } The order's amounts before the change.
 ---@param payment { method: string, reference?: string }
 function M.settle_difference(tx, order, before, payment)
-    if order.status ~= "booked" then
+    if order.status == "held" then
         deny { code = "BADARG", message = "payment details belong to a booking, not to a hold" }
     end
     local due, owed = order.balance - before.balance, order.refund_owed - before.refund_owed
