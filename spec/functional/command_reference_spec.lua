@@ -133,7 +133,18 @@ describe("the examples of commands", function()
         PREPARE["set-code"]()
         must("set-code", "SPRING", "access")
     end
-    PREPARE.collect = PREPARE.pay
+    PREPARE.collect, PREPARE.goodwill, PREPARE["waive-refund"] = PREPARE.pay, PREPARE.pay, PREPARE.refund
+    PREPARE["waive-fee"] = function(words)
+        must("deploy-policy", 'return policy { charges = { { text = "Fee", price = 100 } } }')
+        words["7H2K"] = must("book", "1", "ann", "B9").order
+        deploy "plain"
+    end
+    PREPARE["set-package"] = function() must("add-event", "2", "hall") end
+    function PREPARE.packages()
+        PREPARE["set-package"]()
+        must("set-package", "spring", '{"name":"Spring","dates":["1","2"],"price":9000}')
+    end
+    PREPARE["remove-package"], PREPARE["sell-package"] = PREPARE.packages, PREPARE.packages
     PREPARE["keep-house-seats"] = function() must("set-event", "1", "--merge", '{"start":"2099-01-01T19:00Z"}') end
     PREPARE.ticket, PREPARE.reissue = PREPARE.scan, PREPARE.admit
     PREPARE["change-plugin"] = function()

@@ -54,4 +54,18 @@ object("PreviewLine", "One line of a previewed bill.", {
     { "included?", "money", "The amount of a tax that the prices include." },
 })
 
+local PACKAGE = { "package", "string", "The package's ID." }
+
+object("StoredPackage", "One price for a seat on each of several dates.", {
+    PACKAGE,
+    { "name", "string", "The package's name on the bill." },
+    { "dates?", "string[]", "The IDs of its events." },
+    { "production?", "string", "The production whose dates it covers." },
+    { "prices", "table<string, money>", "One person's price in each category. `default` covers all others." },
+    { "currency?", "string", "The ISO 4217 code." },
+    INDEX,
+})
+
+object("RemovedPackage", "A package that was deleted.", { PACKAGE, { "removed", "boolean", "Always true." }, INDEX })
+
 return true
