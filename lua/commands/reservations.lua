@@ -23,6 +23,7 @@ local function reserve(tx, req)
     local order = tx:take { customer = req.customer, seats = req.seats, hold = true,
         metadata = helpers.object_text(req.metadata, "metadata") }
     if contact then tx:set_contact(order, contact) end
+    if req.set_price or req.reason then require("engine.staff_changes").price_sale(tx, order, req) end
     -- tx:take has created a hold of the default duration, and checked the policy's rules for it. Now extend the hold to
     -- the deadline. This step skips the rules, so that they cannot limit the duration.
     tx:extend(order, req["until"], { rules = false })
@@ -131,6 +132,8 @@ return {
             { "language", "string", meta = "TAG", help = "the language of mails to the customer, such as de" },
             { "answers", "json", help = "the answers to the event's `questions`, as for `set-answers`" },
             { "unblock", "bool", help = "also reserve blocked seats, such as house seats" },
+            { "set-price", "money", meta = "PRICE", help = "for a manager: the total, instead of the usual one" },
+            { "reason", "string", help = "why `--set-price` is given, for the audit trail" },
             helpers.OVERRIDE,
         },
         errors = {

@@ -20,6 +20,7 @@ local LEVEL = {
         forget-email erase-step restore-status
         arrange-chart arrangement set-waiting-room
         import-booking
+        move-free change-type set-price goodwill waive-fee waive-refund set-package packages remove-package sell-package
         sell collect set-contact customer guest-list event-totals keep-house-seats release-house-seats house-seats
         admit admissions webhooks ps kill log monitor reserve cancel-event cancel-orders reconcile search lookup-orders
         transfer-received takings sales codes set-code remove-code ticket scan jobs audit
