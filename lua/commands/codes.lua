@@ -42,14 +42,16 @@ end
 
 -- Returns a sorted list of the code names that sort after the name `after`. The names come from two sources: all codes
 -- that the policy declares, and up to LIST_MAX + 1 codes that `set-code` has stored. Reading one more than LIST_MAX
--- lets the caller detect that there is another page.
-local function names_after(tx, after)
+-- lets the caller detect that there is another page. `removed` is an optional prefix of keys with further names.
+local function names_after(tx, after, removed)
     local names, declared = {}, code_data().declared(tx) or {}
     for name in pairs(declared) do
         if name > after then names[#names + 1] = name end
     end
-    for _, key in ipairs(tx:keys(code_data().PREFIX, code_data().PREFIX .. after, LIST_MAX + 1)) do
-        names[#names + 1] = key:sub(#code_data().PREFIX + 1)
+    for _, prefix in ipairs { code_data().PREFIX, removed } do
+        for _, key in ipairs(tx:keys(prefix, prefix .. after, LIST_MAX + 1)) do
+            names[#names + 1] = key:sub(#prefix + 1)
+        end
     end
     table.sort(names)
     return names
@@ -57,17 +59,23 @@ end
 
 --- Implements `codes`, which describes one code or returns one page of all codes.
 local function list_codes(tx, req)
+    local history = req.as_of and require "engine.gift_card_history"
+    local function describe(name)
+        if not history then return code_data().describe(tx, name) end
+        return history.at(tx, name, code_data().gift_card(tx, name), req.as_of)
+    end
     if req.code then
-        return json.list { code_data().describe(tx, code_data().normalize(req.code))
+        return json.list { describe(code_data().normalize(req.code))
             or deny { code = "NOTFOUND", message = "there is no such code" } }
     end
     local list, last = {}, nil
-    for i, name in ipairs(names_after(tx, req.after or "")) do
+    for i, name in ipairs(names_after(tx, req.after or "", history and history.REMOVED)) do
         if last and i > LIST_MAX then
-            return helpers.list(list, true, ('codes --after "%s"'):format(last:gsub('["\\]', "\\%0")))
+            local command = req.as_of and ("codes --as-of %d"):format(req.as_of) or "codes"
+            return helpers.list(list, true, ('%s --after "%s"'):format(command, last:gsub('["\\]', "\\%0")))
         end
         -- Skip duplicates. A name occurs twice if the policy declares the code and `set-code` has also stored it.
-        if name ~= last then list[#list + 1] = code_data().describe(tx, name) end
+        if name ~= last then list[#list + 1] = describe(name) end
         last = name
     end
     return helpers.list(list, false)
@@ -133,7 +141,10 @@ return {
         description = [[Lists the codes that the policy declares and those that `set-code` has stored, in alphabetical
             order. Each held or booked order with a code counts as a use of that code.]],
         args = { { "code", "string", optional = true, help = "only this code" } },
-        options = { { "after", "string", meta = "CODE", help = "continue the list after this code" } },
+        options = {
+            { "after", "string", meta = "CODE", help = "continue the list after this code" },
+            { "as-of", "time", meta = "TIME", help = "list only gift cards, as they were just before this time" },
+        },
         errors = { NOTFOUND = "The code does not exist." },
         run = list_codes,
     },

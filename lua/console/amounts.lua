@@ -1,12 +1,9 @@
 --- Converts amounts of money from minor units, such as 3500 cents, to decimal text, such as "35.00", for output that
 --- people read. This module has no side effects.
+local REPORTS = require "engine.report_amounts"
 local money = require "usher.money"
 
 local M = {}
-
---- The fields of each report's rows that are amounts of money.
-local REPORTS = { takings = { "received", "refunded", "net", "test_net" },
-    sales = { "ticket_prices", "charges", "total" } }
 
 --- Formats a field of a row in the row's currency. Returns nil if the field is not an integer.
 ---@param row table
@@ -17,7 +14,7 @@ function M.decimal(row, name)
     return money.decimal(row[name], type(row.currency) == "string" and row.currency or nil)
 end
 
---- Copies a response of the command `takings` or `sales`, and converts its amounts to decimal form. Returns nil for any
+--- Copies a response of a report command, and converts its amounts to decimal form. Returns nil for any
 --- other response. A policy can replace those commands, so the response's fields are checked too.
 ---@param command string? The first word of the command line.
 ---@param rows any The response.
@@ -26,7 +23,7 @@ function M.report(command, rows)
     local names = REPORTS[(command or ""):lower():gsub("^usher:", "")]
     local first = names and type(rows) == "table" and rows[1]
     -- The rows of the built-in reports have the field `zone` and the amount fields that REPORTS lists.
-    if type(first) ~= "table" or not (first.zone and first[names[1]]) then return nil end
+    if type(first) ~= "table" or not (first.zone and (first[names[1]] or first.received)) then return nil end
     local copies = {}
     for i, row in ipairs(rows) do
         copies[i] = {}

@@ -9,6 +9,7 @@
 local charges = require "engine.charges"
 local did_you_mean = require "engine.did_you_mean"
 local fold = require("engine.codecs").fold
+local history = require "engine.gift_card_history"
 local policy = require "engine.policy"
 local deny = policy.deny
 
@@ -169,6 +170,21 @@ function M.find(tx, name)
     return declared and declared[name] or tx:get(M.PREFIX .. name)
 end
 
+--- Returns what M.describe returns if the code is a gift card, and otherwise nil.
+---@param name string The code, as M.normalize returns it.
+---@return Code|nil
+function M.gift_card(tx, name)
+    local code = M.find(tx, name)
+    return code and code.kind == "gift-card" and M.describe(tx, name) or nil
+end
+
+-- Sets a key that belongs to the code `name`. If that changes a gift card, the change is added to its history.
+local function write(tx, name, key, value)
+    local before = M.gift_card(tx, name)
+    tx:set(key, value)
+    history.record(tx, name, before, M.gift_card(tx, name))
+end
+
 -- ---- Counters ---------------------------------------------------------------------
 
 local function counter_key(name, event) return USED .. name .. (event and "\1" .. event or "") end
@@ -186,7 +202,7 @@ function M.used(tx, name, event) return tx:get(counter_key(name, event)) or 0 en
 function M.add_used(tx, name, change, event)
     if change == 0 then return end
     local used = M.used(tx, name, event) + change
-    tx:set(counter_key(name, event), used > 0 and used or nil)
+    write(tx, name, counter_key(name, event), used > 0 and used or nil)
 end
 
 --- Returns the currency to which a voucher, gift card or other code is restricted, or nil if it is not restricted. A
@@ -203,7 +219,7 @@ end
 ---@param name string
 ---@param currency string|nil
 function M.set_currency(tx, name, currency)
-    if tx:get(CURRENCY .. name) ~= currency then tx:set(CURRENCY .. name, currency) end
+    if tx:get(CURRENCY .. name) ~= currency then write(tx, name, CURRENCY .. name, currency) end
 end
 
 --- Returns the definition of a redeemable code such as a voucher, or nil if there is no such code. The result also has
@@ -250,7 +266,7 @@ function M.set(tx, text, spec)
         deny { code = "CONFLICT", message = "the code is in use, so its kind and what it counts cannot change",
             hint = "create another code" }
     end
-    tx:set(M.PREFIX .. name, code)
+    write(tx, name, M.PREFIX .. name, code)
     return (assert(M.describe(tx, name)))
 end
 
@@ -262,7 +278,7 @@ function M.remove(tx, text)
     local name = M.normalize(text)
     check_not_declared(tx, name)
     if not tx:get(M.PREFIX .. name) then return false end
-    tx:set(M.PREFIX .. name, nil)
+    write(tx, name, M.PREFIX .. name, nil)
     M.set_currency(tx, name, nil)
     return true
 end

@@ -1,5 +1,5 @@
 --- Checks whether the prices that a policy sets with `rules.price_zones` match the seat categories of the existing
---- events.
+--- events, and whether its charges say which percentages are taxes.
 local M = {}
 
 --- Maps each price function that `rules.price_zones` has created to its price list.
@@ -44,7 +44,22 @@ local function group_events(tx, candidate)
     return groups, page[1] == nil
 end
 
---- Returns warnings about prices that match no category, and about categories that have no price.
+--- Returns a warning about the added percentages that are marked neither as a tax nor as a fee, or nil. Charges that a
+--- function returns are not known yet, so only the tax report can point those out.
+---@param rulesets table[]
+---@return string?
+function M.of_charges(rulesets)
+    local texts = {}
+    for _, set in ipairs(rulesets) do
+        for _, charge in ipairs(type(set.declared_charges) == "table" and set.declared_charges or {}) do
+            if charge.rate > 0 and not charge.included and charge.tax == nil then texts[charge.text] = true end
+        end
+    end
+    return next(texts) and "these added percentages count as fees until they have tax = true or tax = false: "
+        .. names_text(texts)
+end
+
+--- Returns warnings about prices that match no category, categories that have no price, and unmarked percentages.
 ---@param tx Tx
 ---@param candidate table The policy, as engine/policy.lua has normalized it.
 ---@return string[]|nil warnings Nil if there are none.
@@ -70,6 +85,9 @@ function M.of_policy(tx, candidate)
             warnings[#warnings + 1] = "these categories have no price and cannot be sold: " .. names_text(unpriced)
         end
     end
+    local rulesets = { candidate }
+    for _, set in pairs(candidate.rulesets) do rulesets[#rulesets + 1] = set end
+    warnings[#warnings + 1] = M.of_charges(rulesets)
     return warnings[1] and warnings or nil
 end
 

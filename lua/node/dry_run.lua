@@ -3,8 +3,8 @@
 
 --- The built-in node commands that only read. They run on the node, so they do not see the dry run's changes.
 local READ_ONLY = {}
-for name in ("commands config health help is-leader leader log nodes ps sales search status takings whoami")
-    :gmatch "%S+" do
+for name in ([[commands config health help is-leader journal leader liabilities log nodes ps sales search status takings
+    tax whoami]]):gmatch "%S+" do
     READ_ONLY[name], READ_ONLY["usher:" .. name] = true, true
 end
 

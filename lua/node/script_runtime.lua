@@ -170,12 +170,19 @@ local function checked_page(name, page, message, code, hint)
     return page
 end
 
+--- Returns the value of --after in the command for a list's next page, without its quotes, or nil if it has none.
+local function cursor_of(command)
+    local after = command:match "^.* %-%-after (.*)$"
+    local escaped = after and after:match '^"(.*)"$'
+    return escaped and escaped:gsub("\\(.)", "%1") or after and after:match "^'(.*)'$" or after
+end
+
 --- Fetches the next page of the list that the command `name` returns. `marker` is the last row of the previous page,
 --- such as { more = true, next = "orders --after 7H2K" }.
 local function next_page(name, arguments, marker)
-    local after = marker.next:match "^.* %-%-after (.*)$"
-    if after then -- Repeat the original command with the new cursor. Remove any quotes around the cursor.
-        arguments.after = after:match "^'(.*)'$" or after
+    local after = cursor_of(marker.next)
+    if after then -- Repeat the original command with the new cursor.
+        arguments.after = after
         return checked_page(name, host.call(table.unpack(table_arguments(name, arguments))))
     end
     -- `marker.next` has no --after option, as in "log 101..200". Run that command line unchanged.
@@ -216,9 +223,9 @@ local function call_all_pages(words)
     local last = type(list) == "table" and list[#list]
     -- A truncated list ends with the marker row { more = true, next = COMMAND }.
     while type(last) == "table" and last.more == true and last.next and not has_limit(words) do
-        local after, next_words = last.next:match "^.* %-%-after (.*)$", {}
-        if after then -- Repeat the original command with this cursor, which may be in quotes.
-            next_words = with_cursor(words, after:match "^'(.*)'$" or after)
+        local after, next_words = cursor_of(last.next), {}
+        if after then -- Repeat the original command with this cursor.
+            next_words = with_cursor(words, after)
         else -- The command for the next page has no --after option, as in "log 101..200". Run it unchanged.
             for word in last.next:gmatch "%S+" do next_words[#next_words + 1] = word end
         end
@@ -257,7 +264,7 @@ local function each(name, arguments)
         at = at + 1
         local row = page[at]
         -- A truncated page ends with the marker row { more = true, next = COMMAND }.
-        if type(row) == "table" and row.more == true and row.next and at == #page then
+        while type(row) == "table" and row.more == true and row.next and at == #page do
             set_page_limit()
             page, at = next_page(name, given, row), 1
             row = page[at]

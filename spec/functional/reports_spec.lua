@@ -117,10 +117,13 @@ describe("a report", function()
     end)
 
     it("is a spreadsheet file over HTTP and on the command line", function()
-        local file = "\u{FEFF}category,currency,tickets,ticket_prices,charges,total,zone\r\n"
-            .. ",EUR,0,0.00,3.00,3.00,Europe/Berlin\r\n,JPY,0,0,150,150,Europe/Berlin\r\n"
-            .. "'+1+1,EUR,1,10.00,0.00,10.00,Europe/Berlin\r\n"
-            .. "stalls,EUR,1,20.00,0.00,20.00,Europe/Berlin\r\nstalls,JPY,1,2000,0,2000,Europe/Berlin\r\n"
+        local file = "\u{FEFF}category,currency,tickets,ticket_prices,charges,total,zone,net,tax,gross,tickets_net,"
+            .. "tickets_gross,items_net,items_gross,fees_net,fees_gross,discounts_net,discounts_gross,gift_cards\r\n"
+            .. ",EUR,0,0.00,3.00,3.00,Europe/Berlin,3.00,0.00,3.00,0.00,0.00,0.00,0.00,3.00,3.00,0.00,0.00,0.00\r\n"
+            .. ",JPY,0,0,150,150,Europe/Berlin,150,0,150,0,0,0,0,150,150,0,0,0\r\n"
+            .. "'+1+1,EUR,1,10.00,0.00,10.00,Europe/Berlin,10.00,0.00,10.00,10.00,10.00" .. (",0.00"):rep(7) .. "\r\n"
+            .. "stalls,EUR,1,20.00,0.00,20.00,Europe/Berlin,20.00,0.00,20.00,20.00,20.00" .. (",0.00"):rep(7) .. "\r\n"
+            .. "stalls,JPY,1,2000,0,2000,Europe/Berlin,2000,0,2000,2000,2000,0,0,0,0,0,0,0\r\n"
         local status, body, headers = web:get(1, "/v1/reports/sales.csv?from=2025-03-30&to=2025-03-30&by=category")
         assert.same({ 200, file, "text/csv; charset=utf-8" }, { status, body, headers["content-type"] })
         local function printed(...)
@@ -159,5 +162,5 @@ describe("a report", function()
 end)
 
 describe("the guide to reports", function()
-    it("has examples that behave as shown", function() assert.equal(6, manual.follow "docs/guides/reports.md") end)
+    it("has examples that behave as shown", function() assert.equal(12, manual.follow "docs/guides/reports.md") end)
 end)

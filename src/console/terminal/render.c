@@ -113,6 +113,7 @@ static int open_state(lua_State *L)
         if (strncmp(f->name, "console/", strlen("console/")) == 0 ||
             strcmp(f->name, "usher/money") == 0 || strcmp(f->name, "engine/currencies") == 0 ||
             strcmp(f->name, "engine/csv_syntax") == 0 ||
+            strcmp(f->name, "engine/report_amounts") == 0 ||
             strcmp(f->name, "engine/request_words") == 0) {
             /* preload[module name] = loader. The module name has dots instead of slashes. */
             luaL_gsub(L, f->name, "/", ".");

@@ -1,213 +1,43 @@
 /* Computes reports from the ledger. See ledger_totals.h.
  *
- * Each ledger entry is turned into rows: one for a payment or refund, one for each sale line and
- * one for the charges. For each block of consecutive entries, a precomputed summary adds up the
- * rows that agree in every field (currency, user, event and so on). A report adds up rows from
- * summaries or from single entries, and groups them only by the fields that the caller requested.
+ * Each ledger entry is turned into rows (entry_rows.h). For each report and each block of
+ * consecutive entries, a precomputed summary adds up the rows that agree in every field (currency,
+ * user, event and so on). A report adds up rows from summaries or from single entries, and groups
+ * them only by the fields that the caller requested.
  *
  * The summaries stay valid when a snapshot replaces the store, because the new ledger starts with
  * the same committed entries. */
 #include "script/queries/ledger_totals.h"
 
 #include <stdio.h>
-#include <string.h>
 
-#include "base/hash.h"
 #include "base/limits.h"
 #include "base/mem.h"
-#include "store/ledger/ledger.h"
 
 #define BLOCK_ENTRIES     8192u
-/* A block of ledger entries caches its totals only if they have at most this many rows. More rows
- * would cost much memory and save little time. */
+/* A block of ledger entries caches at most this many rows for one report. More rows would cost much
+ * memory and save little time. */
 #define BLOCK_ROWS_MAX    (BLOCK_ENTRIES / 4)
 /* How many entries are read between two checks of whether the time slice is over. */
 #define ENTRIES_PER_CHECK 32
 #define MINUTE_MS         60000
 
+/* One report's totals for a block. */
+struct block_totals {
+    /* The rows have only the fields before this one. It is REPORT_USER if there were too many rows
+     * with all fields, and 0 if there are no totals. */
+    enum report_field fields_end;
+    struct row_table rows;
+};
+
 struct block_summary {
     uint64_t earliest_ms, latest_ms;
-    bool has_totals;
-    struct row_table totals;
+    struct block_totals totals[REPORTS];
     /* Each entry's time in minutes. A report uses it to skip the entries outside its period without
      * decoding them. A binary search would not work, because imported entries are not sorted by
      * time. */
     uint32_t minutes[BLOCK_ENTRIES];
 };
-
-/* ---- Tables of rows ---- */
-
-struct stored_row {
-    int64_t sums[REPORT_SUMS];
-    uint32_t key_at, key_len;
-    uint32_t hash;
-    /* The position of the next row in the same hash bucket, counted from 1, or 0 for none. */
-    uint32_t next;
-};
-
-static struct stored_row *stored_row_at(const struct row_table *t, uint32_t at)
-{
-    return (struct stored_row *)(void *)t->rows.data + at;
-}
-
-void row_table_read(const struct row_table *t, uint32_t at, struct report_row *out)
-{
-    const struct stored_row *row = stored_row_at(t, at);
-    struct reader key;
-    reader_init(&key, t->keys.data + row->key_at, row->key_len);
-    out->interval = (uint32_t)reader_varint(&key);
-    for (int i = 0; i < REPORT_FIELDS; i++) {
-        out->fields[i] = reader_bytes(&key);
-    }
-    memcpy(out->sums, row->sums, sizeof out->sums);
-}
-
-void row_table_close(struct row_table *t)
-{
-    buf_free(&t->keys);
-    buf_free(&t->rows);
-    mem_free(t->buckets);
-    *t = (struct row_table){ 0 };
-}
-
-static void link_row(struct row_table *t, uint32_t at)
-{
-    struct stored_row *row = stored_row_at(t, at);
-    uint32_t *bucket = &t->buckets[row->hash & (t->buckets_count - 1)];
-    row->next = *bucket;
-    *bucket = at + 1; /* Links count from 1, because 0 ends a chain. */
-}
-
-/* Grows the hash table if necessary, so that it has more buckets than rows. Returns false if memory
- * runs out. */
-static bool reserve_buckets(struct row_table *t)
-{
-    if (t->count < t->buckets_count) {
-        return true;
-    }
-    uint32_t count = t->buckets_count == 0 ? 16 : t->buckets_count * 2;
-    uint32_t *buckets = mem_zalloc(sizeof *buckets * count);
-    if (buckets == NULL) {
-        return false;
-    }
-    mem_free(t->buckets);
-    t->buckets = buckets;
-    t->buckets_count = count;
-    for (uint32_t at = 0; at < t->count; at++) {
-        link_row(t, at);
-    }
-    return true;
-}
-
-/* Returns the stored row of the group that `row` belongs to, and creates it if necessary. Returns
- * NULL if memory runs out. */
-static struct stored_row *find_or_add_group(struct row_table *t, const struct report_row *row)
-{
-    /* Encode the row's key at the end of t->keys. If a group with that key already exists, the new
-     * copy of the key is removed again. */
-    size_t start = t->keys.len;
-    buf_put_varint(&t->keys, row->interval);
-    for (int i = 0; i < REPORT_FIELDS; i++) {
-        buf_put_varint(&t->keys, row->fields[i].len);
-        buf_put(&t->keys, row->fields[i].data, row->fields[i].len);
-    }
-    if (t->keys.failed || !reserve_buckets(t)) {
-        return NULL;
-    }
-    const uint8_t *key = t->keys.data + start;
-    struct stored_row added = { .key_at = (uint32_t)start,
-                                .key_len = (uint32_t)(t->keys.len - start) };
-    added.hash = (uint32_t)hash64(key, added.key_len);
-    /* Search the bucket's chain. A link is a row number plus 1, and 0 ends the chain. */
-    for (uint32_t n = t->buckets[added.hash & (t->buckets_count - 1)]; n != 0;) {
-        struct stored_row *existing = stored_row_at(t, n - 1);
-        if (existing->key_len == added.key_len &&
-            memcmp(t->keys.data + existing->key_at, key, added.key_len) == 0) {
-            t->keys.len = start;
-            return existing;
-        }
-        n = existing->next;
-    }
-    buf_put(&t->rows, &added, sizeof added);
-    if (t->rows.failed) {
-        return NULL;
-    }
-    link_row(t, t->count);
-    return stored_row_at(t, t->count++);
-}
-
-/* Adds a row's sums to those of its group. Returns 0, ERR_NOMEM or ERR_LIMIT. */
-static int add_row(struct row_table *t, const struct report_row *row, uint32_t rows_max,
-                   struct error *e)
-{
-    struct stored_row *group = find_or_add_group(t, row);
-    if (group == NULL) {
-        return error_set(e, ERR_NOMEM, "out of memory for the report");
-    }
-    if (t->count > rows_max) {
-        return error_set(e, ERR_LIMIT, "the report has more than %u rows", rows_max);
-    }
-    for (int i = 0; i < REPORT_SUMS; i++) {
-        if (__builtin_add_overflow(group->sums[i], row->sums[i], &group->sums[i])) {
-            return error_set(e, ERR_LIMIT, "a sum in the report does not fit in 64 bits");
-        }
-    }
-    return 0;
-}
-
-/* ---- The rows of an entry ---- */
-
-typedef int (*report_row_cb)(void *arg, struct report_row *row, struct error *e);
-
-/* Returns a report row with a ledger entry's currency, user and event, and no amounts. */
-static struct report_row row_for_entry(const struct ledger_entry *entry)
-{
-    return (struct report_row){ .fields = { [REPORT_CURRENCY] = entry->currency,
-                                            [REPORT_USER] = entry->user,
-                                            [REPORT_EVENT] = entry->event } };
-}
-
-/* If a ledger entry records a payment or a refund, calls `cb` with a report row for it, and returns
- * the result of `cb`. */
-static int visit_money(const struct ledger_entry *entry, report_row_cb cb, void *arg,
-                       struct error *e)
-{
-    if (entry->kind != LEDGER_PAYMENT && entry->kind != LEDGER_REFUND) {
-        return 0;
-    }
-    struct report_row row = row_for_entry(entry);
-    row.fields[REPORT_METHOD] = entry->method;
-    row.sums[SUM_PAYMENTS] = entry->kind == LEDGER_PAYMENT;
-    row.sums[entry->kind == LEDGER_PAYMENT ? SUM_RECEIVED : SUM_REFUNDED] = entry->amount;
-    return cb(arg, &row, e);
-}
-
-/* Calls `cb` once for each sale line of a ledger entry, and then once for the entry's charges, if
- * it has any. The charges are the amount sold minus the ticket prices. Stops at the first error
- * from `cb` and returns its code. Reading advances entry->lines, so the lines can be visited only
- * once. */
-static int visit_sales(struct ledger_entry *entry, report_row_cb cb, void *arg, struct error *e)
-{
-    struct ledger_line line;
-    /* `charges` is unsigned, because the subtractions below can overflow. Signed overflow would be
-     * undefined behavior. */
-    uint64_t charges = (uint64_t)entry->sold;
-    while (ledger_next_line(entry, &line)) {
-        struct report_row row = row_for_entry(entry);
-        row.fields[REPORT_EVENT] = line.event;
-        row.fields[REPORT_CATEGORY] = line.category;
-        row.fields[REPORT_TYPE] = line.type;
-        row.sums[SUM_TICKETS] = line.count;
-        row.sums[SUM_TICKET_PRICES] = line.amount;
-        charges -= (uint64_t)line.amount;
-        if (cb(arg, &row, e) != 0) {
-            return e->code;
-        }
-    }
-    struct report_row row = row_for_entry(entry);
-    row.sums[SUM_CHARGES] = (int64_t)charges;
-    return charges != 0 ? cb(arg, &row, e) : 0;
-}
 
 /* ---- Summaries of blocks ---- */
 
@@ -223,7 +53,9 @@ uint32_t ledger_committed_count(struct store *s)
 void ledger_summaries_close(struct ledger_summaries *all)
 {
     for (uint32_t i = 0; i < all->blocks_count; i++) {
-        row_table_close(&all->blocks[i]->totals);
+        for (int report = 0; report < REPORTS; report++) {
+            row_table_close(&all->blocks[i]->totals[report].rows);
+        }
         mem_free(all->blocks[i]);
     }
     mem_free(all->blocks);
@@ -244,7 +76,9 @@ static bool add_block(struct ledger_summaries *all)
         return false;
     }
     block->earliest_ms = UINT64_MAX;
-    block->has_totals = true;
+    for (enum report report = 0; report < REPORTS; report++) {
+        block->totals[report] = (struct block_totals){ REPORT_FIELDS, report_table(report) };
+    }
     blocks[all->blocks_count++] = block;
     return true;
 }
@@ -255,27 +89,60 @@ static uint32_t minute_of(uint64_t time_ms)
     return time_ms / MINUTE_MS < UINT32_MAX ? (uint32_t)(time_ms / MINUTE_MS) : UINT32_MAX;
 }
 
+/* `arg` is the struct block_totals. */
 static int add_to_block(void *arg, struct report_row *row, struct error *e)
 {
-    struct block_summary *block = arg;
-    return add_row(&block->totals, row, BLOCK_ROWS_MAX, e);
+    struct block_totals *totals = arg;
+    for (int i = (int)totals->fields_end; i < REPORT_FIELDS; i++) {
+        row->fields[i].len = 0;
+    }
+    return row_table_add(&totals->rows, row, e);
 }
 
-/* Adds a ledger entry to the time range and the totals of the block that contains it. If that
- * fails, the block's totals are discarded. */
+/* Merges the rows that differ only in the fields with many values. Most reports of long periods do
+ * not need those fields, and so stay fast however many events and users a block has. */
+static int drop_details(struct block_totals *totals, struct error *e)
+{
+    struct row_table detailed = totals->rows;
+    int code = 0;
+    *totals = (struct block_totals){ REPORT_USER, { .sums_count = detailed.sums_count } };
+    for (uint32_t at = 0; code == 0 && at < detailed.count; at++) {
+        struct report_row row;
+        row_table_read(&detailed, at, &row);
+        code = add_to_block(totals, &row, e);
+    }
+    row_table_close(&detailed);
+    return code;
+}
+
+/* If the entry cannot be added, the totals are discarded, and reports read the block's entries. */
+static void add_to_totals(struct block_totals *totals, const struct store *s,
+                          const struct ledger_entry *entry, enum report report)
+{
+    struct error e;
+    int code = entry_visit_rows(s, entry, report, add_to_block, totals, &e);
+    if (code == 0 && totals->rows.count > BLOCK_ROWS_MAX) {
+        code = drop_details(totals, &e);
+    }
+    if (code != 0 || totals->rows.count > BLOCK_ROWS_MAX) {
+        totals->fields_end = 0;
+        row_table_close(&totals->rows);
+    }
+}
+
+/* Adds a ledger entry to the time range and the totals of the block that contains it. */
 static void summarize_entry(struct block_summary *block, const struct store *s, uint32_t serial)
 {
     struct ledger_entry entry;
-    struct error e;
     ledger_read(s, serial, &entry);
     /* Serial numbers start at 1. */
     block->minutes[(serial - 1) % BLOCK_ENTRIES] = minute_of(entry.time_ms);
     block->earliest_ms = entry.time_ms < block->earliest_ms ? entry.time_ms : block->earliest_ms;
     block->latest_ms = entry.time_ms > block->latest_ms ? entry.time_ms : block->latest_ms;
-    if (block->has_totals && (visit_money(&entry, add_to_block, block, &e) != 0 ||
-                              visit_sales(&entry, add_to_block, block, &e) != 0)) {
-        block->has_totals = false; /* Reports read this block's entries instead. */
-        row_table_close(&block->totals);
+    for (enum report report = 0; report < REPORTS; report++) {
+        if (block->totals[report].fields_end != 0) {
+            add_to_totals(&block->totals[report], s, &entry, report);
+        }
     }
 }
 
@@ -321,6 +188,7 @@ static uint32_t bounds_passed(const struct report_run *run, uint64_t time_ms)
 
 void report_close(struct report_run *run)
 {
+    buf_free(&run->listed);
     row_table_close(&run->result);
     row_table_close(&run->productions);
 }
@@ -361,18 +229,23 @@ static bool set_production(struct report_run *run, const struct store *s, struct
     /* An event's ID starts with the ID of its production. run->productions caches the length of
      * that prefix. It has one row per event, and stores the length in the row's sums[0]. */
     uint32_t count_before = run->productions.count;
-    struct stored_row *cached =
-        find_or_add_group(&run->productions, &(struct report_row){ .fields[REPORT_EVENT] = event });
-    if (cached == NULL) {
+    run->productions.sums_count = 1;
+    int64_t *id_length =
+        row_table_sums(&run->productions, &(struct report_row){ .fields[REPORT_EVENT] = event });
+    if (id_length == NULL) {
         return false;
     }
-    int64_t *id_length = &cached->sums[0];
     bool is_new_row = run->productions.count > count_before;
     if (is_new_row) {
         *id_length = (int64_t)production_id_length(s, event);
     }
     row->fields[REPORT_PRODUCTION] = span_make(event.data, (size_t)*id_length);
     return true;
+}
+
+static bool needs_field(const struct report_run *run, enum report_field field)
+{
+    return run->group_by[field] || run->only[field].data != NULL;
 }
 
 struct interval_target {
@@ -382,21 +255,13 @@ struct interval_target {
 };
 
 /* Adds the sums of `row` to the matching group in one time interval of a report. `arg` is the
- * struct interval_target. A sales report skips rows of payments and refunds, and a payments report
- * skips all other rows. Rows that fail a filter in run->only are skipped too. Fields that the
- * report does not group by are cleared in `row`. */
+ * struct interval_target. Rows that fail a filter in run->only are skipped. Fields that the report
+ * does not group by are cleared in `row`. */
 static int add_to_report(void *arg, struct report_row *row, struct error *e)
 {
     const struct interval_target *target = arg;
     struct report_run *run = target->run;
-    bool is_payment_row = row->sums[SUM_RECEIVED] != 0 || row->sums[SUM_REFUNDED] != 0;
-    bool is_sales_report = run->sales;
-    if (is_sales_report ? is_payment_row : !is_payment_row) {
-        return 0;
-    }
-    bool by_production =
-        run->group_by[REPORT_PRODUCTION] || run->only[REPORT_PRODUCTION].data != NULL;
-    if (by_production && !set_production(run, target->store, row)) {
+    if (needs_field(run, REPORT_PRODUCTION) && !set_production(run, target->store, row)) {
         return error_set(e, ERR_NOMEM, "out of memory for the report");
     }
     for (int i = 0; i < REPORT_FIELDS; i++) {
@@ -406,7 +271,37 @@ static int add_to_report(void *arg, struct report_row *row, struct error *e)
         row->fields[i].len = run->group_by[i] ? row->fields[i].len : 0;
     }
     row->interval = target->interval;
-    return add_row(&run->result, row, REPORT_ROWS_MAX, e);
+    int code = row_table_add(&run->result, row, e);
+    if (code == 0 && run->result.count > REPORT_ROWS_MAX) {
+        return error_set(e, ERR_LIMIT, "the report has more than %d rows", REPORT_ROWS_MAX);
+    }
+    return code;
+}
+
+/* `arg` is the struct report_run. */
+static int count_rows(void *arg, struct report_row *row, struct error *e)
+{
+    (void)e;
+    struct report_run *run = arg;
+    run->rows_listed += (uint32_t)row->sums[0];
+    return 0;
+}
+
+static int list_entry(struct report_run *run, const struct store *s,
+                      const struct ledger_entry *entry, struct error *e)
+{
+    uint32_t rows_before = run->rows_listed;
+    (void)entry_visit_rows(s, entry, JOURNAL_REPORT, count_rows, run, e);
+    if (run->rows_listed > rows_before) {
+        buf_put(&run->listed, &entry->serial, sizeof entry->serial);
+    }
+    return run->listed.failed ? error_set(e, ERR_NOMEM, "out of memory for the report") : 0;
+}
+
+static bool is_done(const struct report_run *run)
+{
+    return run->entries_read >= (run->subset != NULL ? run->subset_count : run->entries) ||
+           (run->list_rows != 0 && run->rows_listed >= run->list_rows);
 }
 
 /* Adds one ledger entry to the report, if its time is within the report's period. */
@@ -420,8 +315,9 @@ static int report_entry(struct report_run *run, const struct store *s, uint32_t 
         return 0;
     }
     struct interval_target target = { .run = run, .store = s, .interval = passed - 1 };
-    return run->sales ? visit_sales(&entry, add_to_report, &target, e)
-                      : visit_money(&entry, add_to_report, &target, e);
+    return run->list_rows != 0
+               ? list_entry(run, s, &entry, e)
+               : entry_visit_rows(s, &entry, run->report, add_to_report, &target, e);
 }
 
 /* Adds the current block's next ledger entries to the report, at most ENTRIES_PER_CHECK of them.
@@ -446,7 +342,7 @@ static int report_entries(struct report_run *run, const struct store *s,
                 return e->code;
             }
         }
-    } while (decoded < ENTRIES_PER_CHECK && run->entries_read < run->entries &&
+    } while (decoded < ENTRIES_PER_CHECK && !is_done(run) &&
              run->entries_read % BLOCK_ENTRIES != 0);
     return 0;
 }
@@ -465,11 +361,25 @@ static int report_totals(struct interval_target target, const struct row_table *
     return 0;
 }
 
+/* Returns whether the totals have all that the report needs. */
+static bool can_use(const struct report_run *run, const struct block_totals *totals)
+{
+    bool usable = run->list_rows == 0 && totals->fields_end != 0;
+    for (enum report_field field = totals->fields_end; usable && field < REPORT_FIELDS; field++) {
+        usable = !needs_field(run, field);
+    }
+    return usable;
+}
+
 /* Advances the report by one step. It adds a whole block's precomputed totals, skips a block
  * outside the period, or else reads a few individual entries. */
 static int report_step(const struct ledger_summaries *all, const struct store *s,
                        struct report_run *run, struct error *e)
 {
+    if (run->subset != NULL) {
+        uint32_t serial = run->subset[run->entries_read++];
+        return serial >= 1 && serial <= run->entries ? report_entry(run, s, serial, e) : 0;
+    }
     uint32_t block_number = run->entries_read / BLOCK_ENTRIES;
     const struct block_summary *block =
         block_number < all->entries / BLOCK_ENTRIES ? all->blocks[block_number] : NULL;
@@ -484,28 +394,29 @@ static int report_step(const struct ledger_summaries *all, const struct store *s
     uint32_t boundaries_passed = bounds_passed(run, block->earliest_ms);
     bool outside = boundaries_passed == 0 || boundaries_passed == run->bounds_count;
     /* Read individual entries if the block spans a boundary, or if the block is inside the period
-     * but has no totals. */
+     * but has no suitable totals. */
     if (boundaries_passed != bounds_passed(run, block->latest_ms) ||
-        (!outside && !block->has_totals)) {
+        (!outside && !can_use(run, &block->totals[run->report]))) {
         return report_entries(run, s, block, e);
     }
     run->entries_read += BLOCK_ENTRIES;
     /* After n boundaries have passed, a time is in interval n - 1. */
     return outside ? 0
                    : report_totals((struct interval_target){ run, s, boundaries_passed - 1 },
-                                   &block->totals, e);
+                                   &block->totals[run->report].rows, e);
 }
 
 int report_continue(const struct ledger_summaries *all, const struct store *s,
                     struct report_run *run, struct work_slice slice, bool *done, struct error *e)
 {
     int code = 0;
-    while (code == 0 && run->entries_read < run->entries) {
+    run->result.sums_count = report_table(run->report).sums_count;
+    while (code == 0 && !is_done(run)) {
         code = report_step(all, s, run, e);
         if (slice.over(slice.arg)) {
             break;
         }
     }
-    *done = run->entries_read == run->entries;
+    *done = is_done(run);
     return code;
 }

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "policy/objects/orders/bill_values.h"
 #include "script/queries/ledger_totals.h"
 #include "script/queries/search_index.h"
 #include "script/tasks/task.h"
@@ -240,48 +241,89 @@ int node_search(lua_State *L)
 
 /* The stack positions that node.totals uses. The options table stays on the stack to keep the
  * filter strings alive. */
-enum { AT_OPTIONS = 1, AT_BOUNDS, AT_RUN, AT_ROWS };
+enum { AT_OPTIONS = 1, AT_BOUNDS, AT_SUBSET, AT_RUN, AT_ROWS };
 
-static const char *const field_names[REPORT_FIELDS] = { "currency", "user", "method",    "event",
-                                                        "category", "type", "production" };
-static const char *const sum_names[REPORT_SUMS] = { "payments", "received",      "refunded",
-                                                    "tickets",  "ticket_prices", "charges" };
+static const char *const field_names[REPORT_FIELDS] = { "currency", "method", "kind",
+                                                        "name",     "user",   "event",
+                                                        "category", "type",   "production" };
+static const char *const report_names[REPORTS + 1] = { "takings", "sales", "tax", "owed",
+                                                       "journal" };
 
-/* Pushes one row of a report as a table with its interval, fields and sums. [-0, +1] */
-static void push_report_row(lua_State *L, const struct report_row *row)
+static void set_text(lua_State *L, const char *name, struct span text)
 {
-    lua_createtable(L, 0, 1 + REPORT_FIELDS + REPORT_SUMS);
-    script_set_integer(L, "interval", row->interval + 1);
-    for (int i = 0; i < REPORT_FIELDS; i++) {
-        if (row->fields[i].len > 0) {
-            lua_pushlstring(L, row->fields[i].data, row->fields[i].len);
-            lua_setfield(L, -2, field_names[i]);
-        }
-    }
-    for (int i = 0; i < REPORT_SUMS; i++) {
-        lua_pushinteger(L, row->sums[i]);
-        lua_setfield(L, -2, sum_names[i]);
+    if (text.len > 0) {
+        lua_pushlstring(L, text.data, text.len);
+        lua_setfield(L, -2, name);
     }
 }
 
-/* Appends up to ROWS_PER_SLICE rows of a finished report to the Lua result list, and yields if rows
- * remain. `converted` is the number of rows that are already in the list. */
+/* Pushes one row of a report as a table with its interval, fields and sums. [-0, +1] */
+static void push_report_row(lua_State *L, const struct report_run *run, uint32_t at)
+{
+    struct report_row row;
+    row_table_read(&run->result, at, &row);
+    lua_createtable(L, 0, 2 + REPORT_FIELDS + (int)run->result.sums_count);
+    script_set_integer(L, "interval", row.interval + 1);
+    script_set_integer(L, "number", row.number);
+    for (int i = 0; i < REPORT_FIELDS; i++) {
+        set_text(L, field_names[i], row.fields[i]);
+    }
+    for (uint32_t i = 0; i < run->result.sums_count; i++) {
+        lua_pushinteger(L, row.sums[i]);
+        lua_setfield(L, -2, report_sum_names(run->report)[i]);
+    }
+}
+
+/* Pushes a listed entry, and returns the number of its lines. [-0, +1] */
+static size_t push_entry(lua_State *L, const struct report_run *run, uint32_t at)
+{
+    struct ledger_entry entry;
+    uint32_t serial;
+    memcpy(&serial, run->listed.data + sizeof serial * at, sizeof serial);
+    ledger_read(cluster_store(script_cluster(L)), serial, &entry);
+    lua_createtable(L, 0, 12);
+    script_set_integer(L, "entry", serial);
+    script_set_integer(L, "at", entry.time_ms);
+    script_set_integer(L, "amount", (uint64_t)entry.amount);
+    set_text(L, "kind", span_of(ledger_kind_name(entry.kind)));
+    set_text(L, "order", entry.order);
+    set_text(L, "event", entry.event);
+    set_text(L, "currency", entry.currency);
+    set_text(L, "method", entry.method);
+    set_text(L, "reference", entry.reference);
+    set_text(L, "user", entry.user);
+    if (entry_lacks_bill(&entry)) {
+        script_set_integer(L, "not_recorded", (uint64_t)entry.sold);
+    }
+    lua_newtable(L);
+    bill_append_lines(L, entry.opening ? SPAN_EMPTY : entry.bill, NULL);
+    size_t lines = lua_rawlen(L, -1);
+    lua_setfield(L, -2, "lines");
+    return lines;
+}
+
+/* Appends about ROWS_PER_SLICE rows of a finished report to the Lua result list, and yields if rows
+ * remain. `converted` is the number of elements that are already in the list. */
 static int convert_one_slice(lua_State *L, int status, lua_KContext converted)
 {
     (void)status;
     struct report_run *run = lua_touserdata(L, AT_RUN);
+    size_t count = run->list_rows != 0 ? run->listed.len / sizeof(uint32_t) : run->result.count;
     uint32_t at = (uint32_t)converted;
-    for (; at < run->result.count && at < converted + ROWS_PER_SLICE; at++) {
-        struct report_row row;
-        row_table_read(&run->result, at, &row);
-        push_report_row(L, &row);
+    for (size_t rows = 0; at < count && rows < ROWS_PER_SLICE; at++, rows++) {
+        if (run->list_rows != 0) {
+            rows += push_entry(L, run, at);
+        } else {
+            push_report_row(L, run, at);
+        }
         lua_rawseti(L, AT_ROWS, at + 1);
     }
-    if (at < run->result.count) {
+    if (at < count) {
         return await_next_iteration(L, at, convert_one_slice);
     }
     report_close(run);
-    return 1; /* The result list is at the top of the stack. */
+    lua_pushinteger(L, run->entries);
+    return 2; /* The result list is below it. */
 }
 
 /* Spends one time slice on computing a report. If the report is not finished, yields until the next
@@ -332,16 +374,47 @@ static uint32_t push_bounds(lua_State *L)
     return count;
 }
 
+/* Pushes the option `entries` as a userdata with an array of serial numbers, or else nil. Returns
+ * the array's length. [-0, +1] */
+static uint32_t push_subset(lua_State *L)
+{
+    if (lua_getfield(L, AT_OPTIONS, "entries") == LUA_TNIL) {
+        return 0;
+    }
+    luaL_checktype(L, -1, LUA_TTABLE);
+    uint32_t count = (uint32_t)lua_rawlen(L, -1);
+    uint32_t *serials = lua_newuserdatauv(L, sizeof *serials * count, 0);
+    for (uint32_t i = 0; i < count; i++) {
+        lua_rawgeti(L, -2, i + 1);
+        serials[i] = (uint32_t)luaL_checkinteger(L, -1);
+        lua_pop(L, 1);
+    }
+    lua_remove(L, -2);
+    return count;
+}
+
+/* Returns an integer option, which is limited to the range from 0 to `most`. */
+static uint32_t count_option(lua_State *L, const char *name, uint32_t absent, uint32_t most)
+{
+    lua_getfield(L, AT_OPTIONS, name);
+    lua_Integer value = luaL_optinteger(L, -1, absent);
+    lua_pop(L, 1);
+    return value < 0 ? 0 : value > most ? most : (uint32_t)value;
+}
+
 int node_totals(lua_State *L)
 {
     luaL_checktype(L, AT_OPTIONS, LUA_TTABLE);
     lua_settop(L, AT_OPTIONS);
     uint32_t bounds_count = push_bounds(L);
+    uint32_t subset_count = push_subset(L);
     struct report_run *run = push_owned(L, sizeof *run, free_report);
     run->bounds = lua_touserdata(L, AT_BOUNDS);
     run->bounds_count = bounds_count;
-    lua_getfield(L, AT_OPTIONS, "sales");
-    run->sales = lua_toboolean(L, -1);
+    run->subset = lua_touserdata(L, AT_SUBSET);
+    run->subset_count = subset_count;
+    lua_getfield(L, AT_OPTIONS, "report");
+    run->report = (enum report)luaL_checkoption(L, -1, NULL, report_names);
     lua_getfield(L, AT_OPTIONS, "by");
     lua_getfield(L, AT_OPTIONS, "only");
     /* The option `by` selects the fields to group by, and the option `only` gives the values that
@@ -356,6 +429,9 @@ int node_totals(lua_State *L)
         lua_pop(L, 2);
     }
     lua_settop(L, AT_RUN);
-    run->entries = ledger_committed_count(cluster_store(script_cluster(L)));
+    uint32_t committed = ledger_committed_count(cluster_store(script_cluster(L)));
+    run->entries = count_option(L, "last", committed, committed);
+    run->entries_read = count_option(L, "skip", 0, UINT32_MAX);
+    run->list_rows = count_option(L, "list", 0, REPORT_ROWS_MAX);
     return report_one_slice(L, LUA_OK, 0);
 }

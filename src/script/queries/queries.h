@@ -19,11 +19,15 @@ void queries_tick(struct queries *q);
  * the ID of the only event to search. `after` is nil, or the ID of an order; then only older orders
  * match. For `discreet`, see struct search_document. */
 int node_search(lua_State *L);
-/* Implements node.totals(options), which computes a report from the ledger. The options `sales`,
- * `bounds`, `by` and `only` set the members `sales`, `bounds`, `group_by` and `only` of struct
- * report_run. `by` maps field names to true, and `only` maps field names to required values.
- * Returns the report's rows in no particular order. Each row has its `interval` (counted from 1)
- * and all sums. It also has each field named in `by`, unless that field is empty. */
+/* Implements node.totals(options), which computes a report from the ledger. The options `report`,
+ * `bounds`, `by`, `only`, `last`, `entries`, `skip` and `list` set the inputs of struct report_run,
+ * in that order. `by` maps field names to true, and `only` maps field names to required values. The
+ * last four are optional.
+ *
+ * Returns the report's rows in no particular order, and the last entry that the report covers. Each
+ * row has its `interval` (counted from 1), its `number` and all sums. It also has each field named
+ * in `by`, unless that field is empty. With `list`, the rows are ledger entries instead. Each has
+ * the `lines` of its bill, or the amount sold as `not_recorded`. */
 int node_totals(lua_State *L);
 
 #endif

@@ -345,35 +345,45 @@ static void sell(struct store *s, uint32_t n)
 
 /* Adds one entry to the expected sums of each interval and event. */
 static void add_expected(const struct report_run *run, struct ledger_entry entry,
-                         int64_t sums[][EVENTS][REPORT_SUMS])
+                         int64_t sums[][EVENTS][REPORT_SUMS_MAX])
 {
     for (uint32_t i = 0; i + 1 < run->bounds_count; i++) {
-        int64_t *sum = sums[i][span_is(entry.event, "b")];
+        int64_t *sum = sums[i][run->group_by[REPORT_EVENT] && span_is(entry.event, "b")];
         if (entry.time_ms < run->bounds[i] || entry.time_ms >= run->bounds[i + 1] ||
             (run->only[REPORT_USER].data != NULL && !span_eq(entry.user, run->only[REPORT_USER]))) {
             continue;
         }
-        sum[SUM_PAYMENTS] += !run->sales && entry.kind == LEDGER_PAYMENT;
-        sum[SUM_RECEIVED] += !run->sales && entry.kind == LEDGER_PAYMENT ? entry.amount : 0;
-        sum[SUM_REFUNDED] += !run->sales && entry.kind == LEDGER_REFUND ? entry.amount : 0;
-        sum[SUM_CHARGES] += run->sales ? entry.sold : 0;
-        for (struct ledger_line line; run->sales && ledger_next_line(&entry, &line);) {
-            sum[SUM_TICKETS] += line.count;
-            sum[SUM_TICKET_PRICES] += line.amount;
-            sum[SUM_CHARGES] -= line.amount;
+        if (run->report == TAKINGS_REPORT) {
+            sum[SUM_PAYMENTS] += entry.kind == LEDGER_PAYMENT;
+            sum[SUM_RECEIVED] += entry.kind == LEDGER_PAYMENT ? entry.amount : 0;
+            sum[SUM_REFUNDED] += entry.kind == LEDGER_REFUND ? entry.amount : 0;
+        } else if (run->report == TAX_REPORT) {
+            sum[SUM_REVENUE] += entry.sold;
+        } else if (run->report == OWED_REPORT) {
+            sum[0] += entry.kind == LEDGER_REFUND_OWED ? entry.amount : 0;
+        } else {
+            sum[SUM_CHARGES] += entry.sold;
+            sum[SUM_NOT_RECORDED] += entry.sold;
+            for (struct ledger_line line; ledger_next_line(&entry, &line);) {
+                sum[SUM_SALE_LINES]++;
+                sum[SUM_TICKETS] += line.count;
+                sum[SUM_TICKET_PRICES] += line.amount;
+                sum[SUM_CHARGES] -= line.amount;
+            }
         }
     }
 }
 
 static void check_report(const struct ledger_summaries *summaries, struct store *s,
-                         const uint64_t bounds[3])
+                         const uint64_t bounds[3], enum report report)
 {
-    int64_t expected[2][EVENTS][REPORT_SUMS] = { 0 }, actual[2][EVENTS][REPORT_SUMS] = { 0 };
-    struct report_run run = {
-        .bounds = bounds, .bounds_count = 3, .sales = draw(2), .group_by[REPORT_EVENT] = true
-    };
+    int64_t expected[2][EVENTS][REPORT_SUMS_MAX] = { 0 },
+            actual[2][EVENTS][REPORT_SUMS_MAX] = { 0 };
+    struct report_run run = { .bounds = bounds, .bounds_count = 3, .report = report };
     struct error e;
-    run.only[REPORT_USER] = draw(3) == 0 ? span_of("u1") : (struct span){ 0 };
+    bool has_details = report != OWED_REPORT;
+    run.group_by[REPORT_EVENT] = has_details && draw(2);
+    run.only[REPORT_USER] = has_details && draw(3) == 0 ? span_of("u1") : (struct span){ 0 };
     run.entries = ledger_committed_count(s);
     for (bool done = false; !done;) {
         assert_int_equal(report_continue(summaries, s, &run, short_slice, &done, &e), 0);
@@ -389,7 +399,7 @@ static void check_report(const struct ledger_summaries *summaries, struct store 
         ledger_read(s, serial, &entry);
         add_expected(&run, entry, expected);
     }
-    assert_true(run.result.count > 0);
+    assert_true(run.result.count > 0 || report == OWED_REPORT);
     assert_memory_equal(actual, expected, sizeof actual);
     row_table_close(&run.result);
 }
@@ -410,7 +420,9 @@ static void test_reports_equal_the_sum_of_the_entries(void **state)
     }
     for (int pass = 0; pass < 5; pass++) {
         for (size_t i = 0; i < COUNT(periods); i++) {
-            check_report(&summaries, s, periods[i]);
+            for (enum report report = 0; report <= OWED_REPORT; report++) {
+                check_report(&summaries, s, periods[i], report);
+            }
         }
         for (int step = 0; step < (pass == 0 ? 25 : 1000); step++) {
             (void)ledger_summaries_update(&summaries, s, short_slice);
@@ -420,6 +432,39 @@ static void test_reports_equal_the_sum_of_the_entries(void **state)
     ledger_summaries_close(&summaries);
     store_free(s);
     assert_int_equal(mem_test_live(), live);
+}
+
+static bool count_step(void *steps)
+{
+    ++*(uint32_t *)steps;
+    return false;
+}
+
+static void test_a_block_with_too_many_rows_keeps_its_totals(void **state)
+{
+    (void)state;
+    static const uint64_t bounds[] = { 0, 20 * DAY_MS };
+    struct store *s = new_store();
+    struct ledger_summaries summaries = { 0 };
+    for (uint32_t n = 16000; ledger_count(s) < 8192; n++) {
+        sell(s, n);
+        commit(s);
+    }
+    while (ledger_summaries_update(&summaries, s, short_slice)) {
+    }
+    struct report_run run = {
+        .bounds = bounds, .bounds_count = 2, .report = TAX_REPORT, .entries = 8192
+    };
+    uint32_t steps = 0;
+    struct error e;
+    bool done;
+    struct work_slice counting = { count_step, &steps };
+    assert_int_equal(report_continue(&summaries, s, &run, counting, &done, &e), 0);
+    assert_true(done && run.result.count == 1);
+    assert_int_equal(steps, 1);
+    report_close(&run);
+    ledger_summaries_close(&summaries);
+    store_free(s);
 }
 
 static void test_summaries_ignore_uncommitted_entries(void **state)
@@ -446,6 +491,7 @@ int main(void)
         cmocka_unit_test(test_index_finds_what_a_full_scan_finds),
         cmocka_unit_test(test_listing_resumes_after_any_order),
         cmocka_unit_test(test_reports_equal_the_sum_of_the_entries),
+        cmocka_unit_test(test_a_block_with_too_many_rows_keeps_its_totals),
         cmocka_unit_test(test_summaries_ignore_uncommitted_entries),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -24,6 +24,7 @@ object("Code", "A voucher, pass, gift card or access code.", {
     { "to?", "time", "When the code stops being valid." },
     { "currency?", "string", "The currency of `amount`." },
     { "text?", "string", "The name of the discount on the bill." },
+    { "uncertain?", "boolean", "With `--as-of`, true if the card's value at that time was not recorded." },
 })
 
 object("StoredCode", "A code that was created or changed.", { extends = "Code", INDEX })

@@ -12,7 +12,8 @@ local RESTORED = { "restored?", "integer", "The version that a rollback restored
 local ACTIVE = { "active", "boolean", "Whether this is the active version." }
 
 local WARNINGS = { "warnings?", "string[]",
-    "Prices in `rules.price_zones` that match no category of the events, and categories that have no price." }
+    "Prices in `rules.price_zones` that match no category of the events, categories that have no price, and added "
+    .. "percentages that are not marked as a tax or a fee." }
 
 object("PolicyVersion", "The result of a deployment or a rollback.", {
     { "version?", "integer", "The version that has these files. A repeated request omits it, with its hash, author "

@@ -34,6 +34,7 @@
 #include "console/programs/venue/venue_programs.h"
 #include "console/terminal/render.h"
 #include "policy/engine/bundles/bundle_files.h"
+#include "policy/engine/bundles/charge_warning.h"
 #include "policy/engine/bundles/duration_hints.h"
 #include "policy/policy.h"
 
@@ -114,8 +115,8 @@ static int check_text(struct span bundle, struct error *e)
 }
 
 /* Compiles and loads a policy's packed files (`bundle`) as a node would, to find errors before the
- * policy is sent. */
-static int compile_bundle(struct span bundle, struct error *e)
+ * policy is sent. `warning` receives the warning about its charges, unless it is NULL. */
+static int compile_bundle(struct span bundle, struct buf *warning, struct error *e)
 {
     /* The policy handles no requests here, so any random seed will do. */
     struct policy_options o = { .seed = { 1, 2 } };
@@ -128,6 +129,9 @@ static int compile_bundle(struct span bundle, struct error *e)
     if (rc == 0) {
         rc = policy_load(p, /*version=*/1, bundle, e);
     }
+    if (rc == 0 && warning != NULL) {
+        rc = charge_warning(p, warning, e);
+    }
     policy_free(p);
     registry_free(r);
     return rc;
@@ -139,7 +143,7 @@ static int read_compiled(const char *path, struct buf *bundle, struct error *e)
 {
     int rc = policy_files_read(path, bundle, e);
     if (rc == 0) {
-        rc = compile_bundle(buf_span(bundle), e);
+        rc = compile_bundle(buf_span(bundle), NULL, e);
         if (rc != 0) {
             error_hint(e, "in %s; nothing was sent", path);
         }
@@ -181,13 +185,18 @@ static int check_program(const char *path)
         buf_free(&bundle);
         return report_error(&e);
     }
-    int rc = compile_bundle(buf_span(&bundle), &e);
+    struct buf warning = BUF_INIT;
+    int rc = compile_bundle(buf_span(&bundle), &warning, &e);
     if (rc == 0) {
         print_checked(path, &bundle);
+        if (warning.len > 0) {
+            (void)printf("%.*s\n", SPAN_ARG(buf_span(&warning)));
+        }
     } else {
         error_hint(&e, "in %s", path);
         render_error(&e, SPAN_EMPTY);
     }
+    buf_free(&warning);
     buf_free(&bundle);
     return rc == 0 ? EXIT_DONE : EXIT_FAILED;
 }

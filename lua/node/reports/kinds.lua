@@ -1,0 +1,93 @@
+--- Defines the rows and columns of the reports that add up a period: `takings`, `sales` and `tax`.
+local M = {}
+
+---@class ReportKind
+---@field name string The name of the command, and of the report in `node.totals`.
+---@field groups string[] The names that --by accepts.
+---@field by string The default of --by.
+---@field fields? string[] Further fields by which `node.totals` always groups.
+---@field columns string[] The columns between the groups and `zone`.
+---@field optional string[][] The sets of columns after `zone`. A report has a set if any row has its first column.
+---@field row fun(total: table, test?: table): table?, string? Converts a row of `node.totals` and its part in test
+--- mode. It returns nil to omit the row. The second result sorts the rows of one group.
+
+local function has_numbers(row)
+    for _, value in pairs(row) do
+        if value ~= 0 then return true end
+    end
+    return false
+end
+
+---@type ReportKind
+M.takings = {
+    name = "takings", groups = { "day", "month", "user", "method", "production", "event", "currency" },
+    by = "day,user,method",
+    columns = { "payments", "received", "refunded", "net" }, optional = { { "test_net" } },
+    row = function(t, test)
+        local row = { payments = t.payments, received = t.received, refunded = t.refunded,
+            net = t.received - t.refunded }
+        if not has_numbers(row) then return nil end
+        row.test_net = test and test.received - test.refunded
+        return row
+    end,
+}
+
+local BILL_COLUMNS = { "tickets_net", "tickets_gross", "items_net", "items_gross", "fees_net", "fees_gross",
+    "discounts_net", "discounts_gross", "gift_cards" }
+
+local function net_of(t) return t.tickets_net + t.items_net + t.fees_net + t.discounts_net end
+local function gross_of(t) return t.tickets_gross + t.items_gross + t.fees_gross + t.discounts_gross end
+
+---@type ReportKind
+M.sales = {
+    name = "sales", groups = { "production", "event", "category", "type", "day", "month", "user", "currency" },
+    by = "event,category,type",
+    columns = { "tickets", "ticket_prices", "charges", "total" },
+    optional = { { "test_tickets" }, { "net", "tax", "gross" }, BILL_COLUMNS, { "not_recorded" }, { "test_gross" } },
+    row = function(t, test)
+        local row = { tickets = t.tickets, ticket_prices = t.ticket_prices, charges = t.charges,
+            total = t.ticket_prices + t.charges }
+        -- The rows of days before feature level 4 stay as they were.
+        if t.billed > 0 then
+            for _, name in ipairs(BILL_COLUMNS) do row[name] = t[name] end
+            row.net, row.tax, row.gross = net_of(t), gross_of(t) - net_of(t), gross_of(t)
+            row.not_recorded = t.not_recorded ~= 0 and t.not_recorded or nil
+        end
+        if not has_numbers(row) then return nil end
+        row.test_tickets = test and test.sale_lines > 0 and test.tickets or nil
+        row.test_gross = test and test.billed > 0 and gross_of(test) or nil
+        return row
+    end,
+}
+
+local TAX_ORDER = { tax = 1, untaxed = 2, unmarked = 3, not_recorded = 4 }
+local TAX_NOTES = {
+    unmarked = "counted as a fee; add tax = true or tax = false to this charge in the policy",
+    not_recorded = "sold before version 0.4.0, which began to record taxes",
+}
+
+local function tax_of(t) return t.sold_tax + t.cancelled_tax end
+
+---@type ReportKind
+M.tax = {
+    name = "tax", groups = { "day", "month", "production", "event", "user", "currency" }, by = "currency",
+    fields = { "kind", "name" },
+    columns = { "kind", "name", "percent", "sold_base", "sold_tax", "cancelled_base", "cancelled_tax", "base", "tax",
+        "net", "gross" },
+    optional = { { "test_gross", "test_tax" }, { "note" } },
+    row = function(t, test)
+        local row = { gross = t.revenue + tax_of(t) }
+        if t.kind ~= "not_recorded" then
+            row.sold_base, row.cancelled_base, row.base = t.sold_base, t.cancelled_base, t.sold_base + t.cancelled_base
+            row.sold_tax, row.cancelled_tax, row.tax, row.net = t.sold_tax, t.cancelled_tax, tax_of(t), t.revenue
+            if not has_numbers(row) then return nil end
+            row.test_tax = test and tax_of(test)
+        end
+        row.kind, row.name, row.note = t.kind, t.name, TAX_NOTES[t.kind]
+        row.percent = t.number ~= 0 and (math.tointeger(t.number / 1000) or t.number / 1000) or nil
+        row.test_gross = test and test.revenue + tax_of(test)
+        return row, ("%d%s\1%06d"):format(TAX_ORDER[t.kind], t.name or "", t.number)
+    end,
+}
+
+return M

@@ -1,0 +1,152 @@
+--- What the report commands share: their time zone and period, the wait for the ledger, and paging.
+-- luacheck: read globals usher date time now
+local M = {}
+
+local DAY_MS = 86400000
+local DAYS_MAX = 36600 -- The longest period that can be grouped by day, about a century.
+
+M.FROM = { "from", "string", meta = "DAY", help = "the first day, such as 2026-05-01, `yesterday` or `today` (the "
+    .. "default), or a time such as '2026-05-01 18:00'" }
+M.TO = { "to", "string", meta = "DAY", help = "the last day, which is included, or the time at which the period "
+    .. "ends; the default is `today`" }
+M.ZONE = { "zone", "string", help = "the time zone of the days; the default is `web.shop.time_zone`, or else UTC" }
+M.CSV = { "csv", "bool", help = "return a CSV file for a spreadsheet, as a string" }
+M.NOTREADY = "The cluster has not reached feature level 3."
+
+--- Ends the command with an error.
+---@param message string
+---@param hint? string
+---@param code? string The default is BADARG.
+function M.reject(message, hint, code) error({ code = code or "BADARG", message = message, hint = hint }, 0) end
+local reject = M.reject
+
+--- Returns the time zone of a report. The request's zone is preferred, then the shop's zone, then UTC.
+function M.zone(node, req)
+    local web = node.config().web
+    local shop_zone = web and web.shop and web.shop.time_zone
+    local zone = req.zone or shop_zone or "UTC"
+    if not pcall(date, 0, zone) then
+        reject(("'%s' is not a known time zone"):format(zone), "use a name such as Europe/Berlin")
+    end
+    return zone
+end
+
+--- Returns the number of the local day that contains a moment. Day 0 is 1970-01-01.
+local function day_at(ms, zone) return time(date(ms, zone).date .. " 00:00") // DAY_MS end
+
+--- Returns the time in milliseconds at which a day starts in the time zone `zone`. `day` counts days since 1970. A day
+--- does not always start at midnight, because daylight saving skips midnight in some zones.
+local function start_of_day(day, zone)
+    -- Try midnight, and then every quarter of an hour. `time` raises an error for a local time that does not exist.
+    for skipped_ms = 0, DAY_MS, 15 * 60000 do
+        local exists, ms = pcall(time, date(day * DAY_MS + skipped_ms), zone)
+        if exists then return ms end
+    end
+    error(("%s has no day %s"):format(zone, date(day * DAY_MS).date))
+end
+
+--- Parses the value of --from or --to, and returns a start and an end timestamp. For a date, "today" or "yesterday",
+--- they span that whole day in `zone`. For a date with a time of day, both timestamps are that moment.
+---@return integer first_ms The start, which is included.
+---@return integer end_ms The end, which is excluded.
+function M.bound(option, text, zone)
+    local days_from_today = ({ today = 0, yesterday = -1 })[text]
+    local day -- The number of days since 1970, or nil if `text` does not name a whole day.
+    if days_from_today then
+        day = days_from_today + day_at(now(), zone)
+    elseif text:find "^%d%d%d%d%-%d%d%-%d%d$" then
+        local valid, ms = pcall(time, text .. " 00:00")
+        day = valid and ms // DAY_MS or nil
+    end
+    if day then return start_of_day(day, zone), start_of_day(day + 1, zone) end
+    local has_zone = text:find "[%a%]]$" or text:find ":.*[+-]" -- It ends in a zone name or Z, or has an offset.
+    local default_zone = not has_zone and zone or nil
+    local valid, ms = pcall(time, text, default_zone)
+    if not valid then
+        reject(("--%s: '%s' is not a day or a time in %s"):format(option, text, zone),
+            "write 2026-05-01, '2026-05-01 18:00', today or yesterday")
+    end
+    return ms, ms
+end
+
+--- Splits a report's period into intervals that are summed separately. `by` is the set of field names to group by. If
+--- it contains `day` or `month`, each day or month is one interval. Otherwise the whole period is one interval. Returns
+--- the timestamps that delimit the intervals, and the first local day of each interval, such as "2026-05-01".
+function M.intervals(req, zone, by)
+    local from = M.bound("from", req.from or "today", zone)
+    local _, to = M.bound("to", req.to or "today", zone)
+    if to <= from then reject("the period must end after it starts", "give both --from and --to") end
+    local first_day, last_day = day_at(from, zone), day_at(to - 1, zone)
+    -- For a single interval, treat the period as one day. The loop below then adds no further intervals.
+    if not by.day and not by.month then last_day = first_day end
+    if last_day - first_day >= DAYS_MAX then
+        reject(("a report by day or month can cover at most %d days"):format(DAYS_MAX),
+            "leave out `day` and `month` in --by")
+    end
+    local bounds, days = { from }, { date(first_day * DAY_MS).date }
+    for day = first_day + 1, last_day do
+        local text = date(day * DAY_MS).date
+        -- A report by day starts a new interval every day. A report by month starts one on the first of each month.
+        if by.day or text:find "%-01$" then bounds[#bounds + 1], days[#days + 1] = start_of_day(day, zone), text end
+    end
+    bounds[#bounds + 1] = to
+    return bounds, days
+end
+
+--- Waits until this node has applied the caller's earlier writes, so that the report includes them.
+function M.await_ledger(node)
+    -- The call looks up no orders, and is made only for its wait.
+    local ready, message, code, hint = usher.call("usher:lookup-orders", {})
+    if not ready then reject(message, hint, code) end
+    if node.status().feature_level < 3 then
+        reject("reports need the ledger, which starts at feature level 3", "upgrade all nodes", "NOTREADY")
+    end
+end
+
+--- Calls `node.totals`, and ends the command if that fails. `query.by` and `query.only` are optional.
+---@return table[] rows
+---@return integer last The last ledger entry that the rows cover.
+function M.totals(node, query)
+    query.by, query.only = query.by or {}, query.only or {}
+    local rows, last_or_message, code = node.totals(query)
+    if not rows then reject(last_or_message, "choose a shorter period, or fewer groups with --by", code) end
+    return rows, last_or_message
+end
+
+--- Returns the row that ends a page. It has the command that lists the rows after the cursor `after`.
+---@param name string The command's name.
+---@param after integer|string
+function M.more(name, req, after)
+    local words = { name, req.titles and "--titles" or nil }
+    for _, option in ipairs { "from", "to", "zone", "by", "production", "event", "user", "method", "order", "limit" } do
+        local value = req[option]
+        if type(value) == "string" then value = ('"%s"'):format(value:gsub('["\\]', "\\%0")) end
+        if value then words[#words + 1] = ("--%s %s"):format(option, value) end
+    end
+    return { more = true, next = table.concat(words, " ") .. " --after " .. after }
+end
+
+--- Rejects a request for one page of a CSV file.
+function M.check_csv(req)
+    if req.csv and (req.limit or req.after) then
+        reject "--csv returns the whole report, so it cannot be combined with --limit or --after"
+    end
+end
+
+--- Returns a report as CSV text. It modifies `rows`: the columns that `amounts` names become decimal amounts, and start
+--- times become local dates and times.
+---@param rows table[]
+---@param columns string[]
+---@param amounts string[]
+---@return string
+function M.csv(rows, columns, amounts)
+    local csv, money = require "usher.csv", require "usher.money"
+    for _, row in ipairs(rows) do
+        for _, name in ipairs(amounts) do row[name] = row[name] and money.decimal(row[name], row.currency) end
+        local start = row.starts_at and date(row.starts_at, row.zone)
+        row.starts_at = start and start.date .. " " .. start.time
+    end
+    return csv.encode(rows, { columns = columns, bom = true })
+end
+
+return M

@@ -1,0 +1,148 @@
+--- The reports that are made from the lines of bills: the columns of `sales`, and `tax`, `journal` and `liabilities`.
+local cluster = require "spec.support.cluster"
+local curl = require "spec.support.curl"
+local process = require "spec.support.process"
+
+local POLICY = [[
+local price = require("usher.rules").price_zones { default = 4000 }
+return policy { name = "taxed", price = price, codes = {},
+    charges = { { text = "=Fee", per = "order", price = 600 }, { text = "Member", per = "order", price = -600 } },
+    rulesets = {
+        vat = { charges = { { text = "VAT", percent = 25, included = true } } },
+        two = { charges = { { text = "State", percent = 5, tax = true },
+            { text = "City", percent = 2.5, tax = true, same_base = true } } },
+        unmarked = { charges = { { text = "Service", percent = 10 } } },
+    } }]]
+
+describe("reports from bills", function()
+    local c, web, checked
+    local function add_event(id, rules)
+        c:must(1, "add-event", id, '[{"row":"A","seats":300}]', "--currency", "EUR", "--rules", rules)
+    end
+    local function book(event, ...) return c:must(1, "book", event, "ann", ...).order end
+    --- Returns the given fields of each row as a line.
+    local function lines(fields, rows)
+        local out = {}
+        for i, row in ipairs(rows) do
+            out[i] = fields:gsub("%S+", function(name) return math.tointeger(row[name]) or row[name] or "-" end)
+        end
+        return out
+    end
+    local function report(name, ...) return c:must(1, name, "--from", "yesterday", ...) end
+
+    setup(function()
+        local port = cluster.free_port()
+        c = cluster.new { n = 1, profile = ('web = { listen = "localhost:%d" }'):format(port) }
+        web = curl.new(port)
+        cluster.write(c.dir .. "/policy.lua", POLICY)
+        process.wait_for("bills", 20, function() return c:must(1, "status").feature_level >= 4 end)
+        checked = select(2, c:run("policy", "check", c.dir .. "/policy.lua"))
+        assert.equal(0, (c:run("policy", "deploy", c.dir .. "/policy.lua")))
+        c:must(1, "add-event", "plain", '[{"row":"A","seats":300}]', "--currency", "EUR")
+        for _, rules in ipairs { "vat", "two", "unmarked" } do add_event(rules, rules) end
+    end)
+    teardown(function() c:close() end)
+
+    it("show fees and discounts that cancel each other out", function()
+        book("plain", "A1")
+        assert.same({ "0 0 0 600 -600", "1 4000 4000 0 0" }, lines("tickets total tickets_gross fees_gross "
+            .. "discounts_gross", { report("sales", "--event", "plain")[1], report("sales", "--event", "plain")[2] }))
+    end)
+
+    it("show a tax with its cancellations apart", function()
+        c:must(1, "cancel", book("vat", "A1", "A2"), "A1")
+        assert.same({ "tax VAT 25 6400 1600 -3200 -800 3200 800 4000" }, lines("kind name percent sold_base sold_tax "
+            .. "cancelled_base cancelled_tax base tax gross", report("tax", "--event", "vat")))
+        assert.same({ "3200 800 4000 3200" }, lines("net tax gross tickets_net", report("sales", "--event", "vat")))
+    end)
+
+    it("put each share of a charge under the event of its ticket", function()
+        c:must(1, "add-event", "first", '[{"row":"A","seats":3}]', "--currency", "CHF", "--rules", "two")
+        c:must(1, "add-event", "second", '[{"row":"A","seats":3}]', "--currency", "CHF", "--rules", "two")
+        book("first", "A1", "second:A1", "second:A2")
+        for event, expected in pairs { first = "4000 300 4300", second = "8000 600 8600" } do
+            assert.same({ expected },
+                lines("ticket_prices charges gross", report("sales", "--event", event, "--by", "event")))
+        end
+    end)
+
+    it("point out an added percentage that is not marked", function()
+        assert.matches("tax = false: Service", checked)
+        book("unmarked", "A1")
+        local rows = report("tax", "--event", "unmarked")
+        assert.same({ "untaxed - 4000", "unmarked Service 400" }, lines("kind name gross", rows))
+        assert.is_string(rows[2].note)
+    end)
+
+    it("add up to the same totals, also with two taxes on one line", function()
+        book("two", "A1")
+        assert.same({ "City 2.5 4000 100", "State 5 4000 200" },
+            lines("name percent base tax", report("tax", "--event", "two")))
+        local function sum(name, rows)
+            local total = 0
+            for _, row in ipairs(rows) do total = total + (row[name] or 0) end
+            return total
+        end
+        local sales, tax, journal = report "sales", report "tax", report("journal", "--limit", "1000")
+        assert.same({ sum("total", sales), sum("total", sales), sum("tax", sales), sum("tax", sales) },
+            { sum("gross", tax), sum("gross", journal), sum("tax", tax), sum("tax", journal) })
+        assert.equal(sum("net", report "takings"), sum("received", journal))
+    end)
+
+    it("list an order's lines, payments and refunds, in pages that can end within an entry", function()
+        local order = book("vat", "A11", "A12", "A13", "--method", "cash")
+        c:must(1, "cancel", order, "A11")
+        c:must(1, "refund", order)
+        local rows, words = {}, { "journal", "--order", order, "--limit", "2" }
+        repeat
+            local page = c:must(1, table.unpack(words))
+            table.move(page, 1, 2, #rows + 1, rows)
+            words[6], words[7] = "--after", page[3] and page[3].next:match "%S+$"
+        until not page[3]
+        assert.same({ "ticket A11 4000 800 -", "ticket A12 4000 800 -", "ticket A13 4000 800 -", "payment - - - 12000",
+            "ticket A11 -4000 -800 -", "refund - - - -4000" }, lines("kind seat gross tax received", rows))
+    end)
+
+    it("export the whole journal with each tax, and keep texts from becoming formulas", function()
+        for first = 21, 261, 40 do book("plain", ("A%d..A%d"):format(first, first + 39)) end
+        local status, file = web:get(1, "/v1/reports/journal.csv?from=yesterday")
+        assert.equal(200, status)
+        assert.equal(1 + #report("journal", "--limit", "1000"), select(2, file:gsub("\r\n", "")))
+        assert.matches("^[^\r]*,tax1_name,.*,tax2_amount\r\n", file)
+        assert.matches(",EUR,40.00,3.00,43.00,,,,,,,,State,5,40.00,2.00,City,2.5,40.00,1.00\r\n", file, 1, true)
+        assert.matches(",fee,'=Fee,plain,A1,", file, 1, true)
+        assert.matches("\r\nEUR,tax,VAT,25,", select(2, web:get(1, "/v1/reports/tax.csv?from=yesterday")), 1, true)
+    end)
+
+    it("show the gift cards and owed refunds of today and of an earlier time", function()
+        local function liabilities(...)
+            return lines("currency gift_cards refunds_owed total", c:must(1, "liabilities", ...))
+        end
+        local vouchers = {} -- They fill the first page of `codes`, on which there is then no gift card.
+        for i = 1, 250 do vouchers[i] = ("set-code A%d voucher --amount 100"):format(i) end
+        assert(c:call(1, "BATCH", table.unpack(vouchers)))
+        c:must(1, "set-code", "CARD", "gift-card", "--amount", "5000", "--currency", "EUR")
+        local order = book("vat", "A20", "--method", "cash")
+        c:must(1, "cancel", order)
+        local second = os.time() + 1
+        process.wait_for("the next second", 20, function() return os.time() >= second end)
+        c:must(1, "refund", order, "1500")
+        book("vat", "A20", "--code", "CARD")
+        assert.same({ "EUR 1000 2500 3500" }, liabilities())
+        assert.same({ "EUR 5000 4000 9000" }, liabilities("--on", os.date("!%Y-%m-%dT%H:%M:%SZ", second)))
+        assert.same({}, liabilities("--on", "2025-01-01"))
+        assert.matches(",EUR,10.00,25.00,35.00,", select(2, web:get(1, "/v1/reports/liabilities.csv")), 1, true)
+    end)
+
+    it("reject invalid options", function()
+        for _, words in ipairs {
+            { "tax", "--by", "category" }, { "journal", "--after", "x" }, { "journal", "--limit", "1001" },
+            { "journal", "--after", ("9"):rep(30) .. ".1" }, { "journal", "--csv", "--limit", "5" },
+            { "liabilities", "--on", "2999-01-01" }, { "liabilities", "--on", "soon" },
+        } do
+            local _, message = c:call(1, table.unpack(words))
+            assert.equal("BADARG", message and message:match "%u+", table.concat(words, " "))
+        end
+        assert.matches("^NOTFOUND", select(2, c:call(1, "journal", "--order", "NONE")))
+    end)
+end)

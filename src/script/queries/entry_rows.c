@@ -1,0 +1,234 @@
+/* Turns ledger entries into the rows of reports. See entry_rows.h. */
+#include "script/queries/entry_rows.h"
+
+_Static_assert(SALES_SUMS <= REPORT_SUMS_MAX, "a row has no room for the sums of sales");
+
+struct visit {
+    const struct store *store;
+    const struct ledger_entry *entry;
+    report_row_cb cb;
+    void *arg;
+    struct error *error;
+    int code; /* The first error of `cb`, which is not called again after it. */
+};
+
+static void emit(struct visit *v, struct report_row *row)
+{
+    v->code = v->code != 0 ? v->code : v->cb(v->arg, row, v->error);
+}
+
+static struct report_row row_for(const struct ledger_entry *entry, struct span event)
+{
+    return (struct report_row){ .fields = { [REPORT_CURRENCY] = entry->currency,
+                                            [REPORT_USER] = entry->user,
+                                            [REPORT_EVENT] = event } };
+}
+
+static struct bill_reader lines_of(const struct ledger_entry *entry)
+{
+    return (struct bill_reader){ .bytes = entry->opening ? SPAN_EMPTY : entry->bill };
+}
+
+static bool moves_money(const struct ledger_entry *entry)
+{
+    return entry->kind == LEDGER_PAYMENT || entry->kind == LEDGER_REFUND;
+}
+
+bool entry_lacks_bill(const struct ledger_entry *entry)
+{
+    return !entry->account.billed && (entry->sold != 0 || entry->lines.len > 0);
+}
+
+static void visit_takings(struct visit *v)
+{
+    const struct ledger_entry *entry = v->entry;
+    if (moves_money(entry)) {
+        struct report_row row = row_for(entry, entry->event);
+        row.fields[REPORT_METHOD] = entry->method;
+        row.sums[SUM_PAYMENTS] = entry->kind == LEDGER_PAYMENT;
+        row.sums[entry->kind == LEDGER_PAYMENT ? SUM_RECEIVED : SUM_REFUNDED] = entry->amount;
+        emit(v, &row);
+    }
+}
+
+/* ---- Sales ---- */
+
+static void emit_charges(struct visit *v, struct span event, int64_t amount)
+{
+    struct report_row row = row_for(v->entry, event);
+    row.sums[SUM_CHARGES] = amount;
+    row.sums[SUM_BILLED] = v->entry->account.billed;
+    row.sums[SUM_NOT_RECORDED] = v->entry->account.billed ? 0 : amount;
+    if (amount != 0) {
+        emit(v, &row);
+    }
+}
+
+static void emit_sold_line(struct visit *v, const struct bill_line *line)
+{
+    struct report_row row = row_for(v->entry, line->text[BILL_EVENT]);
+    row.sums[SUM_BILLED] = 1;
+    if (line->flags & BILL_LIABILITY) {
+        row.sums[SUM_GIFT_CARDS] = line->amount;
+        emit(v, &row);
+        return;
+    }
+    if (line->kind == BILL_TICKET) {
+        row.fields[REPORT_CATEGORY] = line->text[BILL_CATEGORY];
+        row.fields[REPORT_TYPE] = line->text[BILL_TYPE];
+    }
+    row.sums[SUM_NET + (int)line->kind] = line->amount - bill_line_tax(line);
+    row.sums[SUM_GROSS + (int)line->kind] = line->amount;
+    emit(v, &row);
+    emit_charges(v, line->text[BILL_EVENT], line->amount);
+}
+
+/* The charges are the revenue minus the ticket prices. With a bill, both are known for each event.
+ * Without one, all charges belong to the entry's event. */
+static void visit_sales(struct visit *v)
+{
+    struct ledger_entry entry = *v->entry;
+    bool billed = entry.account.billed;
+    /* `charges` is unsigned, because the subtractions below can overflow. Signed overflow would be
+     * undefined behavior. */
+    uint64_t charges = (uint64_t)entry.sold;
+    for (struct ledger_line line; ledger_next_line(&entry, &line);) {
+        struct report_row row = row_for(&entry, line.event);
+        row.fields[REPORT_CATEGORY] = line.category;
+        row.fields[REPORT_TYPE] = line.type;
+        row.sums[SUM_SALE_LINES] = 1;
+        row.sums[SUM_TICKETS] = line.count;
+        row.sums[SUM_TICKET_PRICES] = line.amount;
+        row.sums[SUM_BILLED] = billed;
+        row.sums[SUM_NOT_RECORDED] = billed ? 0 : line.amount;
+        emit(v, &row);
+        emit_charges(v, line.event, billed ? -line.amount : 0);
+        charges -= (uint64_t)line.amount;
+    }
+    emit_charges(v, entry.event, billed ? 0 : (int64_t)charges);
+    struct bill_line line;
+    for (struct bill_reader r = lines_of(&entry); bill_next_line(&r, &line);) {
+        emit_sold_line(v, &line);
+    }
+}
+
+/* ---- Tax ---- */
+
+/* Converts a row of the sales report to one of the tax report. `arg` is the struct visit. */
+static int emit_not_recorded(void *arg, struct report_row *sale, struct error *e)
+{
+    (void)e;
+    struct visit *v = arg;
+    struct report_row row = row_for(v->entry, sale->fields[REPORT_EVENT]);
+    row.fields[REPORT_KIND] = span_of("not_recorded");
+    row.sums[SUM_REVENUE] = sale->sums[SUM_NOT_RECORDED];
+    if (row.sums[SUM_REVENUE] != 0) {
+        emit(v, &row);
+    }
+    return v->code;
+}
+
+static void emit_tax(struct visit *v, const struct bill_line *line, const char *kind,
+                     const struct bill_tax *tax, int64_t revenue)
+{
+    bool is_credit = bill_line_is_credit(line);
+    struct report_row row = row_for(v->entry, line->text[BILL_EVENT]);
+    row.fields[REPORT_KIND] = span_of(kind);
+    row.fields[REPORT_NAME] = tax->name;
+    row.number = (uint32_t)tax->rate;
+    row.sums[is_credit ? SUM_CANCELLED_BASE : SUM_SOLD_BASE] = tax->base;
+    row.sums[is_credit ? SUM_CANCELLED_TAX : SUM_SOLD_TAX] = tax->amount;
+    row.sums[SUM_REVENUE] = revenue;
+    emit(v, &row);
+}
+
+static void emit_taxes(struct visit *v, const struct bill_line *line)
+{
+    bool is_revenue = (line->flags & BILL_LIABILITY) == 0;
+    bool unmarked = (line->flags & BILL_UNMARKED) != 0;
+    int64_t net = is_revenue ? line->amount - bill_line_tax(line) : 0;
+    for (uint32_t i = 0; i < line->taxes_count; i++) {
+        emit_tax(v, line, "tax", &line->taxes[i], i == 0 && !unmarked ? net : 0);
+    }
+    if (unmarked) {
+        emit_tax(v, line, "unmarked",
+                 &(struct bill_tax){ .name = line->text[BILL_TEXT], .base = net }, net);
+    } else if (is_revenue && line->taxes_count == 0) {
+        emit_tax(v, line, "untaxed", &(struct bill_tax){ .base = net }, net);
+    }
+}
+
+static void visit_tax(struct visit *v)
+{
+    struct bill_line line;
+    if (entry_lacks_bill(v->entry)) {
+        (void)entry_visit_rows(v->store, v->entry, SALES_REPORT, emit_not_recorded, v, v->error);
+    }
+    for (struct bill_reader r = lines_of(v->entry); bill_next_line(&r, &line);) {
+        emit_taxes(v, &line);
+    }
+}
+
+/* ---- Owed refunds and the journal ---- */
+
+static void visit_owed(struct visit *v)
+{
+    const struct ledger_entry *entry = v->entry;
+    bool changes = entry->kind == LEDGER_REFUND_OWED || entry->kind == LEDGER_REFUND ||
+                   entry->kind == LEDGER_REFUND_WITHDRAWN;
+    if (changes && entry->previous != 0) {
+        struct ledger_entry before;
+        ledger_read(v->store, entry->previous, &before);
+        emit(v, &(struct report_row){ .fields[REPORT_CURRENCY] = entry->currency,
+                                      .sums = { entry->account.owed - before.account.owed } });
+    }
+}
+
+static void visit_journal(struct visit *v)
+{
+    struct bill_line line;
+    int others = moves_money(v->entry) + entry_lacks_bill(v->entry);
+    if (others > 0) {
+        emit(v, &(struct report_row){ .sums = { others } });
+    }
+    for (struct bill_reader r = lines_of(v->entry); bill_next_line(&r, &line);) {
+        emit(v, &(struct report_row){ .number = line.taxes_count, .sums = { 1 } });
+    }
+}
+
+/* ---- The reports ---- */
+
+static const struct {
+    void (*visit)(struct visit *v);
+    const char *sum_names[REPORT_SUMS_MAX + 1];
+} reports[REPORTS] = {
+    [TAKINGS_REPORT] = { visit_takings, { "payments", "received", "refunded" } },
+    [SALES_REPORT] = { visit_sales,
+                       { "tickets", "ticket_prices", "charges", "not_recorded", "gift_cards",
+                         "sale_lines", "billed", "tickets_net", "items_net", "fees_net",
+                         "discounts_net", "tickets_gross", "items_gross", "fees_gross",
+                         "discounts_gross" } },
+    [TAX_REPORT] = { visit_tax,
+                     { "sold_base", "sold_tax", "cancelled_base", "cancelled_tax", "revenue" } },
+    [OWED_REPORT] = { visit_owed, { "owed" } },
+    [JOURNAL_REPORT] = { visit_journal, { "rows" } },
+};
+
+const char *const *report_sum_names(enum report report) { return reports[report].sum_names; }
+
+struct row_table report_table(enum report report)
+{
+    struct row_table table = { 0 };
+    while (reports[report].sum_names[table.sums_count] != NULL) {
+        table.sums_count++;
+    }
+    return table;
+}
+
+int entry_visit_rows(const struct store *s, const struct ledger_entry *entry, enum report report,
+                     report_row_cb cb, void *arg, struct error *e)
+{
+    struct visit v = { .store = s, .entry = entry, .cb = cb, .arg = arg, .error = e };
+    reports[report].visit(&v);
+    return v.code;
+}

@@ -1,0 +1,62 @@
+/* Defines what a ledger entry contributes to each report. Amounts are in minor currency units, and
+ * a cancellation is negative. The lines of an opening entry count in no report. */
+#ifndef USHER_SCRIPT_ENTRY_ROWS_H
+#define USHER_SCRIPT_ENTRY_ROWS_H
+
+#include "script/queries/row_table.h"
+#include "store/ledger/ledger.h"
+
+enum report { TAKINGS_REPORT, SALES_REPORT, TAX_REPORT, OWED_REPORT, JOURNAL_REPORT, REPORTS };
+
+enum takings_sum {
+    SUM_PAYMENTS, /* The number of payments. */
+    SUM_RECEIVED,
+    SUM_REFUNDED, /* Refunds that are still owed do not count. */
+    TAKINGS_SUMS
+};
+
+/* Only tickets are in rows with the fields REPORT_CATEGORY and REPORT_TYPE. */
+enum sales_sum {
+    SUM_TICKETS, /* The number of tickets. */
+    SUM_TICKET_PRICES,
+    SUM_CHARGES,      /* All other revenue: items, fees, added taxes, discounts and adjustments. */
+    SUM_NOT_RECORDED, /* The revenue of entries without a bill. */
+    SUM_GIFT_CARDS,   /* The lines with BILL_LIABILITY, which count in no other sum. */
+    SUM_SALE_LINES,   /* How many sale lines were added up. */
+    SUM_BILLED,       /* How many rows of entries with a bill were added up. */
+    SUM_NET,          /* The first of four sums, one for each enum bill_kind. */
+    SUM_GROSS = SUM_NET + BILL_DISCOUNT + 1, /* Likewise. */
+    SALES_SUMS = SUM_GROSS + BILL_DISCOUNT + 1
+};
+
+/* REPORT_KIND is "tax", with the tax's REPORT_NAME and its rate as the row's number; "untaxed";
+ * "unmarked", with the text of a BILL_UNMARKED line as the name; or "not_recorded". */
+enum tax_sum {
+    SUM_SOLD_BASE,
+    SUM_SOLD_TAX,
+    SUM_CANCELLED_BASE,
+    SUM_CANCELLED_TAX,
+    /* The revenue without taxes. A line with several taxes is in several bases, but counts here
+     * only once. For "not_recorded", the sum includes whatever taxes there were. */
+    SUM_REVENUE,
+    TAX_SUMS
+};
+
+/* The only sum of OWED_REPORT is the change in the refunds that are owed. The only sum of
+ * JOURNAL_REPORT counts the journal's rows, and the row's number is how many taxes they have. */
+
+/* Takes a row, which it may change. Returns 0 or an error code. */
+typedef int (*report_row_cb)(void *arg, struct report_row *row, struct error *e);
+
+/* Returns the name of each of the report's sums, followed by NULL. */
+const char *const *report_sum_names(enum report report);
+/* Returns an empty table for the report's rows. */
+struct row_table report_table(enum report report);
+/* Calls `cb` for each row that the entry adds to the report. Stops at the first error from `cb`,
+ * and returns its code. */
+int entry_visit_rows(const struct store *s, const struct ledger_entry *entry, enum report report,
+                     report_row_cb cb, void *arg, struct error *e);
+/* Returns whether the entry records a sale without the lines of a bill. */
+bool entry_lacks_bill(const struct ledger_entry *entry);
+
+#endif
