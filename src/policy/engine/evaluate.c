@@ -179,6 +179,9 @@ void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
         rc = engine_run(p, evaluate_entry, budget_for(p, call), &e);
     }
     diagnostics_end(p);
+    if (rc == 0 && out->code == 0 && p->wrote) {
+        rc = engine_finish_request(p, &e);
+    }
     /* The caller must get a response even if the Lua code was aborted. */
     if (rc != 0) {
         out->error = e;
@@ -202,9 +205,6 @@ void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
         p->wrote = false;
     }
     out->wrote = p->wrote;
-    if (p->wrote && p->freed.count > 0) {
-        waiting_serve(p);
-    }
     engine_end(p);
 }
 

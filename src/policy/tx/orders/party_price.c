@@ -268,6 +268,9 @@ void charge_add_difference(struct charge *c, const struct charge *before,
     }
     c->price += after->price - before->price;
     c->rate += after->rate - before->rate;
+    if (before->skip_discounted != after->skip_discounted) {
+        c->skip_discounted = after->skip_discounted;
+    }
     /* A discount must not turn into a fee, or a fee into a discount. */
     if (c->price != 0 && after->price != 0 && (c->price < 0) != (after->price < 0) &&
         before->price != after->price) {

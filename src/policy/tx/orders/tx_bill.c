@@ -111,7 +111,11 @@ static int finish_change(lua_State *L, struct terms *t, int64_t price)
     /* Watchers notice the amendment even if the price stays the same. */
     do_effect(L,
               &(struct effect){ .kind = EFFECT_AMEND, .id = id, .set = SET_PRICE, .price = price });
-    money_settle(L, id, price_before);
+    if (hooks_is_moving(vm_of(L), id)) {
+        money_record_sale(L, id, /*kept=*/0);
+    } else {
+        money_settle(L, id, price_before);
+    }
     object_push_order(L, id);
     return 1;
 }
@@ -130,16 +134,58 @@ static struct span push_text(lua_State *L, const char *name, size_t bytes_max, b
     return text;
 }
 
+/* Returns "plugin:NAME" for a plugin's `tx`, and otherwise an empty span. [-0, +1] */
+static struct span push_plugin_source(lua_State *L)
+{
+    struct span owner = object_tx_owner(L);
+    lua_pushstring(L, owner.len > 0 ? "plugin:" : "");
+    vm_push_span(L, owner);
+    lua_concat(L, 2);
+    return vm_to_span(L, -1);
+}
+
+/* Removes the shares of the named lines that are marked `split_off`. */
+static void drop_marked_lines(struct terms *t)
+{
+    for (struct ticket_terms *ticket = t->tickets; ticket < t->tickets + t->count; ticket++) {
+        uint32_t left = 0;
+        for (uint32_t k = 0; k < ticket->count; k++) {
+            const struct charge *c = &t->charges.list[ticket->shares[k].charge];
+            if (!c->named || !c->split_off) {
+                ticket->shares[left++] = ticket->shares[k];
+            }
+        }
+        ticket->count = left;
+    }
+}
+
+/* Removes the named lines with the text and the source of `line`. Returns the change in price. */
+static int64_t drop_lines_like(struct terms *t, const struct charge *line)
+{
+    int64_t before = terms_total(t, NULL);
+    for (struct charge *c = t->charges.list; c < t->charges.list + t->charges.count; c++) {
+        c->split_off |= c->named && span_eq(charge_text(c), charge_text(line)) &&
+                        span_eq(charge_source(c), charge_source(line));
+    }
+    drop_marked_lines(t);
+    terms_cap(t);
+    return terms_total(t, NULL) - before;
+}
+
 static int do_add_line(lua_State *L)
 {
-    static const char *const names[] = { "text", "amount", "seats", "refundable", "source", NULL };
+    static const char *const names[] = { "text",   "amount",  "seats", "refundable",
+                                         "source", "replace", NULL };
     (void)begin_change(L, names, "tx:add_line");
     struct charge line = { .named = true };
     struct span text = push_text(L, "text", CHARGE_TEXT_BYTES_MAX, false);
-    charge_set_texts(&line, text, push_text(L, "source", 2 * NAME_BYTES_MAX, true));
+    struct span source = push_plugin_source(L);
+    source = source.len > 0 ? source : push_text(L, "source", 2 * NAME_BYTES_MAX, true);
+    charge_set_texts(&line, text, source);
+    bool replaces = vm_flag_member(L, LINE_ARG, "replace");
     lua_getfield(L, LINE_ARG, "amount");
     int64_t amount = vm_check_integer(L, -1, "amount"), total = 0;
-    if (amount == 0 || amount < -PRICE_MAX || amount > PRICE_MAX) {
+    if ((amount == 0 && !replaces) || amount < -PRICE_MAX || amount > PRICE_MAX) {
         vm_rejectf(L, ERR_BADARG, "the line's amount is 0 or out of range");
     }
     line.kept = lua_getfield(L, LINE_ARG, "refundable") != LUA_TNIL && !lua_toboolean(L, -1);
@@ -152,23 +198,25 @@ static int do_add_line(lua_State *L)
     int64_t shares[ORDER_SEATS_MAX];
     const struct order *o = object_order(L, ORDER_ARG);
     terms_push_order(L, &t, o);
+    int64_t price = o->price + (replaces ? drop_lines_like(&t, &line) : 0);
+    price = price < 0 ? 0 : price;
     uint32_t count = terms_select(L, o, &t, seats, selected);
     for (uint32_t i = 0; i < count; i++) {
         shares[i] = terms_ticket_total(&t, selected[i]);
         total += shares[i];
     }
-    total = total < o->price ? total : o->price;
+    total = total < price ? total : price;
     if (amount < 0 && -amount > total) {
         vm_rejectf(L, ERR_CONFLICT, "the discount can be at most %lld, not %lld", (long long)total,
                    (long long)-amount);
     }
     share_out(amount, shares, count);
-    for (uint32_t i = 0; i < count; i++) {
+    for (uint32_t i = 0; i < count && amount != 0; i++) {
         terms_get_charges(&t, selected[i], &own);
         ticket_charges_add(L, &own, &line, shares[i]);
         terms_assign(L, &t, selected[i], &own);
     }
-    return finish_change(L, &t, o->price + amount);
+    return finish_change(L, &t, price + amount);
 }
 
 static int do_remove_line(lua_State *L)
@@ -176,14 +224,15 @@ static int do_remove_line(lua_State *L)
     static const char *const names[] = { "text", NULL };
     (void)begin_change(L, names, "tx:remove_line");
     struct span text = push_text(L, "text", CHARGE_TEXT_BYTES_MAX, false);
+    struct span plugin = push_plugin_source(L);
     const struct order *o = object_order(L, ORDER_ARG);
     struct terms t;
-    struct ticket_charges own;
     terms_push_order(L, &t, o);
     int64_t adjustment = o->price - terms_total(&t, NULL);
     bool found = false, has_dependents = false;
     for (struct charge *c = t.charges.list; c < t.charges.list + t.charges.count; c++) {
-        if (span_eq(charge_text(c), text) && !charge_is_tax(c) && !c->split_off) {
+        bool is_allowed = plugin.len == 0 || (c->named && span_eq(charge_source(c), plugin));
+        if (is_allowed && span_eq(charge_text(c), text) && !charge_is_tax(c) && !c->split_off) {
             /* The charge stays as a placeholder, so that a later change does not add it again. */
             found = c->split_off = true;
             has_dependents = has_dependents || !c->named;
@@ -191,19 +240,10 @@ static int do_remove_line(lua_State *L)
         }
     }
     if (!found) {
-        vm_rejectf(L, ERR_NOTFOUND, "the order has no fee or discount called '%.*s'",
-                   SPAN_ARG(text));
+        vm_rejectf(L, ERR_NOTFOUND, "the order has no fee or discount called '%.*s'%s",
+                   SPAN_ARG(text), plugin.len > 0 ? " that this plugin has added" : "");
     }
-    for (uint32_t i = 0; i < t.count; i++) {
-        terms_get_charges(&t, i, &own);
-        uint32_t left = 0;
-        for (uint32_t k = 0; k < own.count; k++) {
-            if (!own.list[k].named || !own.list[k].split_off) {
-                t.tickets[i].shares[left++] = t.tickets[i].shares[k];
-            }
-        }
-        t.tickets[i].count = left;
-    }
+    drop_marked_lines(&t);
     if (has_dependents) {
         terms_compute(&t, NULL);
     }
@@ -212,8 +252,14 @@ static int do_remove_line(lua_State *L)
     return finish_change(L, &t, price < 0 ? 0 : price);
 }
 
-static int tx_add_line(lua_State *L) { return money_atomic(L, do_add_line); }
-static int tx_remove_line(lua_State *L) { return money_atomic(L, do_remove_line); }
+static int tx_add_line(lua_State *L)
+{
+    return hooks_ignore_change(L) ? 1 : money_atomic(L, do_add_line);
+}
+static int tx_remove_line(lua_State *L)
+{
+    return hooks_ignore_change(L) ? 1 : money_atomic(L, do_remove_line);
+}
 
 const luaL_Reg tx_bill_methods[] = {
     { "bill", tx_bill },

@@ -571,6 +571,7 @@ static int do_reinstate(lua_State *L)
     /* Copy the IDs to Lua strings, which stay valid if the store changes. */
     vm_push_span(L, order_id(o));
     struct span id = vm_to_span(L, -1);
+    hooks_keep_lines(vm_of(L), id);
     if (cancelled && store_order_field(vm_store(L), o, ORDER_REMOVED_PLACES).len > 0) {
         vm_push_span(L, vm_check_event(L, EVENT_ARG)->id);
         const struct effect f = { .kind = EFFECT_REINSTATE, .id = id, .id2 = vm_to_span(L, -1) };

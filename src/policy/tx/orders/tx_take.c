@@ -344,6 +344,7 @@ static void make_order(lua_State *L, struct seat_request *t)
         terms_price_places(&t->terms, t->places);
         t->f.price = price < 0 ? 0 : price;
         t->priced = true;
+        hooks_keep_lines(vm_of(L), t->f.id);
     }
     set_places(L, t);
     apply_sale(L, t);
@@ -605,11 +606,11 @@ static int64_t adjustment_to_keep(lua_State *L, const struct order *o, const str
 }
 
 /* Reapplies an order's manual price adjustment (tx:amend), which was lost when the order moved to
- * other seats. Does nothing if a hook has changed the price since the move. */
+ * other seats. Does nothing if a hook has amended the price since the move. */
 static void restore_adjustment(lua_State *L, const struct seat_request *t, int64_t adjustment)
 {
     const struct order *o = store_order(vm_store(L), t->f.id);
-    if (o != NULL && order_live(o) && o->price == t->f.price) {
+    if (o != NULL && order_live(o) && (o->price == t->f.price || price_adjustment(L, o) == 0)) {
         int64_t price = o->price + adjustment;
         struct effect f = {
             .kind = EFFECT_AMEND, .id = t->f.id, .set = SET_PRICE, .price = price < 0 ? 0 : price
@@ -630,6 +631,7 @@ static int64_t keep_terms(lua_State *L, struct seat_request *t, const struct mov
         int64_t price = terms_total(&t->terms, NULL) + adjustment;
         t->f.price = price < 0 ? 0 : price;
         t->priced = true;
+        hooks_keep_lines(vm_of(L), t->f.id);
         return 0;
     }
     /* A hold is only a quote. An order that stores only a total has no terms to keep. */

@@ -184,6 +184,9 @@ int64_t terms_restore(lua_State *L, int saved, struct terms *t, const bool *skip
     struct terms part;
     struct ticket_charges own;
     int top = lua_gettop(L);
+    /* Terms can set any price. Reading the method raises an error in a plugin that lacks it. */
+    object_check_tx(L);
+    lua_getfield(L, 1, "terms");
     vm_check_type(L, saved, LUA_TTABLE, "terms");
     int charges = push_list(L, saved, "charges"), tickets = push_list(L, saved, "tickets");
     part.tickets = lua_newuserdatauv(L, t->count * sizeof *part.tickets, 0);
