@@ -123,7 +123,10 @@ local function declarations(manifest, format)
     return set
 end
 
-local SINCE_LEVEL_4 = { "the hook 'notice'", "the hook 'unwait'", "'announce' in needs.tx" }
+local SINCE_LEVEL_4 = { "the hook 'notice'", "the hook 'unwait'", "the hook 'bill'" }
+for name in ("announce terms add_line remove_line add_item remove_item"):gmatch "%S+" do
+    table.insert(SINCE_LEVEL_4, ("'%s' in needs.tx"):format(name))
+end
 
 --- Returns something in a plugin that version 0.3.0 would refuse to load, as a phrase, or nil.
 ---@param definition table The result of engine.plugin's `define`.

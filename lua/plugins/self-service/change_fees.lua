@@ -1,5 +1,9 @@
---- Records how much of an order's price consists of fees for changing the date, so that the venue keeps these fees when
---- the buyer cancels or resells the order's last ticket. The amount is stored under the key fee/ORDER.
+--- The fees for changing the date, which the venue keeps when the buyer cancels or resells tickets.
+---
+--- A fee is a named line of the bill. Below feature level 4 it is part of the order's adjustment, which stays until the
+--- last ticket goes. That amount is stored under the key fee/ORDER.
+local sold_terms = require "sold_terms"
+
 local M = {}
 
 local function key_of(order) return "fee/" .. order.id end
@@ -10,19 +14,33 @@ local function count_tickets(order)
     return count
 end
 
---- Returns how much of an order's price consists of fees for changing the date.
+local function in_adjustment(tx, order) return tx:get(key_of(order)) or 0 end
+
+--- Returns the fees that the price of some tickets contains.
 ---@param tx Tx
 ---@param order Order
----@return integer
-function M.of(tx, order) return tx:get(key_of(order)) or 0 end
+---@param seats? SeatLike[] The default is the whole order.
+---@return integer total
+---@return integer unnamed The part of the total that is in the order's adjustment.
+function M.of(tx, order, seats)
+    local unnamed, named = seats and 0 or in_adjustment(tx, order), 0
+    sold_terms.each_share(tx:terms(order, seats), function(charge, amount)
+        if charge.source == "plugin:" .. tx.plugin.name then named = named + amount end
+    end)
+    return named + unnamed, unnamed
+end
 
 --- Adds a change fee to an order's price.
 ---@param tx Tx
 ---@param order Order
 ---@param fee integer
 function M.charge(tx, order, fee)
-    tx:amend(order, { price = order.price + fee })
-    tx:set(key_of(order), M.of(tx, order) + fee)
+    if tx.feature_level >= 4 then
+        tx:add_line(order, { text = tx.plugin.settings.change_fee_text, amount = fee })
+    else
+        tx:amend(order, { price = order.price + fee })
+        tx:set(key_of(order), in_adjustment(tx, order) + fee)
+    end
 end
 
 --- The hook `split`, which runs after some tickets of `order` were moved to the new order `part`. It divides the fees
@@ -31,7 +49,7 @@ end
 ---@param order Order
 ---@param part Order
 function M.split(tx, order, _, part)
-    local total, moved = M.of(tx, order), count_tickets(part)
+    local total, moved = in_adjustment(tx, order), count_tickets(part)
     if total == 0 then return end
     local share = total * moved // (moved + count_tickets(order))
     tx:set(key_of(order), total - share)

@@ -99,14 +99,16 @@ local function find_places(tx, order, event)
     return if_allowed(best_places(tx, order, event))
 end
 
---- Returns the choices for the form's field `date`, each with the new seats and their price. The search ends early if
---- the transaction has used BUDGET_PERCENT of its time or instruction limit.
+--- Returns the choices for the form's field `date`, each with the new seats and the order's new price. The search ends
+--- early if the transaction has used BUDGET_PERCENT of its time or instruction limit.
 ---@param tx Tx
 ---@param order Order
 ---@param limit? integer The maximum number of choices. The default is CHOICES_MAX.
 ---@return { value: string, label: Label }[]
 function M.choices(tx, order, limit)
     local from, choices = event_of(order), json.list {}
+    local fees = change_fees.of(tx, order)
+    for _, place in ipairs(order.seats) do fees = fees + place.count * tx.plugin.settings.change_fee end
     local page = tx:events_by_start { from = tx.now, limit = EVENTS_PER_PAGE }
     while page[1] do
         for _, event in ipairs(page) do
@@ -117,7 +119,7 @@ function M.choices(tx, order, limit)
                 local with_weekday = true
                 choices[#choices + 1] = { value = event.id, label = formats.join {
                     formats.time(event.starts_at, event, with_weekday), formats.places(places),
-                    formats.amount(price, order.currency) } }
+                    formats.amount(price + fees, order.currency) } }
             end
         end
         page = tx:events_by_start { after = page[#page], limit = EVENTS_PER_PAGE }

@@ -11,16 +11,17 @@ local words = require "words"
 ---@class (partial) usher.Functions
 ---@field check_offer function
 
---- Cancels the tickets that the buyer selected. The venue keeps the cancellation fee. If the whole order is cancelled,
---- the venue also keeps any fees for changing the date. The rest of the payment is recorded as a refund that is due.
+--- Cancels the tickets that the buyer selected. The venue keeps the cancellation fee and the tickets' fees for
+--- changing the date. The rest of the payment is recorded as a refund that is due.
 local function cancel(tx, req)
     local order = req.order
     local places, count, is_whole = terms.select(tx, order, "cancel", req.tickets)
     local paid_before = order.paid
-    local fees = count * tx.plugin.settings.cancel_fee + (is_whole and change_fees.of(tx, order) or 0)
-    -- `tx:finish` cancels the tickets in `places`, or the whole order if that argument is nil. The call subtracts the
+    local seats = not is_whole and places or nil
+    local fees = count * tx.plugin.settings.cancel_fee + change_fees.of(tx, order, seats)
+    -- `tx:finish` cancels the tickets in `seats`, or the whole order if that argument is nil. The call subtracts the
     -- refund from `order.paid`.
-    tx:finish(order, "cancelled", not is_whole and places or nil, { keep = fees, owed = true })
+    tx:finish(order, "cancelled", seats, { keep = fees, owed = true })
     local refund = paid_before - order.paid
     return { refund = refund, message = words.label(refund > 0 and "cancel_refunded" or "cancel_done",
         { amount = formats.amount(refund, order.currency) }) }
@@ -58,6 +59,7 @@ end
 ---   show(tx, order)      optional: a further condition for showing the form
 ---   choices(tx, order)   optional: the choices for each form field; the default offers the order's tickets
 ---   ended                optional: as in a form
+---   moves_money          optional: whether the buyer sees the amounts before confirming
 local function order_command(spec)
     local action, args = spec.action, { { "order", "order", help = "the order's ID" }, table.unpack(spec.args) }
     local names, labels = {}, {}
@@ -66,6 +68,7 @@ local function order_command(spec)
         names[i] = name
         if i > 1 then labels[name] = words.label(name) end -- The first argument is the order, which needs no label.
     end
+    if spec.moves_money then names[#names + 1] = "dry-run" end
     local form = { title = words.label(action .. "_title"), button = words.label(action .. "_title"), labels = labels,
         ended = spec.ended }
     function form.show(tx, _, order)
@@ -89,12 +92,13 @@ return plugin {
         cancel_fee = { "int", default = 0, min = 0, max = 100000000, help = "the fee per ticket, in minor units" },
         change = { "bool", default = true, help = "whether buyers can change to another date of the same title" },
         change_fee = { "int", default = 0, min = 0, max = 100000000, help = "the fee per ticket, in minor units" },
+        change_fee_text = { "string", default = "Change fee", help = "its name on the bill, of up to 60 bytes" },
         pass = { "bool", default = false, help = "whether buyers can pass tickets on; this needs the plugin mail" },
         resale = { "bool", default = true, help = "whether buyers can offer seats of a sold-out event" },
         resale_for = { "duration", default = "7d", help = "how long seats stay on offer; keep it below keep_ended" },
     },
-    needs = { tx = { "amend", "announce", "confirm", "finish", "give", "refund", "reseat", "set_answers",
-        "set_contact", "split", "take", "waive" } },
+    needs = { tx = { "add_line", "amend", "announce", "confirm", "finish", "give", "refund", "reseat",
+        "set_answers", "set_contact", "split", "take", "terms", "waive" } },
     hooks = {
         booked = resale.booked, pay = resale.paid, reseat = resale.moved, split = change_fees.split,
         cancel = function(tx, order, gone)
@@ -110,8 +114,8 @@ return plugin {
     },
     commands = {
         order_command { name = "cancel-tickets", action = "cancel", run = cancel, args = { TICKETS },
-            summary = "Cancel tickets on the terms for buyers" },
-        order_command { name = "change-date", action = "change", run = dates.change,
+            summary = "Cancel tickets on the terms for buyers", moves_money = true },
+        order_command { name = "change-date", action = "change", run = dates.change, moves_money = true,
             summary = "Move an order to another date on the terms for buyers",
             args = { { "date", "event", help = "the ID of the new event" } },
             show = function(tx, order) return #dates.choices(tx, order, 1) > 0 end,
@@ -121,7 +125,7 @@ return plugin {
                 { "email", "string", help = "the recipient's e-mail address" } } },
         order_command { name = "offer-tickets", action = "resale", run = resale.offer, args = { TICKETS },
             summary = "Offer tickets of a sold-out event to the waiting list", show = resale.is_sold_out,
-            ended = resale.describe_offers },
+            ended = resale.describe_offers, moves_money = true },
         command { name = "check-offer", group = "orders", access = "operator", run = resale.check,
             summary = "End a resale offer if its time is up; the plugin's job runs this",
             args = { { "offer", "string", help = "the offer's key" } } },

@@ -8,6 +8,7 @@
 --- offer sorts first.
 local change_fees = require "change_fees"
 local formats = require "formats"
+local sold_terms = require "sold_terms"
 local terms = require "terms"
 local url = require "usher.url"
 local words = require "words"
@@ -24,9 +25,9 @@ local CHECK_EVERY_MS, RECHECK_MS = 3600 * 1000, 60 * 1000
 ---@field standing boolean
 ---@field type? string
 ---@field amount integer What the seller would have been refunded for cancelling without a fee.
----@field price integer That amount and the non-refundable charges. A returned ticket costs this.
+---@field price integer That amount, the non-refundable charges and the change fees. A returned ticket costs this.
 ---@field terms? Terms The terms on which the ticket was sold.
----@field fees? integer The fees for changing the date that the venue has kept with the order's last ticket.
+---@field fees? integer The fees for changing the date that were in the adjustment of the order's last ticket.
 ---@field deposit? string The name of the offer's deposit. An offer from version 1.0 of the plugin has none.
 ---@field ends_at integer
 ---@field buyer? string The order that has booked the ticket and has not paid yet.
@@ -102,12 +103,14 @@ end
 --- Cancels one ticket so that it can be resold, and fills in the amounts of its offer. The seller gets no refund at
 --- this point.
 ---@param offer Offer
-local function cancel_and_keep(tx, order, ticket, offer, event)
-    -- For the order's last ticket, `seats` is nil, so that `tx:finish` cancels the whole order. That would also refund
-    -- any fees for changing the date, so these fees are withheld with the option `keep`.
+---@param paid_terms Terms The order's terms when it last had no balance.
+local function cancel_and_keep(tx, order, ticket, offer, event, paid_terms)
+    -- For the order's last ticket, `seats` is nil, so that `tx:finish` cancels the whole order.
     local seats = (#order.seats > 1 or order.seats[1].count > 1) and { ticket } or nil
-    local fees = seats and 0 or change_fees.of(tx, order)
-    local paid_before, price_before, refund, remaining_price = order.paid, order.price - fees, 0, 0
+    local fees, unnamed_fees = change_fees.of(tx, order, seats)
+    -- The order has a balance if the ticket before this one took a group discount with it.
+    local price_before = order.price - math.max(order.balance, 0) - unnamed_fees
+    local paid_before, refund, remaining_price = order.paid, 0, 0
     -- Run a trial cancellation to find the refund after all charges and discounts. `deny` raises an error, which makes
     -- `tx:attempt` roll the cancellation back.
     tx:attempt(function()
@@ -115,11 +118,15 @@ local function cancel_and_keep(tx, order, ticket, offer, event)
         remaining_price = seats and order.price or 0
         deny "undone"
     end)
-    offer.amount, offer.price, offer.fees = refund, math.max(refund, price_before - remaining_price), fees
+    offer.amount, offer.price, offer.fees = refund, math.max(refund, price_before - remaining_price), unnamed_fees
     if offer.deposit then offer.terms = tx:terms(order, { ticket }) end
-    if offer.deposit then tx:deposit(order, offer.deposit, event, offer.price + fees) end
+    if offer.deposit then tx:deposit(order, offer.deposit, event, offer.price + unnamed_fees) end
     -- Cancel the ticket. The venue keeps the amount `keep`, so the seller gets no refund yet.
     tx:finish(order, "cancelled", seats, { keep = refund + fees, owed = true })
+    if offer.terms then
+        sold_terms.set_to_difference(offer.terms, paid_terms, order.balance > 0 and paid_terms
+            or seats and tx:terms(order) or nil)
+    end
 end
 
 --- Implements the command `offer-tickets`, which cancels the selected tickets and creates a resale offer for each.
@@ -130,6 +137,7 @@ function M.offer(tx, req)
     if count > TICKETS_PER_REQUEST_MAX then words.reject(order, "LIMIT", "too_many") end
     -- The key "number" stores the serial number of the latest offer.
     local number, ends_at = tx:get "number" or 0, nil
+    local refund, paid_terms = 0, nil
     ---@cast places Place[]
     for _, place in ipairs(places) do
         local event, label = place.event, (place.seat or place.area).label
@@ -141,7 +149,9 @@ function M.offer(tx, req)
             local offer = { order = order.id, event = event.id, label = label, standing = place.area ~= nil,
                 type = place.type, amount = 0, price = 0, ends_at = ends_at,
                 deposit = tx.feature_level >= 4 and tostring(number) or nil }
-            cancel_and_keep(tx, order, terms.part_of(place, 1), offer, event)
+            if order.balance <= 0 then paid_terms = tx:terms(order) end
+            cancel_and_keep(tx, order, terms.part_of(place, 1), offer, event, paid_terms)
+            refund = refund + offer.amount
             tx:set(key, offer)
             tx:enqueue("check-offer", { offer = key }, { at = math.min(ends_at, tx.now + CHECK_EVERY_MS) })
         end
@@ -153,6 +163,8 @@ function M.offer(tx, req)
     adjust_offer_count(tx, order.id, count)
     tx:announce(order, "resale_offered", { ends_at = ends_at })
     return { ends_at = ends_at,
+        preview = tx.dry_run and words.label("resale_preview", { amount = formats.amount(refund, order.currency) })
+            or nil,
         message = words.label("resale_done", { deadline = formats.time(ends_at, places[#places].event) }) }
 end
 
@@ -271,7 +283,8 @@ local function return_ticket(tx, key, offer, event)
     tx:set_contact(order, seller_order.contact)
     tx:set_answers(order, seller_order.answers)
     tx:set("returning", order.id) -- Tells the `booked` hook that this order is not a resale purchase.
-    tx:amend(order, { price = offer.price })
+    -- The price differs if the offer has no terms, or if the seller's order had an adjustment.
+    if order.price ~= offer.price then tx:amend(order, { price = offer.price }) end
     tx:confirm(order, { rules = false, unpaid = true })
     tx:set("returning", nil)
     delete_offer(tx, key, offer, order)

@@ -124,3 +124,64 @@ it("does not treat a restored booking as the buyer of a standing ticket", functi
         assert.same({ 0, { 0, 0 }, 0 }, { owed(seller), balances_later(), owed(seller) })
     end
 end)
+
+describe("a ticket that returns", function()
+    local TAXED = [[return policy { codes = { HALF = { kind = "voucher", percent = 50 },
+            TEN = { kind = "voucher", amount = 1000 } },
+        price = function(tx, ask, place)
+            return tx:get "price" or place.event.id == "b" and 2000 or ask.size == 4 and 2500 or 4000
+        end,
+        charges = { { text = "Post", price = 300 }, { text = "VAT", percent = 25, included = true } },
+        hooks = { take = function(tx, order) tx:add_line(order, { text = "Cover", amount = 200 }) end } }]]
+
+    --- Returns the sums of the lines of the bookings at the event "a" by their texts, and the sum of their taxes.
+    local function sums()
+        local out = { tax = 0 }
+        for _, order in ipairs(house:grants "orders --event a --status booked") do
+            for _, line in ipairs(house:grants("bill " .. order.order).lines) do
+                local key = not line.kept and (line.text or "ticket")
+                if key then out[key], out.tax = (out[key] or 0) + line.gross, out.tax + line.gross - line.net end
+            end
+        end
+        return out
+    end
+
+    for _, case in ipairs { { 1, "A1 --code HALF", "all" }, { 2, "A1 A2 --code TEN", "a:A1" },
+        { 2, "A1 A2 --code TEN", "all" }, { 4, "A1 A2 A3 A4", "all" } } do
+        it(("has its old lines after a price rise: %s of %s"):format(case[3], case[2]), function()
+            open_house(('[{"row":"A","seats":%d}]'):format(case[1]))
+            house:deploy(TAXED)
+            local order = book("a ann " .. case[2])
+            local before = sums()
+            offer(order, case[3])
+            house:grants "set price 9000"
+            for _, balance in ipairs(balances_later()) do assert.equal(0, balance) end
+            assert.same(before, sums())
+            assert.equal(0, owed(order))
+        end)
+    end
+
+    it("keeps its voucher when it changes to another date", function()
+        house:deploy(TAXED)
+        offer(book "a ann A1 --code HALF")
+        balances_later()
+        house:grants(("change-date %s b"):format(house:grants "orders --status booked"[1].order), { refund = 1000 })
+    end)
+
+    it("keeps its change fee, which a resale does not refund", function()
+        house:install(".", { resale_for = "2h", change_fee = 500 })
+        local order = book "b ann A1"
+        house:play(("change-date %s a\npay %s --method card"):format(order, order))
+        offer(order)
+        assert.same({ 0 }, balances_later())
+        assert.same({ ticket = 4000, Fee = 200, ["Change fee"] = 500, tax = 0 }, sums())
+        order = offer(house:grants "orders --status booked"[1].order)
+        book "a bob A1"
+        assert.equal(4000, owed(order))
+    end)
+end)
+
+it("a dry run of an offer says what the seller would get", function()
+    local preview = house:grants(("offer-tickets %s all --dry-run"):format(book "a ann A1")).preview
+    assert.equal("If the seats sell, €40.00 will be refunded.", preview.en)
+end)

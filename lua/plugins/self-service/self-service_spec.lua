@@ -106,7 +106,7 @@ describe("changing the date", function()
         house:grants "book 3 bob A1"
         local choices = forms(ann, order)["change-date"].fields[1].choices
         assert.same({ "2", "3" }, { choices[1].value, choices[2].value, choices[3] })
-        assert.equal("Wed 21 January 2026, 19:30 UTC · Row A, seats 1, 2 · €42.00", choices[1].label.en)
+        assert.equal("Wed 21 January 2026, 19:30 UTC · Row A, seats 1, 2 · €46.00", choices[1].label.en)
         ann:refuses(("change-date %s 4"):format(order), { code = "DENIED" })
         ann:grants(("change-date %s 2"):format(order), { refund = 600 })
         ann:grants(("change-date %s 3"):format(order), { balance = 2400 })
@@ -259,4 +259,25 @@ describe("reselling", function()
             assert.same({}, house:jobs())
         end)
     end
+end)
+
+describe("the change fee", function()
+    it("is a line with the tickets' tax, and part of the prices in the form", function()
+        local house, ann, order = new_house({ change_fee = 250, change_fee_text = "Umbuchung" }, "A1")
+        house:deploy [[return policy { price = function() return 2500 end,
+            charges = { { text = "VAT", percent = 25, included = true } } }]]
+        assert.matches("27.50", require("usher.test.core").json.encode(forms(ann, order)["change-date"]), 1, true)
+        ann:grants(("change-date %s 2"):format(order), { balance = 150 })
+        local lines = house:grants("bill " .. order).lines
+        local fee = lines[#lines]
+        assert.same({ "Umbuchung", "plugin:self-service", 250, 200 }, { fee.text, fee.source, fee.gross, fee.net })
+    end)
+
+    it("is kept for each ticket that the buyer cancels", function()
+        local house, ann, order = new_house { change_fee = 250 }
+        ann:grants(("change-date %s 2"):format(order))
+        ann:grants(("cancel-tickets %s 2:A1"):format(order), { refund = 2000 })
+        ann:grants(("cancel-tickets %s all"):format(order), { refund = 2000 })
+        assert.same({ "cancelled", 700, 0, 4500 }, money(house, order))
+    end)
 end)

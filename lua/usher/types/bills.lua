@@ -34,11 +34,22 @@
 ---@field at? integer The time of that entry.
 ---@field opening? boolean The line restates a sale from before feature level 4.
 
+--- A fee, discount or tax in `Terms`. Its other fields are internal.
+---@class TermsCharge
+---@field text string The name on the bill.
+---@field source string As in a `BillLine`, but it is empty for the policy.
+
 --- The terms on which tickets were sold. The value can be stored with `tx:set`.
 ---@class Terms
+<<<<<<< Updated upstream
 ---@field tickets { price: integer, shares: integer[] }[] Each ticket's price, and its shares of the charges.
 ---@field charges table[] The fees, discounts and taxes, in an internal form.
 ---@field total integer What the tickets cost with their charges. It is ignored when the terms are used.
+=======
+---@field tickets { price: integer, shares: integer[] }[] Each ticket's price, and its shares of the charges. A share is
+--- two numbers: a position in `charges`, and an amount.
+---@field charges TermsCharge[] The fees, discounts and taxes.
+>>>>>>> Stashed changes
 ---@field rest integer What a whole order costs beyond its tickets and their charges.
 ---@field recompute? boolean Set this after you change a `price`, so that the charges follow it.
 
@@ -48,4 +59,6 @@
 ---@field amount integer A fee, or a discount if it is negative. It includes the taxes of the tickets.
 ---@field seats? SeatLike[] The tickets that share the amount. The default is all.
 ---@field refundable? boolean False if the venue keeps a fee when its ticket is cancelled.
----@field source? string Who adds the line. The default is `"policy"`.
+---@field source? string Who adds the line. The default is `"policy"`. In a plugin, it is always `"plugin:NAME"`.
+---@field replace? boolean Whether the line replaces the earlier ones with this text and source, instead of adding to
+--- them. `amount` may then be 0.

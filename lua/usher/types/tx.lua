@@ -172,7 +172,8 @@ function Tx:codes(order) end
 --- automatically lists the codes that change a price or a rule's decision, so call this method only for a code that a
 --- hook acts on.
 ---@param code string The code, as it was typed.
-function Tx:code_applied(code) end
+---@param applied? boolean False takes the code off the list.
+function Tx:code_applied(code, applied) end
 
 --- Makes the rules see the given voucher or access codes instead of the current request's codes. The method also hides
 --- the current user from the rules. Use this method when a command carries out a request that a different customer made
@@ -286,7 +287,8 @@ function Tx:reseat(order, seats, options) end
 ---@return BillLine[] lines The lines. An order in which everything is free has none.
 function Tx:bill(order) end
 
---- Returns the terms on which tickets were sold, for `tx:take` or `tx:reseat`.
+--- Returns the terms on which tickets were sold, for `tx:take` or `tx:reseat`. Terms can set any price, so a plugin
+--- must have `terms` in `needs.tx` to read them or to pass them.
 ---@param order Order The order.
 ---@param seats? SeatLike[] The tickets. The default is the whole order.
 ---@return Terms terms Their prices, fees, discounts and taxes.
@@ -299,7 +301,8 @@ function Tx:terms(order, seats) end
 ---@return Order order The order with its new price.
 function Tx:add_line(order, line) end
 
---- Takes a fee or a discount off a held or booked order, with its taxes. The method needs feature level 4.
+--- Takes a fee or a discount off a held or booked order, with its taxes. A plugin can remove only what it
+--- has added. The method needs feature level 4.
 ---@param order Order The order.
 ---@param line { text: string } The name of the fee or discount.
 ---@return Order order The order with its new price.
