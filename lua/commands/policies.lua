@@ -73,6 +73,10 @@ local function deploy_files(tx, req, files, extra)
     extra = extra or {}
     -- The callback receives the new policy after it has been loaded and before it is stored.
     local version = tx:policy_put(files, req.author, extra.restored, function(candidate)
+        if candidate.too_new and tx.feature_level < 4 then
+            deny { code = "CONFLICT", message = ("%s needs version 0.4.0 on every node"):format(candidate.too_new),
+                hint = "finish the upgrade first" }
+        end
         extra.warnings = require("engine.price_warnings").of_policy(tx, candidate)
     end)
     audit.record(tx, "policy", extra.restored and "restored" or "deployed", tx:policy_record(version).name or "",

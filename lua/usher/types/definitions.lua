@@ -82,6 +82,9 @@
 ---@field give? OrderHook Runs when an order is transferred. `other` is the previous customer's ID.
 ---@field pay? fun(tx: Tx, order: Order, entry: LedgerEntry) Runs when a payment is recorded.
 ---@field refund? fun(tx: Tx, order: Order, entry: LedgerEntry) Runs when a refund is recorded as owed or as made.
+---@field bill? fun(tx: Tx, order: Order|nil, lines: BillLine[], id: string) Runs after all other hooks, once for each
+--- order to whose bill the transaction has added `lines`. `order` is nil if the order `id` has been deleted since. The
+--- hook can only store data, enqueue jobs and emit messages.
 ---@field tick? fun(tx: Tx) Runs once a minute and when the leader changes. If it fails, it is undone and logged.
 ---@field forget? fun(tx: Tx, customer: string, replacement: string): boolean|nil Anonymizes a customer in the policy's
 --- own data, and returns true if the policy had data about that customer.

@@ -95,6 +95,17 @@ void engine_end(struct policy *p);
  * after the call would be skipped if `f` yields, because the yield discards the C stack. */
 int engine_catch_errors(lua_State *L, lua_CFunction f);
 
+/* ---- The end of a transaction (bill_hook.c); none of these raises ---------------------------- */
+
+/* Runs the `bill` hooks for the lines that were added since engine_begin(). If a hook fails for an
+ * order with lines in the ledger entries up to `veto_until`, the result is as for engine_run(), and
+ * the caller must undo the transaction. Any other failure is undone and saved for policy_failed().
+ * `e` may be NULL if `veto_until` is 0. */
+int bill_hook_run(struct policy *p, uint32_t veto_until, struct error *e);
+/* Serves the waiting lists and runs the `bill` hooks after a command has changed the store. The
+ * result is as for bill_hook_run(). */
+int engine_finish_request(struct policy *p, struct error *e);
+
 /* ---- Fast paths (direct_take.c, direct_join.c) ----------------------------------------------- */
 
 /* The fast path for a simple `book` or `hold`. It executes the current call and writes the

@@ -81,6 +81,7 @@ static void finish_expiry(struct policy *p, struct store *s, uint64_t now_ms, ui
     }
     refund_payments(p);
     waiting_serve(p);
+    (void)bill_hook_run(p, /*veto_until=*/0, NULL);
     engine_end(p);
     policy_response_free(&out);
 }
@@ -99,6 +100,7 @@ static size_t continue_waiting_round(struct policy *p, struct store *s, uint64_t
     store_tx_begin(s);
     engine_begin(p, s, NULL, NULL, now_ms, index, &out);
     waiting_continue_round(p);
+    (void)bill_hook_run(p, /*veto_until=*/0, NULL);
     engine_end(p);
     policy_response_free(&out);
     if (store_tx_effects(s).len == 0) {

@@ -15,6 +15,7 @@
 #include "policy/response/response.h"
 #include "policy/rules/rules.h"
 #include "policy/vm/diagnostics.h"
+#include "store/ledger/ledger.h"
 
 /* ---- The coroutine ---- */
 
@@ -166,6 +167,7 @@ void engine_begin(struct policy *p, struct store *s, const struct call *call,
     p->rule_state.depth = 0;
     p->rule_state.hook_depth = 0;
     p->freed.count = 0;
+    p->billing = (struct billing){ .ledger_before = ledger_count(s) };
     /* p->plugins.failed names the plugin that caused the latest error. Clear the name only for a
      * client's request. Background work (`call` is NULL), such as expiring holds, needs the name to
      * survive several calls of this function. */

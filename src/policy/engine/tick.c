@@ -135,6 +135,7 @@ static bool run_tick_transaction(struct policy *p, const struct tick_args *t,
         p->freed.event[p->freed.count++] = ev->number;
     }
     waiting_serve(p);
+    (void)bill_hook_run(p, /*veto_until=*/0, NULL);
     engine_end(p);
     policy_response_free(&out);
     /* If nothing changed, there is nothing for `cb` to log. */

@@ -219,6 +219,10 @@ void do_effect(lua_State *L, const struct effect *f)
     if (p->read_only) {
         luaL_error(L, "this command is read-only and cannot change anything");
     }
+    if (p->billing.is_running && f->kind != EFFECT_KV_SET && f->kind != EFFECT_JOB &&
+        f->kind != EFFECT_EMIT) {
+        luaL_error(L, "the hook `bill` can only store data, enqueue jobs and emit messages");
+    }
     /* These kinds of change could interfere with a payment for an existing order. The range covers
      * EXTEND, FINISH, RESEAT, SPLIT and AMEND. */
     if ((f->kind >= EFFECT_EXTEND && f->kind <= EFFECT_AMEND) || f->kind == EFFECT_GIVE) {

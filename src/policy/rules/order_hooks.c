@@ -50,6 +50,36 @@ void hooks_skip_split(struct policy *p, struct span from, struct span to)
     memcpy(split->to, to.data, to.len);
 }
 
+void hooks_keep_lines(struct policy *p, struct span id)
+{
+    p->rule_state.restored.epoch = p->epoch;
+    p->rule_state.restored.id_len = id.len;
+    memcpy(p->rule_state.restored.id, id.data, id.len);
+}
+
+bool hooks_ignore_change(lua_State *L)
+{
+    const struct rule_state *state = &vm_of(L)->rule_state;
+    struct span restored = span_make(state->restored.id, state->restored.id_len);
+    if (state->hook_depth == 0 || state->restored.epoch != vm_of(L)->epoch ||
+        !span_eq(order_id(object_order(L, 2)), restored)) {
+        return false;
+    }
+    object_push_order(L, restored);
+    return true;
+}
+
+bool hooks_is_moving(const struct policy *p, struct span id)
+{
+    for (int i = 0; i < p->rule_state.hook_depth; i++) {
+        const struct object *order = p->rule_state.moved[i];
+        if (order != NULL && span_eq(id, span_make(order->id, order->id_len))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Pushes the order that remains after a release or a cancellation, and returns its stack index.
  * `order` is the stack index of the released or cancelled order. If no tickets remain, the function
  * pushes nothing and returns 0. */
@@ -74,12 +104,14 @@ static int push_remaining_order(lua_State *L, int order)
 /* Pops a hook's function and calls it as hook(tx, order, removed, other). `order`, `removed` and
  * `other` are stack indexes, and an index of 0 omits that argument. `removed` lists the tickets
  * that the order lost. `other` is an extra value, such as the new order of a split. [-1, +0] */
-static void call_hook(lua_State *L, int order, int removed, int other)
+static void call_hook(lua_State *L, enum hook hook, int order, int removed, int other)
 {
     struct policy *p = vm_of(L);
     if (p->rule_state.hook_depth >= POLICY_HOOK_DEPTH_MAX) {
         luaL_error(L, "hooks are nested more than %d deep", POLICY_HOOK_DEPTH_MAX);
     }
+    p->rule_state.moved[p->rule_state.hook_depth] =
+        hook == HOOK_RESEAT ? object_test(L, order, OBJECT_ORDER) : NULL;
     int function = lua_gettop(L);
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     lua_pushvalue(L, order);
@@ -196,7 +228,7 @@ static void run_turns(lua_State *L, enum hook hook, int order, const struct plac
             } else {
                 push_plugin_hook(L, hook, turn);
             }
-            call_hook(L, order, removed_arg, other);
+            call_hook(L, hook, order, removed_arg, other);
         }
         lua_settop(L, removed_list != 0 ? removed_list : top);
     }
@@ -252,6 +284,7 @@ void hooks_run_without_veto(lua_State *L, enum hook hook, int order, const struc
 {
     struct policy *p = vm_of(L);
     struct hook_participant participant = { .hook = hook, .removed = removed, .turn = 0 };
+    p->billing.is_forced = true;
     if (!hooks_apply(p, p->store, hook, object_order(L, order))) {
         return;
     }

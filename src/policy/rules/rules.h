@@ -205,6 +205,15 @@ void hooks_free_codes(lua_State *L, int order);
  * the split hook. If the current command later releases or cancels `to`, the release or cancel
  * hook receives `from` as the order with the remaining tickets. Does not raise. */
 void hooks_skip_split(struct policy *p, struct span from, struct span to);
+/* Records that the order `id` is being sold again with its stored lines. These include what its
+ * hooks added the first time, so for the rest of the call, hooks cannot change them. */
+void hooks_keep_lines(struct policy *p, struct span id);
+/* For a `tx` method that adds or removes lines or items of the order in its second argument. If
+ * hooks_keep_lines() forbids that, pushes the order as the method's result and returns true. */
+bool hooks_ignore_change(lua_State *L);
+/* Returns whether a `reseat` hook of the order is running. The order's price is then not final, and
+ * the move settles the payments afterward. */
+bool hooks_is_moving(const struct policy *p, struct span id);
 /* Calls `f`, the body of a `tx` method, and returns its number of results. The call is atomic: if
  * it raises an error, the effects of the method and of any hooks that it ran are undone, even if
  * the script catches the error. */

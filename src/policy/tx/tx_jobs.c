@@ -311,6 +311,8 @@ static int tx_hold_jobs(lua_State *L)
     lua_rawsetp(L, LUA_REGISTRYINDEX, hold);
     lua_replace(L, UNTIL_ARG);
     *hold = (struct job_hold){ .until_ms = (uint64_t)until_ms };
+    uint64_t *latest_ms = &vm_of(L)->billing.jobs_held_until_ms;
+    *latest_ms = hold->until_ms > *latest_ms ? hold->until_ms : *latest_ms;
     int status = lua_pcall(L, lua_gettop(L) - FUNCTION_ARG, 0, 0);
     hold->until_ms = 0;
     return status == LUA_OK ? 1 : lua_error(L);

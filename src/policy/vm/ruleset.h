@@ -39,10 +39,10 @@ enum hook {
     /* Runs when an order has been booked: after HOOK_TAKE or HOOK_CONFIRM, and after the
      * payment. */
     HOOK_BOOKED,
-    /* Runs once a minute. This hook and the later ones in this enum are not about a particular
-     * order. */
+    /* Runs once a minute. This hook and the later ones in this enum belong to no ruleset. */
     HOOK_TICK,
     HOOK_FORGET,
+    HOOK_BILL, /* Runs at the end of a transaction, for orders of any ruleset. */
     HOOKS
 };
 extern const char *const hook_names[HOOKS];

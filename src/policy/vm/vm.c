@@ -70,7 +70,7 @@ const struct ruleset *ruleset_of(lua_State *L, const struct event *ev)
 
 const char *const hook_names[HOOKS] = { "take",   "confirm", "reseat", "release", "cancel",
                                         "expire", "split",   "give",   "pay",     "refund",
-                                        "booked", "tick",    "forget" };
+                                        "booked", "tick",    "forget", "bill" };
 
 bool ruleset_exists(const struct loaded_policy *policy, struct span name)
 {

@@ -89,6 +89,13 @@ struct rule_state {
     bool has_shortcuts;
     int ask_metatable, denial_of, read_charges;
     int depth, hook_depth;
+    /* For each running hook, from the outermost: its order if it is a `reseat` hook, else NULL. */
+    const struct object *moved[POLICY_HOOK_DEPTH_MAX];
+    struct {
+        uint64_t epoch;
+        char id[ID_BYTES_MAX];
+        size_t id_len;
+    } restored; /* See hooks_keep_lines(). */
     struct rule_costs costs;
 };
 
@@ -127,6 +134,17 @@ struct job_counters {
 struct job_hold {
     uint64_t until_ms;   /* No new job is due before this time. It is 0 outside tx:hold_jobs. */
     uint32_t owed_entry; /* The ledger entry of the owed refund whose hooks are running, or 0. */
+};
+
+/* What the `bill` hooks need to know about the current call (engine/bill_hook.c). */
+struct billing {
+    uint32_t ledger_before; /* The size of the ledger when the call began. */
+    /* A hook can reject the call for the orders that have lines in ledger entries up to this one.
+     */
+    uint32_t veto_until;
+    uint64_t jobs_held_until_ms; /* The latest time that was passed to tx:hold_jobs, or 0. */
+    bool is_forced;              /* The call has made a change that hooks cannot reject. */
+    bool is_running;
 };
 
 /* Records the last time that an order was split without running the `split` hook. This happens when
@@ -207,6 +225,7 @@ struct policy {
      * if no time was passed. Valid only while `serves_waiting_list` is set. */
     int64_t waiting_ms;
     struct freed_events freed;
+    struct billing billing;
     struct diagnostics diagnostics;
 };
 
