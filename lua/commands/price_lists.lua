@@ -117,10 +117,11 @@ end
 --- its amount or percentage. Promotion codes are secret, so they are named "code 1", "code 2" and so on.
 local function summary_of(list, codes)
     if not list then return {} end
-    local definition, out = format().describe(list, codes), { currency = list.currency }
+    local definition, out = format().describe(list, codes), { currency = list.currency, stack_codes = list.stack_codes }
     for category, price in pairs(definition.prices) do out[category] = price end
     for _, kind in ipairs(definition.types) do
         for category, price in pairs(kind.prices) do out[category .. ", " .. kind.name] = price end
+        for _, category in ipairs(kind.except or {}) do out[category .. ", " .. kind.name] = "-" end
     end
     for _, charges in ipairs { definition.fees, definition.taxes } do
         for _, one in ipairs(charges) do out[one.text] = one.amount or one.percent .. "%" end
@@ -162,6 +163,13 @@ local function set_list(tx, req)
         deny { code = "BADARG", message = "the price list's ID must have 1 to 128 bytes, without spaces or * , / : =" }
     end
     local list, specs = format().read(req.definition) -- `specs` has the definitions of the promotion codes.
+    for _, kind in ipairs(tx.feature_level < 4 and list.types or {}) do
+        if kind.except then
+            deny { code = "CONFLICT", hint = "give it a price in each category, or finish the upgrade first",
+                message = ("the type '%s' cannot leave out categories while a node runs an older version")
+                    :format(kind.name) }
+        end
+    end
     local old = lists().get(tx, req.id)
     local old_codes = codes_of(tx, req.id, old)
     check_currency(tx, req.id, list.currency)
@@ -220,8 +228,7 @@ local function preview_charges(list, specs, code)
     end
     -- A discount with a fixed amount per order applies only to the first event of an order. The preview has one event.
     local is_first_event = true
-    local charges, fees_and_taxes = code_uses.discounts(uses, is_first_event), lists().charges_of(list)
-    table.move(fees_and_taxes, 1, #fees_and_taxes, #charges + 1, charges) -- Append them to the discounts.
+    local charges = code_uses.discounts_before(uses, is_first_event, lists().charges_of(list))
     local validated, problem = require("engine.charges").read(charges)
     return validated or deny { code = "BADARG", message = "the discount and the charges conflict: " .. problem }
 end

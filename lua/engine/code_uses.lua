@@ -254,6 +254,30 @@ function M.usable(tx, typed, customer, event, count)
     return usable
 end
 
+-- Returns how much the voucher or pass in `use` lowers the order's price. Its lines on the bill have negative totals.
+local function discount_of(order, use)
+    local amount = 0
+    for _, line in ipairs(order.lines) do
+        if line.text == use.text then amount = amount - line.total end
+    end
+    return amount
+end
+
+local function filter(list, keep)
+    local out = {}
+    for _, one in ipairs(list) do
+        if keep(one) then out[#out + 1] = one end
+    end
+    return out
+end
+
+--- Returns whether a code is a promotion code of a price list whose codes cannot be combined.
+local function is_exclusive(tx, use)
+    local code = use.kind == "voucher" and code_data.find(tx, use.code)
+    local list = code and code.price_list and price_lists.get(tx, code.price_list)
+    return list and not list.stack_codes
+end
+
 --- The rule that checks the limits of vouchers and other codes early, so that dry runs and `tx:judge` show a rejection.
 --- The hooks enforce the limits again, because a command can skip the rules.
 local RULE = policy.rule {
@@ -262,6 +286,9 @@ local RULE = policy.rule {
         local order = ask.order
         local uses, new = planned_uses(tx, order)
         if #uses == 0 then return true end
+        if order and order.status == "expired" then -- A late payment repeats the codes that lost to a better one.
+            uses = filter(uses, function(use) return discount_of(order, use) > 0 or not is_exclusive(tx, use) end)
+        end
         local denial = check_uses(tx, { order = order, customer = ask.customer, places = ask.all }, uses, new)
         if denial then return nil, denial end
         return true
@@ -289,6 +316,48 @@ function M.discounts(uses, is_first)
     return list
 end
 
+--- Returns `uses` without the promotion codes that lose to a better one. Those that the order already has count
+--- together, because it may have got them while they could be combined, and they win a tie.
+---@param uses CodeUse[]
+---@param new table<string, true>
+---@param places Place[] The priced tickets.
+local function without_beaten(tx, uses, new, places)
+    if #uses < 2 or not next(new) then return uses end
+    local choices, choice_of, prices = { {} }, {}, {}
+    for _, use in ipairs(filter(uses, function(use) return is_exclusive(tx, use) end)) do
+        if new[use.code] then choices[#choices + 1] = {} end
+        choice_of[use] = choices[new[use.code] and #choices or 1]
+        table.insert(choice_of[use], use)
+    end
+    for _, place in ipairs(places) do
+        for _ = 1, place.count do prices[#prices + 1] = place.price // place.count end
+    end
+    local best, lowest = nil, math.maxinteger
+    for _, choice in ipairs(choices) do
+        local total = charges.total(assert(charges.read(M.discounts(choice, true))), prices)
+        if total < lowest then best, lowest = choice, total end
+    end
+    return filter(uses, function(use) return (choice_of[use] or best) == best end)
+end
+
+--- Returns the discounts of `uses`, followed by the charges `own`. A ticket that a voucher makes free has no fees of a
+--- price list, but a ticket on a pass has them.
+---@param uses CodeUse[]
+---@param is_first boolean As for M.discounts.
+---@param own Charge[]
+---@return Charge[]
+function M.discounts_before(uses, is_first, own)
+    local list = M.discounts(uses, is_first)
+    local waives_fees = list[1] and not filter(uses, function(use) return use.kind == "pass" end)[1]
+    for _, charge in ipairs(own) do
+        local copy = {}
+        for key, value in pairs(charge) do copy[key] = value end
+        if waives_fees and charge.skip_free and charge.source == price_lists.SOURCE then copy.skip_discounted = true end
+        list[#list + 1] = copy
+    end
+    return list
+end
+
 -- Returns a `charges` function that lists the discounts of an order's codes, followed by the policy's own charges.
 -- `own` is the policy's `charges` setting: a validated list, a function or nil. The discounts come first, so that taxes
 -- apply to the reduced price.
@@ -296,27 +365,15 @@ local function with_discounts(own)
     local listed_charges = {}
     for i, charge in ipairs(type(own) == "table" and own or {}) do listed_charges[i] = charges.describe(charge) end
     return function(tx, ask, event) -- `ask` is the booking request.
-        local uses, own_charges = planned_uses(tx, ask.order), listed_charges
-        -- The second argument is true for the order's first event. Only that event gets the fixed per-order discounts.
-        local discounts = uses[1] and M.discounts(uses, event == ask.seats[1].event) or {}
+        local own_charges, uses, new = listed_charges, planned_uses(tx, ask.order)
         if type(own) == "function" then own_charges = own(tx, ask, event) end
         -- Invalid charges are returned unchanged, so that the caller reports them.
-        if #discounts == 0 or not charges.read(own_charges) then return own_charges end
-        if #discounts + #(own_charges or {}) > charges.MOST then
-            policy.deny { code = "TOOBIG", message = "the order has too many codes" }
-        end
-        -- Append the policy's charges to the discounts.
-        return table.move(own_charges or {}, 1, #(own_charges or {}), #discounts + 1, discounts)
+        if #uses == 0 or not charges.read(own_charges) then return own_charges end
+        local list = M.discounts_before(without_beaten(tx, uses, new, ask.seats), event == ask.seats[1].event,
+            own_charges or {})
+        if #list > charges.MOST then policy.deny { code = "TOOBIG", message = "the order has too many codes" } end
+        return list
     end
-end
-
--- Returns how much the voucher or pass in `use` lowers the order's price. Its lines on the bill have negative totals.
-local function discount_of(order, use)
-    local amount = 0
-    for _, line in ipairs(order.lines) do
-        if line.text == use.text then amount = amount - line.total end
-    end
-    return amount
 end
 
 -- ---- Counting ---------------------------------------------------------------------
@@ -366,25 +423,19 @@ local function save(tx, order, uses)
     if #uses > 0 or tx:get(USES .. order.id) then tx:set(USES .. order.id, #uses > 0 and uses or nil) end
 end
 
+local function end_use(tx, use)
+    if use.tickets then count_tickets(tx, use, {}) end -- Per-ticket code: release the uses of all tickets.
+    -- After an order is split, several orders can share one use of a discount code. Stop counting this order.
+    if use.purchase then add_sharing_orders(tx, use, -1) end
+end
+
 -- Removes the uses that are stored under `key` from the usage counters of their vouchers and other codes, so that they
 -- can be used again. It also deletes the key.
 local function end_uses(tx, key)
     local uses = tx:get(key)
     if not uses then return end
-    for _, use in ipairs(uses) do
-        if use.tickets then count_tickets(tx, use, {}) end -- Per-ticket code: release the uses of all tickets.
-        -- After an order is split, several orders can share one use of a discount code. Stop counting this order.
-        if use.purchase then add_sharing_orders(tx, use, -1) end
-    end
+    for _, use in ipairs(uses) do end_use(tx, use) end
     tx:set(key, nil)
-end
-
-local function filter(list, keep)
-    local out = {}
-    for _, one in ipairs(list) do
-        if keep(one) then out[#out + 1] = one end
-    end
-    return out
 end
 
 -- Rejects the request if the order exceeds a limit of one of its vouchers or other codes. `new` is the set of codes
@@ -397,12 +448,16 @@ local function enforce(tx, order, uses, new, given)
     policy.deny(denial)
 end
 
+local function set_applied(tx, name, applied)
+    for typed in pairs(tx:codes()) do
+        if code_data.normalize(typed) == name then tx:code_applied(typed, applied) end
+    end
+end
+
 -- Adds a voucher or other code to the response's `codes_applied`, spelled as the buyer typed it. Also adds the code
 -- to `current.used`, the set of codes that this request has used.
 local function report_applied(tx, name)
-    for typed in pairs(tx:codes()) do
-        if code_data.normalize(typed) == name then tx:code_applied(typed) end
-    end
+    set_applied(tx, name, true)
     -- Reset `current` when a new request begins. `tx.user` is a different table in each request.
     if current.user ~= tx.user then current = { user = tx.user, used = {} } end
     current.used[name] = true
@@ -420,6 +475,18 @@ local function pay_with_card(tx, order, use, is_new)
     return has_paid or not is_new
 end
 
+-- Returns `uses` without the promotion codes that a new one has beaten, and frees those that the order had.
+local function end_beaten(tx, order, uses, new)
+    local has_winner = uses[2] and filter(uses, function(use)
+        return new[use.code] and is_exclusive(tx, use) and discount_of(order, use) > 0
+    end)[1]
+    return has_winner and filter(uses, function(use)
+        if discount_of(order, use) > 0 or not is_exclusive(tx, use) then return true end
+        end_use(tx, use)
+        set_applied(tx, use.code, false)
+    end) or uses
+end
+
 -- Applies the request's codes, such as gift cards, to an order that was created, moved or confirmed. Then updates the
 -- usage counters of all the order's codes.
 local function update(tx, order)
@@ -427,7 +494,7 @@ local function update(tx, order)
     local uses, new = planned_uses(tx, order) -- `new` is the set of the codes that this request adds.
     if #uses == 0 then return end
     -- Do not use up a newly entered discount code if it saves nothing, for example because the tickets are free.
-    uses = filter(uses, function(use)
+    uses = filter(end_beaten(tx, order, uses, new), function(use)
         local is_new_discount = new[use.code] and use.text -- Only a code that gives a discount has a text.
         return not is_new_discount or discount_of(order, use) > 0
     end)
@@ -530,8 +597,8 @@ end
 function M.reserve(tx, order, name, event)
     local reserved = {}
     for _, use in ipairs(filter(uses_of(tx, order), is_not_card)) do
-        -- The copy has no discount, because a ticket that returns keeps its price.
-        local copy = { code = use.code, kind = use.kind, per = use.per, purchase = use.purchase }
+        local copy = { code = use.code, kind = use.kind, per = use.per, purchase = use.purchase, text = use.text,
+            percent = use.percent, amount = use.amount }
         if use.tickets then count_tickets(tx, copy, { [event.id] = 1 }) end
         if use.purchase then add_sharing_orders(tx, copy, 1) end
         reserved[#reserved + 1] = copy
@@ -548,6 +615,9 @@ function M.end_reservation(tx, order_id, name, heir)
     local reserved = tx:get(key)
     if not (reserved and is_live(heir) and #uses_of(tx, heir) == 0) then return end_uses(tx, key) end
     tx:set(key, nil)
+    for _, use in ipairs(reserved) do
+        if use.purchase and use.amount then use.amount = discount_of(heir, use) end -- Its part of a fixed discount.
+    end
     save(tx, heir, reserved)
 end
 

@@ -17,10 +17,11 @@ local AMOUNT_MAX = 10 ^ 12
 ---@field name? string
 ---@field currency string
 ---@field prices table<string, integer> The standard price of each category. `default` covers all others.
----@field types { type: string, name: string, staff_only?: true, prices: table<string, integer> }[]
+---@field types { type: string, name: string, staff_only?: true, prices: table<string, integer>, except?: string[] }[]
 ---@field fees { text: string, amount?: integer, percent?: number, per?: string, refundable?: false }[]
 ---@field taxes { text: string, percent: number, included: boolean }[]
 ---@field codes string[] The promotion codes. Their terms are stored with all other codes (engine/code_data.lua).
+---@field stack_codes? true Whether an order can use several of the codes.
 ---@field changed_at? integer When the list was last stored.
 
 --- Rejects the request. `path` names the invalid field, such as "types[1].prices.stalls".
@@ -146,7 +147,19 @@ local function hyphenate(text)
     return (text:gsub("[^%w_\128-\255]+", "-"):match "^%-*(.-)%-*$")
 end
 
-local TYPE_FIELDS = { type = true, name = true, staff_only = true, prices = true }
+--- Validates the categories in which a ticket type's `default` price does not apply. Returns nil if there are none.
+local function read_except(path, list, prices)
+    local categories = read_list(path, list, CATEGORIES_MAX, function(element_path, category)
+        if type(category) ~= "string" or category == "" or #category > CATEGORY_BYTES_MAX then
+            reject(element_path, "a category's name must have 1 to %d bytes", CATEGORY_BYTES_MAX)
+        end
+        if prices[category] then reject(element_path, "the ticket type has a price for '%s'", category) end
+        return category
+    end)
+    return categories[1] and categories
+end
+
+local TYPE_FIELDS = { type = true, name = true, staff_only = true, prices = true, except = true }
 
 --- Validates a price list's ticket type and returns its stored form. By default, its ID is derived from its name:
 --- "Under 26" becomes "under-26".
@@ -159,8 +172,9 @@ local function read_type(path, entry, currency)
         reject(path .. (entry.type and ".type" or ".name"),
             "'%s' cannot be a ticket type; use letters, digits and hyphens", entry.type or name)
     end
+    local prices = read_prices(path .. ".prices", entry.prices, currency)
     return { type = id, name = name, staff_only = read_flag(path .. ".staff_only", entry.staff_only) or nil,
-        prices = read_prices(path .. ".prices", entry.prices, currency) }
+        prices = prices, except = read_except(path .. ".except", entry.except, prices) }
 end
 
 local FEE_FIELDS = { text = true, amount = true, percent = true, per = true, refundable = true }
@@ -224,7 +238,7 @@ local function check_unique(path, list, key, field, seen)
 end
 
 local LIST_FIELDS = { name = true, currency = true, prices = true, types = true, fees = true, taxes = true,
-    codes = true }
+    codes = true, stack_codes = true }
 
 --- Validates the definition of a price list. Rejects the request with BADARG if it is invalid.
 ---@param text string The definition as JSON.
@@ -242,7 +256,8 @@ function M.read(text)
     local name = given.name ~= nil and read_text("name", given.name, 4 * NAME_BYTES_MAX) or nil
     local list = { name = name, currency = currency, prices = read_prices("prices", given.prices, currency),
         types = entries("types", TYPES_MAX, read_type), fees = entries("fees", CHARGES_MAX, read_fee),
-        taxes = entries("taxes", CHARGES_MAX, read_tax), codes = json.list {} }
+        taxes = entries("taxes", CHARGES_MAX, read_tax), codes = json.list {},
+        stack_codes = read_flag("stack_codes", given.stack_codes) or nil }
     if #list.fees + #list.taxes > CHARGES_MAX then
         reject("taxes", "a price list can have at most %d fees and taxes together", CHARGES_MAX)
     end
@@ -269,9 +284,10 @@ function M.describe(list, codes)
         return out
     end
     local out = { name = list.name, currency = list.currency, prices = decimals(list.prices), types = json.list {},
-        fees = json.list {}, taxes = list.taxes, codes = json.list {} }
+        fees = json.list {}, taxes = list.taxes, codes = json.list {}, stack_codes = list.stack_codes }
     for i, one in ipairs(list.types) do
-        out.types[i] = { type = one.type, name = one.name, staff_only = one.staff_only, prices = decimals(one.prices) }
+        out.types[i] = { type = one.type, name = one.name, staff_only = one.staff_only, prices = decimals(one.prices),
+            except = one.except }
     end
     for i, fee in ipairs(list.fees) do
         out.fees[i] = { text = fee.text, amount = decimal(fee.amount), percent = fee.percent, per = fee.per,

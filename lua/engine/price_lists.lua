@@ -16,7 +16,9 @@ local M = {}
 
 M.PREFIX = "\1price-list:"
 M.RULESET = policy.PRODUCTIONS_RULESET
-local RULE_NAME, SOURCE = "price_list", "price-list"
+M.SOURCE = "price-list"
+local RULE_NAME, SOURCE = "price_list", M.SOURCE
+local NONE = {}
 
 --- Returns the stored price list with this ID, or nil. A valid ID has at most 128 bytes, so a longer one is not looked
 --- up.
@@ -56,7 +58,7 @@ function M.find_type(list, kind)
 end
 
 --- Returns the price of one ticket of the given seat category and ticket type. A category without its own price gets
---- the type's `default` price. Returns nil if the list has no such type, or has neither price.
+--- the type's `default` price. Returns nil if the list has no such type, has neither price, or excepts the category.
 ---@param list StoredPriceList
 ---@param category string
 ---@param kind? string The ticket type, or nil for the standard ticket.
@@ -64,6 +66,9 @@ end
 function M.ticket_price(list, category, kind)
     -- The prices of standard tickets are in `list.prices`. Each other ticket type has its own entry with `prices`.
     local entry = kind == nil and list or M.find_type(list, kind)
+    for _, excluded in ipairs(entry and entry.except or NONE) do
+        if excluded == category then return nil end
+    end
     return entry and (entry.prices[category] or entry.prices.default)
 end
 

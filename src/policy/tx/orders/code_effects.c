@@ -80,9 +80,10 @@ int tx_code_applied(lua_State *L)
 {
     object_check_tx(L);
     struct span code = vm_check_span(L, 2, "the code");
+    bool applied = lua_isnoneornil(L, 3) || lua_toboolean(L, 3);
     if (has_codes(vm_of(L))) {
         push_applied(L);
-        set_member(L, lua_gettop(L), code, true);
+        set_member(L, lua_gettop(L), code, applied);
     }
     return 0;
 }

@@ -31,7 +31,7 @@ static inline enum hidden_codes code_effects_hiding(const struct policy *p)
  * form {[code] = true}. [-0, +0] */
 void code_effects_hide(lua_State *L);
 
-/* tx:code_applied(code) records that this discount or presale code of the request had an effect. */
+/* tx:code_applied(code[, applied]) records whether this code of the request had an effect. */
 int tx_code_applied(lua_State *L);
 
 #endif
