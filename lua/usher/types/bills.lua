@@ -41,15 +41,10 @@
 
 --- The terms on which tickets were sold. The value can be stored with `tx:set`.
 ---@class Terms
-<<<<<<< Updated upstream
----@field tickets { price: integer, shares: integer[] }[] Each ticket's price, and its shares of the charges.
----@field charges table[] The fees, discounts and taxes, in an internal form.
----@field total integer What the tickets cost with their charges. It is ignored when the terms are used.
-=======
 ---@field tickets { price: integer, shares: integer[] }[] Each ticket's price, and its shares of the charges. A share is
 --- two numbers: a position in `charges`, and an amount.
 ---@field charges TermsCharge[] The fees, discounts and taxes.
->>>>>>> Stashed changes
+---@field total integer What the tickets cost with their charges. It is ignored when the terms are used.
 ---@field rest integer What a whole order costs beyond its tickets and their charges.
 ---@field recompute? boolean Set this after you change a `price`, so that the charges follow it.
 
