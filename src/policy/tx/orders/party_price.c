@@ -10,6 +10,7 @@
 
 static struct ticket_terms *push_tickets(lua_State *L, const struct place *places, uint32_t count)
 {
+    luaL_checkstack(L, LUA_MINSTACK, NULL); /* The callers already have many values there. */
     return lua_newuserdatauv(L, places_tickets(places, count) * sizeof(struct ticket_terms), 0);
 }
 
@@ -75,7 +76,7 @@ static int64_t sum_prices(const struct place *places, uint32_t count)
 {
     int64_t sum = 0;
     for (uint32_t i = 0; i < count; i++) {
-        sum += places[i].price;
+        sum += places[i].price < 0 ? 0 : places[i].price; /* As in terms_init(). */
     }
     return sum;
 }
@@ -315,7 +316,10 @@ void party_change_charges(lua_State *L, struct ticket_charges *own, uint32_t eve
         }
         if (!c.named && old != NULL) {
             charge_add_difference(&c, old, new);
-            c.event = regroups || !charge_is_per_order(&c) ? new->event : c.event;
+            /* If the events are grouped differently than in the sale, that is not this change's
+             * doing. */
+            bool follows = !charge_is_per_order(&c) || (regroups && old->event == c.event);
+            c.event = follows ? new->event : c.event;
         }
         own->list[count] = c;
         own->amounts[count++] = own->amounts[k];
@@ -340,7 +344,6 @@ static int64_t reprice_charges(lua_State *L, const struct order *o, const struct
     terms_push_order(L, &old, o);
     terms_push(L, &new, all);
     new.charges.count = 0;
-    int64_t total = sum_prices(all->place, all->count) - terms_total(&new, NULL);
     for (uint32_t i = 0; i < new.count; i++) {
         terms_get_charges(&old, i, &own);
         /* `places` is NULL in a quote that could not be computed. */
@@ -352,7 +355,7 @@ static int64_t reprice_charges(lua_State *L, const struct order *o, const struct
     }
     terms_compute(&new, NULL);
     terms_save(L, order_id(o), &new);
-    return total + terms_total(&new, NULL);
+    return terms_total(&new, NULL);
 }
 
 void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,

@@ -230,7 +230,7 @@ static void restore_tickets(lua_State *L, const struct side *side)
             *p = side->gains->place[k];
             differs = differs || p->type != o->places[i].type || p->price != o->places[i].price;
         }
-        price += p->price;
+        price += p->price < 0 ? 0 : p->price; /* As in price_excluding_places(). */
     }
     if (differs || price != o->price) {
         parts_rewrite(L, side_id(side), all, price);
