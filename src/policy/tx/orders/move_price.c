@@ -1,6 +1,7 @@
 /* Prices an order whose tickets are moved, added or removed by tx:reseat. */
 #include "policy/tx/orders/party_price.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "policy/vm/vm_values.h"
@@ -82,6 +83,32 @@ static void begin_move(lua_State *L, const struct move *m, struct terms *old, st
     terms_push(L, new, m->after);
     new->charges.count = 0;
     pair_tickets(m, old, new, pairs);
+}
+
+/* Sets the prices of `places`. The tickets of one entry share its price evenly, so standing tickets
+ * with other prices get entries of their own. [-0, +2] */
+static void price_places(lua_State *L, const struct terms *t, struct places *places)
+{
+    struct places *out = places_new(L, t->count);
+    struct span *data = lua_newuserdatauv(L, t->count * sizeof *data, 0);
+    const struct ticket_terms *first = NULL;
+    out->count = 0;
+    for (const struct ticket_terms *ticket = t->tickets; ticket < t->tickets + t->count; ticket++) {
+        if (first == NULL || first->place != ticket->place ||
+            llabs(first->price - ticket->price) > 1) {
+            first = ticket;
+            out->place[out->count] = places->place[ticket->place];
+            out->place[out->count].count = 0;
+            out->place[out->count].price = 0;
+            out->type[out->count] = places->type[ticket->place];
+            data[out->count++] = place_data(places, ticket->place);
+        }
+        out->place[out->count - 1].count++;
+        out->place[out->count - 1].price += ticket->price;
+    }
+    out->typed = places->typed;
+    out->data = places->data != NULL ? data : NULL;
+    *places = *out;
 }
 
 /* Lists today's charges for a ticket at `event`. A fixed charge per order that the order already
@@ -191,7 +218,7 @@ void move_price(lua_State *L, const struct move *m, struct terms *t)
         terms_assign(L, t, i, &own);
     }
     terms_compute(t, NULL);
-    terms_price_places(t, m->after);
+    price_places(L, t, m->after);
 }
 
 void move_with_terms(lua_State *L, const struct move *m, int saved, struct terms *t)
@@ -208,5 +235,5 @@ void move_with_terms(lua_State *L, const struct move *m, int saved, struct terms
         }
     }
     (void)terms_restore(L, saved, t, pairs.stays);
-    terms_price_places(t, m->after);
+    price_places(L, t, m->after);
 }
