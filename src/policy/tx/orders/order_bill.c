@@ -19,14 +19,22 @@ static void add_part(struct bill_table *out, struct bill_line line, int64_t amou
     bill_table_add(out, &line, sign);
 }
 
-static void add_retained(struct bill_table *out, struct bill_line line, int64_t amount)
+/* A kept line may be all that is left of a bill, so it must not credit a tax. Its tax is negative
+ * if the cancellation has raised that tax on other tickets, or by rounding. */
+static struct bill_line without_negative_taxes(struct bill_line line)
 {
-    line_scale(&line, amount);
     for (uint32_t i = 0; i < line.taxes_count; i++) {
-        if (line.taxes[i].amount < 0) { /* The cancellation has raised this tax on other tickets. */
+        if (line.taxes[i].amount < 0) {
             line.taxes[i].base = line.taxes[i].amount = 0;
         }
     }
+    return line;
+}
+
+static void add_retained(struct bill_table *out, struct bill_line line, int64_t amount)
+{
+    line_scale(&line, amount);
+    line = without_negative_taxes(line);
     line.kind = BILL_FEE;
     line.flags = BILL_KEPT;
     line.text[BILL_TEXT] = span_of(RETAINED_TEXT);
@@ -104,7 +112,7 @@ static void keep(struct history *h, int64_t amount)
         for (uint32_t i = 0; i < from->count; i++) {
             int64_t part = smaller(amount, cancelled_amount(from, i));
             if (part > 0) {
-                add_part(&h->change, from->rows[i], part, 1);
+                add_part(&h->change, without_negative_taxes(from->rows[i]), part, 1);
                 amount -= part;
             }
         }
