@@ -152,13 +152,18 @@ end
 function M.without(order, given)
     local places, found = order.seats, {}
     local left = {} -- left[i] is the number of tickets that remain of places[i].
-    for i, place in ipairs(places) do left[i] = place.count end
+    local indexes = {} -- The indexes into `places` for each seat and standing area.
+    for i, place in ipairs(places) do
+        local key = place.event.id .. ":" .. place.label
+        left[i], indexes[key] = place.count, indexes[key] or {}
+        table.insert(indexes[key], i)
+    end
     for _, want in ipairs(given) do
         local unmatched = want.count
-        for i, place in ipairs(places) do
+        for _, i in ipairs(indexes[want.event.id .. ":" .. want.label] or {}) do
+            local place = places[i]
             -- If `want` has no ticket type, it matches tickets of any type for the same seat or standing area.
-            local same = key_of(place) == key_of(want)
-                or (want.type == nil and place.event == want.event and place.label == want.label)
+            local same = want.type == nil or key_of(place) == key_of(want)
             if same and unmatched > 0 and left[i] > 0 then
                 local n = math.min(unmatched, left[i])
                 left[i], unmatched = left[i] - n, unmatched - n
