@@ -5,11 +5,8 @@ local M = {}
 local FILES = "lua/commands/*.lua lua/commands/node/*.lua lua/scripts/classic-console.lua"
 -- The modules from which definitions take options, choices or wrappers. All others are replaced by empty tables.
 local DEFINING_MODULES = { ["engine.order_helpers"] = true, ["engine.audit"] = true, ["engine.overrides"] = true,
-<<<<<<< HEAD
-    ["engine.staff_changes"] = true }
-=======
-    ["engine.report_amounts"] = true, ["node.reports.kinds"] = true, ["node.reports.request"] = true }
->>>>>>> b17fc996 (reports: add tax, journal and liabilities, and net and gross to sales)
+    ["engine.staff_changes"] = true, ["engine.report_amounts"] = true, ["node.reports.kinds"] = true,
+    ["node.reports.request"] = true }
 local OPTION_PLACEHOLDERS = { duration = "DURATION", json = "JSON", int = "N" }
 
 local function argument_of(spec, option)
