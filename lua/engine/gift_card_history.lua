@@ -42,9 +42,12 @@ end
 function M.at(tx, name, current, time)
     local card, is_assumed = stored(current), true
     local is_past = time <= tx.now
-    if is_past and tx:key_at(prefix_of(name), 1) then
+    local newest = is_past and tx:key_at(prefix_of(name), 1)
+    if newest then
         local key = tx:keys(prefix_of(name), key_of(name, math.max(time, 1)), 1)[1]
-        card, is_assumed = key and tx:get(key) or {}, key == key_of(name, 0)
+        is_assumed = key == key_of(name, 0)
+        -- The card itself stands for its newest record, because `carry-over` copies definitions without recording.
+        if key ~= newest then card = key and tx:get(key) or {} end
     end
     if not card.amount then return nil end
     local declared = current ~= nil and current.declared
