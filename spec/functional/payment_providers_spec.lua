@@ -255,6 +255,13 @@ describe("a test key", function()
         local takings = c:must(1, "takings", table.unpack(period))[1]
         local sales = c:must(1, "sales", table.unpack(period))[1]
         assert.same({ 10000, 5000, 4, 2 }, { takings.net, takings.test_net, sales.tickets, sales.test_tickets })
+        assert.same({ 5000, 5000 }, { sales.test_gross, c:must(1, "tax", table.unpack(period))[1].test_gross })
+        local marked = { [true] = 0, [false] = 0 }
+        for _, row in ipairs(c:must(1, "journal", "--from", "yesterday")) do
+            assert.equal(row.order == trial, row.test == true)
+            marked[row.test == true] = marked[row.test == true] + (row.received or 0)
+        end
+        assert.same({ 5000, 5000 }, { marked[true], marked[false] })
 
         c:must(1, "cancel", trial)
         shop:wait_until("order", trial, { refund_owed = false })
