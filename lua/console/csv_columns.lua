@@ -77,7 +77,6 @@ local LAYOUTS = {
     ["house-seats"] = { layout "seat release_ms release_at" },
     customer = { layout("name email phone customers orders more", "customers") },
     ticket = { layout "order status event seat type index" },
-    bill = { layout "order status currency lines taxes net tax gross index" },
     codes = { layout(CODE_NAMES) },
     ["set-code"] = { layout(CODE_NAMES .. " index") },
     explain = { layout("order status price currency changed_at changed_index changed_policy current_policy"

@@ -3,6 +3,7 @@ local amounts = require "console.amounts"
 local answer_rows = require "console.answer_rows"
 local cancellation_text = require "console.cancellation_text"
 local csv = require "console.csv"
+local report_text = require "console.report_text"
 local seat_map = require "console.seat_map"
 local settlement_text = require "console.settlement_text"
 local width = require "console.text_width"
@@ -434,6 +435,8 @@ function M.render(text, value, columns, context)
     if answer_rows.has_holes(value) then value, columns = indexed_rows(value), { "index", "value" } end
     -- If the response is a built-in report, prepare its amounts of money for display.
     value = amounts.report(context.command, value) or value
+    local report = report_text(context, value, columns, grid)
+    if report then return report end
     if context.format == "csv" then return csv.text(context, value, columns) end
     -- A seating chart is printed as JSON, so that the user can save it to a file.
     if type(value) == "table" and value.sections and value.areas then return text end

@@ -23,7 +23,7 @@ local LEVEL = {
         move-free change-type set-price goodwill waive-fee waive-refund set-package packages remove-package sell-package
         sell collect set-contact customer guest-list event-totals keep-house-seats release-house-seats house-seats
         admit admissions webhooks ps kill log monitor reserve cancel-event cancel-orders reconcile search lookup-orders
-        transfer-received takings sales codes set-code remove-code ticket scan jobs audit
+        transfer-received takings sales tax journal liabilities codes set-code remove-code ticket scan jobs audit
         add-production set-production remove-production cancel-production add-dates
         set-price-list price-list price-lists remove-price-list preview-prices outdated-plugins
         add-showtime remove-showtime get-logs get-raw-logs get-node-status]],

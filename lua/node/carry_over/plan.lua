@@ -127,6 +127,8 @@ local KEYS = {
         plan.cards[math.tointeger(entry)] = item.after and decoded(item.after).code
     end },
     { "^\1code%-payments$", add_always },
+    { "^\1code%-history", add_always },
+    { "^\1code%-removed:", add_always },
     { "^\1code%-used:([^\1]+)$", function(plan, _, _, code) table.insert(plan.used_codes, code) end },
     { "^\1code:", function(plan, item, at)
         local kind = item.after and decoded(item.after).kind
