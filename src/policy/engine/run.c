@@ -166,6 +166,7 @@ void engine_begin(struct policy *p, struct store *s, const struct call *call,
     p->serves_waiting_list = false;
     p->rule_state.depth = 0;
     p->rule_state.hook_depth = 0;
+    p->rule_state.stack_start = (uintptr_t)__builtin_frame_address(0);
     p->freed.count = 0;
     p->billing = (struct billing){ .ledger_before = ledger_count(s) };
     /* p->plugins.failed names the plugin that caused the latest error. Clear the name only for a

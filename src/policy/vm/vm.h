@@ -96,6 +96,7 @@ struct rule_state {
         char id[ID_BYTES_MAX];
         size_t id_len;
     } restored; /* See hooks_keep_lines(). */
+    uintptr_t stack_start; /* The address of the C stack at the start of the current call. */
     struct rule_costs costs;
 };
 
