@@ -655,6 +655,7 @@ static int do_reseat(lua_State *L)
     memset(&t, 0, offsetof(struct seat_request, id));
     t.f.kind = EFFECT_RESEAT;
     enum { ORDER_INDEX = 2, SEATS_INDEX, OPTIONS_INDEX };
+    object_check_tx(L);
     lua_settop(L, OPTIONS_INDEX);
     const struct order *o = object_order(L, ORDER_INDEX);
     /* Seat labels that specify no event refer to the order's first event. */

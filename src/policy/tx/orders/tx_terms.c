@@ -128,11 +128,20 @@ static int64_t check_amount(lua_State *L, int64_t amount, int64_t max)
     return amount;
 }
 
+/* A metamethod could change the store while the caller has pointers into it. */
+static void check_plain_table(lua_State *L, int index, const char *what)
+{
+    vm_check_type(L, index, LUA_TTABLE, what);
+    if (luaL_getmetafield(L, index, "__index") != LUA_TNIL) {
+        vm_rejectf(L, ERR_BADARG, "%s cannot have an __index metamethod", what);
+    }
+}
+
 /* Pushes element `i` of the list at `list`, which must be a table, and returns its stack index. */
 static int push_element(lua_State *L, int list, lua_Integer i)
 {
     lua_rawgeti(L, list, i);
-    vm_check_type(L, -1, LUA_TTABLE, "a part of the terms");
+    check_plain_table(L, -1, "a part of the terms");
     return lua_gettop(L);
 }
 
@@ -145,7 +154,6 @@ static int push_list(lua_State *L, int table, const char *name)
 
 static void read_charge(lua_State *L, int table, uint32_t event, struct charge *c)
 {
-    /* The texts are read last, because a metamethod could free them. */
     c->price = check_amount(L, vm_integer_member(L, table, "price"), PRICE_MAX);
     c->rate = (int32_t)check_amount(L, vm_integer_member(L, table, "rate"), BILL_FULL_RATE);
     c->event = vm_flag_member(L, table, "per_event") ? event : 0;
@@ -187,7 +195,7 @@ int64_t terms_restore(lua_State *L, int saved, struct terms *t, const bool *skip
     /* Terms can set any price. Reading the method raises an error in a plugin that lacks it. */
     object_check_tx(L);
     lua_getfield(L, 1, "terms");
-    vm_check_type(L, saved, LUA_TTABLE, "terms");
+    check_plain_table(L, saved, "terms");
     int charges = push_list(L, saved, "charges"), tickets = push_list(L, saved, "tickets");
     part.tickets = lua_newuserdatauv(L, t->count * sizeof *part.tickets, 0);
     part.count = part.charges.count = 0;
