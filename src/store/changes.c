@@ -164,6 +164,17 @@ static void report_details_changed(const struct change_feed *f, const struct ord
     }
 }
 
+/* Reports a change of an order that has only items. The change has no event. Its count is 1 if the
+ * order is new or has a new status, and otherwise 0. */
+static void report_without_places(const struct change_feed *f, const struct order *from,
+                                  const struct order *to)
+{
+    bool same_status = from != NULL && from->status == to->status;
+    if (!same_status || (order_live(to) && !same_details(from, to))) {
+        f->cb(f->arg, &(struct change){ .count = !same_status, .order = to });
+    }
+}
+
 /* Calls `cb` for each seat change of the log entry that is about to commit. If `with_details` is
  * true, it also reports orders whose customer, metadata, price or ticket types changed while their
  * seats did not. */
@@ -179,7 +190,10 @@ static void report_group(struct store *s, bool with_details,
             /* `old.p` points to the order before the change, and `new.p` to the order after it. */
             report_order(&f, u->old.p, u->new.p);
             /* report_order() has set f.reported to whether this order's seats changed. */
-            if (with_details && !f.reported) {
+            const struct order *to = u->new.p;
+            if (with_details && !f.reported && to != NULL && to->places_count == 0) {
+                report_without_places(&f, u->old.p, to);
+            } else if (with_details && !f.reported) {
                 report_details_changed(&f, u->old.p, u->new.p);
             }
         } else if (u->kind == UNDO_SEAT) {

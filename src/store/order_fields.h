@@ -49,6 +49,8 @@ enum order_field {
     ORDER_PAYMENT_LOCK = 14,      /* See lua/engine/payment_attempts.lua. */
     ORDER_CANCELLED_TICKETS = 15, /* See lua/engine/cancelled_tickets.lua (feature level 4). */
     ORDER_SHARES = 16,            /* See policy/objects/orders/terms.h (feature level 4). */
+    ORDER_ITEMS = 17,             /* See order_items.h (feature level 4). */
+    ORDER_ORIGIN = 18,
     ORDER_FIELDS_END = 32
 };
 
@@ -60,6 +62,7 @@ enum { TICKET_STATE_SERIAL, TICKET_STATE_ID_ADMITS };
 enum { TICKET_ISSUER, TICKET_SERIAL, TICKET_SCANNED_AT, TICKET_DOOR };
 enum { PAYMENT_LOCK_EXPIRES_AT };
 enum { REMOVED_EVENT, REMOVED_SEAT, REMOVED_CATEGORY, REMOVED_CURRENCY };
+enum { ORIGIN_CURRENCY, ORIGIN_RULESET };
 
 enum order_column_type {
     COLUMN_INT,

@@ -5,6 +5,7 @@
  * size. */
 #include <string.h>
 
+#include "store/order_items.h"
 #include "store/records/records.h"
 #include "store/undo.h"
 
@@ -21,8 +22,8 @@ static int check_places(const struct store *s, uint32_t slot, const struct order
     if (!order_live(o)) {
         return 0;
     }
-    if (o->places_count == 0) {
-        return fail_invariant(e, "S1", "a live order has no seats", id);
+    if (o->places_count == 0 && order_items(o).len == 0) {
+        return fail_invariant(e, "I1", "a live order has no seats and no items", id);
     }
     uint32_t status = o->status == ORDER_HELD ? SEAT_HELD : SEAT_BOOKED;
     for (uint32_t i = 0; i < o->places_count; i++) {
@@ -178,6 +179,16 @@ static int count_in_pairs(const struct store *s, struct customer_use *use, const
         if (p->type != 0 && !count_in_pair(s, use, o, p, ticket_type_customer(p->type))) {
             return fail_invariant(e, "S3", "a live order is not counted for its ticket type",
                                   order_id(o));
+        }
+    }
+    struct sold_item item;
+    for (struct span items = order_items(o); sold_item_next(&items, &item);) {
+        struct place p = { .event = ITEM_PAIRS, .count = (uint32_t)item.count };
+        if (!count_in_pair(s, use, o, &p, name_find(s, item.id))) {
+            return fail_invariant(e, "I2", "an item of a live order is not counted", order_id(o));
+        }
+        if (item_stock_left(s, item.id) < 0) {
+            return fail_invariant(e, "I3", "an item's stock is exceeded", item.id);
         }
     }
     return 0;

@@ -24,7 +24,8 @@ int intern_name(struct store *s, struct span text, uint32_t *id, struct error *e
     /* names_len includes the unused ID 0, so it is one more than the number of names. */
     if (s->names_len > NAMES_MAX) {
         return error_set(e, ERR_LIMIT,
-                         "cannot store more than %d different ticket types and reasons", NAMES_MAX);
+                         "cannot store more than %d different ticket types, items and reasons",
+                         NAMES_MAX);
     }
     struct name *n = undo_reserve(s, 1) ? name_make(s, text) : NULL;
     if (n == NULL) {
@@ -64,7 +65,8 @@ int do_kv_set(struct store *s, const struct effect *f, struct error *e)
         return error_set(e, ERR_TOOBIG, "the value has %zu bytes, but the limit is %d", f->text.len,
                          KV_VALUE_BYTES_MAX);
     }
-    return change_kv(s, kv_find(s, f->id), f->id, f->text, e);
+    int rc = items_check_key(s, f->id, f->text, e);
+    return rc != 0 ? rc : change_kv(s, kv_find(s, f->id), f->id, f->text, e);
 }
 
 /* ---- Results ---- */

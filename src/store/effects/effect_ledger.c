@@ -9,7 +9,7 @@
  * When an order moves to another event, one entry reverses the order's charges at the old event,
  * and the next entry records them at the new event. */
 #include "store/effects/effects_impl.h"
-#include "store/order_fields.h"
+#include "store/order_items.h"
 
 /* ---- Deriving the sale ---- */
 
@@ -166,6 +166,8 @@ static void set_event_and_currency(const struct store *s, const struct order *o,
             return;
         }
     }
+    struct span currency = order_origin(o).text[ORIGIN_CURRENCY]; /* That of the order's items. */
+    entry->currency = currency.len > 0 ? currency : entry->currency;
 }
 
 /* Initializes a new ledger entry for order `id`, without storing the entry. The values come from

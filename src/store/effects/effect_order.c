@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "store/order_fields.h"
+#include "store/order_items.h"
 
 int fail_no_order(struct span id, struct error *e)
 {
@@ -61,26 +61,58 @@ static bool seats_differ(const struct order *a, const struct order *b)
            memcmp(a->places, b->places, sizeof(struct place) * a->places_count) != 0;
 }
 
+/* Enforces the invariants of items for an order's next version, and interns their IDs. */
+static int admit_items(struct store *s, const struct order *from, const struct order *to,
+                       struct error *e)
+{
+    struct span items = order_items(to), currency = order_origin(to).text[ORIGIN_CURRENCY];
+    if (!items_are_valid(items)) {
+        return error_set(e, ERR_BADARG, "the order's items are malformed");
+    }
+    if (!order_live(to)) {
+        return 0;
+    }
+    if (to->places_count == 0 && items.len == 0) {
+        return error_set(e, ERR_BADARG, "an order needs at least one seat or item");
+    }
+    for (uint32_t i = 0; currency.len > 0 && items.len > 0 && i < to->places_count; i++) {
+        const struct event *ev = store_event_number(s, to->places[i].event);
+        if (ev->currency.len > 0 && !span_eq(ev->currency, currency)) {
+            return error_set(e, ERR_CONFLICT, "the order's items are in %.*s, unlike event %.*s",
+                             SPAN_ARG(currency), SPAN_ARG(ev->id));
+        }
+    }
+    int rc = items_check_stock(s, from, to, e);
+    struct sold_item item;
+    for (uint32_t name; rc == 0 && sold_item_next(&items, &item);) {
+        rc = intern_name(s, item.id, &name, e);
+    }
+    return rc;
+}
+
 int change_order(struct store *s, uint32_t slot, struct order *to, struct error *e)
 {
     struct order *from = record_at(s, slot)->v;
-    bool too_big = to != NULL && to->fields_len > ORDER_FIELDS_BYTES_MAX;
-    if (too_big || !order_reserve(s, to) || !undo_reserve(s, 1)) {
+    int rc = 0;
+    if (to != NULL && to->fields_len > ORDER_FIELDS_BYTES_MAX) {
+        rc = error_set(e, ERR_TOOBIG, "the order's details exceed the limit of %d bytes",
+                       ORDER_FIELDS_BYTES_MAX);
+    } else if (to != NULL && (order_items(to).len > 0 || order_items(from).len > 0)) {
+        rc = admit_items(s, from, to, e);
+    }
+    if (rc != 0 || !order_reserve(s, to) || !undo_reserve(s, 1)) {
         order_free(s, to);
         if (from == NULL) {
             pool_put(&s->records, slot); /* The slot was allocated for this new order. */
         }
-        return too_big
-                   ? error_set(e, ERR_TOOBIG, "the order's details exceed the limit of %d bytes",
-                               ORDER_FIELDS_BYTES_MAX)
-                   : no_memory(e);
+        return rc != 0 ? rc : no_memory(e);
     }
     apply_change(s,
                  (struct undo){ .kind = UNDO_ORDER, .number = slot, .old.p = from, .new.p = to });
     if (!seats_differ(from, to)) {
         return 0;
     }
-    int rc = mark_events_changed(s, from, e);
+    rc = mark_events_changed(s, from, e);
     return rc != 0 ? rc : mark_events_changed(s, to, e);
 }
 
@@ -143,6 +175,14 @@ int check_live(const struct store *s, const struct order *o, struct error *e)
                          order_status_name(o->status));
     }
     return 0;
+}
+
+int check_contents(struct store *s, uint32_t slot, const struct effect_places *p,
+                   struct span fields, bool overbook, struct error *e)
+{
+    return p->count == 0 && order_fields_find(fields, ORDER_ITEMS).len > 0
+               ? 0
+               : places_check(s, slot, p->places, p->count, overbook, e);
 }
 
 int check_expiry_time(const struct store *s, uint64_t until_ms, struct error *e)
@@ -315,8 +355,8 @@ int do_finish(struct store *s, const struct effect *f, struct error *e)
             return rc;
         }
     }
-    /* If the order keeps at least one ticket, it stays held or booked. Otherwise the order ends. */
-    bool stays_live = parts.kept_count > 0;
+    /* If the order keeps a ticket or an item, it stays held or booked. Otherwise it ends. */
+    bool stays_live = parts.kept_count > 0 || (f->places_count > 0 && order_items(o).len > 0);
     struct order *to;
     if (stays_live) {
         to = order_make(s, o, order_id(o), customer_of(o), parts.kept, parts.kept_count,

@@ -45,7 +45,7 @@ static int check_version(struct store *s, const struct effect *f, uint32_t slot,
     rc = rc != 0 ? rc : check_json(f->text, "metadata", e);
     rc = rc != 0 ? rc : check_price(f->price, e);
     rc = rc != 0 ? rc : check_events(s, f->places, f->places_count, /* must_be_open= */ false, e);
-    if (rc != 0) {
+    if (rc != 0 || (f->places_count == 0 && order_fields_find(f->fields, ORDER_ITEMS).len > 0)) {
         return rc;
     }
     return f->code <= ORDER_BOOKED

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "store/effects/effects_impl.h"
-#include "store/order_fields.h"
+#include "store/order_items.h"
 
 void parts_free(struct store *s, struct parts *p)
 {
@@ -153,7 +153,7 @@ int do_split(struct store *s, const struct effect *f, struct error *e)
     if (rc != 0) {
         return rc;
     }
-    if (p.kept_count == 0) {
+    if (p.kept_count == 0 && order_items(o).len == 0) {
         rc = error_set(e, ERR_BADARG, "a split must leave a seat in order %.*s", SPAN_ARG(f->id));
     } else if (p.taken_count > ORDER_SEATS_MAX) {
         rc = error_set(e, ERR_TOOBIG, "the new order has too many places; the limit is %d",

@@ -82,7 +82,7 @@ static int confirm_late(struct store *s, const struct effect *f, struct effect_p
     }
     int rc = check_events(s, p->places, p->count, /* must_be_open= */ false, e);
     if (rc == 0) {
-        rc = places_check(s, 0 /* no current seats */, p->places, p->count, f->overbook, e);
+        rc = check_contents(s, 0 /* no current seats */, p, order_fields(o), f->overbook, e);
     }
     if (rc != 0) {
         return rc;
@@ -137,8 +137,8 @@ int do_take(struct store *s, const struct effect *f, struct error *e)
             rc = check_events(s, f->places, f->places_count, /* must_be_open= */ true, e);
         }
         if (rc == 0) {
-            rc = places_check(s, 0 /* no current seats */, f->places, f->places_count, f->overbook,
-                              e);
+            p = (struct effect_places){ f->places, f->places_count, NULL };
+            rc = check_contents(s, 0 /* no current seats */, &p, f->fields, f->overbook, e);
         }
     }
     if (rc == 0) {

@@ -170,6 +170,9 @@ int check_new_order_id(const struct store *s, struct span id, struct error *e);
  * must also be open for sale. */
 int check_events(const struct store *s, const struct place *places, uint32_t count,
                  bool must_be_open, struct error *e);
+/* Like places_check(), but accepts an order without tickets if its encoded `fields` have items. */
+int check_contents(struct store *s, uint32_t slot, const struct effect_places *p,
+                   struct span fields, bool overbook, struct error *e);
 /* Returns ERR_BADARG unless a hold's expiry time is later than the store's current time. */
 int check_expiry_time(const struct store *s, uint64_t until_ms, struct error *e);
 /* Returns 0 if the order is booked or is an unexpired hold, and otherwise ERR_EXPIRED or

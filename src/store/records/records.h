@@ -110,6 +110,22 @@ void order_swap(struct store *s, uint32_t slot, struct order *from, struct order
  * changed charts. The seat states are not touched. */
 void order_renumber(struct store *s, uint32_t slot, struct order *from, struct order *to);
 
+/* ---- Items (order_items.c) ---- */
+/* The event number of the pairs that count items. Their `customer` is the item's name ID. */
+#define ITEM_PAIRS UINT32_MAX
+/* Returns whether a value of the field ORDER_ITEMS is within the limits. The other functions need
+ * valid items. */
+bool items_are_valid(struct span items);
+/* Adds a live order's items to their counts, or subtracts them. Their IDs must be interned. */
+void items_apply(struct store *s, const struct order *o, bool take);
+/* Returns how many more of an item can be held or booked. */
+int64_t item_stock_left(const struct store *s, struct span id);
+/* Returns ERR_TAKEN if replacing the order `from`, which may be NULL, would exceed a stock. */
+int items_check_stock(const struct store *s, const struct order *from, const struct order *to,
+                      struct error *e);
+/* Returns ERR_CONFLICT if setting the key would lower a stock below the item's count. */
+int items_check_key(const struct store *s, struct span key, struct span value, struct error *e);
+
 /* ---- Changed order slots (order_slots.c) ---- */
 /* Grows the bitmap of changed order slots so that it covers the next unused slot. Returns false if
  * out of memory. */

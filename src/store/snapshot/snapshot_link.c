@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "store/order_items.h"
 #include "store/snapshot/snapshot.h"
 
 /* Adds the chart in l->blob to the store. `head` holds its ID. */
@@ -188,6 +189,17 @@ static bool places_are_valid(const struct store_loader *l, const struct order *o
     return true;
 }
 
+static bool items_are_known(const struct store *s, const struct order *o)
+{
+    struct span items = order_items(o);
+    struct sold_item item;
+    bool known = items_are_valid(items);
+    while (known && order_live(o) && sold_item_next(&items, &item)) {
+        known = name_find(s, item.id) != 0;
+    }
+    return known;
+}
+
 /* Validates an order that was read from the snapshot, and moves it into the store with its original
  * serial number. */
 static int link_order(struct store_loader *l, struct staged_order *staged, struct error *e)
@@ -197,8 +209,8 @@ static int link_order(struct store_loader *l, struct staged_order *staged, struc
     /* The serial number and the ID must be new, and a held or booked order's seats must be free.
      * Standing areas are allowed to be overbooked. */
     if (staged->serial < s->next_serial || order_find(s, order_id(o)) != 0 ||
-        !places_are_valid(l, o) ||
-        (order_live(o) &&
+        !places_are_valid(l, o) || !items_are_known(s, o) ||
+        (order_live(o) && o->places_count > 0 &&
          places_check(s, 0, o->places, o->places_count, /* overbook= */ true, NULL) != 0)) {
         return loader_corrupt(e, "invalid order");
     }

@@ -46,6 +46,12 @@ static const struct order_field_def definitions[ORDER_FIELDS_END] = {
     [ORDER_CANCELLED_TICKETS] = { "cancelled_tickets", SHAPE_LIST, PERSONAL | NOT_COPIED_BY_SPLIT, {
         { "event", COLUMN_TEXT }, { "serial", COLUMN_INT }, { "tickets", COLUMN_JSON } } },
     [ORDER_SHARES] = { "shares", SHAPE_TICKETS, 0, { { "shares", COLUMN_TEXT } } },
+    [ORDER_ITEMS] = { "items", SHAPE_LIST, NOT_COPIED_BY_SPLIT, {
+        { "item", COLUMN_TEXT }, { "text", COLUMN_TEXT }, { "count", COLUMN_INT },
+        { "price", COLUMN_INT }, { "event", COLUMN_TEXT }, { "source", COLUMN_TEXT },
+        { "flags", COLUMN_INT }, { "taxes", COLUMN_TEXT } } },
+    [ORDER_ORIGIN] = { "origin", SHAPE_ROW, NOT_COPIED_BY_SPLIT, {
+        { "currency", COLUMN_TEXT }, { "ruleset", COLUMN_TEXT } } },
 };
 /* clang-format on */
 

@@ -12,6 +12,7 @@
  *   3 order_swap() never allocates, because order_reserve() has reserved its memory. */
 #include <string.h>
 
+#include "store/order_items.h"
 #include "store/records/records.h"
 
 static const char *const status_names[] = { "held", "booked", "released", "cancelled", "expired" };
@@ -175,10 +176,11 @@ static struct heap *heap_of(struct store *s, const struct order *o)
 }
 
 /* Returns an upper bound on the number of counters that places_apply() creates for the order. Each
- * counter counts the tickets of one (customer, event) pair or one (ticket type, event) pair. */
+ * counter counts the tickets of one (customer, event) pair or one (ticket type, event) pair,
+ * or one item. */
 static uint32_t count_pairs(const struct order *o)
 {
-    uint32_t pairs = 0;
+    uint32_t pairs = order_items(o).len > 0 ? ORDER_ITEMS_MAX : 0;
     for (uint32_t i = 0; i < o->places_count; i++) {
         /* Count one (customer, event) pair for the first entry of o->places, and one whenever the
          * event changes. Count one (ticket type, event) pair for each entry that has a ticket
@@ -240,6 +242,9 @@ void order_swap(struct store *s, uint32_t slot, struct order *from, struct order
         if (update_seats && order_live(from)) {
             places_apply(s, slot, from, /* take= */ false);
         }
+        if (from->fields_len > 0 && order_live(from)) {
+            items_apply(s, from, /* take= */ false);
+        }
         if (to == NULL) {
             table_remove(&s->orders, id_hash(order_id(from)), slot);
             lists_remove(s, slot, from);
@@ -255,6 +260,9 @@ void order_swap(struct store *s, uint32_t slot, struct order *from, struct order
         }
         if (update_seats && order_live(to)) {
             places_apply(s, slot, to, /* take= */ true);
+        }
+        if (to->fields_len > 0 && order_live(to)) {
+            items_apply(s, to, /* take= */ true);
         }
         if (from == NULL) {
             uint64_t hash = id_hash(order_id(to));
