@@ -21,6 +21,7 @@ end
 local function event_of(req)
     if req.event then return req.event end
     if #req.seats > 0 then return req.seats[1].event end
+    if not req.order.seats[1] then deny { code = "NOTFOUND", message = "the order has no tickets, only items" } end
     local event = req.order.seats[1].event
     for _, place in ipairs(req.order.seats) do
         if place.event ~= event then

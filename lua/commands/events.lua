@@ -334,13 +334,19 @@ local function close_event(tx, req)
     return event
 end
 
+--- Returns up to LIST_MAX held or booked orders that have seats at an event, or else those that have items for it.
+local function live_orders(tx, event)
+    local orders = tx:orders { event = event, status = "live" }
+    if orders[1] or not (helpers.productions and tx.feature_level >= 4) then return orders end
+    return require("engine.sold_items").all_orders_at(tx, event)
+end
+
 --- Cancels all held and booked seats at an event, and returns the number of affected orders and the preview of
 --- a dry run. An order that spans several events keeps its seats at the other events.
 local function cancel_orders(tx, event, now)
     local order_count, removal = 0, nil
     while true do
-        -- Get the first page of the held and booked orders that still have seats at this event.
-        local orders = tx:orders { event = event, status = "live" }
+        local orders = live_orders(tx, event)
         -- Record the removal, so that `restore-event` can undo it. This needs a recent Usher version on this node
         -- (`helpers.productions` exists) and on all other nodes (feature level 3).
         if #orders > 0 and not removal and helpers.productions and tx.feature_level >= 3 then
@@ -373,7 +379,7 @@ local function remove_event(tx, req)
     if req.cancel_orders then
         cancelled, preview = cancel_orders(tx, req.event, req.now)
     else
-        local active = #tx:orders { event = req.event, status = "live" } -- Held or booked orders, up to LIST_MAX.
+        local active = #live_orders(tx, req.event)
         if active > 0 then
             local at_least = active == helpers.LIST_MAX and "at least " or ""
             local is_over = helpers.productions and (helpers.productions.ends_at(req.event) or math.huge) <= tx.now
@@ -393,6 +399,7 @@ local function remove_event(tx, req)
     local production = production_of(tx, req.event)
     if helpers.productions and tx.feature_level >= 4 then
         require("engine.removed_events").before_removing(tx, req.event)
+        require("engine.sold_items").drop_index(tx, req.event)
     end
     tx:event_remove(req.event)
     if production then

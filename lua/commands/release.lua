@@ -1,12 +1,15 @@
 --- The commands that free seats: release, cancel and cancel-seat.
 local helpers = require "engine.order_helpers"
 
+--- A copy of this file can run on an older version, whose orders lack the field.
+local function has_items(tx, order) return helpers.productions and tx.feature_level >= 4 and order.items[1] ~= nil end
+
 --- Looks up the list `seats` in the order, and returns the matching seats and standing tickets. Returns nil if the
 --- request applies to the whole order, which means that `seats` is empty or lists everything in the order.
-local function selected_places(order, seats)
+local function selected_places(tx, order, seats)
     if #seats == 0 then return nil end
     local rest, found = helpers.without(order, seats)
-    return #rest > 0 and found or nil
+    return (#rest > 0 or has_items(tx, order)) and found or nil
 end
 
 --- Frees `places`, which are some of the seats or standing tickets of a held order. Numbered seats are first split off
@@ -33,7 +36,7 @@ local function release_or_cancel(tx, order, new_status, seats)
         deny { code = "CONFLICT", message = "the order is booked, and only holds can be released",
             hint = "use cancel instead" }
     end
-    local selected = selected_places(order, seats)
+    local selected = selected_places(tx, order, seats)
     if selected and new_status == "released" then return release_some(tx, order, selected) end
     return tx:finish(order, new_status, selected)
 end
@@ -60,11 +63,11 @@ local function cancel_seat(tx, req)
     elseif customer and order.customer ~= customer then
         deny { code = "NOPERM", message = "SEAT belongs to another customer", seat = seat }
     end
-    -- A hold with several seats keeps its other seats.
-    if order.status == "held" and #order.seats > 1 then return release_some(tx, order, { seat }) end
-    -- A booking with several seats also loses only this seat. An order with a single seat ends.
-    return tx:finish(order, order.status == "held" and "released" or "cancelled",
-        #order.seats > 1 and { seat } or nil)
+    -- A hold keeps its other seats and its items.
+    local has_more = #order.seats > 1 or has_items(tx, order)
+    if order.status == "held" and has_more then return release_some(tx, order, { seat }) end
+    -- A booking also loses only this seat. An order that has nothing else ends.
+    return tx:finish(order, order.status == "held" and "released" or "cancelled", has_more and { seat } or nil)
 end
 
 local ORDER = { "order", "order", help = "the order's ID" }

@@ -13,6 +13,7 @@ local instalments = require "engine.instalments"
 local kept_money = require "engine.kept_money"
 local productions = require "engine.productions"
 local removed_events = require "engine.removed_events"
+local sold_items = require "engine.sold_items"
 
 local M = {}
 
@@ -63,7 +64,7 @@ local function close_attempts(tx, removal, order)
     return ids
 end
 
---- Cancels the order's tickets for `event`, and returns what is needed to restore them.
+--- Cancels the order's tickets and items for `event`, and returns what is needed to restore them.
 ---@param removal? Removal
 ---@param options table The options of tx:finish.
 ---@return RemovalPart
@@ -76,26 +77,28 @@ local function cancel(tx, removal, event, order, options)
                 type = place.type, position = position }
         end
     end
-    local is_partial, price, kept = #places < #order.seats, order.price, kept_of(order)
+    local items, loses_all_tickets = sold_items.at(order, event), #places == #order.seats
+    local is_partial, price, kept = not loses_all_tickets or #items < #order.items, order.price, kept_of(order)
+    options.items = is_partial and items[1] and { { event = event.id } } or nil
     part.waived = kept_money.waived_refunds(tx, order)
     part.held_until = order.status == "held" and order.expires_at or nil
-    part.codes = not is_partial and unless_empty(code_uses.of(tx, order)) or nil
+    part.codes = loses_all_tickets and unless_empty(code_uses.of(tx, order)) or nil
     if removal and tx.feature_level >= 4 then
         part.lock, part.cards = tx:order_field(order, "payment_lock"), unless_empty(gift_cards.of(tx, order))
         local comes_back = removal.cancelled or not part.held_until
-        if is_partial and comes_back then
+        if is_partial and comes_back and places[1] then
             cancelled_tickets.save(tx, order, event)
             part.terms = tx:terms(order, places)
         end
     end
     part.jobs = hold_jobs(tx, removal, function()
         part.attempts = unless_empty(close_attempts(tx, removal, order))
-        tx:finish(order, "cancelled", is_partial and places or nil, options)
+        tx:finish(order, "cancelled", is_partial and unless_empty(places) or nil, options)
     end)
     part.kept = options.refund_fees and kept_of(order) - kept
     -- Store the price reduction instead of the order's old price, because the order can change again before the event
     -- is restored.
-    if is_partial then part.places, part.reduction = saved, price - order.price end
+    if is_partial then part.places, part.items, part.reduction = saved, unless_empty(items), price - order.price end
     return part
 end
 
@@ -182,8 +185,8 @@ local function take_back_refund(tx, event, order, at)
     local refunds = tx:order_field(order, "refunds") or {}
     for i = #refunds, 1, -1 do -- Search from the newest refund to the oldest.
         local refund = refunds[i]
-        -- A refund without `seats` covers the whole order.
-        if refund.at == at and (not refund.seats or refund.seats[1].event == event.id) then
+        -- A refund without `seats` covers the whole order, and one with an empty list only items.
+        if refund.at == at and (not (refund.seats and refund.seats[1]) or refund.seats[1].event == event.id) then
             table.remove(refunds, i)
             tx:set_order_field(order, "refunds", refunds)
             return refund.kept or 0
@@ -192,8 +195,8 @@ local function take_back_refund(tx, event, order, at)
     return 0
 end
 
---- Gives an order that has tickets for other events those for `event` again. They get their old terms, and the total
---- rises by as much as it had fallen. A part from version 0.3.0 has no terms.
+--- Gives an order that has kept other tickets or items those for `event` again. They get their old terms, and the
+--- total rises by as much as it had fallen. A part from version 0.3.0 has no terms.
 local function add_places(tx, event, order, part)
     local restored_total = math.max(order.price + part.reduction, 0)
     local places = table.move(order.seats, 1, #order.seats, 1, {})
@@ -202,8 +205,11 @@ local function add_places(tx, event, order, part)
             type = place.type, area = place.area and place.label, count = place.area and place.count,
             seat = not place.area and place.label or nil })
     end
-    tx:reseat(order, places, { rules = false, terms = part.terms })
-    cancelled_tickets.restore(tx, order, event)
+    if part.places[1] then
+        tx:reseat(order, places, { rules = false, terms = part.terms })
+        cancelled_tickets.restore(tx, order, event)
+    end
+    for _, item in ipairs(part.items or {}) do tx:add_item(order, item) end
     if order.price ~= restored_total then tx:amend(order, { price = restored_total }) end
 end
 
@@ -250,6 +256,7 @@ local function reinstate(tx, event, order, part)
     local held_until = part.held_until and math.max(part.held_until, tx.now + HOLD_MS_MIN)
     tx:reinstate(order, event, part.kept or withheld, { held_until = held_until, unpaid = part.cards ~= nil,
         add_places = part.places and function() add_places(tx, event, order, part) end })
+    if held_until then sold_items.follow(tx, order) end -- A booking does this with its sale.
     if part.codes then code_uses.restore(tx, order, part.codes) end
     pay_again(tx, order, part)
     if held_until and order.status == "held" and order.expires_at < held_until then
@@ -298,10 +305,16 @@ local function accept_late_transfers(tx, removal, order)
     end
 end
 
+--- Returns the event of an order's first ticket or, if it has none, of its first item.
+local function first_event(tx, order)
+    if order.seats[1] then return order.seats[1].event end
+    return order.items[1].event and tx:event(order.items[1].event)
+end
+
 --- Returns the record and the part of the cancellation that ended the order, if that can still be undone.
 local function cancellation_of(tx, order)
     -- Reading the event of a place raises an error if the event has been removed.
-    local exists, event = pcall(function() return order.seats[1].event end)
+    local exists, event = pcall(first_event, tx, order)
     local removal = exists and event and order.status == "cancelled" and removed_events.get(tx, event.id)
     local part = removal and removal.exists and removed_events.order_part(tx, removal, order.id)
     if part and not part.places then return removal, part end
@@ -319,12 +332,12 @@ function M.restore(tx, removal, event, order, part)
     if part.places then other, other_part = cancellation_of(tx, order) end
     if other and other_part then
         -- The order ended when its last date was called off too. Undo the two in reverse, and repeat the later one.
-        local other_event = order.seats[1].event
+        local other_event = first_event(tx, order)
         M.restore(tx, other, other_event, order, other_part)
         local jobs = hold_jobs(tx, other, function() reinstate(tx, event, order, part) end)
         M.call_off(tx, other, other_event, order)
         removed_events.add_jobs(tx, other, order.id, jobs or {})
-    elseif is_waiting and (not part.places or cancelled_tickets.keeps_codes(tx, order, event)) then
+    elseif is_waiting and (not (part.places and part.places[1]) or cancelled_tickets.keeps_codes(tx, order, event)) then
         drop_jobs(tx, tx:hold_jobs(tx.now, reinstate, tx, event, order, part))
     else -- The buyer needs a mail with the tickets.
         reinstate(tx, event, order, part)

@@ -9,21 +9,30 @@ local code_data = require "engine.code_data"
 local deny = require("engine.policy").deny
 local guest_changes = require "engine.guest_changes"
 local productions = require "engine.productions"
+local sold_items = require "engine.sold_items"
 
 local M = {}
 
 local METHOD = "gift-card"
 local PAYMENT, PAYMENTS = "\1code-payment:", "\1code-payments"
 
---- Pays as much of the order's balance as a gift card covers. Returns whether it paid anything.
+--- Returns whether a card is valid for an order without tickets, whose events cannot be checked.
+local function pays_for_items(tx, order, name, card)
+    local currency = code_data.currency(tx, name, card)
+    return not (card.events or card.price_list) and (not currency or currency == order.currency)
+end
+
+--- Pays as much of the order's balance as a gift card covers, except for other gift cards, which would escape its
+--- restrictions. Returns whether it paid anything.
 ---@param order Order
 ---@param name string The card's code, as code_data.normalize returns it.
 ---@param card CodeSpec
 ---@param most? integer The largest amount to pay.
 ---@return boolean
 function M.pay(tx, order, name, card, most)
-    local amount = math.min(order.balance, card.amount - code_data.used(tx, name), most or math.maxinteger)
-    if amount <= 0 then return false end
+    local due = order.balance - sold_items.unissued(tx, order)
+    local amount = math.min(due, card.amount - code_data.used(tx, name), most or math.maxinteger)
+    if amount <= 0 or not (order.seats[1] or pays_for_items(tx, order, name, card)) then return false end
     if tx.user.guest then guest_changes.count_card_payment(tx, name) end
     local number = (tx:get(PAYMENTS) or 0) + 1 -- This counter makes the payment's reference unique.
     tx:set(PAYMENTS, number)

@@ -87,7 +87,7 @@ local function pay_orders(tx, attempt, payment)
         elseif status == "held" and takes_back_refund then
             book(tx, order) -- tx:reinstate needs a booking.
         end
-        if takes_back_refund then tx:reinstate(order, order.seats[1].event, 0) end
+        if takes_back_refund then tx:reinstate(order, order.event, 0) end
         were_booked = were_booked and status == "booked"
         needs_all = needs_all or status ~= order.status -- An order that was just booked must not be left unpaid.
     end

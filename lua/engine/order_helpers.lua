@@ -25,7 +25,7 @@ end
 ---@param places Place[]
 ---@return integer ms
 function M.hold_ttl(tx, places)
-    local least = math.huge
+    local least = places[1] and math.huge or tx:settings().hold_ttl
     each_event_of(places, function(event) least = math.min(least, tx:settings(event).hold_ttl) end)
     return least
 end
@@ -92,6 +92,7 @@ function M.with(tx, order, extra)
         lines = json.list(order.lines), price = order.price, currency = order.currency or null,
         metadata = order.metadata and tx:raw(order.metadata) or null,
         paid = order.paid, balance = order.balance, refund_owed = order.refund_owed > 0 and order.refund_owed or nil,
+        items = order.items[1] and order.items,
     }
     for key, value in pairs(extra) do out[key] = value end
     return out

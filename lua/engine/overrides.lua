@@ -41,8 +41,8 @@ local function run_overriding(tx, req, run)
     -- (a userdata).
     local order = req.order or type(response) == "userdata" and response ---@type any
     if order and current.rules[1] then
-        audit.record(tx, "override", "overridden", order.id,
-            { reason = req.override, rules = table.concat(current.rules, ", "), event = order.seats[1].event.id })
+        audit.record(tx, "override", "overridden", order.id, { reason = req.override,
+            rules = table.concat(current.rules, ", "), event = order.event and order.event.id })
     end
     current = { user = nil, rules = {} }
     return response

@@ -22,8 +22,12 @@ local USED_MAX = 10 -- Each call of `sweep_orders` stops after using this percen
 local function has_ended(event, cutoff) return (productions.ends_at(event) or math.huge) <= cutoff end
 
 --- Returns whether all events of an order had ended by `cutoff`. If an event has been removed, the time of the order's
---- last change is used as its end.
-local function is_past(order, cutoff)
+--- last change is used as its end. So it is for items that have no event.
+local function is_past(tx, order, cutoff)
+    for _, item in ipairs(order.items) do
+        local event = item.event and tx:event(item.event)
+        if not (event and has_ended(event, cutoff) or not event and order.changed_at <= cutoff) then return false end
+    end
     for _, place in ipairs(order.seats) do
         -- Reading `place.event` or its fields raises an error if the ticket's event has been removed.
         local exists, ended = pcall(function() return has_ended(place.event, cutoff) end)
@@ -53,7 +57,7 @@ local function sweep_orders(tx, after, cutoff)
     repeat
         local orders, more = tx:orders { after = after, limit = PAGE }
         for _, order in ipairs(orders) do
-            if has_personal_data(tx, order) and is_past(order, cutoff) then
+            if has_personal_data(tx, order) and is_past(tx, order, cutoff) then
                 local customer = order.customer
                 -- The order keeps its customer ID, unless that ID contains an email address.
                 tx:forget_order(order.id, addresses.is_in(customer) and erasures.anonymous_id(tx) or customer)

@@ -68,7 +68,8 @@ end
 --- Returns whether an order has valid tickets for an event that has not started.
 local function is_ahead(id)
     local order = read("order", { id })
-    return order.status == "booked" and (read("event", { order.seats[1].event }).starts_at or math.huge) > now()
+    local first = order.status == "booked" and order.seats[1]
+    return first and (read("event", { first.event }).starts_at or math.huge) > now()
 end
 
 --- Warns about each provider in test mode, and about the tickets that a trial has left behind.

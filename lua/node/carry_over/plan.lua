@@ -130,7 +130,8 @@ local KEYS = {
     { "^\1code%-history", add_always },
     { "^\1code%-removed:", add_always },
     { "^\1code%-used:([^\1]+)$", function(plan, _, _, code) table.insert(plan.used_codes, code) end },
-    { "^\1code:", function(plan, item, at)
+    { "^\1code:(.*)$", function(plan, item, at, code)
+        if not item.after then plan.removed_codes[code] = at end
         local kind = item.after and decoded(item.after).kind
         local was_sold = kind == CARD_METHOD or kind == "pass" and not item.before
         table.insert(was_sold and plan.always or data_of(plan, "codes").keys, at)
@@ -140,6 +141,13 @@ local KEYS = {
         link_purchases(plan, plan.orders[id], item.before, item.after)
     end },
     { "^\1ticket%-holder:(.+)$", add_to_order },
+    { "^\1sold%-cards:(%w+)$", function(plan, item, at, id) -- A card that was refunded stays void.
+        add_to_order(plan, item, at, id)
+        for _, card in ipairs(item.before and decoded(item.before).cards or {}) do
+            if plan.removed_codes[card.code] then add_to_order(plan, item, plan.removed_codes[card.code], id) end
+        end
+    end },
+    { "^\1item%-event:[^\1]+\1(%w+)$", add_to_order },
     { "^\1deposit/(%w+)\1", add_to_order },
     { "^\1event%-deposit/[^\1]+\1(%w+)\1", add_to_order },
     { "^\1removed%-part/([^\1]+)\1p", function(plan, item, _, event)
@@ -231,7 +239,7 @@ end
 ---@return CarryPlan
 function M.read(line)
     local plan = { line = line, orders = {}, units = {}, called_off = {}, cards = {}, erasures = {}, always = {},
-        used_codes = {}, finished_jobs = {}, data = {}, attempt_orders = {}, purchases = {},
+        used_codes = {}, removed_codes = {}, finished_jobs = {}, data = {}, attempt_orders = {}, purchases = {},
         values = {}, values_by_name = {}, new_jobs = {}, old_jobs = {} }
     local at, item, next_at = 0, line(0)
     while item do

@@ -33,6 +33,7 @@
 
 --- One line of an order's bill. Tickets come first, then charges. The totals of all lines add up to the order's price.
 ---@class OrderLine
+---@field item? string The ID of an item. `text` is then its name.
 ---@field event string|nil The event's ID. It is nil for a charge that covers several events.
 ---@field category string|nil The category of the tickets. It is nil for a charge.
 ---@field text string|nil The name of a charge. The line `"adjustment"` is the price change made by `tx:amend`.
@@ -60,7 +61,8 @@
 --- that will be refunded after the hook.
 ---@field refunded integer The refunds that have been made.
 ---@field refund_owed integer The refunds that are owed and have not been made.
----@field seats Place[] The order's seats and standing places.
+---@field items OrderItem[] What the order has besides its tickets.
+---@field seats Place[] The order's seats and standing places. The list is empty if the order has only items.
 ---@field lines OrderLine[] The lines of the order's bill.
 ---@field price integer The total price.
 ---@field currency string|nil The currency of the order's event, if it has one.

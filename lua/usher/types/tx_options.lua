@@ -21,7 +21,8 @@
 --- The argument of `tx:take`.
 ---@class TakeOptions: Closed
 ---@field customer? string The customer's ID. It is required unless `late` is given.
----@field seats? SeatLike|SeatLike[] The places to reserve. They are required unless `late` is given.
+---@field seats? SeatLike|SeatLike[] The places to reserve. They are required unless `late` or `items` is given.
+---@field items? NewItem[] What the order has besides tickets. The option needs feature level 4.
 ---@field event? Event The event in which labels such as `"A1"` are looked up.
 ---@field hold? integer|string|boolean How long to hold the seats: a duration such as `"15m"`, milliseconds, or true for
 --- the event's `hold_ttl` setting (the shortest one, if there are several events). If `hold` is omitted, the seats are

@@ -147,7 +147,8 @@ static uint8_t *put_line(struct buf *out, uint8_t *to, struct store *s,
     if (line->type != 0) {
         type = store_name(s, line->type);
     }
-    size_t text_bytes = line->event_id.len + line->category.len + type.len + line->text.len;
+    size_t text_bytes =
+        line->event_id.len + line->category.len + type.len + line->text.len + line->item.len;
     to = reserve_space(out, to, PART_BYTES_MAX + ESCAPED_BYTES_MAX(text_bytes));
     if (to == NULL) {
         return NULL;
@@ -160,6 +161,10 @@ static uint8_t *put_line(struct buf *out, uint8_t *to, struct store *s,
     } else if (line->event_id.len > 0) { /* Write the category only if the event is known. */
         to = PUT_LITERAL(to, ",\"category\":");
         to = put_text(to, line->category);
+    }
+    if (line->item.len > 0) {
+        to = PUT_LITERAL(to, ",\"item\":");
+        to = put_text(to, line->item);
     }
     if (line->type != 0) {
         to = PUT_LITERAL(to, ",\"type\":");
@@ -321,13 +326,13 @@ static bool may_have_optional_fields(const struct order *o)
         return false;
     }
     struct span fields = order_fields(o), charges = order_fields_find(fields, ORDER_CHARGES);
-    /* The fields are sorted by tag, and those to write lie between the charges and the shares. */
+    /* The fields are sorted by tag, and those to write follow the charges. */
     size_t end = charges.len > 0 ? (size_t)(charges.data + charges.len - fields.data) : 0;
-    return end < fields.len && fields.data[end] != ORDER_SHARES;
+    return end < fields.len && (fields.data[end] != ORDER_SHARES || order_items(o).len > 0);
 }
 
-/* Appends each of the JSON members "refunds", "contact", "answers" and "ticket_answers" for which
- * the order has a value. */
+/* Appends each of the JSON members "refunds", "contact", "answers", "ticket_answers" and "items"
+ * for which the order has a value. */
 static void put_optional_fields(struct buf *out, const struct store *s, const struct order *o)
 {
     struct order_row row;
@@ -349,6 +354,10 @@ static void put_optional_fields(struct buf *out, const struct store *s, const st
     if (value.len > 0) {
         json_put_key(out, "ticket_answers");
         put_ticket_answers(out, o, value);
+    }
+    if (order_items(o).len > 0) {
+        json_put_key(out, "items");
+        items_put_json(out, order_items(o));
     }
 }
 

@@ -5,6 +5,7 @@
 #include "policy/objects/orders/order_tickets.h"
 #include "policy/objects/places.h"
 #include "policy/vm/vm_values.h"
+#include "sandbox/lua_json.h"
 #include "store/ledger/ledger.h"
 
 static void set_integer(lua_State *L, const char *name, int64_t value)
@@ -27,6 +28,10 @@ static void push_line(lua_State *L, const struct order_line *line)
     } else if (line->event_id.len > 0) {
         vm_push_span(L, line->category);
         lua_setfield(L, -2, "category");
+    }
+    if (line->item.len > 0) {
+        vm_push_span(L, line->item);
+        lua_setfield(L, -2, "item");
     }
     if (line->type != 0) {
         vm_push_span(L, store_name(s, line->type));
@@ -55,6 +60,17 @@ static void push_lines(lua_State *L, const struct order *order)
         push_line(L, &lines.line[i]);
         lua_rawseti(L, -2, (lua_Integer)i + 1);
     }
+}
+
+static void push_items(lua_State *L, const struct order *order)
+{
+    struct buf *json = &vm_of(L)->scratch;
+    buf_clear(json);
+    items_put_json(json, order_items(order));
+    if (json->failed) {
+        vm_rejectf(L, ERR_NOMEM, "out of memory for the order's items");
+    }
+    lua_json_decode(L, buf_span(json));
 }
 
 static bool push_text(lua_State *L, struct span text)
@@ -103,6 +119,7 @@ bool order_field(lua_State *L, const struct object *o, int field)
     case FIELD_ticket_answers: field_push(L, order, ORDER_TICKET_ANSWERS); return true;
     case FIELD_seats: places_push_order(L, order); return true;
     case FIELD_lines: push_lines(L, order); return true;
+    case FIELD_items: push_items(L, order); return true;
     case FIELD_price: lua_pushinteger(L, order->price); return true;
     case FIELD_paid: lua_pushinteger(L, order_account(s, order).paid); return true;
     case FIELD_refunded: lua_pushinteger(L, order_account(s, order).refunded); return true;

@@ -122,14 +122,16 @@ static int64_t sum_charges(const struct store *s, const struct order *o, const s
                            int64_t *amounts)
 {
     int64_t total = terms_total(t, amounts), sum = 0;
-    bool has_later_lines = total != o->price;
+    struct bill_line items_part;
+    int64_t price = o->price - statement_adjust_items(o, o->price, &items_part);
+    bool has_later_lines = total != price;
     for (uint32_t i = 0; i < t->charges.count; i++) {
         has_later_lines = has_later_lines || t->charges.list[i].named;
         sum += t->charges.list[i].included ? 0 : amounts[i];
     }
     if (has_later_lines) {
         struct bill_table lines = { 0 };
-        statement_add(&lines, s, o, t, o->price);
+        statement_add_tickets(&lines, s, o, t, price);
         for (uint32_t i = 0; i < lines.count; i++) {
             move_taxes(s, &lines.rows[i], &t->charges, amounts);
         }
@@ -188,6 +190,55 @@ static struct span find_event_id(const struct store *s, const struct order_lines
     return ev != NULL ? ev->id : SPAN_EMPTY;
 }
 
+/* Adds an item to an equal one among the lines from `first` on, or appends a line for it. */
+static void add_item_line(struct order_lines *out, uint32_t first, const struct sold_item *item)
+{
+    struct order_line line = { .event_id = item->event,
+                               .each = item->price,
+                               .text = item->text,
+                               .item = item->id,
+                               .kept = (item->flags & ITEM_NOT_REFUNDABLE) != 0 };
+    struct order_line *same = &out->line[first], *end = &out->line[out->count];
+    while (same < end && (!span_eq(same->item, line.item) || !span_eq(same->text, line.text) ||
+                          !span_eq(same->event_id, line.event_id) || same->each != line.each ||
+                          same->kept != line.kept)) {
+        same++;
+    }
+    if (same == end) {
+        out->line[out->count++] = line;
+    }
+    same->count += (uint32_t)item->count;
+    same->total += item->price * item->count;
+}
+
+/* Appends the lines for the order's items and for their taxes, and returns their sum. As for
+ * tickets, an adjustment changes only the taxes that are included. */
+static __attribute__((noinline)) int64_t add_items(const struct order *o, struct order_lines *out)
+{
+    struct sold_item item;
+    struct bill_line line, sum = { 0 };
+    uint32_t first = out->count;
+    for (struct span items = order_items(o); sold_item_next(&items, &item);) {
+        add_item_line(out, first, &item);
+        item_line(&item, &line);
+        line_accumulate(&sum, &line, 1);
+    }
+    int64_t total = sum.amount;
+    (void)statement_adjust_items(o, o->price, &line);
+    for (uint32_t i = 0; i < sum.taxes_count; i++) {
+        const struct bill_tax *tax = &sum.taxes[i];
+        int64_t added = tax->included ? 0 : tax->amount;
+        int64_t included = tax->amount - added;
+        included += tax->included && i < line.taxes_count ? line.taxes[i].amount : 0;
+        if (added != 0 || included != 0) {
+            out->line[out->count++] = (struct order_line){
+                .count = 1, .each = added, .total = added, .text = tax->name, .included = included
+            };
+        }
+    }
+    return total;
+}
+
 void order_lines(const struct store *s, const struct order *o, struct order_lines *out)
 {
     int64_t unexplained = o->price;
@@ -218,7 +269,8 @@ void order_lines(const struct store *s, const struct order *o, struct order_line
     }
     uint32_t ticket_lines = out->count;
     unexplained -= store_order_field(s, o, ORDER_CHARGES).len > 0 ? add_charges(s, o, out) : 0;
-    /* Any part of the price that the tickets and charges do not account for is shown as a manual
+    unexplained -= order_items(o).len > 0 ? add_items(o, out) : 0;
+    /* Any part of the price that the other lines do not account for is shown as a manual
      * adjustment. */
     if (unexplained != 0) {
         out->line[out->count++] = (struct order_line){ .event = only_event_number(o),
@@ -230,7 +282,9 @@ void order_lines(const struct store *s, const struct order *o, struct order_line
     /* The lines for charges and the adjustment have only an event number so far. Fill in their
      * event IDs. */
     for (uint32_t i = ticket_lines; i < out->count; i++) {
-        out->line[i].event_id = find_event_id(s, out, ticket_lines, out->line[i].event);
+        if (out->line[i].item.len == 0) {
+            out->line[i].event_id = find_event_id(s, out, ticket_lines, out->line[i].event);
+        }
     }
 }
 
@@ -239,15 +293,18 @@ __attribute__((noinline)) int64_t order_refund(const struct store *s, const stru
     struct ticket_terms tickets[ORDER_SEATS_MAX];
     struct terms terms;
     terms_load(&terms, tickets, s, o);
-    int64_t non_refundable = statement_not_refundable(&terms);
+    int64_t non_refundable =
+        statement_not_refundable(&terms) + items_total(order_items(o), ITEM_NOT_REFUNDABLE);
     return o->price > non_refundable ? o->price - non_refundable : 0;
 }
 
 struct span order_currency(const struct store *s, const struct order *o)
 {
-    if (o->places_count == 0) {
-        return SPAN_EMPTY;
+    struct span currency = SPAN_EMPTY;
+    if (o->places_count > 0) {
+        const struct event *ev = store_event_number(s, o->places[0].event);
+        currency = ev != NULL ? ev->currency : removed_place_names(s, o, 0).currency;
     }
-    const struct event *ev = store_event_number(s, o->places[0].event);
-    return ev != NULL ? ev->currency : removed_place_names(s, o, 0).currency;
+    return currency.len > 0 || o->fields_len == 0 ? currency
+                                                  : order_origin(o).text[ORIGIN_CURRENCY];
 }

@@ -208,8 +208,17 @@ static bool has_amounts(const struct terms *t, int64_t price)
     return any || terms_total(t, NULL) != 0;
 }
 
-void statement_add(struct bill_table *out, const struct store *s, const struct order *o,
-                   const struct terms *t, int64_t price)
+static void add_adjustment(struct bill_table *out, struct bill_line *line)
+{
+    line->kind = line->amount < 0 ? BILL_DISCOUNT : BILL_FEE;
+    line->text[BILL_TEXT] = span_of(ADJUSTMENT_TEXT);
+    line->text[BILL_SOURCE] = span_of("policy");
+    line->count = 1;
+    bill_table_add(out, line, 1);
+}
+
+void statement_add_tickets(struct bill_table *out, const struct store *s, const struct order *o,
+                           const struct terms *t, int64_t price)
 {
     struct ticket_lines lines;
     struct bill_line rest;
@@ -231,10 +240,39 @@ void statement_add(struct bill_table *out, const struct store *s, const struct o
     }
     if (price != rest.amount) {
         line_scale(&rest, price - rest.amount);
-        rest.kind = rest.amount < 0 ? BILL_DISCOUNT : BILL_FEE;
-        rest.text[BILL_TEXT] = span_of(ADJUSTMENT_TEXT);
-        rest.text[BILL_SOURCE] = span_of("policy");
-        rest.count = 1;
-        bill_table_add(out, &rest, 1);
+        add_adjustment(out, &rest);
+    }
+}
+
+int64_t statement_adjust_items(const struct order *o, int64_t price, struct bill_line *out)
+{
+    struct sold_item item;
+    struct bill_line line;
+    clear_line(out);
+    for (struct span items = order_items(o); sold_item_next(&items, &item);) {
+        item_line(&item, &line);
+        line_accumulate(out, &line, 1);
+    }
+    int64_t total = out->amount;
+    if (order_items(o).len == 0 || price == total || (price > total && o->places_count > 0)) {
+        clear_line(out);
+        return total;
+    }
+    line_scale(out, price - total);
+    return price;
+}
+
+void statement_add(struct bill_table *out, const struct store *s, const struct order *o,
+                   const struct terms *t, int64_t price)
+{
+    struct sold_item item;
+    struct bill_line line, adjustment;
+    statement_add_tickets(out, s, o, t, price - statement_adjust_items(o, price, &adjustment));
+    for (struct span items = order_items(o); sold_item_next(&items, &item);) {
+        item_line(&item, &line);
+        bill_table_add(out, &line, 1);
+    }
+    if (adjustment.amount != 0) {
+        add_adjustment(out, &adjustment);
     }
 }

@@ -3,8 +3,8 @@
 #ifndef USHER_POLICY_STATEMENT_H
 #define USHER_POLICY_STATEMENT_H
 
+#include "policy/objects/orders/items.h"
 #include "policy/objects/orders/terms.h"
-#include "store/ledger/bill.h"
 
 /* The text of the line for the part of a price that no other line explains (tx:amend). */
 #define ADJUSTMENT_TEXT "adjustment"
@@ -13,7 +13,13 @@
  * refer to texts in `t` and in the store. An order without any amounts has no lines. */
 void statement_add(struct bill_table *out, const struct store *s, const struct order *o,
                    const struct terms *t, int64_t price);
-/* Returns the sum of the non-refundable lines, including their taxes. */
+/* Like statement_add(), but without the items. `price` does not include them either. */
+void statement_add_tickets(struct bill_table *out, const struct store *s, const struct order *o,
+                           const struct terms *t, int64_t price);
+/* Sets `out` to the amount and the taxes of the part of the adjustment that falls on the items,
+ * which is what the tickets cannot bear. Returns the price of the items with that part. */
+int64_t statement_adjust_items(const struct order *o, int64_t price, struct bill_line *out);
+/* Returns the sum of the tickets' non-refundable lines, including their taxes. */
 int64_t statement_not_refundable(const struct terms *t);
 
 /* Adds the amount and the taxes of `line`, multiplied by `sign`, to those of `sum`. */

@@ -277,6 +277,9 @@ void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale)
     if (sets_terms) {
         patch_put_shares(L, patch, terms);
     }
+    if (sale->items.len > 0) {
+        buf_put(patch, sale->items.data, sale->items.len);
+    }
     struct span fields = fields_built(L, patch);
     f->typed = typed;
     f->fields = typed ? fields : SPAN_EMPTY;

@@ -38,6 +38,7 @@ void patch_put_shares(lua_State *L, struct buf *patch, const struct terms *t);
 struct sale_details {
     const struct terms *terms; /* NULL if the request was not priced. */
     const struct places *places;
+    struct span items; /* For a new order: the result of items_push_added(), or empty. */
 };
 /* Creates an order or moves it to other seats, by applying `f` (EFFECT_TAKE or EFFECT_RESEAT). Also
  * stores the order's charges, the request's discount codes and the tickets' custom data. If

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "policy/objects/orders/items.h"
 #include "policy/tx/orders/field_changes.h"
 #include "policy/tx/orders/order_changes.h"
 #include "policy/vm/vm_values.h"
@@ -96,14 +97,28 @@ int64_t price_excluding_places(const struct order *o)
 
 int64_t price_adjustment(lua_State *L, const struct order *o)
 {
+    int64_t items = items_total(order_items(o), 0);
     if (store_order_field(vm_store(L), o, ORDER_CHARGES).len == 0) {
-        return price_excluding_places(o);
+        return price_excluding_places(o) - items;
     }
     struct terms t;
     terms_push_order(L, &t, o);
-    int64_t adjustment = o->price - terms_total(&t, NULL);
+    int64_t adjustment = o->price - terms_total(&t, NULL) - items;
     lua_pop(L, 1);
     return adjustment;
+}
+
+int64_t lowest_price(const struct order *o)
+{
+    int64_t items = items_total(order_items(o), 0);
+    return o->price < items ? o->price : items;
+}
+
+int64_t price_with_items(const struct order *o, int64_t price)
+{
+    int64_t lowest = lowest_price(o) > 0 ? lowest_price(o) : 0;
+    price += items_total(order_items(o), 0);
+    return price < lowest ? lowest : price;
 }
 
 /* Returns the event's ruleset, or NULL if the event is gone or the active policy does not define
@@ -367,7 +382,8 @@ void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
         reprice_places(L, store_order(vm_store(L), id), old_quote->places, new_quote->places, &all);
     int64_t price =
         adjustment + reprice_charges(L, store_order(vm_store(L), id), all, old_quote, new_quote);
-    int64_t old_price = store_order(vm_store(L), id)->price, price_min = lowest_price(old_price);
+    price += items_total(order_items(vm_order(L, id)), 0);
+    int64_t price_min = lowest_price(vm_order(L, id));
     if (strict && price < price_min) {
         reject_negative_price(L, id, price);
     }
@@ -438,9 +454,12 @@ void party_keep_remaining(lua_State *L, struct span id, int64_t adjustment)
     struct terms t;
     terms_push_order(L, &t, vm_order(L, id));
     terms_freeze(&t, /*only_discounts=*/false);
-    int64_t price = terms_total(&t, NULL) + adjustment;
+    /* The adjustment leaves with the last ticket. */
+    int64_t price = t.count > 0
+                        ? price_with_items(vm_order(L, id), terms_total(&t, NULL) + adjustment)
+                        : lowest_price(vm_order(L, id));
     terms_save(L, id, &t);
-    price_set(L, id, price < 0 ? 0 : price);
+    price_set(L, id, price);
     lua_pop(L, 1);
 }
 

@@ -26,15 +26,18 @@ void terms_save(lua_State *L, struct span id, struct terms *t);
 /* Sets the order's price. Does nothing if the price is unchanged. */
 void price_set(lua_State *L, struct span id, int64_t price);
 /* Returns the order's price minus the prices of its tickets. The result equals the order's charges
- * plus any manual adjustment. */
+ * and items plus any manual adjustment. */
 int64_t price_excluding_places(const struct order *o);
 /* Returns the order's manual price adjustment (tx:amend), which is the total minus the prices of
- * the tickets and charges. */
+ * the tickets, charges and items. */
 int64_t price_adjustment(lua_State *L, const struct order *o);
-/* Returns the lowest total price that an order may have after a change. That is normally 0. If an
- * older version of Usher left the order with a negative total (`before`), that total is the
- * minimum. */
-static inline int64_t lowest_price(int64_t before) { return before < 0 ? before : 0; }
+/* Returns the lowest total price that an order may have after a change of its tickets. That is the
+ * price of its items, or its current total if that is lower. Older versions of Usher could leave
+ * a negative total. */
+int64_t lowest_price(const struct order *o);
+/* Returns the order's total if its tickets, charges and adjustment cost `price`. It is at least
+ * lowest_price() and 0. */
+int64_t price_with_items(const struct order *o, int64_t price);
 
 /* Divides the price `total` evenly among the tickets in `places`. Raises BADARG if `total` is
  * negative or greater than PRICE_MAX. */

@@ -73,8 +73,8 @@ void party_divide_price(lua_State *L, struct span id, struct span part_id, int64
     if (level < LEVEL_ORDERS_AND_PLUGINS) {
         remove_placeholders(&part);
     }
-    int64_t price = terms_total(&original, NULL) + adjustment;
-    price = price < 0 ? 0 : price;
+    int64_t price = original.count > 0 ? terms_total(&original, NULL) + adjustment : 0;
+    price = price_with_items(vm_order(L, id), price);
     price = price < total ? price : total;
     terms_save(L, id, &original);
     terms_save(L, part_id, &part);

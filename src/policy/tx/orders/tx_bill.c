@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "policy/objects/orders/bill_values.h"
 #include "policy/tx/orders/field_changes.h"
+#include "policy/tx/orders/item_changes.h"
 #include "policy/tx/orders/order_bill.h"
 #include "policy/tx/orders/order_money.h"
 #include "policy/tx/orders/party_price.h"
@@ -134,8 +135,7 @@ static struct span push_text(lua_State *L, const char *name, size_t bytes_max, b
     return text;
 }
 
-/* Returns "plugin:NAME" for a plugin's `tx`, and otherwise an empty span. [-0, +1] */
-static struct span push_plugin_source(lua_State *L)
+struct span bill_push_plugin_source(lua_State *L)
 {
     struct span owner = object_tx_owner(L);
     lua_pushstring(L, owner.len > 0 ? "plugin:" : "");
@@ -179,7 +179,7 @@ static int do_add_line(lua_State *L)
     (void)begin_change(L, names, "tx:add_line");
     struct charge line = { .named = true };
     struct span text = push_text(L, "text", CHARGE_TEXT_BYTES_MAX, false);
-    struct span source = push_plugin_source(L);
+    struct span source = bill_push_plugin_source(L);
     source = source.len > 0 ? source : push_text(L, "source", 2 * NAME_BYTES_MAX, true);
     charge_set_texts(&line, text, source);
     bool replaces = vm_flag_member(L, LINE_ARG, "replace");
@@ -199,18 +199,23 @@ static int do_add_line(lua_State *L)
     const struct order *o = object_order(L, ORDER_ARG);
     terms_push_order(L, &t, o);
     int64_t price = o->price + (replaces ? drop_lines_like(&t, &line) : 0);
-    price = price < 0 ? 0 : price;
+    price = price_with_items(o, price - items_total(order_items(o), 0));
     uint32_t count = terms_select(L, o, &t, seats, selected);
+    if (count == 0 && amount != 0) {
+        vm_rejectf(L, ERR_CONFLICT, "the order has no ticket that a fee or discount could be for");
+    }
     for (uint32_t i = 0; i < count; i++) {
         shares[i] = terms_ticket_total(&t, selected[i]);
         total += shares[i];
     }
-    total = total < price ? total : price;
+    total = total < price - lowest_price(o) ? total : price - lowest_price(o);
     if (amount < 0 && -amount > total) {
         vm_rejectf(L, ERR_CONFLICT, "the discount can be at most %lld, not %lld", (long long)total,
                    (long long)-amount);
     }
-    share_out(amount, shares, count);
+    if (count > 0) {
+        share_out(amount, shares, count);
+    }
     for (uint32_t i = 0; i < count && amount != 0; i++) {
         terms_get_charges(&t, selected[i], &own);
         ticket_charges_add(L, &own, &line, shares[i]);
@@ -224,11 +229,11 @@ static int do_remove_line(lua_State *L)
     static const char *const names[] = { "text", NULL };
     (void)begin_change(L, names, "tx:remove_line");
     struct span text = push_text(L, "text", CHARGE_TEXT_BYTES_MAX, false);
-    struct span plugin = push_plugin_source(L);
+    struct span plugin = bill_push_plugin_source(L);
     const struct order *o = object_order(L, ORDER_ARG);
     struct terms t;
     terms_push_order(L, &t, o);
-    int64_t adjustment = o->price - terms_total(&t, NULL);
+    int64_t adjustment = price_adjustment(L, o);
     bool found = false, has_dependents = false;
     for (struct charge *c = t.charges.list; c < t.charges.list + t.charges.count; c++) {
         bool is_allowed = plugin.len == 0 || (c->named && span_eq(charge_source(c), plugin));
@@ -248,8 +253,7 @@ static int do_remove_line(lua_State *L)
         terms_compute(&t, NULL);
     }
     terms_cap(&t);
-    int64_t price = terms_total(&t, NULL) + adjustment;
-    return finish_change(L, &t, price < 0 ? 0 : price);
+    return finish_change(L, &t, price_with_items(o, terms_total(&t, NULL) + adjustment));
 }
 
 static int tx_add_line(lua_State *L)
@@ -266,5 +270,7 @@ const luaL_Reg tx_bill_methods[] = {
     { "terms", tx_terms },
     { "add_line", tx_add_line },
     { "remove_line", tx_remove_line },
+    { "add_item", tx_add_item },
+    { "item_counts", tx_item_counts },
     { NULL, NULL },
 };

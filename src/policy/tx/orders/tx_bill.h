@@ -12,6 +12,9 @@
 uint32_t terms_select(lua_State *L, const struct order *o, const struct terms *t, int seats,
                       uint32_t selected[ORDER_SEATS_MAX]);
 
+/* Returns "plugin:NAME" for a plugin's `tx`, and otherwise an empty span. [-0, +1] */
+struct span bill_push_plugin_source(lua_State *L);
+
 /* tx:terms(order[, seats]) returns the terms of these tickets. */
 int tx_terms(lua_State *L);
 

@@ -6,8 +6,10 @@
 #include "policy/rules/rules.h"
 #include "policy/tx/orders/field_changes.h"
 #include "policy/tx/orders/guest_links.h"
+#include "policy/tx/orders/item_changes.h"
 #include "policy/tx/orders/order_changes.h"
 #include "policy/tx/orders/order_money.h"
+#include "policy/tx/orders/tx_bill.h"
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
@@ -102,9 +104,11 @@ static int tx_extend(lua_State *L)
     lua_Integer until = luaL_checkinteger(L, UNTIL_ARG);
     luaL_argcheck(L, until >= 0, UNTIL_ARG, "a time in milliseconds expected");
     bool rules = read_extend_options(L, OPTIONS_ARG);
-    for (uint32_t i = 0; rules && i < o->places_count; i++) {
-        const struct event *ev = vm_event(L, o->places[i].event);
-        uint64_t max = ruleset_of(L, ev)->hold_max_ms;
+    /* An order without tickets has the policy's own limit. */
+    for (uint32_t i = 0; rules && (i == 0 || i < o->places_count); i++) {
+        uint64_t max = o->places_count > 0
+                           ? ruleset_of(L, vm_event(L, o->places[i].event))->hold_max_ms
+                           : vm_of(L)->active.sets[0].hold_max_ms;
         if (o->status == ORDER_HELD && (uint64_t)until > o->first_held_ms + max) {
             reject_hold_too_long(L, max, o->first_held_ms + max);
         }
@@ -117,13 +121,12 @@ static int tx_extend(lua_State *L)
     return push_order(L, id);
 }
 
-/* Raises an order's price to the minimum if removing tickets has pushed the price below it. The
- * minimum is 0, or `old_price` (the price before the removal) if that was already negative. */
-static void clamp_price(lua_State *L, struct span id, int64_t old_price)
+/* Raises an order's price to `lowest` if removing tickets has pushed the price below it. */
+static void clamp_price(lua_State *L, struct span id, int64_t lowest)
 {
     const struct order *o = store_order(vm_store(L), id);
-    if (o != NULL && o->price < lowest_price(old_price)) {
-        price_set(L, id, lowest_price(old_price));
+    if (o != NULL && o->price < lowest) {
+        price_set(L, id, lowest);
     }
 }
 
@@ -156,12 +159,15 @@ struct finish_options {
     bool force;       /* Do not let a hook reject the change. */
     bool venue;       /* The remaining tickets keep their shares. */
     int64_t keep;     /* The largest extra fee to withhold from the refund. */
+    int items;        /* The stack index of the list of items to remove, or 0. */
 };
 
-static struct finish_options read_finish_options(lua_State *L, int index)
+/* Copies the option `items` to the stack index `items_slot`. */
+static struct finish_options read_finish_options(lua_State *L, int index, int items_slot)
 {
-    enum { OPTION_REFUND_FEES, OPTION_OWED, OPTION_FORCE, OPTION_VENUE, OPTION_KEEP };
-    static const char *const names[] = { "refund_fees", "owed", "force", "venue", "keep", NULL };
+    enum { OPTION_REFUND_FEES, OPTION_OWED, OPTION_FORCE, OPTION_VENUE, OPTION_KEEP, OPTION_ITEMS };
+    static const char *const names[] = { "refund_fees", "owed",  "force", "venue",
+                                         "keep",        "items", NULL };
     struct finish_options options = { 0 };
     bool *const flags[] = { &options.refund_fees, &options.owed, &options.force, &options.venue };
     if (!lua_isnil(L, index)) {
@@ -170,12 +176,15 @@ static struct finish_options read_finish_options(lua_State *L, int index)
         for (int i; (i = vm_fields_next(L, index, names, "tx:finish")) >= 0; lua_pop(L, 1)) {
             if (i < OPTION_KEEP) { /* A boolean option. `flags` is indexed by OPTION_*. */
                 *flags[i] = lua_toboolean(L, -1);
+            } else if (i == OPTION_ITEMS) {
+                lua_copy(L, -1, items_slot);
             } else {
                 money_need_ledger(L); /* Fails if the cluster cannot record payments yet. */
                 options.keep = vm_check_integer(L, -1, "keep");
             }
         }
     }
+    options.items = lua_isnil(L, items_slot) ? 0 : items_slot;
     if (options.keep < 0 || options.keep > PRICE_MAX) {
         vm_rejectf(L, ERR_BADARG, "keep must be between 0 and %lld", PRICE_MAX);
     }
@@ -197,64 +206,134 @@ static void reprice_after_finish(lua_State *L, struct span id, struct places *be
     }
 }
 
-/* Implements tx:finish(order, "released"|"cancelled"|"expired"[, seats[, options]]), which returns
- * the order. It ends the order, or removes only `seats` from it. It then runs the hook for that
- * status and records any refund. struct finish_options describes the options. */
-static int do_finish(lua_State *L)
+enum { FINISH_ORDER = 2, FINISH_STATUS, FINISH_SEATS, FINISH_OPTIONS, FINISH_ITEMS };
+
+/* Applies the EFFECT_FINISH `f` to the tickets in `selected`, and reprices what remains. Returns
+ * the result of lost_places(), or NULL if the order has ended. */
+static const struct places *remove_tickets(lua_State *L, struct effect f,
+                                           const struct places *selected, bool venue)
 {
-    enum { ORDER_ARG = 2, STATUS_ARG, SEATS_ARG, OPTIONS_ARG };
-    object_check_tx(L);
-    lua_settop(L, OPTIONS_ARG);
-    struct finish_options options = read_finish_options(L, OPTIONS_ARG);
-    const struct order *o;
-    struct span id = check_id(L, ORDER_ARG, &o);
-    int final_status = order_status_parse(vm_check_span(L, STATUS_ARG, "the final status"));
-    /* Reject "held", "booked" and unknown names, which all parse to less than ORDER_RELEASED. */
-    if (final_status < ORDER_RELEASED) {
-        return luaL_argerror(L, STATUS_ARG, "\"released\", \"cancelled\" or \"expired\" expected");
+    const struct order *o = vm_order(L, f.id);
+    int64_t price = o->price, adjustment = price_adjustment(L, o), lowest = lowest_price(o);
+    struct places *before = places_of_order(L, o);
+    purchase_save_booking_time(L, f.id);
+    items_save_origin(L, f.id);
+    /* The store removes the first matching tickets. If necessary, move the selected tickets to the
+     * front of the order, so that the store removes the right ticket types. */
+    (void)parts_move_to_front(L, f.id, selected);
+    f.places = selected->place;
+    f.places_count = selected->count;
+    do_effect(L, &f);
+    clamp_price(L, f.id, lowest);
+    o = vm_order(L, f.id);
+    if (!order_live(o)) {
+        return NULL;
     }
+    if (o->places_count == 0 || (venue && store_feature_level(vm_store(L)) >= LEVEL_BILL)) {
+        party_keep_remaining(L, f.id, adjustment);
+    } else {
+        reprice_after_finish(L, f.id, before, price, adjustment);
+    }
+    return lost_places(L, f.id, before);
+}
+
+/* Returns whether the list of seats at FINISH_SEATS, which may be nil, has all of the order's
+ * tickets. */
+static bool selects_all_tickets(lua_State *L, const struct order *o)
+{
+    struct terms t;
+    uint32_t selected[ORDER_SEATS_MAX];
+    if (lua_isnil(L, FINISH_SEATS)) {
+        return o->places_count == 0;
+    }
+    terms_push_order(L, &t, o);
+    return terms_select(L, o, &t, FINISH_SEATS, selected) == t.count;
+}
+
+/* Ends the order, or removes only some seats and items from it. It then runs the hook for that
+ * status, unless only items were removed, and records any refund. */
+static int finish(lua_State *L, int final_status)
+{
+    struct finish_options options = read_finish_options(L, FINISH_OPTIONS, FINISH_ITEMS);
+    const struct order *o;
+    struct span id = check_id(L, FINISH_ORDER, &o), items_left = SPAN_EMPTY;
     struct effect f = { .kind = EFFECT_FINISH, .id = id, .code = final_status };
-    int64_t price = o->price, adjustment = price_adjustment(L, o);
     struct refundable refundable_before = purchase_value(L, o);
-    bool has_seats_arg = !lua_isnil(L, SEATS_ARG);
-    struct places *before = has_seats_arg ? places_of_order(L, o) : NULL;
+    /* The store rejects the effect for the whole order if the order cannot get this status. */
+    bool may_finish =
+        o->status == ORDER_HELD || (o->status == ORDER_BOOKED && final_status == ORDER_CANCELLED);
+    bool removes_items = options.items != 0 && may_finish, has_seats = !lua_isnil(L, FINISH_SEATS);
+    if (removes_items) {
+        items_left = items_push_remaining(L, options.items, o);
+        if (items_left.len == 0 && selects_all_tickets(L, o)) {
+            removes_items = has_seats = false;
+        }
+    }
     const struct places *selected = NULL; /* The seats that the caller wants to remove. */
     const struct places *removed = NULL;  /* The removed seats, or NULL if the whole order ends. */
-    if (has_seats_arg) {
-        purchase_save_booking_time(L, id);
-        o = store_order(vm_store(L), id); /* The previous call can move the order in memory. */
+    if (has_seats) {
         const struct event *ev =
             o->places_count > 0 ? store_event_number(vm_store(L), o->places[0].event) : NULL;
-        selected = places_read(L, SEATS_ARG, ev);
-        /* The store removes the first matching tickets. If necessary, move the selected tickets to
-         * the front of the order, so that the store removes the right ticket types. */
-        (void)parts_move_to_front(L, id, selected);
-        f.places = selected->place;
-        f.places_count = selected->count;
+        selected = places_read(L, FINISH_SEATS, ev);
+        removed = remove_tickets(L, f, selected, options.venue);
+    } else if (removes_items) {
+        selected = places_new(L, 0);
+    } else {
+        do_effect(L, &f);
     }
-    do_effect(L, &f);
-    clamp_price(L, id, price);
-    if (has_seats_arg && order_live(store_order(vm_store(L), id))) {
-        if (options.venue && store_feature_level(vm_store(L)) >= LEVEL_BILL) {
-            party_keep_remaining(L, id, adjustment);
-        } else {
-            reprice_after_finish(L, id, before, price, adjustment);
-        }
-        removed = lost_places(L, id, before);
+    if (removes_items) {
+        items_keep(L, id, items_left);
     }
     int64_t fees_kept = purchase_save_refund(L, id, &refundable_before, selected,
                                              options.refund_fees, options.keep);
     money_record_sale(L, id, fees_kept);
     (void)push_order(L, id);
-    if (options.force) {
+    bool runs_hook = has_seats || !removes_items;
+    if (runs_hook && options.force) {
         hooks_run_without_veto(L, hook_for_status(final_status), lua_gettop(L), removed);
-    } else {
+    } else if (runs_hook) {
         hooks_run(L, hook_for_status(final_status), lua_gettop(L), removed, 0);
     }
     money_refund_surplus(L, id, options.owed);
     return 1;
 }
 
+/* Implements tx:finish(order, "released"|"cancelled"|"expired"[, seats[, options]]), which returns
+ * the order. struct finish_options describes the options. */
+static int do_finish(lua_State *L)
+{
+    object_check_tx(L);
+    lua_settop(L, FINISH_OPTIONS);
+    lua_pushnil(L);
+    int final_status = order_status_parse(vm_check_span(L, FINISH_STATUS, "the final status"));
+    /* Reject "held", "booked" and unknown names, which all parse to less than ORDER_RELEASED. */
+    if (final_status < ORDER_RELEASED) {
+        return luaL_argerror(L, FINISH_STATUS,
+                             "\"released\", \"cancelled\" or \"expired\" expected");
+    }
+    return finish(L, final_status);
+}
+
+/* tx:remove_item(order, selection[, options]) is tx:finish with only the option `items`. */
+static int do_remove_item(lua_State *L)
+{
+    enum { SELECTION_ARG = 3, OPTIONS_ARG };
+    object_check_tx(L);
+    lua_settop(L, OPTIONS_ARG);
+    vm_check_type(L, SELECTION_ARG, LUA_TTABLE, "the selection");
+    lua_pushnil(L);
+    lua_insert(L, FINISH_SEATS);
+    lua_createtable(L, 1, 0);
+    lua_pushvalue(L, SELECTION_ARG);
+    lua_rawseti(L, FINISH_ITEMS, 1);
+    bool is_hold = object_order(L, FINISH_ORDER)->status == ORDER_HELD;
+    return finish(L, is_hold ? ORDER_RELEASED : ORDER_CANCELLED);
+}
+
+static int tx_remove_item(lua_State *L)
+{
+    return hooks_ignore_change(L) ? 1 : money_atomic(L, do_remove_item);
+}
 static int tx_finish(lua_State *L) { return hooks_atomic(L, do_finish); }
 
 /* Checks the policy's "split" rules for `id`, which is one of the two orders that result from a
@@ -293,13 +372,13 @@ static void divide_order(lua_State *L, struct effect *f, const struct places *mo
                          struct places *before)
 {
     purchase_save_booking_time(L, f->id);
+    items_save_origin(L, f->id);
     const struct order *o = store_order(vm_store(L), f->id);
     bool held = o->status == ORDER_HELD;
     int64_t total = o->price, adjustment = price_adjustment(L, o);
+    int64_t price_max = total - lowest_price(o); /* Of the new order. */
     /* Prepare the order's list of tickets for the split, and get the price of the moved tickets. */
     int64_t moved_price = parts_move_to_front(L, f->id, moved);
-    /* The new order can cost at most `total`, or 0 if `total` is negative. */
-    int64_t price_max = total - lowest_price(total);
     f->places = moved->place;
     f->places_count = moved->count;
     f->price = moved_price < price_max ? moved_price : price_max;
@@ -504,8 +583,10 @@ static int tx_emit(lua_State *L)
 }
 
 const luaL_Reg tx_order_methods[] = {
-    { "extend", tx_extend }, { "finish", tx_finish }, { "split", tx_split },
-    { "amend", tx_amend },   { "block", tx_block },   { "unblock", tx_unblock },
-    { "set", tx_set },       { "get", tx_get },       { "emit", tx_emit },
+    { "extend", tx_extend }, { "finish", tx_finish },
+    { "split", tx_split },   { "amend", tx_amend },
+    { "block", tx_block },   { "unblock", tx_unblock },
+    { "set", tx_set },       { "get", tx_get },
+    { "emit", tx_emit },     { "remove_item", tx_remove_item },
     { NULL, NULL },
 };

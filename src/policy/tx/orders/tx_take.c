@@ -19,6 +19,7 @@
 #include "policy/rules/rules.h"
 #include "policy/tx/orders/code_effects.h"
 #include "policy/tx/orders/field_changes.h"
+#include "policy/tx/orders/item_changes.h"
 #include "policy/tx/orders/order_changes.h"
 #include "policy/vm/vm_values.h"
 
@@ -33,7 +34,8 @@ enum {
     SLOT_METHOD,
     SLOT_REFERENCE,
     SLOT_TERMS,
-    SLOT_LAST = SLOT_TERMS
+    SLOT_ITEMS,
+    SLOT_LAST = SLOT_ITEMS
 };
 
 /* The state of one request while it is evaluated, priced and applied. */
@@ -46,6 +48,8 @@ struct seat_request {
     bool has_price; /* The caller supplied the total price, e.g. for an imported order. */
     int64_t price;
     int saved_terms; /* The stack index of the option `terms`, or 0. */
+    /* For tx:take: the fields ORDER_ITEMS and ORDER_ORIGIN that the order gets or has. */
+    struct span items;
     char id[ORDER_ID_BYTES], old_id[ID_BYTES_MAX];
     struct places_storage storage;
     struct terms terms; /* Valid only if `priced`. */
@@ -114,9 +118,10 @@ static void evaluate_and_price(lua_State *L, struct seat_request *t)
  * codes and the custom data of its tickets. */
 static void apply_sale(lua_State *L, struct seat_request *t)
 {
-    sale_apply(
-        L, &t->f,
-        &(struct sale_details){ .terms = t->priced ? &t->terms : NULL, .places = t->places });
+    sale_apply(L, &t->f,
+               &(struct sale_details){ .terms = t->priced ? &t->terms : NULL,
+                                       .places = t->places,
+                                       .items = t->f.late ? SPAN_EMPTY : t->items });
 }
 
 /* Copies the request's tickets and their types to t->f, the pending change to the store. If the
@@ -137,7 +142,9 @@ static void set_places(lua_State *L, struct seat_request *t)
  * tickets span several events, the shortest values apply. */
 static void hold_times(lua_State *L, const struct places *seats, uint64_t *ttl, uint64_t *max)
 {
-    *ttl = *max = UINT64_MAX;
+    const struct ruleset *main_set = &vm_of(L)->active.sets[0];
+    *ttl = seats->count > 0 ? UINT64_MAX : main_set->hold_ttl_ms;
+    *max = seats->count > 0 ? UINT64_MAX : main_set->hold_max_ms;
     for (uint32_t i = 0; i < seats->count; i++) {
         if (i == 0 || seats->place[i].event != seats->place[i - 1].event) {
             const struct ruleset *set = ruleset_of(L, vm_event(L, seats->place[i].event));
@@ -171,8 +178,15 @@ static uint64_t check_hold(lua_State *L, const struct seat_request *t, bool has_
 /* Rejects the confirmation of an expired hold if one of its events is closed, because such a
  * confirmation is a new sale. The store cannot make this check, because it must still replay logs
  * from earlier releases, which allowed such sales. */
-static void reject_closed_events(lua_State *L, const struct places *seats)
+static void reject_closed_events(lua_State *L, const struct places *seats, struct span items)
 {
+    struct sold_item item;
+    while (sold_item_next(&items, &item)) {
+        const struct event *ev = store_event(vm_store(L), item.event);
+        if (item.event.len > 0 && (ev == NULL || !ev->open)) {
+            vm_rejectf(L, ERR_DENIED, "event %.*s is closed", SPAN_ARG(item.event));
+        }
+    }
     for (uint32_t i = 0; i < seats->count; i++) {
         const struct event *ev = vm_event(L, seats->place[i].event);
         if (!ev->open) {
@@ -204,6 +218,10 @@ static void read_late_order(lua_State *L, struct seat_request *t, int order)
     t->f.id = span_make(t->old_id, order_id(o).len);
     places_push_order(L, o);
     lua_replace(L, SLOT_SEATS);
+    if (order_items(o).len > 0) {
+        vm_push_span(L, order_fields(o));
+        t->items = vm_to_span(L, -1);
+    }
     /* Copy the customer ID, because a write to the store can move the order in memory. */
     vm_push_span(L, order_customer(o));
     t->f.customer = vm_to_span(L, -1);
@@ -227,7 +245,8 @@ enum take_field {
     TAKE_UNPAID,
     TAKE_PRICE,
     TAKE_BOOKED_AT,
-    TAKE_TERMS
+    TAKE_TERMS,
+    TAKE_ITEMS
 };
 
 /* Reads the argument table of tx:take at stack index 2 into `t` and `hold`. Some options are also
@@ -235,9 +254,10 @@ enum take_field {
  * their strings from garbage collection. [-0, +0] */
 static void read_take(lua_State *L, struct seat_request *t, struct hold *hold)
 {
-    static const char *const names[] = { "customer", "seats", "hold",      "metadata", "rules",
-                                         "overbook", "event", "late",      "method",   "reference",
-                                         "unpaid",   "price", "booked_at", "terms",    NULL };
+    static const char *const names[] = { "customer",  "seats",     "hold",   "metadata",
+                                         "rules",     "overbook",  "event",  "late",
+                                         "method",    "reference", "unpaid", "price",
+                                         "booked_at", "terms",     "items",  NULL };
     lua_pushnil(L);
     for (int i; (i = vm_fields_next(L, 2, names, "tx:take")) >= 0; lua_pop(L, 1)) {
         switch ((enum take_field)i) {
@@ -272,6 +292,7 @@ static void read_take(lua_State *L, struct seat_request *t, struct hold *hold)
             t->price = vm_check_integer(L, -1, "price");
             break;
         case TAKE_BOOKED_AT: t->payment.booked_ms = money_read_date(L); break;
+        case TAKE_ITEMS: lua_copy(L, -1, SLOT_ITEMS); break;
         case TAKE_TERMS:
             t->saved_terms = SLOT_TERMS;
             lua_copy(L, -1, SLOT_TERMS);
@@ -340,12 +361,13 @@ static void make_order(lua_State *L, struct seat_request *t)
         terms_push(L, &t->terms, t->places);
         t->terms.charges.count = 0;
         int64_t rest = terms_restore(L, t->saved_terms, &t->terms, NULL);
-        int64_t price = terms_total(&t->terms, NULL) + rest;
+        t->f.price = terms_total(&t->terms, NULL) + rest;
         terms_price_places(&t->terms, t->places);
-        t->f.price = price < 0 ? 0 : price;
         t->priced = true;
         hooks_keep_lines(vm_of(L), t->f.id);
     }
+    t->f.price += t->items.len > 0 ? items_total(order_fields_find(t->items, ORDER_ITEMS), 0) : 0;
+    t->f.price = t->saved_terms != 0 && t->f.price < 0 ? 0 : t->f.price;
     set_places(L, t);
     apply_sale(L, t);
     if (t->payment.booked_ms != 0) { /* An imported booking keeps its original time. */
@@ -390,7 +412,11 @@ static void read_places(lua_State *L, struct seat_request *t)
     if (!lua_isnil(L, SLOT_LATE)) { /* The option `late` names an expired hold to confirm. */
         read_late_order(L, t, SLOT_LATE);
     }
-    t->places = places_read_into(L, SLOT_SEATS, ev, &t->storage);
+    bool has_items =
+        t->items.len > 0 || (lua_istable(L, SLOT_ITEMS) && lua_rawlen(L, SLOT_ITEMS) > 0);
+    bool lacks_seats = has_items && (lua_isnil(L, SLOT_SEATS) || (lua_istable(L, SLOT_SEATS) &&
+                                                                  lua_rawlen(L, SLOT_SEATS) == 0));
+    t->places = lacks_seats ? places_new(L, 0) : places_read_into(L, SLOT_SEATS, ev, &t->storage);
     for (uint32_t i = 0; i < t->places->count; i++) {
         struct place *p = &t->places->place[i];
         p->price = t->f.late ? p->price : 0;
@@ -412,14 +438,26 @@ static int do_take(lua_State *L)
     if (t.has_price && t.saved_terms != 0) {
         vm_script_error(L, "tx:take: give either price or terms");
     }
+    if (!lua_isnil(L, SLOT_LATE) && !lua_isnil(L, SLOT_ITEMS)) {
+        vm_script_error(L, "tx:take: give either late or items");
+    }
     read_places(L, &t);
+    if (!lua_isnil(L, SLOT_ITEMS)) {
+        t.items = items_push_added(L, SLOT_ITEMS, NULL, t.places->place, t.places->count);
+    }
+    if (t.has_price && t.places->count == 0) {
+        vm_script_error(L, "tx:take: price is that of the tickets, and the order has none");
+    }
     set_hold(L, &t, &hold);
     if (t.f.late) { /* An expired hold is being confirmed. */
-        reject_closed_events(L, t.places);
+        reject_closed_events(L, t.places, order_fields_find(t.items, ORDER_ITEMS));
     } else {
         check_customer(L, &t);
     }
     make_order(L, &t);
+    if (t.items.len > 0 && t.f.until_ms != 0) { /* A booking does this with its sale. */
+        items_follow(L, t.f.id);
+    }
     object_push_order(L, t.f.id);
     answers_save(L, lua_gettop(L));
     complete_order(L, &t, HOOK_TAKE);
@@ -590,7 +628,7 @@ static void reject_growth_at_closed_events(lua_State *L, const struct places *af
 static int64_t adjustment_to_keep(lua_State *L, const struct order *o, const struct places *before)
 {
     int64_t adjustment = price_adjustment(L, o), quoted_price = 0;
-    if (adjustment == 0 || adjustment != o->price) {
+    if (adjustment == 0 || adjustment != o->price - lowest_price(o)) {
         return adjustment;
     }
     /* The order stores only a total, and no ticket prices. Get the ticket prices from the policy.
@@ -606,15 +644,18 @@ static int64_t adjustment_to_keep(lua_State *L, const struct order *o, const str
 }
 
 /* Reapplies an order's manual price adjustment (tx:amend), which was lost when the order moved to
- * other seats. Does nothing if a hook has amended the price since the move. */
-static void restore_adjustment(lua_State *L, const struct seat_request *t, int64_t adjustment)
+ * other seats. Does nothing if a hook has amended the price since the move. The price stays at
+ * least `lowest`. */
+static void restore_adjustment(lua_State *L, const struct seat_request *t, int64_t adjustment,
+                               int64_t lowest)
 {
     const struct order *o = store_order(vm_store(L), t->f.id);
     if (o != NULL && order_live(o) && (o->price == t->f.price || price_adjustment(L, o) == 0)) {
         int64_t price = o->price + adjustment;
-        struct effect f = {
-            .kind = EFFECT_AMEND, .id = t->f.id, .set = SET_PRICE, .price = price < 0 ? 0 : price
-        };
+        struct effect f = { .kind = EFFECT_AMEND,
+                            .id = t->f.id,
+                            .set = SET_PRICE,
+                            .price = price < lowest ? lowest : price };
         do_effect(L, &f);
     }
 }
@@ -628,8 +669,7 @@ static int64_t keep_terms(lua_State *L, struct seat_request *t, const struct mov
     if (t->saved_terms != 0) {
         adjustment = price_adjustment(L, o);
         move_with_terms(L, move, t->saved_terms, &t->terms);
-        int64_t price = terms_total(&t->terms, NULL) + adjustment;
-        t->f.price = price < 0 ? 0 : price;
+        t->f.price = price_with_items(o, terms_total(&t->terms, NULL) + adjustment);
         t->priced = true;
         hooks_keep_lines(vm_of(L), t->f.id);
         return 0;
@@ -642,6 +682,7 @@ static int64_t keep_terms(lua_State *L, struct seat_request *t, const struct mov
     } else if (t->priced && o->status == ORDER_HELD && move_hold(L, move, &t->terms)) {
         t->f.price = terms_total(&t->terms, NULL);
     }
+    t->f.price += t->priced ? items_total(order_items(o), 0) : 0;
     return t->priced ? adjustment : 0;
 }
 
@@ -667,7 +708,7 @@ static int do_reseat(lua_State *L)
     if (t.rules) {
         reject_growth_at_closed_events(L, t.places, o);
     }
-    int64_t price_before = o->price;
+    int64_t price_before = o->price, lowest = lowest_price(o);
     t.f.price = price_before;
     const struct places *before = places_of_order(L, o);
     /* Remember any manual price adjustment, to apply it again after the order is repriced. */
@@ -698,7 +739,7 @@ static int do_reseat(lua_State *L)
     object_push_order(L, t.f.id);
     hooks_run(L, HOOK_RESEAT, lua_gettop(L), leaves, 0);
     if (adjustment != 0) {
-        restore_adjustment(L, &t, adjustment);
+        restore_adjustment(L, &t, adjustment, lowest > 0 ? lowest : 0);
     }
     money_settle(L, t.f.id, price_before);
     return 1;

@@ -100,7 +100,7 @@ int tx_terms(lua_State *L)
     terms_freeze(&t, /*only_discounts=*/false);
     lua_createtable(L, 0, 3);
     set_integer(L, "total", terms_total(&t, NULL));
-    set_integer(L, "rest", lua_isnil(L, SEATS_ARG) ? o->price - terms_total(&all, NULL) : 0);
+    set_integer(L, "rest", lua_isnil(L, SEATS_ARG) ? price_adjustment(L, o) : 0);
     lua_createtable(L, (int)t.charges.count, 0);
     for (uint32_t i = 0; i < t.charges.count; i++) {
         push_charge(L, &t.charges.list[i]);

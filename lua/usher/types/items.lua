@@ -1,0 +1,36 @@
+---@meta
+--- LuaCATS annotations for the items of orders.
+--- Editors read them, and docs/reference/lua-api.md is generated from them.
+
+--- An item to add to an order. An element of `order.items` is accepted too.
+---@class NewItem
+---@field item string An ID of up to 64 bytes. If `set-item` has given it a stock, the item counts toward that.
+---@field text string The name on the bill, up to 60 bytes.
+---@field price integer The price of one, with included taxes and without added ones.
+---@field count? integer From 1, which is the default, to 10,000.
+---@field currency? string It must be that of the order, which gets it if it has none.
+---@field taxes? { name: string, percent: number, included?: boolean }[] Up to four taxes.
+---@field event? string The ID of the event that the item is for. It is cancelled with that event.
+---@field refundable? boolean False if the venue keeps the price when the customer cancels.
+---@field gift_card? boolean Each one issues a gift card for `price` once the order is booked and paid.
+---@field source? string Who adds the item. The default is `"policy"`.
+
+--- One sale of an item, with the terms of that sale.
+---@class OrderItem
+---@field item string The item's ID.
+---@field text string Its name.
+---@field count integer The quantity.
+---@field price integer The price of one.
+---@field total integer The price of all, with all taxes.
+---@field taxes BillTax[] The taxes of all.
+---@field event? string The ID of the event that the item is for.
+---@field refundable boolean Whether a cancellation by the customer refunds the item.
+---@field gift_card? boolean Whether the item is a gift card.
+---@field source string As in `BillLine`.
+
+--- Selects the items of an order that match all given fields, newest first.
+---@class ItemSelection: Closed
+---@field item? string The item's ID.
+---@field event? string The ID of the item's event.
+---@field price? integer The price of one.
+---@field count? integer How many. The default is all that match.

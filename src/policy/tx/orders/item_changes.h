@@ -1,0 +1,30 @@
+/* Reads items from Lua and stores them in orders, for the `tx` methods. lua/usher/types/items.lua
+ * describes the Lua values. All of these functions may raise. */
+#ifndef USHER_POLICY_ITEM_CHANGES_H
+#define USHER_POLICY_ITEM_CHANGES_H
+
+#include "policy/objects/orders/items.h"
+#include "policy/objects/places.h"
+
+/* Pushes and returns the fields ORDER_ITEMS and ORDER_ORIGIN of an order that gets the list of new
+ * items at stack index `list`. `o` is that order, or NULL for a new one with the tickets `places`.
+ * The result is empty if the list is. [-0, +1] */
+struct span items_push_added(lua_State *L, int list, const struct order *o,
+                             const struct place *places, uint32_t count);
+/* Pushes and returns the encoded items that `o` keeps without those that the list at stack index
+ * `list` selects. Raises NOTFOUND if it lacks any of them. [-0, +1] */
+struct span items_push_remaining(lua_State *L, int list, const struct order *o);
+/* Replaces the items of the order `id` with fewer, and lowers its price. [-0, +0] */
+void items_keep(lua_State *L, struct span id, struct span remaining);
+/* Call this before an order may lose its last ticket, so that it keeps the hooks of its event.
+ * [-0, +0] */
+void items_save_origin(lua_State *L, struct span id);
+/* Lets engine/sold_items.lua follow a change of the items or the payments of the order `id`. Does
+ * nothing if the order has never had an item. [-0, +0] */
+void items_follow(lua_State *L, struct span id);
+
+/* tx:add_item(order, item) and tx:item_counts(id). */
+int tx_add_item(lua_State *L);
+int tx_item_counts(lua_State *L);
+
+#endif
