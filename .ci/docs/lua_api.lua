@@ -78,7 +78,7 @@ local OBJECT_SECTIONS = {
         .. "JudgeOptions NearOptions StartFilter PolicyRecord HeldJob" },
     { "Events and seats", "Event Counts Section Row Seat Area" },
     { "Orders", "Order Place Ticket OrderLine Contact Refund LedgerEntry" },
-    { "Bills", "BillLine BillTax NewLine Terms TermsCharge" },
+    { "Bills", "BillLine BillTax NewLine Terms TermsCharge OrderItem NewItem ItemSelection" },
     { "Other types", "SeatLike Score Date" },
 }
 

@@ -7,6 +7,7 @@ local overrides = require "engine.overrides"
 local plugins = require "engine.plugin_runner"
 local queue = require "usher.queue"
 local removed_events = require "engine.removed_events"
+local sold_items = require "engine.sold_items"
 local waiting_list = require "engine.waiting_list"
 
 --- Implements `reserve`, which holds seats until a fixed deadline. The policy's time limit for holds does not apply.
@@ -36,6 +37,7 @@ end
 -- One `cancel-orders` call stops when it has used this percentage of a transaction's instruction limit or time limit.
 local STEP_PERCENT = 30
 local STEP_ORDERS = 200 -- One transaction cancels at most this many orders, so that other requests need not wait long.
+local ITEMS_CURSOR = "items:"
 
 --- Closes the event and marks it as cancelled, unless that has been done. If `waits` is true, the wait begins.
 local function mark_cancelled(tx, event, waits)
@@ -45,6 +47,24 @@ local function mark_cancelled(tx, event, waits)
         tx:event_set(event, { open = false, attributes = helpers.merge_text(attributes, '{"cancelled":true}') })
         audit.record(tx, "date", "cancelled", event.id) -- "date" is the kind of audit entry that is used for events.
     end
+end
+
+--- Returns the event's next orders after the cursor `after`. Those that have only items for it come last.
+---@return Order[] orders
+---@return string prefix What precedes an order's ID in the cursor.
+---@return boolean more
+---@return string? cursor The cursor after these orders, unless it is that of the last one.
+local function next_orders(tx, event, after)
+    local after_items = after and after:match("^" .. ITEMS_CURSOR .. "(.*)")
+    if not after_items then
+        local orders, more = tx:orders { event = event, status = "live", after = after, limit = STEP_ORDERS }
+        if more then return orders, "", true end
+        local with_items, next_page = sold_items.orders_at(tx, event)
+        if not (with_items[1] or next_page) then return orders, "", false end
+        if orders[1] then return orders, "", true end
+    end
+    local orders, next_page = sold_items.orders_at(tx, event, after_items)
+    return orders, ITEMS_CURSOR, next_page ~= nil, next_page and ITEMS_CURSOR .. next_page
 end
 
 --- Cancels the next batch of an event's orders and deposits, updates `response`, and returns the sum of the refunds.
@@ -62,7 +82,7 @@ local function cancel_batch(tx, event, removal, response)
         end
         return done
     end
-    local orders, more = tx:orders { event = event, status = "live", after = first_after, limit = STEP_ORDERS }
+    local orders, prefix, more, page_end = next_orders(tx, event, first_after)
     for _, order in ipairs(orders) do
         -- Stop well before the transaction reaches its instruction limit or time limit. Always process at least
         -- one order first.
@@ -70,8 +90,9 @@ local function cancel_batch(tx, event, removal, response)
         if attempt(order.id, event_orders.call_off, tx, removal, event, order) then
             response.cancelled = response.cancelled + 1
         end
-        response.after = order.id
+        response.after = prefix .. order.id
     end
+    response.after = page_end or response.after
     if more then return refund end
     for i, deposit in ipairs(deposits.of_event(tx, event)) do
         local is_step_full = #orders + i > STEP_ORDERS or tx:used() >= STEP_PERCENT

@@ -19,10 +19,11 @@ local CHART_NAMES = "chart seats areas categories rows"
 local WAIT_NAMES = "event customer count place since category tickets"
 local CODE_NAMES = "code kind declared used left amount percent per uses unlimited per_customer per_event events from"
     .. " to currency text price_list"
+local ITEM_NAMES = "item name price minimum currency taxes event refundable gift_card stock held sold left"
 local ADMISSION_NAMES = "order event customer seats admitted places"
 
-local ORDERS, EVENTS = layout(ORDER_NAMES .. LATER_ORDER_NAMES), layout(EVENT_NAMES, "counts")
-local ORDER = layout(ORDER_NAMES .. " index already" .. LATER_ORDER_NAMES .. " codes_applied codes_ignored")
+local ORDERS, EVENTS = layout(ORDER_NAMES .. LATER_ORDER_NAMES .. " items"), layout(EVENT_NAMES, "counts")
+local ORDER = layout(ORDER_NAMES .. " index already" .. LATER_ORDER_NAMES .. " codes_applied codes_ignored items")
 local EVENT = layout(EVENT_NAMES .. " index notes", "counts")
 local POLICY_VERSION = layout("version already author before index restored sha256 time warnings", "index")
 local PLUGIN_CHANGE = layout("name version revision enabled before already removed purged data_left permissions adds"
@@ -53,7 +54,7 @@ local LAYOUTS = {
     ["add-chart"] = { layout(CHART_NAMES .. " index notes plan") },
     waits = { layout(WAIT_NAMES .. " contact") },
     wait = { layout(WAIT_NAMES .. " waiting already index order status seats expires_at price currency lines metadata"
-        .. " booked_at refunds" .. LATER_ORDER_NAMES, "customer") },
+        .. " booked_at refunds" .. LATER_ORDER_NAMES .. " items", "customer") },
     join = { QUEUE_PLACE }, place = { QUEUE_PLACE },
     ["waiting-room"] = { WAITING_ROOM }, ["set-waiting-room"] = { WAITING_ROOM },
     draw = { layout("event commitment size groups list seed entries more signed index", "commitment") },
@@ -77,6 +78,8 @@ local LAYOUTS = {
     ["house-seats"] = { layout "seat release_ms release_at" },
     customer = { layout("name email phone customers orders more", "customers") },
     ticket = { layout "order status event seat type index" },
+    items = { layout(ITEM_NAMES) }, ["set-item"] = { layout(ITEM_NAMES .. " index") },
+    ["gift-cards"] = { layout "code item amount left currency" },
     codes = { layout(CODE_NAMES) },
     ["set-code"] = { layout(CODE_NAMES .. " index") },
     explain = { layout("order status price currency changed_at changed_index changed_policy current_policy"
@@ -118,6 +121,7 @@ for names, shared in pairs {
     ["move-free change-type set-price goodwill waive-fee waive-refund sell-package"] = ORDER,
     ["set-package packages"] = layout "package name dates production prices currency index",
     ["remove-package"] = layout "package removed index",
+    ["sell-items add-items cancel-items"] = ORDER,
     ["sell reserve collect set-contact"] = ORDER,
     ["keep-house-seats release-house-seats"] = layout("dates count skipped already index", "index"),
     ["add-event set-event open-event close-event"] = EVENT,

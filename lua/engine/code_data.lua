@@ -245,6 +245,14 @@ local function check_not_declared(tx, name)
     end
 end
 
+--- Rejects the request if no event accepts codes, which needs the policy's key `codes` or a price list.
+function M.need_acceptance(tx)
+    if not M.declared(tx) and not tx:key_at(require("engine.price_lists").PREFIX, 1) then
+        deny { code = "CONFLICT", message = "no event accepts codes",
+            hint = "give a production a price list, or add `codes = {}` to the policy and deploy it" }
+    end
+end
+
 --- Creates or replaces a voucher or other code, and returns it in the form that M.describe returns. Rejects the request
 --- if the definition is invalid, if no event accepts codes, or if the policy declares this code. Once a code has been
 --- used, its `kind` and `per` cannot change.
@@ -255,11 +263,7 @@ function M.set(tx, text, spec)
     local name = M.normalize(text)
     local code, problem = M.read(name, spec)
     if not code then deny { code = "BADARG", message = tostring(problem) } end
-    -- No event accepts voucher codes unless the policy has the key `codes` or at least one price list exists.
-    if not M.declared(tx) and not tx:key_at(require("engine.price_lists").PREFIX, 1) then
-        deny { code = "CONFLICT", message = "no event accepts codes",
-            hint = "give a production a price list, or add `codes = {}` to the policy and deploy it" }
-    end
+    M.need_acceptance(tx)
     check_not_declared(tx, name)
     local old = tx:get(M.PREFIX .. name)
     if old and M.used(tx, name) > 0 and (old.kind ~= code.kind or old.per ~= code.per) then

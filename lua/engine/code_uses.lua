@@ -514,7 +514,11 @@ end
 -- codes. If only some tickets were removed, `remaining` is the order that keeps the rest.
 local function shrink(tx, order, _, remaining)
     if not is_live(order) then end_uses(tx, USES .. order.id) end
-    if remaining then save(tx, remaining, uses_of(tx, remaining)) end
+    if remaining and not remaining.seats[1] then -- Only items remain.
+        end_uses(tx, USES .. remaining.id)
+    elseif remaining then
+        save(tx, remaining, uses_of(tx, remaining))
+    end
 end
 
 local function is_not_card(use) return use.kind ~= "gift-card" end

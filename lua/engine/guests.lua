@@ -190,6 +190,7 @@ end
 -- must be a hold rather than a booking.
 local function belongs_on(declaration, order)
     if not order then return not declaration.order end
+    if not order.seats[1] then return false end -- Forms are about the tickets of an event.
     return declaration.order and order.status == (declaration.held and "held" or "booked")
 end
 

@@ -52,6 +52,7 @@ local QUOTED_BYTES_MAX = 16000
 ---@field places? { label: string, area?: boolean, count: integer, type?: string, position?: integer }[] The tickets
 --- that the order lost, if it kept others.
 ---@field terms? Terms The terms of those tickets.
+---@field items? OrderItem[] The items that the order lost, if it kept tickets or other items.
 ---@field reduction? integer The amount by which the order's total fell.
 ---@field kept? integer The amount by which the fees that the venue keeps rose.
 ---@field waived? integer The refunds that the customer had given up before.

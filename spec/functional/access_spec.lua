@@ -11,6 +11,7 @@ local LEVEL = {
         seat-names programme productions production
         get-showtimes get-state questions shop-features waiting-room draw]],
     client = [[hold book best extend confirm release cancel cancel-seat move set-seats swap split give set-order order
+        items gift-cards
         agenda my-orders explain wait unwait reserve-seat guest-forms join place verify-draw
         explain-times plugin-menu set-answers tickets reissue enqueue pay refund ledger bill
         start-payment set-payment settle expire-payment payment payments latest-payment]],
@@ -21,6 +22,7 @@ local LEVEL = {
         arrange-chart arrangement set-waiting-room
         import-booking
         move-free change-type set-price goodwill waive-fee waive-refund set-package packages remove-package sell-package
+        set-item remove-item sell-items add-items cancel-items
         sell collect set-contact customer guest-list event-totals keep-house-seats release-house-seats house-seats
         admit admissions webhooks ps kill log monitor reserve cancel-event cancel-orders reconcile search lookup-orders
         transfer-received takings sales tax journal liabilities codes set-code remove-code ticket scan jobs audit

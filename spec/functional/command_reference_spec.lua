@@ -145,6 +145,12 @@ describe("the examples of commands", function()
         must("set-package", "spring", '{"name":"Spring","dates":["1","2"],"price":9000}')
     end
     PREPARE["remove-package"], PREPARE["sell-package"] = PREPARE.packages, PREPARE.packages
+    for _, name in ipairs { "remove-item", "items", "sell-items", "add-items", "cancel-items" } do
+        PREPARE[name] = function(words)
+            must("set-item", "programme", '{"name":"Programme","price":400,"currency":"EUR"}')
+            if words["7H2K"] then must("add-items", words["7H2K"], "programme") end
+        end
+    end
     PREPARE["keep-house-seats"] = function() must("set-event", "1", "--merge", '{"start":"2099-01-01T19:00Z"}') end
     PREPARE.ticket, PREPARE.reissue = PREPARE.scan, PREPARE.admit
     PREPARE["change-plugin"] = function()

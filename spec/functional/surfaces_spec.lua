@@ -68,6 +68,7 @@ local NEED_MORE_STATE = [[plugin install-plugin change-plugin plugin-get plugin-
     reconcile codes set-code remove-code set-answers ticket scan reserve cancel-orders latest-payment
     uncancel-event uncancel-production
     move-free change-type set-price goodwill waive-fee waive-refund set-package packages remove-package sell-package
+    set-item remove-item items sell-items add-items cancel-items gift-cards
     removed-events restore-event join place waiting-room set-waiting-room draw verify-draw]]
 
 --- Requests for some of those commands. Their responses must have the same fields and types on every interface.

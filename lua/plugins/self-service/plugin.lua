@@ -19,9 +19,9 @@ local function cancel(tx, req)
     local paid_before = order.paid
     local seats = not is_whole and places or nil
     local fees = count * tx.plugin.settings.cancel_fee + change_fees.of(tx, order, seats)
-    -- `tx:finish` cancels the tickets in `seats`, or the whole order if that argument is nil. The call subtracts the
+    -- `tx:finish` cancels the tickets in its third argument, or the whole order if that is nil. The call subtracts the
     -- refund from `order.paid`.
-    tx:finish(order, "cancelled", seats, { keep = fees, owed = true })
+    tx:finish(order, "cancelled", terms.has_items(tx, order) and places or seats, { keep = fees, owed = true })
     local refund = paid_before - order.paid
     return { refund = refund, message = words.label(refund > 0 and "cancel_refunded" or "cancel_done",
         { amount = formats.amount(refund, order.currency) }) }
@@ -43,6 +43,7 @@ local function pass(tx, req)
     if not email.is_valid(req.email) or #req.name > 200 or req.name:find "%c" then
         words.reject(order, "BADARG", "bad_recipient")
     end
+    is_whole = is_whole and not terms.has_items(tx, order)
     -- The seller must keep an order that has open resale offers, because the money from a resale is refunded to it.
     if is_whole and resale.has_offers(tx, order) then words.reject(order, "CONFLICT", "offer_open") end
     local language = (order.contact or {}).language

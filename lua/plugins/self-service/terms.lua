@@ -22,6 +22,7 @@ end
 local function order_obstacle(tx, order, action)
     if not tx.plugin.settings[action] then return "not_offered" end
     if order.status ~= "booked" then return "not_booked" end
+    if not order.seats[1] then return "no_ticket" end
     -- Cancelling and changing the date are the only actions that are allowed before the order is fully paid.
     if action ~= "cancel" and action ~= "change" and order.balance > 0 then return "not_paid" end
 end
@@ -46,6 +47,12 @@ local function list_places(tx, order)
     end
     return list
 end
+
+--- Returns whether the order has items, such as a donation. They stay with the buyer when the tickets go.
+---@param tx Tx
+---@param order Order
+---@return boolean
+function M.has_items(tx, order) return tx.feature_level >= 4 and order.items[1] ~= nil end
 
 --- Returns a seat argument for `tx` methods that selects `count` tickets of `place`, a seat or standing area.
 ---@param place Place

@@ -218,11 +218,13 @@ function Tx:extend(order, until_ms, options) end
 ---@param order Order The order.
 ---@param how "released"|"cancelled"|"expired" How the order or the places end.
 ---@param seats? SeatLike[] The places to remove. By default the whole order ends.
----@param options? { refund_fees?: boolean, owed?: boolean, force?: boolean, keep?: integer, venue?: boolean }
+---@param options? { refund_fees?: boolean, owed?: boolean, force?: boolean, keep?: integer, venue?: boolean,
+--- items?: ItemSelection[] }
 --- `refund_fees` also refunds the non-refundable charges. `owed` records that the venue still owes the refund, even for
 --- an order that was paid outside Usher. With `force`, a hook cannot reject the change. `keep` is the maximum amount to
 --- withhold from a booking's refund, for example as a cancellation fee. With `venue`, the order is not priced again, so
---- exactly the share of the removed tickets is credited.
+--- exactly the share of the removed tickets is credited. `items` removes items, and only the tickets in `seats`. An
+--- order that keeps an item does not end.
 ---@return Order order The order after the change.
 function Tx:finish(order, how, seats, options) end
 
@@ -307,6 +309,26 @@ function Tx:add_line(order, line) end
 ---@param line { text: string } The name of the fee or discount.
 ---@return Order order The order with its new price.
 function Tx:remove_line(order, line) end
+
+--- Adds an item to a held or booked order. The method needs feature level 4.
+---@param order Order The order.
+---@param item NewItem The item. The request is rejected with `TAKEN` if too few are left.
+---@return Order order The order with its new price.
+function Tx:add_item(order, item) end
+
+--- Takes items off a held or booked order, and records the refund. An order that has nothing left ends. Only then does
+--- the hook `cancel` or `release` run.
+---@param order Order The order.
+---@param selection ItemSelection The items.
+---@param options? { refund_fees?: boolean, owed?: boolean, keep?: integer } As for `tx:finish`.
+---@return Order order The order after the change.
+function Tx:remove_item(order, selection, options) end
+
+--- Counts an item in all orders.
+---@param id string The item's ID.
+---@return integer held How many are in holds.
+---@return integer booked How many are in bookings.
+function Tx:item_counts(id) end
 
 --- Exchanges seats between two orders. The policy's rules are checked for both orders. Each order keeps its ticket
 --- types and is priced again for its new seats. If both orders are holds, a seat cannot move to the hold with the

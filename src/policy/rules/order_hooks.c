@@ -5,6 +5,8 @@
 #include <lauxlib.h>
 #include <string.h>
 
+#include "store/order_items.h"
+
 /* The maximum number of distinct rulesets whose hooks run for one order. The hooks of any further
  * rulesets are skipped. An order may span many events, but they rarely use this many rulesets. */
 #define ORDER_HOOKS_MAX 8
@@ -164,6 +166,11 @@ static size_t collect_rulesets(const struct policy *p, const struct store *s, en
                                const struct order *o, const struct ruleset *out[ORDER_HOOKS_MAX])
 {
     size_t n = 0;
+    if (o->places_count == 0) { /* The order has only items. */
+        out[0] = ruleset_find(&p->active, order_origin(o).text[ORIGIN_RULESET]);
+        out[0] = out[0] != NULL ? out[0] : &p->active.sets[0];
+        return out[0]->hooks[hook] != LUA_NOREF;
+    }
     for (uint32_t i = 0; i < o->places_count && n < ORDER_HOOKS_MAX; i++) {
         if (i > 0 && o->places[i].event == o->places[i - 1].event) {
             continue;

@@ -14,8 +14,8 @@ object("OrderSummary", "The fields of an order that do not identify its customer
     { "order", "string", "The order's ID. It cannot be guessed, so treat it as a secret." },
     { "status", "OrderStatus", "The order's status." },
     { "expires_at", "time|null", "When the hold expires. Null if the order is not a hold." },
-    { "seats", "Seat[]", "The order's seats." },
-    { "lines", "Line[]", "The tickets, followed by fees, taxes and discounts. Their totals add up to `price`." },
+    { "seats", "Seat[]", "The order's seats. The list is empty if the order has only items." },
+    { "lines", "Line[]", "The tickets, their fees, taxes and discounts, and the items. The totals add up to `price`." },
     { "price", "money", "The total price." },
     { "currency", "string|null", "The ISO 4217 code, or null if the event has no currency." },
     INDEX,
@@ -35,6 +35,7 @@ object("Order", "A hold or a booking.", {
         "The buyer's contact details. For a guest of the shop, they are also in `metadata`." },
     { "answers?", "any", "An object with the buyer's answers to questions about the whole order." },
     { "ticket_answers?", "any[]", "An object with the answers for each ticket, in the order of `seats`." },
+    { "items?", "OrderItem[]", "What the order has besides its seats, if anything." },
     { "already?", "boolean", "True if the request changed nothing because the order was already in that state." },
     { "codes_applied?", "string[]", "The request's codes that had an effect, as they were typed. Only if the "
         .. "request had `--code` and changed the order. A repeated request omits it." },
@@ -58,12 +59,13 @@ object("Seat", "A seat, or several places in a general admission area.", {
     { "type?", "string", "The ticket type, such as `child`." },
 })
 
-object("Line", "A line of an order: tickets with the same event, category, type and price, or one charge.", {
-    { "event", "string|null", "The event's ID, or null if the event was removed before version 0.3.0." },
+object("Line", "A line of an order: tickets with the same event, category, type and price, an item, or a charge.", {
+    { "event", "string|null", "The event's ID, or null if there is none or it was removed before version 0.3.0." },
     { "category?", "string", "The price category. Only for tickets." },
     { "type?", "string", "The ticket type." },
     { "text?", "string", "The name of a fee, tax or discount. If the policy has overridden the order's price, the last "
         .. "line is called `adjustment` and holds the difference." },
+    { "item?", "string", "The ID of an item. `text` is then its name." },
     { "count", "integer", "The quantity." },
     { "price", "money", "The price of one." },
     { "total", "money", "The amount that the line adds to the order's price." },
@@ -75,7 +77,7 @@ object("Refund", "The money that is due to the customer after one cancellation."
     { "at", "time", "When the seats were cancelled." },
     { "price", "money", "The amount to refund." },
     { "kept?", "money", "The charges that are not refunded." },
-    { "seats?", "Seat[]", "The cancelled seats. Only if the order kept other seats." },
+    { "seats?", "Seat[]", "The cancelled seats. Only if the order kept other seats or items." },
 })
 
 object("Basket", "Several orders that were confirmed together.", {

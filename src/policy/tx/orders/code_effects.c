@@ -170,7 +170,7 @@ static int64_t run_trial(lua_State *L, const struct ask *ask, bool rules)
 void code_effects_find(lua_State *L, const struct ask *ask, bool rules)
 {
     const struct policy *p = vm_of(L);
-    if (!has_codes(p)) {
+    if (!has_codes(p) || ask->seats->count == 0) {
         return;
     }
     push_applied(L);

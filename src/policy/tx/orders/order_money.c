@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "policy/rules/rules.h"
+#include "policy/tx/orders/item_changes.h"
 #include "policy/vm/vm_values.h"
 
 #define METHOD_COMPLIMENTARY "comp"
@@ -77,6 +78,7 @@ void money_record(lua_State *L, const struct effect *f)
     struct store *s = vm_store(L);
     uint32_t serial = ledger_count(s) + 1;
     do_effect(L, f);
+    items_follow(L, f->id);
     enum hook hook = f->code == LEDGER_PAYMENT ? HOOK_PAY : HOOK_REFUND;
     if (f->code == LEDGER_SALE || f->code == LEDGER_TRANSFER_OUT || !hooks_exist(vm_of(L), hook) ||
         store_order(s, f->id) == NULL) {
@@ -162,6 +164,7 @@ void money_record_kept(lua_State *L, struct span id, int64_t kept, struct span t
         }
         f.elsewhere = order_account(vm_store(L), o).elsewhere;
         do_effect(L, &f);
+        items_follow(L, id);
     }
 }
 
@@ -340,6 +343,7 @@ void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_
         if (f.price > 0) {
             f.text = copy_method(L, &f);
             do_effect(L, &f);
+            items_follow(L, to);
             left -= f.price;
             /* Pop the strings that copy_method() pushed. The userdata that owns `shares` stays at
              * top + 1. */
