@@ -7,7 +7,7 @@ local RUN_AGAIN = "run the command again to continue"
 --- Adds the settlement of a response, if it has one, to that of `total`.
 local function add_settlement(total, response)
     if response.settlement then
-        total.settlement = require("engine.money_summary").add(total.settlement, response.settlement)
+        total.settlement = node.require("engine.money_summary").add(total.settlement, response.settlement)
     end
 end
 
