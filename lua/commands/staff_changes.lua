@@ -112,10 +112,8 @@ local function waive_fee(tx, order, req)
             is_found = true
         end
     end
-    local kept = kept_money.fees(tx, order, req.text)
-    if kept > 0 then
-        tx:waive(order, kept, nil, req.text)
-    elseif not is_found then
+    local kept = kept_money.waive(tx, order, kept_money.fees(tx, order, req.text), req.text)
+    if kept == 0 and not is_found then
         deny { code = "NOTFOUND",
             message = req.text and ("the order has no fee called '%s'"):format(req.text) or "the order has no fees",
             hint = ("`bill %s` lists its lines"):format(order.id) }

@@ -42,14 +42,23 @@ function M.fees(tx, order, text)
 end
 
 --- Waives up to `most` of the kept money, with its taxes, and returns how much. Deposits stay, because their plugin
---- pays them out.
+--- pays them out. As in a cancellation, what was paid outside Usher counts as refunded at once.
 ---@param tx Tx
 ---@param order Order
 ---@param most integer
+---@param text? string The name of the lines to credit.
 ---@return integer
-function M.waive(tx, order, most)
+function M.waive(tx, order, most, text)
     local amount = math.min(most, without_deposits(tx, order))
-    return amount > 0 and tx:waive(order, amount) or 0
+    if amount <= 0 then return 0 end
+    local entries_before, was_owed = #tx:ledger(order), order.refund_owed > 0
+    tx:waive(order, amount, nil, text)
+    for i, entry in ipairs(was_owed and {} or tx:ledger(order)) do
+        if i > entries_before and entry.kind == "refund_owed" and entry.method == "elsewhere" then
+            tx:refund(order, { payment = entry.payment, amount = entry.amount })
+        end
+    end
+    return amount
 end
 
 --- Returns whether a job of usher/payments/refunds.lua may already have asked its provider for money. A job cannot have
