@@ -82,7 +82,7 @@ describe("move-free", function()
 
     it("takes the check-in along, and makes up for a hook's fee", function()
         h:deploy [[return policy { hooks = { reseat = function(tx, order)
-            tx:add_line(order, { text = "Change fee", amount = 300 }) end } }]]
+            tx:amend(order, { price = order.price + 300 }) end } }]]
         sell "A1"
         h:grants "admit $o"
         h:grants("move-free $o A1 B1" .. WHY, { price = 4620, balance = 0 })
@@ -151,6 +151,48 @@ describe("set-price", function()
     end)
 end)
 
+describe("the changes for staff together with", function()
+    it("an event without prices leave a manager's price with its ticket", function()
+        h:play "add-event plain big\nadd-event other big"
+        h:play("o = book plain ann A1 A2 --set-price 6000 --method cash\nset-price $o 1000 A1" .. WHY)
+        h:grants("move $o A1 other:A5", { price = 4000 })
+        assert.same({ A2 = 3000, A5 = 1000 }, (sums(h, "$o", "seat")))
+        h:grants("change-type $o A2=child" .. WHY, { price = 4000 })
+        h:play("r = reserve plain bob B1 --until 2027-02-01 --set-price 600" .. WHY)
+        h:grants("set-seats $r B2 B3", { price = 600 })
+        assert.same({ ["Manager's price"] = 600 }, (sums(h, "$r", "text")))
+    end)
+
+    it("a split and another customer leave a discount with its ticket", function()
+        sell "A1 A2"
+        h:grants("set-price $o 1100 A2 --method cash" .. WHY)
+        local part = h:grants("split $o A2").orders[2].order
+        h:grants(("give %s bob"):format(part), { price = 1100, paid = 1100 })
+        h:grants("order $o", { price = 4620, balance = 0 })
+    end)
+
+    it("answers leave them with their tickets", function()
+        h:deploy [[return policy { questions = { { "who", "text", per = "ticket", label = "Name" } } }]]
+        sell("A1 A2", [[--method cash --answers '{"tickets":[{"who":"Ann"},{"who":"Bob"}]}']])
+        h:grants("move-free $o A1 B1" .. WHY)
+        local names, order = {}, h:grants("change-type $o A2=child" .. WHY)
+        for i, seat in ipairs(order.seats) do names[seat.seat] = order.ticket_answers[i].who end
+        assert.same({ B1 = "Ann", A2 = "Bob" }, names)
+    end)
+
+    it("a deposit for a resale never pay it out", function()
+        h:install [[return plugin { name = "resale", needs = { tx = { "finish", "waive" } }, commands = { command {
+            name = "offer", kind = "transaction", args = { { "order", "order" } }, run = function(tx, req)
+                tx:deposit(req.order, "one", req.order.seats[1].event, 4400)
+                return tx:finish(req.order, "cancelled", nil, { keep = 4400 })
+            end } } }]]
+        sell "A1"
+        h:grants("offer $o", { paid = 4620 })
+        h:refuses("goodwill $o 221" .. WHY, { code = "CONFLICT" })
+        h:grants("waive-fee $o" .. WHY, { refund_owed = 220, paid = 4400 })
+    end)
+end)
+
 describe("goodwill", function()
     it("lowers the tax, and is not refunded a second time by a cancellation", function()
         sell "A1"
@@ -198,6 +240,14 @@ describe("waive-fee", function()
         assert.same({ { ticket = 8800 }, 800 }, { sums(h, "$o", "text") })
         h:refuses("waive-fee $o" .. WHY, { code = "NOTFOUND" })
         h:grants("cancel $o A1", { price = 4400 })
+    end)
+
+    it("records a kept fee as refunded if the order was paid elsewhere, as it does a live one", function()
+        h:play "o = book show-1 ann A1 A2\ncancel $o A1"
+        h:grants("waive-fee $o" .. WHY, { paid = 4400, balance = 0 })
+        h:play "p = book show-1 bob A3\ncancel $p"
+        h:grants("goodwill $p 220" .. WHY, { paid = 0, balance = 0 })
+        assert.equal(0, #h:grants "ledger --owed")
     end)
 
     it("credits the kept fee that is named, even if another has the same amount", function()

@@ -157,18 +157,45 @@ static void add_named_lines(lua_State *L, const struct terms *old, uint32_t tick
     }
 }
 
+static __attribute__((noinline)) bool has_named_lines(lua_State *L, const struct move *m)
+{
+    struct charges stored;
+    bool found = false;
+    charges_of_order(vm_store(L), object_order(L, m->order), &stored);
+    for (uint32_t i = 0; i < stored.count; i++) {
+        found = found || stored.list[i].named;
+    }
+    return found;
+}
+
+bool move_unpriced(lua_State *L, const struct move *m, struct terms *t)
+{
+    struct terms old;
+    struct pairing pairs;
+    struct ticket_charges own;
+    if (!has_named_lines(L, m)) {
+        return false;
+    }
+    begin_move(L, m, &old, t, &pairs);
+    for (uint32_t i = 0; i < t->count; i++) {
+        t->tickets[i].price = 0;
+        if (pairs.old[i] != NO_TICKET) {
+            t->tickets[i].price = old.tickets[pairs.old[i]].price;
+            terms_get_charges(&old, pairs.old[i], &own);
+            terms_assign(L, t, i, &own);
+        }
+    }
+    terms_price_places(t, m->after);
+    return true;
+}
+
 bool move_hold(lua_State *L, const struct move *m, struct terms *t)
 {
     struct terms old;
     struct pairing pairs;
     struct charges today;
     struct ticket_charges own;
-    bool has_named = false;
-    charges_of_order(vm_store(L), object_order(L, m->order), &old.charges);
-    for (uint32_t i = 0; i < old.charges.count; i++) {
-        has_named = has_named || old.charges.list[i].named;
-    }
-    if (!has_named) {
+    if (!has_named_lines(L, m)) {
         return false;
     }
     charges_copy(&today, &t->charges);

@@ -121,6 +121,8 @@ void move_price(lua_State *L, const struct move *m, struct terms *t);
 /* Like move_price(), but for a hold, whose tickets all get today's terms and keep only their named
  * lines. Returns false, and does nothing, if the hold has no such line. */
 bool move_hold(lua_State *L, const struct move *m, struct terms *t);
+/* Like move_hold(), but for an order at events without prices. Each ticket keeps all its terms. */
+bool move_unpriced(lua_State *L, const struct move *m, struct terms *t);
 /* Like move_price(), but the tickets that are moved or added get the terms at stack index `saved`,
  * from tx:terms, and the others keep their shares. */
 void move_with_terms(lua_State *L, const struct move *m, int saved, struct terms *t);

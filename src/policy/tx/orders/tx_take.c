@@ -681,6 +681,10 @@ static int64_t keep_terms(lua_State *L, struct seat_request *t, const struct mov
         t->f.price = terms_total(&t->terms, NULL);
     } else if (t->priced && o->status == ORDER_HELD && move_hold(L, move, &t->terms)) {
         t->f.price = terms_total(&t->terms, NULL);
+    } else if (!t->priced && move_unpriced(L, move, &t->terms)) {
+        adjustment = price_adjustment(L, o);
+        t->f.price = terms_total(&t->terms, NULL);
+        t->priced = true;
     }
     t->f.price += t->priced ? items_total(order_items(o), 0) : 0;
     return t->priced ? adjustment : 0;
