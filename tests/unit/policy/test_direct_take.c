@@ -179,13 +179,15 @@ static void call_at_random(struct vm_pair *t)
 
 /* Runs a command and returns whether it took the fast path, which executes no Lua instructions
  * under the default policy. */
-static bool is_direct(struct vm_pair *t, const char *line)
+static bool is_direct_with(struct vm_pair *t, const char *line, uint64_t other_cost)
 {
     struct play *p = &t->play[DIRECT];
     play(p, line, "{}");
     uint64_t effects = strncmp(line, "book", 4) == 0 ? 2 : 1; /* A booking has a ledger entry. */
-    return p->policy->sb.spent <= effects * POLICY_INSTRUCTIONS_PER_EFFECT + 1;
+    return p->policy->sb.spent <= effects * POLICY_INSTRUCTIONS_PER_EFFECT + 1 + other_cost;
 }
+
+static bool is_direct(struct vm_pair *t, const char *line) { return is_direct_with(t, line, 0); }
 
 static void compare_under(unsigned calls, const char *policy)
 {
@@ -334,10 +336,11 @@ static void test_builtin_rules_run_no_lua(void **state)
     open_pair(&t, WITH_RULES "return policy { rules = { rules.max_per_customer(4) },"
                              "price = rules.price_zones { gold = 900, default = { 500 } },"
                              "charges = { { text = 'Fee', price = 50 } } }");
-    assert_true(is_direct(&t, "book 1 ann A1 B1"));
+    const uint64_t terms = 18; /* The memory for one ticket's terms counts as instructions. */
+    assert_true(is_direct_with(&t, "book 1 ann A1 B1", 2 * terms));
     t.play[DIRECT].policy->diagnostics.requests = 0;
-    assert_false(is_direct(&t, "book 1 ann A2"));
-    assert_true(is_direct(&t, "hold 1 ann A3"));
+    assert_false(is_direct_with(&t, "book 1 ann A2", terms));
+    assert_true(is_direct_with(&t, "hold 1 ann A3", terms));
     close_pair(&t);
 }
 

@@ -368,6 +368,9 @@ static void random_op(struct world *w, struct m_op *op)
     }
     op->typed = one_in(w, 2);
     op->patched = one_in(w, 2) ? 0 : below(w, 1 << M_FIELDS);
+    if (op->kind == EFFECT_LEDGER) { /* These would be a bill, which test_bill.c covers. */
+        op->set = op->patched = 0;
+    }
     /* A new order has no fields to delete. */
     bool is_whole = op->kind == EFFECT_TAKE || op->kind == EFFECT_ORDER_PUT;
     op->field = (uint8_t)(is_whole ? 1 + below(w, M_TEXTS - 1) : below(w, M_TEXTS));
