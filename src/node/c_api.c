@@ -410,10 +410,18 @@ static void *run_thread(void *arg)
 static int start_thread(struct usher_node *u)
 {
     sigset_t all, old;
+    pthread_attr_t attributes;
+    int rc = pthread_attr_init(&attributes);
+    if (rc != 0) {
+        return rc;
+    }
+    /* Nested hooks need several MiB, and the default depends on the host's limits. */
+    (void)pthread_attr_setstacksize(&attributes, (size_t)8 * 1024 * 1024);
     (void)sigfillset(&all);
     (void)pthread_sigmask(SIG_SETMASK, &all, &old);
-    int rc = pthread_create(&u->thread, NULL, run_thread, u);
+    rc = pthread_create(&u->thread, &attributes, run_thread, u);
     (void)pthread_sigmask(SIG_SETMASK, &old, NULL);
+    (void)pthread_attr_destroy(&attributes);
     return rc;
 }
 

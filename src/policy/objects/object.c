@@ -17,6 +17,10 @@
 #include "policy/vm/vm_values.h"
 #include "store/event_catalog.h"
 
+/* The methods of `tx` have frames of up to 200 KiB, and metamethods can nest them. Lua's own limit
+ * of 200 levels would overflow a C stack of 8 MiB. Hooks at their deepest need about 2 MiB. */
+#define STACK_BYTES_MAX ((uintptr_t)4 * 1024 * 1024)
+
 /* The object cache is discarded between calls once it has more entries than this. */
 #define OBJECTS_KEPT 4096
 
@@ -185,6 +189,10 @@ void object_check_alive(lua_State *L, const struct object *o)
     if (p->store == NULL || (o->epoch != p->epoch && o->kind != OBJECT_TX)) {
         luaL_error(L, "this %s cannot be used after the call that created it has ended",
                    kind_names[o->kind]);
+    }
+    if (o->kind == OBJECT_TX &&
+        (uintptr_t)__builtin_frame_address(0) + STACK_BYTES_MAX < p->rule_state.stack_start) {
+        luaL_error(L, "calls of tx are nested too deeply");
     }
     if (!object_fits_chart(L, o)) {
         luaL_error(L, "this %s cannot be used after its event's chart has changed",

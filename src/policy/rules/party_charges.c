@@ -87,14 +87,15 @@ static void cap_discounts(struct charges *c)
 
 int charges_order_total(lua_State *L)
 {
-    struct charges c;
-    c.count = 0;
     int64_t amounts[ORDER_CHARGES_MAX], total = 0;
     luaL_checktype(L, 1, LUA_TTABLE);
     luaL_checktype(L, 2, LUA_TTABLE);
+    /* Not on the C stack, because a metamethod of a charge can call this function again. */
+    struct charges *c = lua_newuserdatauv(L, sizeof *c, 0);
+    c->count = 0;
     luaL_argcheck(L, lua_rawlen(L, 2) <= ORDER_SEATS_MAX, 2, "too many tickets");
-    charges_read(L, 1, 0, &c); /* Event 0 means that the charges apply to the whole order. */
-    cap_discounts(&c);
+    charges_read(L, 1, 0, c); /* Event 0 means that the charges apply to the whole order. */
+    cap_discounts(c);
     struct places *tickets = places_new(L, (uint32_t)lua_rawlen(L, 2));
     for (uint32_t i = 0; i < tickets->count; i++) {
         lua_rawgeti(L, 2, (lua_Integer)i + 1);
@@ -106,9 +107,9 @@ int charges_order_total(lua_State *L)
         tickets->place[i] = (struct place){ .count = 1, .price = price };
         total += price;
     }
-    lua_pushinteger(L, total + charges_amounts(&c, tickets->place, tickets->count, amounts));
-    lua_createtable(L, (int)c.count, 0);
-    for (uint32_t i = 0; i < c.count; i++) {
+    lua_pushinteger(L, total + charges_amounts(c, tickets->place, tickets->count, amounts));
+    lua_createtable(L, (int)c->count, 0);
+    for (uint32_t i = 0; i < c->count; i++) {
         lua_pushinteger(L, amounts[i]);
         lua_rawseti(L, -2, (lua_Integer)i + 1);
     }
