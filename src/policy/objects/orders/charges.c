@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "store/ledger/bill.h"
 #include "store/order_fields.h"
 
 static uint8_t copy_text(char *to, size_t room, struct span text)
@@ -83,6 +84,11 @@ void charges_put(struct buf *out, const struct charges *c)
     }
 }
 
+static int64_t clamp(int64_t n, int64_t min, int64_t max)
+{
+    return n < min ? min : n > max ? max : n;
+}
+
 void charges_of_order(const struct store *s, const struct order *o, struct charges *out)
 {
     struct span rows = store_order_field(s, o, ORDER_CHARGES);
@@ -96,8 +102,12 @@ void charges_of_order(const struct store *s, const struct order *o, struct charg
         struct charge *charge = &out->list[out->count++];
         charge_set_texts(charge, row.text[CHARGE_TEXT], row.text[CHARGE_SOURCE]);
         charge_set_flags(charge, row.number[CHARGE_FLAGS]);
-        charge->price = row.number[CHARGE_PRICE];
-        charge->rate = (int32_t)row.number[CHARGE_RATE];
+        /* A policy can write any numbers to the field, and the order must still get a valid bill.
+         */
+        bool may_be_negative = !charge->included && !charge->tax;
+        charge->price = clamp(row.number[CHARGE_PRICE], -PRICE_MAX, PRICE_MAX);
+        charge->rate = (int32_t)clamp(row.number[CHARGE_RATE],
+                                      may_be_negative ? -BILL_FULL_RATE : 0, BILL_FULL_RATE);
         charge->event = (uint32_t)row.number[CHARGE_EVENT];
     }
 }

@@ -202,6 +202,17 @@ static int tx_order_field(lua_State *L)
     return 1;
 }
 
+/* Returns whether version 0.3.0 cannot read this value of a field. */
+static bool needs_level_4(enum order_field tag, struct span value)
+{
+    struct order_row row;
+    bool needs = tag > ORDER_PAYMENT_LOCK && value.len > 0;
+    while (!needs && tag == ORDER_CHARGES && order_row_next(tag, &value, &row)) {
+        needs = row.text[CHARGE_SOURCE].len > 0;
+    }
+    return needs;
+}
+
 /* tx:set_order_field(order, name, value) replaces an optional field and returns the order. */
 static int tx_set_order_field(lua_State *L)
 {
@@ -209,6 +220,11 @@ static int tx_set_order_field(lua_State *L)
     lua_settop(L, 4); /* Stack: 1 = tx, 2 = order, 3 = name, 4 = value. */
     enum order_field tag = check_field_name(L, 3);
     struct span encoded_value = push_encoded(L, 4, tag);
+    if (store_feature_level(vm_store(L)) < LEVEL_BILL && needs_level_4(tag, encoded_value)) {
+        vm_rejectf(L, ERR_CONFLICT,
+                   "an order cannot store these %s while a node runs an older version",
+                   order_field_def(tag)->name);
+    }
     save_and_push_order(L, tag, encoded_value);
     return 1;
 }
