@@ -27,7 +27,8 @@ static void push_events(lua_State *L, const struct ask *ask)
     for (uint32_t i = 0; i < ask->seats->count; i++) {
         uint32_t event = ask->seats->place[i].event;
         bool seen = false;
-        for (uint32_t k = 0; k < i && !seen; k++) {
+        for (uint32_t k = i;
+             k-- > 0 && !seen;) { /* The previous seat usually has the same event. */
             seen = ask->seats->place[k].event == event;
         }
         if (!seen) {
