@@ -18,7 +18,9 @@ M.WAIT_MS = 10 * 60000
 local JOBS_MARGIN_MS = 15000
 
 local RECORD, PART, ATTRIBUTES = "\1removed/", "\1removed-part/", "\1removed-attributes/"
-local PART_ITEMS, PART_BYTES_MAX = 100, 60000
+local PART_ITEMS = 100
+--- A longer part is stored as pieces of its JSON text. Quoting a piece can double its size.
+local PART_BYTES_MAX, PIECE_BYTES = 60000, 30000
 --- The deletion of expired records stops once the transaction has used this percentage of its budget.
 local CLEANUP_USED_MAX = 10
 local RELEASE_USED_MAX = 25
@@ -133,6 +135,33 @@ end
 ---@return string
 function M.attributes(tx, removal) return removal.attributes or json.encode(tx:get(ATTRIBUTES .. removal.event)) end
 
+--- The keys of a part's pieces sort directly after the part's own.
+local function piece_key(key, number) return ("%s\1%d"):format(key, number) end
+
+---@return RemovalPart|nil
+local function read_part(tx, key)
+    local part, pieces = tx:get(key), {}
+    if not (part and part.pieces) then return part end
+    for i = 1, part.pieces do pieces[i] = tx:get(piece_key(key, i)) end
+    return json.decode(table.concat(pieces))
+end
+
+--- Replaces the part under `key`, or deletes it if `part` is nil.
+---@param part? RemovalPart
+local function write_part(tx, key, part)
+    for i = 1, (tx:get(key) or {}).pieces or 0 do tx:set(piece_key(key, i), nil) end
+    local text = part and part.places and tx.feature_level >= 4 and json.encode(part) or ""
+    if #text <= PART_BYTES_MAX then return tx:set(key, part) end
+    local count, from = 0, 1
+    while from <= #text do
+        local after = utf8.offset(text, 0, math.min(from + PIECE_BYTES, #text + 1))
+        count = count + 1
+        tx:set(piece_key(key, count), text:sub(from, after - 1))
+        from = after
+    end
+    tx:set(key, { pieces = count })
+end
+
 --- Returns the next batch of orders or blocked seats that was saved for the removed event `id`, and deletes it from the
 --- store. Returns nil if none is left.
 ---@param tx Tx
@@ -141,8 +170,8 @@ function M.attributes(tx, removal) return removal.attributes or json.encode(tx:g
 function M.take_part(tx, id)
     local key = tx:key_at(part_prefix(id), 1)
     if not key then return nil end
-    local part = tx:get(key)
-    tx:set(key, nil)
+    local part = read_part(tx, key)
+    write_part(tx, key, nil)
     return part
 end
 
@@ -151,16 +180,14 @@ end
 ---@param removal Removal
 ---@param order_id string
 ---@return RemovalPart|nil
-function M.order_part(tx, removal, order_id) return tx:get(order_key(removal.event, order_id)) end
+function M.order_part(tx, removal, order_id) return read_part(tx, order_key(removal.event, order_id)) end
 
 --- Stores the part of one order.
 ---@param tx Tx
 ---@param removal Removal
 ---@param part RemovalPart
 function M.put_order_part(tx, removal, part)
-    -- The terms of hundreds of tickets may not fit. The order then gets only its total back.
-    if part.terms and #json.encode(part) > PART_BYTES_MAX then part.terms = nil end
-    tx:set(order_key(removal.event, part.order, part.deposit), part)
+    write_part(tx, order_key(removal.event, part.order, part.deposit), part)
 end
 
 --- Adds held jobs to the stored part of an order, and returns that part.
