@@ -3,11 +3,11 @@
  * offered to the events' waiting lists. */
 #include <lauxlib.h>
 
+#include "policy/objects/orders/order_bill.h"
 #include "policy/objects/places.h"
 #include "policy/rules/plugin_quota.h"
 #include "policy/rules/rules.h"
 #include "policy/rules/ticket_changes.h"
-#include "policy/tx/orders/order_bill.h"
 #include "policy/vm/vm_values.h"
 #include "store/order_fields.h"
 

@@ -5,9 +5,9 @@
 
 #include "base/text.h"
 #include "policy/objects/orders/bill_values.h"
+#include "policy/objects/orders/order_bill.h"
 #include "policy/tx/orders/field_changes.h"
 #include "policy/tx/orders/item_changes.h"
-#include "policy/tx/orders/order_bill.h"
 #include "policy/tx/orders/order_money.h"
 #include "policy/tx/orders/party_price.h"
 #include "policy/tx/tx.h"

@@ -2,7 +2,7 @@
  *
  * A cancellation credits all lines of its tickets. What the venue keeps is charged again in lines
  * with the flag BILL_KEPT, which belong to the order and add up to its account's `kept`. */
-#include "policy/tx/orders/order_bill.h"
+#include "policy/objects/orders/order_bill.h"
 
 #include "policy/objects/orders/statement.h"
 #include "store/order_fields.h"
