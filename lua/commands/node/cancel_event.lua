@@ -1,5 +1,6 @@
 --- The commands `cancel-event` and `cancel-production`, which repeat `cancel-orders` until it has processed all held
 --- and booked orders, and `uncancel-event` and `uncancel-production`, which repeat `restore-event`.
+local node = ...
 
 local FAILURES_SHOWN = 20
 local RUN_AGAIN = "run the command again to continue"
