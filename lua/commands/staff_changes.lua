@@ -83,36 +83,37 @@ local function goodwill(tx, order, req)
     if discount > 0 then tx:add_line(order, { text = "Goodwill", amount = -discount, source = changes.source(tx) }) end
     local given = math.max(discount, 0) + kept_money.waive(tx, order, req.amount - math.max(discount, 0))
     if given < req.amount then
-        deny { code = "CONFLICT", message = ("at most %d can be given back, not %d"):format(given, req.amount) }
+        deny { code = "CONFLICT", message = ("at most %d can be given back, not %d"):format(given, req.amount),
+            hint = is_live(order) and order.items and order.items[1] and "refund items with cancel-items" or nil }
     end
     return { amount = -given }
 end
 
---- Returns the names of the fees that the order's tickets have now.
-local function fees_of(tx, order)
-    local names, sums = {}, {}
-    for _, line in ipairs(is_live(order) and tx:bill(order) or {}) do
-        if line.kind == "fee" and line.seat and not line.kept then
-            if not sums[line.text] then names[#names + 1] = line.text end
-            sums[line.text] = (sums[line.text] or 0) + line.gross
+--- Lists the fees on the order's bill, or the one called `text`, each with what tickets still pay and what is kept.
+local function fees_of(tx, order, text)
+    local fees, by_text = {}, {}
+    for _, line in ipairs(tx:bill(order)) do
+        if line.kind == "fee" and (line.kept or line.seat) and line.text == (text or line.text) then
+            if not by_text[line.text] then
+                fees[#fees + 1] = { text = line.text, live = 0, kept = 0 }
+                by_text[line.text] = fees[#fees]
+            end
+            local fee, part = by_text[line.text], line.kept and "kept" or "live"
+            fee[part] = fee[part] + line.gross
         end
     end
-    local charged = {}
-    for _, name in ipairs(names) do
-        if sums[name] > 0 then charged[#charged + 1] = name end
-    end
-    return charged
+    return fees
 end
 
 local function waive_fee(tx, order, req)
-    local price, names, is_found = order.price, fees_of(tx, order), false
-    for _, name in ipairs(names) do
-        if not req.text or name == req.text then
-            tx:remove_line(order, { text = name })
+    local price, kept, is_found = order.price, 0, false
+    for _, fee in ipairs(fees_of(tx, order, req.text)) do
+        if fee.live > 0 and is_live(order) then
+            tx:remove_line(order, { text = fee.text })
             is_found = true
         end
+        kept = kept + kept_money.waive(tx, order, kept_money.fee_in(tx, order, fee.text, fee.kept), fee.text)
     end
-    local kept = kept_money.waive(tx, order, kept_money.fees(tx, order, req.text), req.text)
     if kept == 0 and not is_found then
         deny { code = "NOTFOUND",
             message = req.text and ("the order has no fee called '%s'"):format(req.text) or "the order has no fees",
@@ -217,7 +218,7 @@ return {
         example = "goodwill 7H2K 500 --reason draught",
         description = [[Lowers what the customer pays for an order, with the taxes in proportion. The amount becomes the
             discount "Goodwill" on the order's tickets. What exceeds their price is taken from the money that the venue
-            has kept of cancelled tickets.
+            has kept of cancelled tickets. Items keep their prices.
 
             The amount first lowers an open balance. The rest is refunded as after a cancellation.]],
         args = { ORDER, { "amount", "money", help = "the amount in minor units" } },

@@ -6,7 +6,7 @@ local removed_events = require "engine.removed_events"
 
 local M = {}
 
-local WAIVED_REFUND = "Waived refund"
+local WAIVED_REFUND, RETAINED = "Waived refund", "retained" -- The texts of kept lines. Deposits are in the second.
 --- A refund job must be due at least this much later, so that a waiver commits before the job reads the ledger.
 local JOB_MARGIN_MS = 10000
 local JOBS_PAGE = 500
@@ -30,15 +30,21 @@ local function sum_lines(tx, order, text)
     return sum
 end
 
---- Returns the fees that the venue keeps, or those called `text`.
+--- Returns what the venue keeps, apart from deposits and from refunds that the customer has given up.
 ---@param tx Tx
 ---@param order Order
----@param text? string
 ---@return integer
-function M.fees(tx, order, text)
+function M.fees(tx, order) return math.max(without_deposits(tx, order) - sum_lines(tx, order, WAIVED_REFUND), 0) end
+
+--- Returns how much of the kept lines called `text`, which add up to `sum`, is a fee.
+---@param tx Tx
+---@param order Order
+---@param text string
+---@param sum integer
+---@return integer
+function M.fee_in(tx, order, text, sum)
     if text == WAIVED_REFUND then return 0 end
-    local all = math.max(without_deposits(tx, order) - sum_lines(tx, order, WAIVED_REFUND), 0)
-    return text and math.min(all, sum_lines(tx, order, text)) or all
+    return math.min(text == RETAINED and sum - deposits.sum(tx, order) or sum, M.fees(tx, order))
 end
 
 --- Waives up to `most` of the kept money, with its taxes, and returns how much. Deposits stay, because their plugin

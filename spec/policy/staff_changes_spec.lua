@@ -250,6 +250,14 @@ describe("waive-fee", function()
         assert.equal(0, #h:grants "ledger --owed")
     end)
 
+    it("leaves an item that was kept", function()
+        h:grants [[set-item gift '{"name":"Donation","price":220,"currency":"EUR","refundable":false}']]
+        sell "A1"
+        h:play "add-items $o gift --method cash\ncancel $o"
+        h:grants("waive-fee $o" .. WHY, { paid = 220 })
+        assert.same({ Donation = 220 }, (sums(h, "$o", "text")))
+    end)
+
     it("credits the kept fee that is named, even if another has the same amount", function()
         h:grants { "set-price-list", "show", (priced.LIST:gsub("false}%],", 'false},{"text":"Levy","amount":"2",'
             .. '"per":"ticket","refundable":false}],', 1)) }
