@@ -3,6 +3,7 @@
 #include "store/order_copy.h"
 
 #include "base/json.h"
+#include "store/order_items.h"
 
 static int64_t position_of_event(int64_t event, const struct place *places, uint32_t count)
 {
@@ -94,6 +95,23 @@ static void put_place(struct buf *out, const struct store *s, const struct order
     buf_put_u8(out, '}');
 }
 
+/* The copy's fields have the items too, but Lua cannot read those. */
+static void put_items(struct buf *out, struct span items)
+{
+    struct sold_item item;
+    json_put_key(out, "items");
+    buf_put_u8(out, '[');
+    while (sold_item_next(&items, &item)) {
+        json_put_comma(out);
+        buf_put_u8(out, '{');
+        json_field_string(out, "item", item.id);
+        json_field_string(out, "event", item.event);
+        json_field_int(out, "count", item.count);
+        buf_put_u8(out, '}');
+    }
+    buf_put_u8(out, ']');
+}
+
 void order_copy_put_json(struct buf *out, const struct store *s, const struct order *o)
 {
     buf_put_u8(out, '{');
@@ -113,6 +131,9 @@ void order_copy_put_json(struct buf *out, const struct store *s, const struct or
         put_place(out, s, o, &o->places[i], ticket);
     }
     buf_put_u8(out, ']');
+    if (order_items(o).len > 0) {
+        put_items(out, order_items(o));
+    }
     put_fields(out, "fields", s, o, /* personal= */ false);
     put_fields(out, "personal", s, o, /* personal= */ true);
     buf_put_u8(out, '}');

@@ -53,6 +53,12 @@ local function conflict(found) error({ conflict = found }, 0) end
 --- Returns why `copy` cannot be stored, or nil. Whether an area has room is left to the store.
 ---@return CarryConflict|nil
 local function place_conflict(tx, id, copy, here)
+    for _, item in ipairs(versions.is_live(copy) and not versions.same_sale(copy, here) and copy.items or {}) do
+        local event = item.event ~= "" and tx:event(item.event)
+        if event == nil or event and event.attributes.cancelled then
+            return { order = id, event = item.event, kind = event and "event-cancelled" or "event-missing" }
+        end
+    end
     for _, place in ipairs(copy.places) do
         local event = tx:event(place.event)
         local seat = event and not place.area and event:seat(place.label)

@@ -14,6 +14,7 @@ local M = {}
 ---@field unjudged boolean
 ---@field overbook boolean
 ---@field places { event: string, label: string, area: boolean, count: integer, type: string, price: integer }[]
+---@field items? { item: string, event: string, count: integer }[] A summary of the field `items`.
 ---@field fields table<string, string> The encoded optional fields that `forget` keeps, in hexadecimal.
 ---@field personal table<string, string> Those that `forget` erases.
 
@@ -34,9 +35,11 @@ end
 ---@return boolean
 function M.is_live(copy) return copy ~= nil and (copy.status == "held" or copy.status == "booked") end
 
-local function sale_of(copy) return copy and M.is_live(copy) and { copy.status, copy.price, copy.places } or false end
+local function sale_of(copy)
+    return copy and M.is_live(copy) and { copy.status, copy.price, copy.places, copy.items } or false
+end
 
---- Returns whether two versions have the same tickets at the same price, or have both ended.
+--- Returns whether two versions have the same tickets and items at the same price, or have both ended.
 ---@param a? OrderCopy
 ---@param b? OrderCopy
 ---@return boolean

@@ -47,6 +47,8 @@ local INTERNAL_METHODS = { comp = true, [CARD_METHOD] = true }
 ---@field erasures Erasure[]
 ---@field always integer[] The keys that are never the mistake, such as gift cards that were sold.
 ---@field used_codes string[]
+---@field removed_codes { code: string, at: integer }[]
+---@field card_sellers table<string, string> The ID of the order that had bought each gift card at the restore point.
 ---@field finished_jobs { queue: string, id: string }[]
 ---@field data table<string, { keys: integer[], jobs: integer[] }> What belongs to no changed order, by subject.
 
@@ -131,8 +133,8 @@ local KEYS = {
     { "^\1code%-removed:", add_always },
     { "^\1code%-used:([^\1]+)$", function(plan, _, _, code) table.insert(plan.used_codes, code) end },
     { "^\1code:(.*)$", function(plan, item, at, code)
-        if not item.after then plan.removed_codes[code] = at end
-        local kind = item.after and decoded(item.after).kind
+        if not item.after then return table.insert(plan.removed_codes, { code = code, at = at }) end
+        local kind = decoded(item.after).kind
         local was_sold = kind == CARD_METHOD or kind == "pass" and not item.before
         table.insert(was_sold and plan.always or data_of(plan, "codes").keys, at)
     end },
@@ -141,11 +143,9 @@ local KEYS = {
         link_purchases(plan, plan.orders[id], item.before, item.after)
     end },
     { "^\1ticket%-holder:(.+)$", add_to_order },
-    { "^\1sold%-cards:(%w+)$", function(plan, item, at, id) -- A card that was refunded stays void.
+    { "^\1sold%-cards:(%w+)$", function(plan, item, at, id)
         add_to_order(plan, item, at, id)
-        for _, card in ipairs(item.before and decoded(item.before).cards or {}) do
-            if plan.removed_codes[card.code] then add_to_order(plan, item, plan.removed_codes[card.code], id) end
-        end
+        for _, card in ipairs(item.before and decoded(item.before).cards or {}) do plan.card_sellers[card.code] = id end
     end },
     { "^\1item%-event:[^\1]+\1(%w+)$", add_to_order },
     { "^\1deposit/(%w+)\1", add_to_order },
@@ -240,13 +240,17 @@ end
 function M.read(line)
     local plan = { line = line, orders = {}, units = {}, called_off = {}, cards = {}, erasures = {}, always = {},
         used_codes = {}, removed_codes = {}, finished_jobs = {}, data = {}, attempt_orders = {}, purchases = {},
-        values = {}, values_by_name = {}, new_jobs = {}, old_jobs = {} }
+        card_sellers = {}, values = {}, values_by_name = {}, new_jobs = {}, old_jobs = {} }
     local at, item, next_at = 0, line(0)
     while item do
         readers[item.item](plan, item, at)
         at, item, next_at = next_at, line(next_at)
     end
     sort_jobs(plan)
+    for _, removed in ipairs(plan.removed_codes) do -- A gift card that was refunded stays void.
+        local seller = plan.card_sellers[removed.code]
+        table.insert((seller and order_of(plan, seller) or data_of(plan, "codes")).keys, removed.at)
+    end
     for _, value in ipairs(plan.values) do
         table.insert((value.order or data_of(plan, value.subject)).keys, value.at)
     end
@@ -319,10 +323,13 @@ end
 
 -- ---- The mistake --------------------------------------------------------------------
 
+--- Counts the tickets and items that a live order has for `events`.
 local function tickets_at(copy, events)
     local count = 0
-    for _, place in ipairs((copy.status == "booked" or copy.status == "held") and copy.places or {}) do
-        if events[place.event] then count = count + place.count end
+    for _, list in ipairs(versions.is_live(copy) and { copy.places, copy.items } or {}) do
+        for _, one in ipairs(list) do
+            if events[one.event] then count = count + one.count end
+        end
     end
     return count
 end

@@ -197,6 +197,30 @@ static size_t count_rows(struct span items)
     return count;
 }
 
+/* The grouped lines of an order have room for BILL_TAXES_MAX taxes of items. */
+static void check_tax_count(lua_State *L, struct span items)
+{
+    struct item_tax seen[BILL_TAXES_MAX];
+    struct sold_item item;
+    uint32_t count = 0;
+    while (sold_item_next(&items, &item)) {
+        for (const struct item_tax *tax = item.taxes; tax < item.taxes + item.taxes_count; tax++) {
+            uint32_t i = 0;
+            while (i < count && (seen[i].rate != tax->rate || seen[i].included != tax->included ||
+                                 !span_eq(seen[i].name, tax->name))) {
+                i++;
+            }
+            if (i == BILL_TAXES_MAX) {
+                vm_rejectf(L, ERR_TOOBIG, "an order's items can have at most %d different taxes",
+                           BILL_TAXES_MAX);
+                return;
+            }
+            seen[i] = *tax;
+            count += i == count;
+        }
+    }
+}
+
 struct span items_push_added(lua_State *L, int list, const struct order *o,
                              const struct place *places, uint32_t count)
 {
@@ -230,6 +254,7 @@ struct span items_push_added(lua_State *L, int list, const struct order *o,
         const struct event *ev = append_item(L, lua_gettop(L), rows, currency);
         home_number = home_number == 0 && ev != NULL && o == NULL ? ev->number : home_number;
     }
+    check_tax_count(L, vm_to_span(L, rows));
     struct span set = home_number != 0 ? vm_event(L, home_number)->ruleset : vm_to_span(L, ruleset);
     struct buf *patch = &vm_of(L)->scratch;
     buf_clear(patch);
