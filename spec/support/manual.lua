@@ -27,6 +27,9 @@ local VARIABLE = {
     { "^term%s+%d+", "term <n>" },
     { "^commit_ms%s.*", "commit_ms <n>" },
     { "^latency_ms%s.*", "latency_ms <n>" },
+    -- A rule's cost includes what it allocates, such as a stack that the garbage collector has just shrunk.
+    { "^%s*(max_per_customer)%s+%d+$", "%1 <cost>" },
+    { "^%s*(with%-adult)%s+%d+$", "%1 <cost>" },
     { "localhost:%d+", "<address>" },
     { "voter%s+%a+%s+%d+", "voter <leader> <n>" },
     { ": [%d.]+ seconds$", ": <n> seconds" },
