@@ -42,6 +42,7 @@ nav:
           - guides/payments.md
           - guides/online-payments.md
           - guides/codes.md
+          - guides/items.md
           - guides/best-seats.md
           - guides/waiting-list.md
           - guides/waiting-room.md

@@ -17,6 +17,7 @@ local PAGES = {
     { "guides/test-plugin", 3 },
     { "guides/guests", 2, manual.CINEMA },
     { "guides/hoarding", 2, manual.CINEMA },
+    { "guides/items", 6 },
     { "guides/jobs", 5, manual.CINEMA },
     { "guides/policy-hooks", 5, manual.CINEMA },
     { "guides/prices", 8 },

@@ -146,4 +146,16 @@ return {
         from = "key.amount = line->taxes[i].amount;", to = "key.amount = 0;",
         test = "test_bill", case = "test_tax_is_not_credited_more_than_charged",
     },
+    {
+        name = "stock-oversold", breaks = "an item's stock never goes below zero",
+        file = "src/store/records/orders/order_items.c",
+        from = "live_count(from, item.id) > left)", to = "live_count(from, item.id) > left + 1)",
+        test = "test_items", case = "test_stock_is_never_exceeded",
+    },
+    {
+        name = "stock-lowered-too-far", breaks = "an item's stock is never set below its sales",
+        file = "src/store/records/orders/order_items.c",
+        from = "parse_stock(value) < taken_of(s, id))", to = "parse_stock(value) + 1 < taken_of(s, id))",
+        test = "test_items", case = "test_stock_is_not_lowered_below_sales",
+    },
 }
