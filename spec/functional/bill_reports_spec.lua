@@ -134,6 +134,26 @@ describe("reports from bills", function()
         assert.matches(",EUR,10.00,25.00,35.00,", select(2, web:get(1, "/v1/reports/liabilities.csv")), 1, true)
     end)
 
+    it("show items with their own taxes, and gift cards apart from the revenue", function()
+        c:must(1, "set-item", "book", '{"name":"Book","price":1070,"currency":"USD",'
+            .. '"taxes":[{"name":"VAT","percent":7,"included":true}]}')
+        c:must(1, "set-item", "gift", '{"name":"Donation","minimum":100,"currency":"USD"}')
+        c:must(1, "set-item", "card", '{"name":"Gift card","price":2500,"currency":"USD","gift_card":true}')
+        local order = c:must(1, "sell-items", "ann", "book*2", "gift=300", "card", "--method", "cash").order
+        local function dollars(fields, rows)
+            local own = {}
+            for _, row in ipairs(rows) do own[#own + 1] = row.currency == "USD" and row or nil end
+            return lines(fields, own)
+        end
+        assert.same({ "0 2440 2300 2440 2440 2500" },
+            dollars("tickets total items_net items_gross gross gift_cards", report "sales"))
+        assert.same({ "tax 2000 140 2140", "untaxed 300 0 300" }, dollars("kind base tax gross", report "tax"))
+        assert.same({ "2500 0" }, dollars("gift_cards refunds_owed", c:must(1, "liabilities")))
+        c:must(1, "cancel", order)
+        assert.same({}, dollars("total", report "sales"))
+        assert.same({ "0 4940" }, dollars("gift_cards refunds_owed", c:must(1, "liabilities")))
+    end)
+
     it("reject invalid options", function()
         for _, words in ipairs {
             { "tax", "--by", "category" }, { "journal", "--after", "x" }, { "journal", "--limit", "1001" },

@@ -12,14 +12,14 @@ local SCENES = {
 }
 
 describe("the box office with staff roles", function()
-    local c, key
+    local c, key, root
     setup(function()
         c = plugin_cluster.new { n = 1, start = false,
             profile = 'users = { root = { password = "r", access = "admin" } }',
             web = 'files = "src/page", shop = { name = "The Playhouse", time_zone = "Europe/London" }' }
         c:start(1)
-        local root = plugin_cluster.log_in(c, "root", "r")
-        process.wait_for("the cluster accepts roles", 20, function() return root("status").feature_level >= 3 end)
+        root = plugin_cluster.log_in(c, "root", "r")
+        process.wait_for("the cluster accepts roles", 20, function() return root("status").feature_level >= 4 end)
         key = root("key", "create", "setup", "--access", "admin").key
         root("add-chart", "hall", "A 1-40\nB 1-40")
         for id, title in pairs { lear = "King Lear", markup = "=1+1 <b>Cats</b>" } do
@@ -36,4 +36,14 @@ describe("the box office with staff roles", function()
     for _, scene in ipairs(SCENES) do
         it(scene[2], function() play(c, "staff/roles", scene[1], { env = { USHER_KEY = key }, seconds = 300 }) end)
     end
+
+    it("shows and exports the taxes, the journal and the liabilities", function()
+        root("set-price-list", "taxed", [=[{"currency":"EUR","prices":{"default":"20"},
+            "fees":[{"text":"Fee","amount":"1","per":"ticket"}],
+            "taxes":[{"text":"=VAT","percent":25,"included":true}]}]=])
+        root("add-production", "taxed", "--title", "Taxed", "--chart", "hall", "--currency", "EUR")
+        root("add-dates", "taxed", "2090-01-01 19:30")
+        root("set-production", "taxed", "--status", "published")
+        play(c, "staff/roles", "accounts", { env = { USHER_KEY = key }, seconds = 300 })
+    end)
 end)

@@ -114,7 +114,7 @@ exports.sales = async (tools) => {
     assert.deepEqual([heights.length, Math.round(heights[27] / heights[6])], [28, 4]);
     await page.getByText("The total includes tickets worth €30.00 that were given away").waitFor();
     await inspect(page, "sales");
-    assert.ok((await exported(page)).endsWith(`'=1+1 <b>Cats</b>,EUR,7,1120,0,1120\r\n`));
+    assert.ok((await exported(page)).endsWith(`'=1+1 <b>Cats</b>,EUR,7,1120,0,1120,1120,1120,0,0,0,0,0,0,1120,0,1120,0\r\n`));
     await page.getByRole("link", { name: "King Lear" }).press("Enter");
     await page.getByRole("row", { name: /King Lear.*2 Jan 2090, 19:30 21 / }).waitFor();
     await page.getByLabel("To", { exact: true }).fill("2025-12-31");
@@ -128,6 +128,40 @@ exports.sales = async (tools) => {
     await page.route("**/v1/usher:production", (route) => route.fulfill({ status: 403, json: { code: "NOPERM" } }));
     await page.goto("/staff/reports/sales?production=lear");
     await page.getByRole("alert").getByText("You do not have permission").waitFor();
+};
+
+exports.accounts = async (tools) => {
+    await avoidVenueMidnight();
+    const key = await newKey(tools, "Tess", "manager"), period = "?from=2024-06-01&to=2024-06-30";
+    const seats = Array.from({ length: 30 }, (_, i) => `A${i + 1}`);
+    await book(tools, key, { event: "taxed-1", seats, method: "card", booked_at: "2024-06-03T12:00:00Z" });
+    const page = await visit(tools, key, "/staff/reports/tax");
+    await page.getByRole("heading", { name: "Tax report" }).waitFor();
+    await page.goto(`/staff/reports/tax${period}`);
+    await page.getByRole("row", { name: "=VAT" }).waitFor();
+    assert.deepEqual(await rowsOf(page), ["=VAT 25%|€504.00|€126.00|€0.00|€0.00|€504.00|€126.00|€630.00"]);
+    await inspect(page, "tax");
+    assert.ok((await exported(page)).endsWith("\r\n'=VAT 25%,EUR,504,126,0,0,504,126,630\r\n"));
+
+    await page.goto(`/staff/reports/sales${period}`);
+    await page.getByRole("row", { name: "Fees €24.00 €6.00 €30.00" }).waitFor();
+    await inspect(page, "sales-net-and-gross");
+
+    await page.goto(`/staff/reports/journal${period}`);
+    await page.getByRole("button", { name: "Show more" }).press("Enter");
+    await page.getByRole("row", { name: /^Payment Card.* €630.00$/ }).waitFor();
+    assert.equal((await rowsOf(page)).length, 61);
+    await inspect(page, "journal");
+    assert.match(await exported(page), /^\ufeffentry,.*\r\n(.*,'=VAT,25,.*\r\n){60}.*,630\.00,card,.*\r\n$/);
+
+    await tools.command("set-code", { code: "PRESENT", kind: "gift-card", amount: 5000, currency: "EUR" });
+    await page.getByRole("link", { name: "Liabilities" }).press("Enter");
+    await page.getByText("Unspent gift cards").waitFor();
+    assert.deepEqual(await page.getByRole("definition").allTextContents(), ["€50.00", "€50.00", "€0.00"]);
+    await inspect(page, "liabilities");
+    assert.match(await exported(page), /\r\n[\d-]+,EUR,50,50,0,0,0\r\n$/);
+    await page.getByLabel("Day").fill("2024-06-30");
+    await page.getByText("Nothing was owed on this day.").waitFor();
 };
 
 exports.changes = async (tools) => {

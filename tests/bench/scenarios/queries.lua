@@ -1,5 +1,6 @@
 --- Measures searches, reports and a scan of all orders on one node while its store grows, and how searches and reports
---- affect concurrent bookings. All orders are booked today, so a day's report covers every one of them.
+--- affect concurrent bookings. All orders are booked today, so a day's or a month's report covers every one of them.
+--- Each order has a fee and two taxes.
 ---
 ---     ./dev bench queries [ORDERS]
 ---
@@ -81,11 +82,14 @@ end
 
 local function round(number) return math.floor(number * 100 + 0.5) / 100 end
 
+local MONTH_AGO = os.date("!%Y-%m-%d", os.time() - 30 * 86400)
 local QUERIES = {
     { "search by name", "search", "ines " .. surname(12) }, { "search by email", "search", "buyer77@example.org" },
     { "search by phone", "search", phone(77) }, { "search by seat", "search", "R7-7" },
     { "search for a common word", "search", "example" }, { "search without a match", "search", "xyz" },
     { "takings of the day", "takings" }, { "sales of the day", "sales" },
+    { "tax of the month", "tax", "--from", MONTH_AGO }, { "liabilities", "liabilities" },
+    { "page of the journal", "journal" },
 }
 
 --- Runs two seconds of bookings and returns their statistics. Meanwhile it calls `step` ten times per second.
@@ -121,6 +125,10 @@ local function measure_queries()
     end)
     loaded.slowest_query_ms = round(slowest)
     report("bookings during 10 queries per second", loaded)
+    slowest = 0
+    loaded = load(function() slowest = math.max(slowest, milliseconds { "tax", "--from", MONTH_AGO }) end)
+    loaded.slowest_query_ms = round(slowest)
+    report("bookings during 10 tax reports per second", loaded)
 end
 
 --- Iterates over all orders with usher.each, and returns the milliseconds that it took.
@@ -148,8 +156,10 @@ end
 local ok, problem = pcall(function()
     local rows, scans = {}, {}
     for i = 1, ROWS do rows[i] = { row = ("R%d-"):format(i), seats = ROW_SEATS, category = "c" .. i % 4 } end
-    cluster.write(c.dir .. "/policy.lua",
-        'return policy { name = "priced", price = require("usher.rules").price_zones { default = 2500 } }')
+    cluster.write(c.dir .. "/policy.lua", [[return policy { name = "priced",
+        price = require("usher.rules").price_zones { default = 2500 },
+        charges = { { text = "Fee", per = "ticket", price = 150 }, { text = "VAT", percent = 7, included = true },
+            { text = "City tax", percent = 2, tax = true } } }]])
     assert(c:run("policy", "deploy", c.dir .. "/policy.lua") == 0)
     c:must(1, "add-chart", "hall", json.encode(rows))
     for i, size in ipairs { ORDERS // 10, ORDERS } do

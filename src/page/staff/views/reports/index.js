@@ -5,8 +5,11 @@ import { useStyles, useWords } from "../../parts/assets.js";
 import { staffUrl } from "../../parts/go.js";
 import { disputes } from "../disputes.js";
 import { openChanges } from "./changes.js";
+import { openJournal } from "./journal.js";
+import { openLiabilities } from "./liabilities.js";
 import { openRefunds } from "./refunds.js";
 import { openSales } from "./sales.js";
+import { openTax } from "./tax.js";
 import { openTill } from "./till.js";
 
 const t = useWords("reports");
@@ -16,6 +19,7 @@ useStyles("reports");
  * that loads its content.
  * @type {[string, string, (query: URLSearchParams) => Promise<HTMLElement>][]} */
 const REPORTS = [["till", "takings", openTill], ["refunds", "ledger", openRefunds], ["sales", "sales", openSales],
+    ["tax", "tax", openTax], ["journal", "journal", openJournal], ["liabilities", "liabilities", openLiabilities],
     ["changes", "audit", openChanges]];
 
 /** Opens the report that the URL names, or else the first one that the user may see.

@@ -35,6 +35,20 @@ export function userName(user) {
 export const dayField = (name, label, value) => h("label", null, label,
     h("input", { type: "date", name, value, required: true, min: "2000-01-01", max: "2199-12-31" }));
 
+/** Returns the fields for a period, which defaults to the current month. @param {URLSearchParams} query */
+export const periodFields = (query) => [
+    dayField("from", t("from"), query.get("from") ?? `${today().slice(0, "YYYY-MM-".length)}01`),
+    dayField("to", t("to"), query.get("to") ?? today())];
+
+export const reversedPeriod = () => h("p", { class: "note bad", role: "alert" }, t("period-reversed"));
+
+/** Adds up a field, which some rows may lack. @param {Record<string, any>[]} rows @param {string} name @returns {number} */
+export const sumOf = (rows, name) => rows.reduce((total, row) => total + (row[name] ?? 0), 0);
+
+/** Returns a row of large figures. @param {string[][]} figures Pairs of a label and a value. */
+export const figureList = (figures) => h("dl", { class: "figures" },
+    figures.map(([name, value]) => h("div", null, h("dt", null, name), h("dd", null, value))));
+
 /** Returns a labelled select box. Each choice is a pair of a value and its text.
  * @param {string} name @param {string} label @param {[string, string][]} choices @param {string|null} chosen */
 export const choiceField = (name, label, choices, chosen) => h("label", null, label,
@@ -85,7 +99,7 @@ export async function readPage(command, values, after) {
     if (!last?.more) return { rows };
     // The last row holds no data, and only signals that there is another page. Its field `next` is the command line
     // that fetches that page. Extract the cursor from the `--after` option at its end.
-    return { rows: rows.slice(0, -1), after: /--after (\d+)$/.exec(last.next)?.[1] };
+    return { rows: rows.slice(0, -1), after: /--after ([\d.]+)$/.exec(last.next)?.[1] };
 }
 
 /** Returns a button that appends the next page of a list to a table's body, or null if there is no next page.

@@ -9,8 +9,8 @@ import { useWords } from "../../parts/assets.js";
 import { staffUrl } from "../../parts/go.js";
 import { dataTable, tableRow } from "../../parts/table.js";
 import { barChart } from "./chart.js";
-import { DAY_MS, choiceField, dayField, emptyReport, filteredReport, formatDay, moreButton, readPage, sheetTime, today,
-    userName } from "./report.js";
+import { DAY_MS, choiceField, emptyReport, figureList, filteredReport, formatDay, moreButton, periodFields, readPage,
+    reversedPeriod, sheetTime, sumOf, userName } from "./report.js";
 
 /** A row in the response of the `sales` command. It also has the field by which the rows are grouped.
  * @typedef {{ tickets: number, ticket_prices: number, charges: number, total: number, currency?: string, title?: string,
@@ -21,6 +21,7 @@ const t = useWords("reports"), aboutPayments = useWords("payments");
 const GROUPS = ["production", "event", "category", "type", "user"];
 /** The longest period, in days, for which the chart has one bar per day. A longer period gets one bar per month. */
 const DAILY_BARS_MAX = 62;
+const LINE_KINDS = ["tickets", "items", "fees", "discounts"];
 
 /** Returns the arguments of `sales` that select the period and the production. @param {Record<string, string>} filters */
 const selection = ({ from, to, production }) => ({ from, to, production: production || undefined, zone: venueZone() });
@@ -34,6 +35,7 @@ function groupName(row, by) {
     // ticket type or category.
     if (by === "type") return t(row.charges === 0 ? "no-type" : "no-type-and-charges");
     if (by === "production") return t("no-production");
+    if (by === "event") return t("no-event");
     // The rows are grouped by category. A row without tickets consists of fees only.
     return t(row.tickets === 0 ? "charges" : "no-category");
 }
@@ -49,6 +51,27 @@ function periodsBetween(from, to, unit) {
     return /** @type {string[]} */ ([...periods]);
 }
 
+/** Returns the net and the gross amount of each kind of line, with notes on what they leave out.
+ * @param {Sales[]} rows The rows of one currency. */
+function breakdown(rows) {
+    const amountText = (/** @type {number} */ amount) => money(amount, rows[0].currency);
+    /** @type {import("../../parts/table.js").Column[]} */
+    const columns = [[t("what")], [t("net-amount"), "number"], [t("tax"), "number wide"], [t("gross"), "number"]];
+    /** @param {string} label @param {string} prefix @param {string} [className] */
+    function render(label, prefix, className) {
+        const net = sumOf(rows, `${prefix}net`), gross = sumOf(rows, `${prefix}gross`);
+        return tableRow(columns, [label, ...[net, gross - net, gross].map(amountText)], className);
+    }
+    const body = h("tbody", null, LINE_KINDS.map((kind) => render(t(kind), `${kind}_`)), render(t("total"), "", "grand-total"));
+    const notRecorded = sumOf(rows.filter((row) => row.gross === undefined), "total") + sumOf(rows, "not_recorded");
+    const giftCards = sumOf(rows, "gift_cards");
+    return h("div", { class: "stack" },
+        rows.some((row) => row.gross !== undefined)
+            && dataTable(columns, body, h("caption", { class: "unseen" }, t("breakdown"))),
+        notRecorded !== 0 && h("p", { class: "soft small" }, t("not-recorded-note", { amount: amountText(notRecorded) })),
+        giftCards !== 0 && h("p", { class: "soft small" }, t("gift-card-sales", { amount: amountText(giftCards) })));
+}
+
 /** Returns the totals and the chart for one currency.
  * @param {Sales[]} rows One row for each day or month with sales. @param {string[]} periods @param {"day"|"month"} unit
  * @param {{ currency?: string, net: number }[]} comps The value of the complimentary tickets in each currency. */
@@ -57,7 +80,7 @@ function overview(rows, periods, unit, comps) {
     /** @param {number} amount */
     const amountText = (amount) => money(amount, currency);
     /** @param {string} name */
-    const sum = (name) => rows.reduce((total, row) => total + (row[name] ?? 0), 0);
+    const sum = (name) => sumOf(rows, name);
     /** @param {string} period */
     const longName = (period) => formatDay(period, unit === "day" ? { dateStyle: "medium" } : { month: "long", year: "numeric" });
     const totalByPeriod = new Map(rows.map((row) => [row[unit], row.total]));
@@ -76,10 +99,11 @@ function overview(rows, periods, unit, comps) {
     const tableRows = rows.map((row) =>
         tableRow(columns, [longName(row[unit]), formatNumber(row.tickets), amountText(row.total)]));
     return h("div", { class: "stack" },
-        h("dl", { class: "figures" }, figures.map(([name, value]) => h("div", null, h("dt", null, name), h("dd", null, value)))),
+        figureList(figures),
         sum("test_tickets") > 0
             && h("p", { class: "note bad" }, aboutPayments("test-sales", { number: formatNumber(sum("test_tickets")) })),
         compValue > 0 && h("p", { class: "soft small" }, t("comp-sales", { amount: amountText(compValue) })),
+        breakdown(rows),
         h("section", { class: "card stack" }, h("h2", null, t(`chart-${unit}`)), barChart(bars, amountText, summary),
             h("details", { class: "no-print" }, h("summary", null, t("chart-table")),
                 dataTable(columns, h("tbody", null, tableRows)))));
@@ -118,7 +142,7 @@ const readGroups = (filters, after) => readPage("usher:sales", { ...selection(fi
  * @param {Record<string, string>} filters */
 async function load(filters) {
     const { from, to } = filters;
-    if (to < from) return h("p", { class: "note bad", role: "alert" }, t("period-reversed"));
+    if (to < from) return reversedPeriod();
     const unit = (Date.parse(to) - Date.parse(from)) / DAY_MS < DAILY_BARS_MAX ? "day" : "month";
     // Fetch the sales per day or month for the charts (`series`), the first page of the table (`groups`), and the value
     // of the complimentary tickets in each currency (`comps`).
@@ -145,16 +169,19 @@ async function exportCsv(filters) {
         ? [row.starts_at === undefined ? "" : sheetTime(row.starts_at)] : [];
     const startHeadings = by === "event" ? ["start"] : [];
     const headings = [`by-${by}`, ...startHeadings, "currency", "tickets", "ticket-prices", "charges", "total"];
+    const billColumns = [...LINE_KINDS.flatMap((kind) => [[`${kind}_net`, t("of-net", { kind: t(kind) })],
+        [`${kind}_gross`, t("of-gross", { kind: t(kind) })]]), ["net", t("net-amount")], ["tax", t("tax")], ["gross", t("gross")],
+    ["gift_cards", t("sold-cards")]].filter(() => rows.some((row) => row.gross !== undefined));
     const cellsOf = (/** @type {Sales} */ row) => [groupName(row, by), ...startCells(row), row.currency, row.tickets,
-        ...[row.ticket_prices, row.charges, row.total].map((amount) => decimal(amount, row.currency))];
-    download(`${t("file-sales")}-${from}-${to}.csv`, csv([headings.map((key) => t(key)), ...rows.map(cellsOf)]));
+        ...[row.ticket_prices, row.charges, row.total].map((amount) => decimal(amount, row.currency)),
+        ...billColumns.map(([name]) => row[name] === undefined ? "" : decimal(row[name], row.currency))];
+    const header = [...headings.map((key) => t(key)), ...billColumns.map(([, heading]) => heading)];
+    download(`${t("file-sales")}-${from}-${to}.csv`, csv([header, ...rows.map(cellsOf)]));
 }
 
 /** Returns the sales report with its filters, which default to the current month. @param {URLSearchParams} query */
 export async function openSales(query) {
-    const firstOfMonth = `${today().slice(0, "YYYY-MM-".length)}01`;
-    const fields = [dayField("from", t("from"), query.get("from") ?? firstOfMonth),
-        dayField("to", t("to"), query.get("to") ?? today()),
+    const fields = [...periodFields(query),
         choiceField("by", t("group-by"), GROUPS.map((name) => [name, t(`by-${name}`)]), query.get("by"))];
     const production = query.get("production");
     if (production) {

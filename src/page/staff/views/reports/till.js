@@ -20,7 +20,7 @@ const t = useWords("reports"), aboutPayments = useWords("payments");
 const METHODS = ["cash", "card", "comp", "elsewhere", "gift-card"];
 
 /** @param {string} [method] */
-const methodName = (method = "elsewhere") => METHODS.includes(method) ? t(`method-${method}`) : pluginTitle(method);
+export const methodName = (method = "elsewhere") => METHODS.includes(method) ? t(`method-${method}`) : pluginTitle(method);
 
 /** Returns the name of a clerk. `user` is missing if the payment was recorded without a login.
  * @param {string} [user] */

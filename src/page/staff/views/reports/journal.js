@@ -1,0 +1,55 @@
+/* The journal: each line that was charged or credited in a period, and each payment and refund. */
+import { h } from "../../../shared/dom.js";
+import { money } from "../../../shared/money.js";
+import { runCommand } from "../../data/ask.js";
+import { download } from "../../data/csv.js";
+import { dateAndTime, venueZone } from "../../data/words.js";
+import { useWords } from "../../parts/assets.js";
+import { staffUrl } from "../../parts/go.js";
+import { dataTable, tableRow } from "../../parts/table.js";
+import { emptyReport, filteredReport, moreButton, periodFields, readPage, reversedPeriod } from "./report.js";
+import { methodName } from "./till.js";
+
+/** A row in the response of the `journal` command.
+ * @typedef {{ kind: string, at: number, order: string, currency?: string } & Record<string, any>} JournalRow */
+
+const t = useWords("reports");
+
+/** @param {Record<string, string>} filters */
+const selection = ({ from, to }) => ({ from, to, zone: venueZone() });
+
+/** @param {JournalRow} row */
+function description(row) {
+    const text = row.text === "adjustment" || row.text === "retained" ? t(`line-${row.text}`) : row.text;
+    const details = [row.method && methodName(row.method), Math.abs(row.count) > 1 && `${Math.abs(row.count)} ×`, text,
+        row.event, row.seat, row.test && t("test-mode")].filter(Boolean).join(" · ");
+    return [row.credit ? t("line-credit", { kind: t(`line-${row.kind}`) }) : t(`line-${row.kind}`),
+        h("small", { class: "below" }, h("bdi", null, details))];
+}
+
+/** @param {Record<string, string>} filters */
+async function load(filters) {
+    if (filters.to < filters.from) return reversedPeriod();
+    const read = (/** @type {string|undefined} */ after) => readPage("usher:journal", selection(filters), after);
+    const page = await read(undefined);
+    if (page.rows.length === 0) return emptyReport(t("no-entries"));
+    /** @type {import("../../parts/table.js").Column[]} */
+    const columns = [[t("what")], [t("when"), "wide"], [t("net-amount"), "number wide"], [t("tax"), "number wide"],
+        [t("gross"), "number"], [t("received"), "number"]];
+    /** @param {JournalRow} row */
+    const render = (row) => tableRow(columns, [description(row),
+        [dateAndTime(row.at), h("small", { class: "below" }, h("a", { href: staffUrl("orders", row.order) }, row.order))],
+        ...[row.net, row.tax, row.gross, row.received].map((amount) => amount === undefined ? "" : money(amount, row.currency))]);
+    const body = h("tbody", null, page.rows.map(render));
+    return h("div", { class: "stack" }, dataTable(columns, body, h("caption", { class: "unseen" }, t("title-journal"))),
+        moreButton(body, page.after, read, render));
+}
+
+/** Downloads the server's file, whose fixed columns suit an accounting program. @param {Record<string, string>} filters */
+async function exportCsv(filters) {
+    const text = await runCommand("usher:journal", { ...selection(filters), csv: true });
+    download(`${t("file-journal")}-${filters.from}-${filters.to}.csv`, text);
+}
+
+/** @param {URLSearchParams} query */
+export const openJournal = (query) => filteredReport(periodFields(query), load, exportCsv);

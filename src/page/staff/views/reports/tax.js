@@ -1,0 +1,77 @@
+/* The tax report: the base and the amount of each tax in a period, with the cancellations apart. */
+import { h } from "../../../shared/dom.js";
+import { money } from "../../../shared/money.js";
+import { runCommand } from "../../data/ask.js";
+import { csv, decimal, download } from "../../data/csv.js";
+import { staffLocale, venueZone } from "../../data/words.js";
+import { useWords } from "../../parts/assets.js";
+import { dataTable, tableRow } from "../../parts/table.js";
+import { emptyReport, figureList, filteredReport, periodFields, reversedPeriod, sumOf } from "./report.js";
+
+/** A row in the response of the `tax` command.
+ * @typedef {{ kind: string, name?: string, percent?: number, currency?: string } & Record<string, any>} TaxRow */
+
+const t = useWords("reports"), aboutPayments = useWords("payments");
+
+/** Each amount's field, the key of its heading, and the CSS classes of its cells. */
+const AMOUNTS = [["sold_base", "sold-base", "number wide"], ["sold_tax", "sold-tax", "number wide"],
+    ["cancelled_base", "cancelled-base", "number wide"], ["cancelled_tax", "cancelled-tax", "number wide"],
+    ["base", "base", "number"], ["tax", "tax", "number"], ["gross", "gross", "number wide"]];
+
+/** @param {Record<string, string>} filters */
+const selection = ({ from, to }) => ({ from, to, zone: venueZone(), by: "currency" });
+
+/** @param {TaxRow} row */
+function rowName({ kind, name, percent }) {
+    if (kind !== "tax") return t(`tax-${kind}`, { name: name ?? "" });
+    if (percent === undefined) return name;
+    return `${name} ${(percent / 100).toLocaleString(staffLocale(), { style: "percent", maximumFractionDigits: 3 })}`;
+}
+
+/** @param {TaxRow[]} rows The rows of one currency. @param {number} comps The value of its complimentary tickets. */
+function currencySection(rows, comps) {
+    const amountText = (/** @type {number} */ amount) => money(amount, rows[0].currency);
+    /** @type {import("../../parts/table.js").Column[]} */
+    const columns = [[t("rate")], ...AMOUNTS.map(([, key, className]) => /** @type {[string, string]} */ ([t(key), className]))];
+    const body = h("tbody", null, rows.map((row) => tableRow(columns, [h("bdi", null, rowName(row)),
+        ...AMOUNTS.map(([name]) => row[name] === undefined ? "–" : amountText(row[name]))])));
+    const notes = rows.map((row) => row.kind === "unmarked" ? t("unmarked-note", { name: row.name ?? "" })
+        : row.kind === "not_recorded" && t("not-recorded-note", { amount: amountText(row.gross) }));
+    const testGross = sumOf(rows, "test_gross");
+    return h("div", { class: "stack" },
+        testGross !== 0 && h("p", { class: "note bad" }, aboutPayments("test-takings", { amount: amountText(testGross) })),
+        notes.map((note) => note && h("p", { class: "note" }, note)),
+        figureList([["tax", "tax"], ["net-amount", "net"], ["gross", "gross"]]
+            .map(([key, name]) => [t(key), amountText(sumOf(rows, name))])),
+        dataTable(columns, body, h("caption", { class: "unseen" }, t("title-tax"))),
+        comps > 0 && h("p", { class: "soft small" }, t("comp-sales", { amount: amountText(comps) })));
+}
+
+/** @param {Record<string, string>} filters */
+async function load(filters) {
+    if (filters.to < filters.from) return reversedPeriod();
+    /** @type {[TaxRow[], { currency?: string, net: number }[]]} */
+    const [rows, comps] = await Promise.all([runCommand("usher:tax", selection(filters)),
+        runCommand("usher:takings", { ...selection(filters), method: "comp" })]);
+    if (rows.length === 0) return emptyReport(t("no-entries"));
+    return h("div", { class: "stack wide-gap" }, [...new Set(rows.map((row) => row.currency))].map((currency) =>
+        currencySection(rows.filter((row) => row.currency === currency),
+            comps.find((one) => one.currency === currency)?.net ?? 0)));
+}
+
+/** @param {Record<string, string>} filters */
+async function exportCsv(filters) {
+    /** @type {TaxRow[]} */
+    const rows = await runCommand("usher:tax", selection(filters));
+    const names = AMOUNTS.map(([name]) => name), headings = AMOUNTS.map(([, key]) => t(key));
+    if (rows.some((row) => row.test_gross !== undefined)) {
+        names.push("test_gross");
+        headings.push(aboutPayments("test-column"));
+    }
+    const cells = rows.map((row) => [rowName(row), row.currency,
+        ...names.map((name) => row[name] === undefined ? "" : decimal(row[name], row.currency))]);
+    download(`${t("file-tax")}-${filters.from}-${filters.to}.csv`, csv([[t("rate"), t("currency"), ...headings], ...cells]));
+}
+
+/** @param {URLSearchParams} query */
+export const openTax = (query) => filteredReport(periodFields(query), load, exportCsv);
