@@ -37,13 +37,15 @@ function currencySection(rows, comps) {
         ...AMOUNTS.map(([name]) => row[name] === undefined ? "–" : amountText(row[name]))])));
     const notes = rows.map((row) => row.kind === "unmarked" ? t("unmarked-note", { name: row.name ?? "" })
         : row.kind === "not_recorded" && t("not-recorded-note", { amount: amountText(row.gross) }));
+    const table = dataTable(columns, body, h("caption", { class: "unseen" }, t("title-tax")));
+    table.tabIndex = 0; // It can be wider than the page, and the keyboard must be able to scroll it.
     const testGross = sumOf(rows, "test_gross");
     return h("div", { class: "stack" },
         testGross !== 0 && h("p", { class: "note bad" }, aboutPayments("test-takings", { amount: amountText(testGross) })),
         notes.map((note) => note && h("p", { class: "note" }, note)),
         figureList([["tax", "tax"], ["net-amount", "net"], ["gross", "gross"]]
             .map(([key, name]) => [t(key), amountText(sumOf(rows, name))])),
-        dataTable(columns, body, h("caption", { class: "unseen" }, t("title-tax"))),
+        table,
         comps > 0 && h("p", { class: "soft small" }, t("comp-sales", { amount: amountText(comps) })));
 }
 
