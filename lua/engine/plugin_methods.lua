@@ -21,8 +21,8 @@ return {
     ---@type table<string, true>
     granted = set_of [[
         attempt best bill chart chart_plan charts code_applied codes count each_order enqueue event events
-        events_by_start judge ledger near order order_field orders random raw rulesets seats_view single ticket tickets
-        used within
+        events_by_start item_counts judge ledger near order order_field orders random raw rulesets seats_view single
+        ticket tickets used within
     ]],
     --- A plugin has these methods if it lists them in `needs.tx`. Each maps to the kind of permission under which
     --- engine/plugin_permissions.lua shows it.
@@ -31,7 +31,7 @@ return {
         book = "confirm extend take",
         ["change-orders"] = "give reissue reseat set_answers set_contact split swap",
         amend = "amend terms",
-        lines = "add_line remove_line",
+        lines = "add_item add_line remove_item remove_line",
         cancel = "finish order_drop",
         money = "pay refund waive",
         block = "block unblock",

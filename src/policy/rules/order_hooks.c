@@ -55,15 +55,23 @@ void hooks_skip_split(struct policy *p, struct span from, struct span to)
 void hooks_keep_lines(struct policy *p, struct span id)
 {
     p->rule_state.restored.epoch = p->epoch;
+    p->rule_state.restored.only_items = false;
     p->rule_state.restored.id_len = id.len;
     memcpy(p->rule_state.restored.id, id.data, id.len);
 }
 
-bool hooks_ignore_change(lua_State *L)
+void hooks_keep_items(struct policy *p, struct span id)
+{
+    hooks_keep_lines(p, id);
+    p->rule_state.restored.only_items = true;
+}
+
+bool hooks_ignore_change(lua_State *L, bool is_item)
 {
     const struct rule_state *state = &vm_of(L)->rule_state;
     struct span restored = span_make(state->restored.id, state->restored.id_len);
     if (state->hook_depth == 0 || state->restored.epoch != vm_of(L)->epoch ||
+        (state->restored.only_items && !is_item) ||
         !span_eq(order_id(object_order(L, 2)), restored)) {
         return false;
     }

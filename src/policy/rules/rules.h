@@ -208,9 +208,11 @@ void hooks_skip_split(struct policy *p, struct span from, struct span to);
 /* Records that the order `id` is being sold again with its stored lines. These include what its
  * hooks added the first time, so for the rest of the call, hooks cannot change them. */
 void hooks_keep_lines(struct policy *p, struct span id);
+/* Like hooks_keep_lines(), but for an order that keeps only its items, and is priced again. */
+void hooks_keep_items(struct policy *p, struct span id);
 /* For a `tx` method that adds or removes lines or items of the order in its second argument. If
  * hooks_keep_lines() forbids that, pushes the order as the method's result and returns true. */
-bool hooks_ignore_change(lua_State *L);
+bool hooks_ignore_change(lua_State *L, bool is_item);
 /* Returns whether a `reseat` hook of the order is running. The order's price is then not final, and
  * the move settles the payments afterward. */
 bool hooks_is_moving(const struct policy *p, struct span id);

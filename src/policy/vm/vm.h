@@ -95,7 +95,8 @@ struct rule_state {
         uint64_t epoch;
         char id[ID_BYTES_MAX];
         size_t id_len;
-    } restored; /* See hooks_keep_lines(). */
+        bool only_items;
+    } restored;            /* See hooks_keep_lines(). */
     uintptr_t stack_start; /* The address of the C stack at the start of the current call. */
     struct rule_costs costs;
 };

@@ -50,7 +50,7 @@ static const size_t flag_members[] = {
     offsetof(struct charge, skip_free),  offsetof(struct charge, split_off),
     offsetof(struct charge, marked),     offsetof(struct charge, tax),
     offsetof(struct charge, capped),     offsetof(struct charge, skip_discounted),
-    offsetof(struct charge, named),
+    offsetof(struct charge, named),      offsetof(struct charge, whole_order),
 };
 
 int64_t charge_flags(const struct charge *c)

@@ -33,6 +33,7 @@ struct charge {
     /* A line that was added to an existing order. Only its shares have amounts, which include
      * taxes. */
     bool named;
+    bool whole_order; /* A named fee that was not added for particular tickets. */
     uint8_t text_len, source_len;
     char text[CHARGE_TEXT_BYTES_MAX];
     char source[CHARGE_SOURCE_BYTES_MAX]; /* As BILL_SOURCE, or empty for "policy". */

@@ -404,7 +404,10 @@ static int do_add_item(lua_State *L)
     return 1;
 }
 
-int tx_add_item(lua_State *L) { return hooks_ignore_change(L) ? 1 : money_atomic(L, do_add_item); }
+int tx_add_item(lua_State *L)
+{
+    return hooks_ignore_change(L, /*is_item=*/true) ? 1 : money_atomic(L, do_add_item);
+}
 
 int tx_item_counts(lua_State *L)
 {

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "policy/tx/orders/hold_fees.h"
 #include "policy/vm/vm_values.h"
 
 #define NO_TICKET UINT32_MAX
@@ -168,6 +169,21 @@ static __attribute__((noinline)) bool has_named_lines(lua_State *L, const struct
     return found;
 }
 
+static void keep_hold_fees(lua_State *L, const struct move *m, struct terms *old, struct terms *t,
+                           const struct pairing *pairs)
+{
+    if (object_order(L, m->order)->status == ORDER_HELD) {
+        bool leaves[ORDER_SEATS_MAX];
+        memset(leaves, true, sizeof leaves);
+        for (uint32_t i = 0; i < t->count; i++) {
+            if (pairs->old[i] != NO_TICKET) {
+                leaves[pairs->old[i]] = false;
+            }
+        }
+        hold_fees_move(L, old, leaves, t);
+    }
+}
+
 bool move_unpriced(lua_State *L, const struct move *m, struct terms *t)
 {
     struct terms old;
@@ -185,6 +201,7 @@ bool move_unpriced(lua_State *L, const struct move *m, struct terms *t)
             terms_assign(L, t, i, &own);
         }
     }
+    keep_hold_fees(L, m, &old, t, &pairs);
     terms_price_places(t, m->after);
     return true;
 }
@@ -207,6 +224,7 @@ bool move_hold(lua_State *L, const struct move *m, struct terms *t)
         add_named_lines(L, &old, pairs.old[i], &own);
         terms_assign(L, t, i, &own);
     }
+    keep_hold_fees(L, m, &old, t, &pairs);
     terms_cap(t);
     return true;
 }

@@ -191,6 +191,7 @@ static int do_add_line(lua_State *L)
     line.kept = lua_getfield(L, LINE_ARG, "refundable") != LUA_TNIL && !lua_toboolean(L, -1);
     lua_getfield(L, LINE_ARG, "seats");
     int seats = lua_gettop(L);
+    line.whole_order = amount > 0 && lua_isnil(L, seats);
 
     struct terms t;
     struct ticket_charges own;
@@ -258,11 +259,11 @@ static int do_remove_line(lua_State *L)
 
 static int tx_add_line(lua_State *L)
 {
-    return hooks_ignore_change(L) ? 1 : money_atomic(L, do_add_line);
+    return hooks_ignore_change(L, /*is_item=*/false) ? 1 : money_atomic(L, do_add_line);
 }
 static int tx_remove_line(lua_State *L)
 {
-    return hooks_ignore_change(L) ? 1 : money_atomic(L, do_remove_line);
+    return hooks_ignore_change(L, /*is_item=*/false) ? 1 : money_atomic(L, do_remove_line);
 }
 
 const luaL_Reg tx_bill_methods[] = {

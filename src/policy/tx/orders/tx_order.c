@@ -6,6 +6,7 @@
 #include "policy/rules/rules.h"
 #include "policy/tx/orders/field_changes.h"
 #include "policy/tx/orders/guest_links.h"
+#include "policy/tx/orders/hold_fees.h"
 #include "policy/tx/orders/item_changes.h"
 #include "policy/tx/orders/order_changes.h"
 #include "policy/tx/orders/order_money.h"
@@ -275,6 +276,7 @@ static int finish(lua_State *L, int final_status)
         const struct event *ev =
             o->places_count > 0 ? store_event_number(vm_store(L), o->places[0].event) : NULL;
         selected = places_read(L, FINISH_SEATS, ev);
+        hold_fees_keep(L, FINISH_ORDER, FINISH_SEATS);
         removed = remove_tickets(L, f, selected, options.venue);
     } else if (removes_items) {
         selected = places_new(L, 0);
@@ -332,7 +334,7 @@ static int do_remove_item(lua_State *L)
 
 static int tx_remove_item(lua_State *L)
 {
-    return hooks_ignore_change(L) ? 1 : money_atomic(L, do_remove_item);
+    return hooks_ignore_change(L, /*is_item=*/true) ? 1 : money_atomic(L, do_remove_item);
 }
 static int tx_finish(lua_State *L) { return hooks_atomic(L, do_finish); }
 
@@ -423,6 +425,7 @@ static int do_split(lua_State *L)
     struct effect f = { .kind = EFFECT_SPLIT, .id = id, .id2 = span_make(new_id, ORDER_ID_BYTES) };
     /* Split the order, and then run the rules on both parts. Undo the split if a rule fails. */
     size_t savepoint = store_tx_mark(vm_store(L));
+    hold_fees_keep(L, ORDER_ARG, SEATS_ARG);
     divide_order(L, &f, moved, before);
     if (enabled[OPTION_RULES] && (push_split_rejection(L, id) || push_split_rejection(L, f.id2))) {
         store_tx_undo_to(vm_store(L), savepoint);

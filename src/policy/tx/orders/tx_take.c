@@ -365,6 +365,8 @@ static void make_order(lua_State *L, struct seat_request *t)
         terms_price_places(&t->terms, t->places);
         t->priced = true;
         hooks_keep_lines(vm_of(L), t->f.id);
+    } else if (t->f.late) {
+        hooks_keep_items(vm_of(L), t->f.id);
     }
     t->f.price += t->items.len > 0 ? items_total(order_fields_find(t->items, ORDER_ITEMS), 0) : 0;
     t->f.price = t->saved_terms != 0 && t->f.price < 0 ? 0 : t->f.price;
