@@ -67,23 +67,30 @@ static void read_history(const struct store *s, uint32_t newest, struct history 
     }
 }
 
-/* Adds up what `change` credits: each non-refundable fee in `fees`, and the rest in `rest`. */
-static void sum_credits(const struct bill_table *change, struct bill_table *fees,
+/* Adds up what `change` credits: each non-refundable fee in `fees`, and the rest in `rest`. Returns
+ * whether it credits a ticket or an item. */
+static bool sum_credits(const struct bill_table *change, struct bill_table *fees,
                         struct bill_line *rest)
 {
+    bool cancels = false;
     for (uint32_t i = 0; i < change->count; i++) {
         struct bill_line line = change->rows[i];
+        if (line.count == 0 && line.amount == 0) {
+            continue;
+        }
         if (line.flags & BILL_NOT_REFUNDABLE) {
             line.flags |= BILL_KEPT;
             line.text[BILL_PLACE] = line.text[BILL_CATEGORY] = line.text[BILL_TYPE] = SPAN_EMPTY;
             bill_table_add(fees, &line, -1);
-        } else if (line.count != 0 || line.amount != 0) {
+        } else {
             line_accumulate(rest, &line, -1);
         }
         if (line.count < 0 && rest->text[BILL_EVENT].len == 0) {
             rest->text[BILL_EVENT] = line.text[BILL_EVENT];
         }
+        cancels |= line.count < 0 && (line.kind == BILL_TICKET || line.kind == BILL_ITEM);
     }
+    return cancels;
 }
 
 /* Returns how much of row `i` can be kept. A fee that moves to the order's tickets at another event
@@ -101,13 +108,13 @@ static int64_t cancelled_amount(const struct bill_table *fees, uint32_t i)
 }
 
 /* Adds kept lines for `amount`: the non-refundable fees that the change credits, and then a line
- * with the taxes of its other credits. If it credits nothing, it undoes the latest waiver. */
+ * with the taxes of its other credits. If it cancels nothing, it undoes the latest waiver. */
 static void keep(struct history *h, int64_t amount)
 {
     struct bill_table fees = { 0 };
     struct bill_line rest = { 0 };
-    sum_credits(&h->change, &fees, &rest);
-    for (int pass = 0; pass < (rest.amount > 0 ? 1 : 2); pass++) {
+    bool cancels = sum_credits(&h->change, &fees, &rest);
+    for (int pass = 0; pass < (cancels ? 1 : 2); pass++) {
         const struct bill_table *from = pass == 0 ? &fees : &h->waived;
         for (uint32_t i = 0; i < from->count; i++) {
             int64_t part = smaller(amount, cancelled_amount(from, i));

@@ -213,9 +213,12 @@ int64_t terms_restore(lua_State *L, int saved, struct terms *t, const bool *skip
         read_ticket(L, push_element(L, tickets, (lua_Integer)i + 1), charges, &part, i);
         lua_settop(L, tickets + 1);
     }
-    terms_cap(&part);
+    bool recompute = vm_flag_member(L, saved, "recompute");
+    if (!recompute) { /* The shares of an old price must not cap a named discount. */
+        terms_cap(&part);
+    }
     terms_freeze(&part, /*only_discounts=*/false);
-    if (vm_flag_member(L, saved, "recompute")) {
+    if (recompute) {
         terms_compute(&part, NULL);
     }
     for (uint32_t i = 0; i < part.count; i++) {
