@@ -173,6 +173,12 @@ if(CMAKE_INTERPROCEDURAL_OPTIMIZATION AND CMAKE_C_COMPILER_ID STREQUAL "GNU"
 endif()
 
 usher_module(raftio LINK usher_base PkgConfig::UV PkgConfig::CRYPTO PkgConfig::URING ${AIO})
+# A new node first fills a log segment with zeros, and the specs create hundreds of nodes.
+set(USHER_SEGMENT_MIB "" CACHE STRING "A smaller log segment, for tests")
+if(USHER_SEGMENT_MIB)
+  set_source_files_properties(src/raftio/journal/opening/journal_open.c PROPERTIES
+                              COMPILE_DEFINITIONS USHER_SEGMENT_MIB=${USHER_SEGMENT_MIB})
+endif()
 usher_module(cluster LINK usher_raftio usher_store PkgConfig::RAFT)
 usher_module(script LINK usher_cluster usher_policy)
 usher_module(service LINK usher_script)
@@ -428,7 +434,8 @@ endforeach()
 # Start the longest specs first, so that none of them runs alone at the end.
 set_property(TEST spec/functional/terminal spec/functional/membership spec/functional/failover
              spec/functional/surfaces spec/functional/console spec/functional/deploy
-             PROPERTY COST 100)
+             spec/functional/guide spec/page/staff_views spec/page/counter spec/page/season
+             spec/released/own_commands spec/released/programs PROPERTY COST 100)
 # This spec uses an election timeout of 100 ms, which parallel tests could trigger.
 set_property(TEST spec/functional/slow_policy PROPERTY RUN_SERIAL ON)
 # The programs and libraries that specs use.
@@ -463,11 +470,13 @@ if(USHER_FUZZ)
   # time.
   set_source_files_properties(${fuzz_support} PROPERTIES COMPILE_OPTIONS
                               -fno-sanitize=fuzzer-no-link)
+  add_custom_target(fuzzers)
   foreach(source ${fuzz_sources})
     cmake_path(GET source STEM name)
     add_executable(${name} ${source} ${fuzz_support})
     target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR}/tests)
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
     target_link_libraries(${name} PRIVATE usher_net)
+    add_dependencies(fuzzers ${name})
   endforeach()
 endif()

@@ -25,7 +25,10 @@
 #include "base/mem.h"
 #include "raftio/journal/journal_impl.h"
 
-#define SEGMENT_BYTES_DEFAULT ((uint64_t)64 * 1024 * 1024)
+#ifndef USHER_SEGMENT_MIB
+#define USHER_SEGMENT_MIB 64
+#endif
+#define SEGMENT_BYTES_DEFAULT ((uint64_t)USHER_SEGMENT_MIB * 1024 * 1024)
 #define SEGMENT_BYTES_MIN     ((uint64_t)4096)
 #define RESERVE_BYTES_DEFAULT ((uint64_t)16 * 1024 * 1024)
 
