@@ -32,9 +32,10 @@ lint_tidy() {
     [ "${#list[@]}" != 0 ] || return 0
     [ -f build/dev/compile_commands.json ] || cmake --preset dev >/dev/null
     cmake --build --preset dev --target usher_commit >/dev/null # Generate a header that main.c includes.
-    # Limit the analyzer's steps per function, because some functions have too many paths to explore.
+    # Limit the analyzer's steps per function, because some functions have too many paths to explore. Huge pages
+    # for its heap save a tenth of the time.
     printf '%s\0' "${list[@]}" |
-        xargs -0 -n 2 -P "$(nproc)" clang-tidy -p build/dev --quiet --warnings-as-errors='*' \
+        GLIBC_TUNABLES=glibc.malloc.hugetlb=1 xargs -0 -n 2 -P "$(nproc)" clang-tidy -p build/dev --quiet --warnings-as-errors='*' \
             --extra-arg={-Xclang,-analyzer-config,-Xclang,max-nodes=20000} 2>/dev/null
 }
 lint_lua() {
