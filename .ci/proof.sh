@@ -4,38 +4,56 @@
 
 cmd_proof() {
     deps proof
-    say "clang-tidy"
-    step clang-tidy lint_tidy
+    provide_luals || true # A slow spec needs it too. If it is missing, the check of the types says so.
+    say "build"
+    step build build asan
+    start_background checks_without_deadlines
+    local skip=()
+    if git cat-file -e "${RELEASES[0]}" 2>/dev/null; then
+        step "released versions" build_released
+    else
+        say "not checked: spec/released, for which the history is needed (git fetch --unshallow)"
+        skip=(-E '^spec/released/')
+    fi
+    say "slow tests"
+    run_tests asan -L slow "${skip[@]}"
+    say "the rest of the work in the background"
+    finish_background
+    say "tests of the release build"
+    run_tests release -R "^($(IFS='|'; echo "${RELEASE_TESTS[*]}")|spec/functional/(readme|disk))\$"
+    test_sim 180
+    test_fuzz 8
+    closing
+}
+
+# These also run on the release build, which uses link-time and profile-guided optimization.
+RELEASE_TESTS=(test_model test_commands test_rules test_policy_best)
+
+# These steps do not mind waiting for the CPU. Those that keep all cores busy come last, because they may outlast the
+# slow tests.
+checks_without_deadlines() {
     say "Lua types"
-    if provide_luals; then
+    if is_our_luals "$LUALS"; then
         step "Lua types" lint_types
     else
         say "not checked: the types of the Lua code, for which lua-language-server $LUALS_VERSION or micromamba is needed"
     fi
     say "manual"
     step site cmd_site
-    say "slow tests"
-    step build build asan
-    if git cat-file -e "${RELEASES[0]}" 2>/dev/null; then
-        step "released versions" build_released
-        run_tests asan -L slow
-    else
-        say "not checked: spec/released, for which the history is needed (git fetch --unshallow)"
-        run_tests asan -L slow -E '^spec/released/'
-    fi
-    test_release
-    test_sim 180
-    test_fuzz 8
-    closing
+    say "release build"
+    step build build release usher lua_interpreter usher_faults "${RELEASE_TESTS[@]}"
+    step "targets that link shared libraries" test_shared_links
+    step package test_package
+    say "fuzz build"
+    step "fuzz build" build fuzz fuzzers
+    say "clang-tidy"
+    step clang-tidy lint_tidy
 }
 
-test_release() { # Tests the release build, which uses link-time and profile-guided optimization.
-    say "release build"
-    local programs=(test_model test_commands test_rules test_policy_best)
-    step build build release usher lua_interpreter "${programs[@]}"
-    run_tests release -R "^($(IFS='|'; echo "${programs[*]}")|spec/functional/readme)\$"
-    step "targets that link shared libraries" build release usher_shared bench_raft_uv
-    step package test_package
+test_shared_links() { # The library is only linked and never run, so its second compilation needs no optimization.
+    build release bench_raft_uv &&
+        cmake --preset release -B build/shared -DCMAKE_C_FLAGS_RELEASE=-O0 >/dev/null &&
+        NINJA_STATUS='[%p] ' cmake --build build/shared --target usher_shared | show_progress
 }
 
 test_package() { # Checks that the packaged program runs, and that C programs build against the package.
@@ -67,17 +85,18 @@ cmd_sim() { # Runs for ten minutes on all cores, unless there are arguments.
     exec build/release/usher-sim "$@"
 }
 
-test_fuzz() { # test_fuzz SECONDS: runs each fuzzer for that long.
+test_fuzz() { # test_fuzz SECONDS: runs each fuzzer for that long, one per core at a time.
     say "fuzzers, $1 s each"
-    build fuzz
-    local f n=0
-    for f in build/fuzz/fuzz_*; do
-        [ -x "$f" ] || continue
-        n=$((n + 1))
-        mkdir -p "build/corpus/$(basename "$f")"
-        step "$(basename "$f")" fuzz_one "$f" "$1"
+    local names first i pids
+    mapfile -t names < <(basename -s .c tests/fuzz/fuzz_*.c)
+    for ((first = 0; first < ${#names[@]}; first += $(nproc))); do
+        pids=()
+        for ((i = first; i < first + $(nproc) && i < ${#names[@]}; i++)); do
+            fuzz_one "build/fuzz/${names[i]}" "$1" &
+            pids[i]=$!
+        done
+        for i in "${!pids[@]}"; do step "${names[i]}" wait "${pids[i]}"; done
     done
-    [ "$n" -gt 0 ] || step fuzzers false
 }
 # fuzz_one PROGRAM SECONDS: the seeds come from tests/fuzz/corpus/NAME.tar.gz, and from loose files in the folder
 # NAME next to it. Pack those with `tar -czf NAME.tar.gz NAME`.
@@ -85,7 +104,7 @@ fuzz_one() {
     local name; name=$(basename "$1")
     local log=build/fuzz/$name.log seeds=build/seeds/$name packed=tests/fuzz/corpus/$name.tar.gz
     rm -rf "$seeds"
-    mkdir -p "$seeds"
+    mkdir -p "$seeds" "build/corpus/$name"
     [ ! -f "$packed" ] || tar -C build/seeds -xzf "$packed"
     [ ! -d "tests/fuzz/corpus/$name" ] || cp -r "tests/fuzz/corpus/$name/." "$seeds"
     if "$1" -max_total_time="$2" -timeout=10 -rss_limit_mb=2048 -print_final_stats=1 \
@@ -96,4 +115,4 @@ fuzz_one() {
         return 1
     fi
 }
-cmd_fuzz() { deps test; test_fuzz "${1:-60}"; closing; }
+cmd_fuzz() { deps test; build fuzz fuzzers; test_fuzz "${1:-60}"; closing; }

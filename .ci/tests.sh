@@ -30,7 +30,9 @@ build_released() {
         say "building the release at $commit"
         rm -rf "$tree"
         mkdir -p "$tree"
-        git archive "$commit" | tar -C "$tree" -x && (cd "$tree" && build dev usher && touch built) || return
+        git archive "$commit" | tar -C "$tree" -x &&
+            (cd "$tree" && cmake --preset dev -DCMAKE_C_FLAGS_DEBUG=-g0 >/dev/null && build dev usher && touch built) ||
+            return
     done
 }
 
@@ -84,11 +86,12 @@ cmd_check() { # Lints the files that differ from the upstream branch, or from HE
 # ---- ./dev test -----------------------------------------------------------------------
 cmd_test() { # Uses the sanitizers, and leaves the SLOW_TESTS of CMakeLists.txt to ./dev proof.
     deps test
-    say "lint"
-    lint_quick
+    start_background lint_quick
     say "build"
     step build build asan tests spec_programs
     say "tests"
     run_tests asan -LE slow
+    say "lint"
+    finish_background
     closing
 }
