@@ -1,6 +1,7 @@
 --- Removes from a command's response what door staff and guests must not see of an order. The engine calls this module
 --- for every command that such a user runs, so it also covers the commands of policies and plugins.
 local code_data = require "engine.code_data"
+local money = require "usher.money"
 
 local M = {}
 
@@ -23,6 +24,13 @@ local function has_whole_code(tx, order)
         if masked_text(tx, line) then return true end
     end
     return false
+end
+
+--- Returns the part of an order's `paid` that comes from gift cards, or nil.
+local function gift_card_paid(tx, order)
+    local has_cards = order.paid > 0 and tx:get "\1code-payments" -- See engine/gift_cards.lua.
+    local total = has_cards and money.paid_by(tx:ledger(order), "gift-card") or 0
+    return total > 0 and total or nil
 end
 
 local function name_only(details)
@@ -59,7 +67,13 @@ end
 ---@return any
 function M.shown(tx, response, is_order, is_door)
     local function shown(value)
-        if is_order(value) and (is_door or has_whole_code(tx, value)) then value = copy_of(tx, value) end
+        if is_order(value) then
+            local by_card = not is_door and gift_card_paid(tx, value) or nil -- A guest cannot read the ledger.
+            if is_door or by_card or has_whole_code(tx, value) then
+                value = copy_of(tx, value)
+                value.gift_card_paid = by_card
+            end
+        end
         if type(value) ~= "table" then return value end
         local order, customer = rawget(value, "order"), rawget(value, "customer")
         if is_order(order) then value.order = shown(order) end

@@ -95,4 +95,19 @@ function M.divide(amount, weights)
     return parts
 end
 
+--- Returns the part of an order's `paid` that comes from payments with one method. It needs version 0.4.0.
+---@param entries table[] The result of `tx:ledger`.
+---@param method string A payment method, such as `"gift-card"`.
+---@return integer amount The amount in minor units.
+function M.paid_by(entries, method)
+    local matches, total, paid_before = {}, 0, 0
+    for _, entry in ipairs(entries) do
+        local payment = entry.payment or entry.entry
+        if entry.kind == "payment" or entry.kind == "transfer_in" then matches[payment] = entry.method == method end
+        if matches[payment] then total = total + entry.paid - paid_before end
+        paid_before = entry.paid
+    end
+    return total
+end
+
 return M

@@ -206,3 +206,34 @@ describe("a guest's dry run", function()
         assert.error_matches(function() test.house { rows = { "A: ." }, policy = policy } end, "'dry%-run' needs")
     end)
 end)
+
+describe("the refunds that an order is owed", function()
+    it("are listed for each payment, with who pays them", function()
+        local id = sell "ann A1 --unpaid"
+        h:grants(("pay %s 1000 --method cash"):format(id))
+        h:grants(("pay %s 3000 --method test-pay --reference p1"):format(id))
+        h:grants("cancel " .. id)
+        local function open()
+            local rows = {}
+            for _, row in ipairs(h:grants(("ledger %s --owed"):format(id))) do
+                rows[row.method] = { row.open, row.automatic }
+            end
+            return rows
+        end
+        assert.same({ cash = { 1000, false }, ["test-pay"] = { 3000, true } }, open())
+        h:grants(("refund %s 400 --payment %d"):format(id, h:grants(("ledger %s --owed"):format(id))[2].payment))
+        h:run_jobs()
+        assert.same({ cash = { 600, false } }, open())
+    end)
+end)
+
+describe("a guest's order", function()
+    it("says what gift cards have paid, also after a split", function()
+        local id, ann = sell "ann B1 B2 --method cash --code CARD", { user = { guest = "ann" } }
+        assert.equal(2000, h:grants("order " .. id, ann).gift_card_paid)
+        local part = h:grants("split " .. id .. " B2").orders[2].order
+        assert.equal(2000, (h:grants("order " .. id, ann).gift_card_paid or 0)
+            + (h:grants("order " .. part, ann).gift_card_paid or 0))
+        assert.is_nil(h:grants("order " .. sell "ann A1 --method cash", ann).gift_card_paid)
+    end)
+end)

@@ -62,6 +62,7 @@ local function cancel_production(ctx, req)
         end
         total.cancelled = total.cancelled + result.cancelled
         total.failed_count = total.failed_count + result.failed_count
+        total.refund = result.preview and (total.refund or 0) + result.preview.refund or total.refund
         add_settlement(total, result)
         total.restorable_until = total.restorable_until or result.restorable_until
     end

@@ -29,6 +29,7 @@ object("Order", "A hold or a booking.", {
         .. "of that change. An order cancelled before version 0.3.0 has it only if there was a refund." },
     { "paid?", "money", "The payments, less all refunds that are owed or made. Versions before 0.3.0 omit it." },
     { "balance?", "money", "The amount that the customer still has to pay. Versions before 0.3.0 omit it." },
+    { "gift_card_paid?", "money", "For a guest of the shop, the part of `paid` that comes from gift cards." },
     { "refund_owed?", "money", "The refunds that are owed and have not been made, if there are any." },
     { "refunds?", "Refund[]", "The refunds of a booking, one for each cancellation." },
     { "contact?", "OrderContact",

@@ -94,6 +94,7 @@ object("ProductionCancelled", "The result of calling off the remaining dates of 
     { "cancelled", "integer", "The number of orders that were cancelled." },
     { "failed_count", "integer", "The number of orders that could not be cancelled." },
     { "restorable_until?", "time", "Until when `uncancel-production` can undo the cancellation of all dates." },
+    { "refund?", "money", "For a dry run, the sum of the refunds." },
     declare.SETTLEMENT,
 })
 
