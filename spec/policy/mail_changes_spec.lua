@@ -393,3 +393,40 @@ describe("the jobs of version 0.3.0", function()
         assert.matches("STATUS:CANCELLED", mail.attachments[2].body)
     end)
 end)
+
+describe("the amounts in a mail", function()
+    before_each(function()
+        house = test.house { rows = { "A: ..." }, events = { ["1"] = play(1) }, policy = [[return policy {
+            price = function() return 2500 end,
+            codes = { SECRET2026 = { kind = "voucher", amount = 500 }, CARD = { kind = "gift-card", amount = 2000 } },
+            charges = { { text = "Booking fee", price = 150 }, { text = "VAT", percent = 10, included = true } } }]] }
+        house:install("lua/plugins/mail", { remind = false })
+    end)
+
+    it("show the bill and a gift card's part, but not a voucher's code", function()
+        local order = house:grants(
+            "sell 1 ann A1 A2 --method card --email ann@example.org --code SECRET2026 --code CARD").order
+        local mail = only("1s", "ann", "Your tickets: Hamlet", "2 × Ticket: 50.00 EUR", "Voucher: -5.00 EUR",
+            "Booking fee: 1.50 EUR", "VAT: incl. ", "Total: 46.50 EUR", "Paid by gift card: 20.00 EUR")
+        assert.falsy(mail.text:find "SECRET")
+        house:grants("cancel " .. order)
+        only("1h", "ann", "Tickets cancelled: Hamlet", "20.00 EUR has gone back to the gift card",
+            "26.50 EUR will be refunded")
+    end)
+
+    it("name the items of an order without seats", function()
+        house:grants { "set-item", "book", '{"name":"Programme","price":400,"currency":"EUR"}' }
+        local order = house:grants("sell-items ann book*2 --method cash --email ann@example.org").order
+        local mail = only("1s", "ann", "Your order: Programme", "2 × Programme: 8.00 EUR", "Total: 8.00 EUR")
+        assert.falsy(mail.text:find "icket")
+        house:grants("cancel " .. order)
+        only("1h", "ann", "Cancellation: order " .. order, "8.00 EUR will be refunded")
+    end)
+
+    it("leave out a refund that was waived while the mail waited", function()
+        local order = sell "A1"
+        house:grants "cancel-orders 1"
+        house:grants(("waive-refund %s 650 --reason donation"):format(order))
+        only("1h", "ann", "Event cancelled: Hamlet", "20.00 EUR will be refunded")
+    end)
+end)

@@ -12,6 +12,8 @@ local LEFT_EVENTS_MAX = 200
 -- A provider returns each payment separately. The mail about a refund waits this long for the rest.
 local REFUND_WAIT_MS = 2 * 60 * 1000
 
+local REFUND_FIELDS = { elsewhere = "elsewhere", ["gift-card"] = "credited" }
+
 -- If several things happen, the one with the highest rank names the mail.
 local RANKS = { refund = 1, changed = 2, resale_ended = 3, resale_sold = 4, passed = 5, cancelled = 6, expired = 6,
     resale_offered = 7, called_off = 8 }
@@ -25,7 +27,9 @@ local RANKS = { refund = 1, changed = 2, resale_ended = 3, resale_sold = 4, pass
 ---@field held? boolean Whether the order was never booked.
 ---@field ended? boolean Whether the order has ended.
 ---@field owed? table<string, integer> The refunds that became due, by the number of their payment.
+---@field entry? integer The ledger entry of the last of those refunds.
 ---@field refunded? integer The refunds that were made.
+---@field credited? integer The refunds that went back to a gift card.
 ---@field elsewhere? integer The refunds of payments that were made outside Usher, which it cannot follow.
 ---@field currency? string
 ---@field ends_at? integer When a resale offer ends.
@@ -103,15 +107,16 @@ function M.add_refund(tx, order, entry, giver)
     local owed, payment = change.owed or {}, "entry " .. (entry.payment or 0)
     change.owed, change.currency = owed, entry.currency
     if entry.kind == "refund_owed" then
-        owed[payment] = (owed[payment] or 0) + entry.amount
+        owed[payment], change.entry = (owed[payment] or 0) + entry.amount, entry.entry
         return save(tx, order, key, change)
     end
-    owed[payment] = math.max((owed[payment] or 0) - entry.amount, 0)
-    local field = entry.method == "elsewhere" and "elsewhere" or "refunded"
+    owed[payment] = (owed[payment] or 0) - entry.amount -- A gift card is credited before this hook hears of the debt.
+    local field = REFUND_FIELDS[entry.method] or "refunded"
     change[field] = (change[field] or 0) + entry.amount
     each_unsent(tx, order, giver, key, function(earlier_key, earlier)
         if (earlier.due_at or 0) > tx.now then
             change.refunded = (change.refunded or 0) + (earlier.refunded or 0) + (earlier.elsewhere or 0)
+            change.credited = earlier.credited and earlier.credited + (change.credited or 0) or change.credited
             tx:set(earlier_key, nil)
         end
     end)
@@ -139,6 +144,17 @@ end
 ---@param order Order
 function M.mark_returned(tx, order) tx:set("returned/" .. order.id, { expires_at = tx.now + KEEP_MS }) end
 
+--- Takes out of `job.owed` what has been waived while the mail was waiting.
+---@param job MailJob
+local function drop_withdrawn(tx, job)
+    for _, entry in ipairs(job.entry and tx:ledger(job.order) or {}) do
+        local payment = "entry " .. (entry.payment or 0)
+        if entry.kind == "refund_withdrawn" and entry.entry > job.entry and job.owed[payment] then
+            job.owed[payment] = job.owed[payment] - entry.amount
+        end
+    end
+end
+
 --- Returns a job's data together with its change. The result has no `kind` if that change was sent or withdrawn.
 ---@param tx Tx
 ---@param job MailJob
@@ -152,7 +168,8 @@ function M.complete(tx, job)
     if job.kind == "refund" then
         amount, job.refunded = amount + (job.refunded or 0), nil
     else
-        for _, owed in pairs(job.owed or {}) do amount = amount + owed end
+        drop_withdrawn(tx, job)
+        for _, owed in pairs(job.owed or {}) do amount = amount + math.max(owed, 0) end
     end
     job.amount = amount > 0 and amount or nil
     return job

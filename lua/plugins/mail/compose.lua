@@ -107,6 +107,34 @@ local function event_section(translate, event, site, attachments)
     return section
 end
 
+-- The texts of lines that are tokens. Any other text is the venue's own.
+local LINE_TOKENS = { adjustment = true, retained = true, voucher = true }
+
+--- Returns the rows { label, value } of the order's bill.
+---@param facts MailFacts
+local function bill_rows(translate, facts)
+    local rows, events = {}, {}
+    for _, event in ipairs(facts.events[2] and facts.events or {}) do events[event.id] = event end
+    for i, line in ipairs(facts.lines or {}) do
+        local label = line.text
+        if not label then
+            local event, parts = events[line.event], {}
+            parts[1] = line.category ~= "default" and line.category or translate "ticket"
+            parts[2] = line.type and (translate("type_" .. line.type) or line.type)
+            parts[#parts + 1] = event and event.starts_at and format_time(translate, event.starts_at, event)
+            label = table.concat(parts, ", ")
+        end
+        if line.item or not line.text then
+            label = ("%d × %s"):format(line.count, label)
+        elseif LINE_TOKENS[label] then
+            label = translate("line_" .. label)
+        end
+        local amount = format_amount(translate, line.included or line.total, facts.currency)
+        rows[i] = { label = label, value = line.included and translate("included", { amount = amount }) or amount }
+    end
+    return rows
+end
+
 --- Returns the mail's translated sentences about the refund, the total and the open balance. Sentences that do not
 --- apply are left out.
 ---@param facts MailFacts
@@ -116,8 +144,10 @@ local function amount_lines(translate, facts)
         lines[#lines + 1] = translate(key, { amount = format_amount(translate, amount, currency) })
     end
     if job.refunded then add("refund_made", job.refunded, job.currency) end
+    if job.credited then add("refund_credited", job.credited, job.currency) end
     if job.amount and job.kind ~= "refund" then add("refund_due", job.amount, job.currency) end
     if facts.price > 0 then add("total", facts.price, facts.currency) end
+    if (facts.gift_card_paid or 0) > 0 then add("gift_card_paid", facts.gift_card_paid, facts.currency) end
     if facts.balance > 0 and job.kind ~= "offer" and not facts.bank
         and not (facts.held and facts.balance == facts.price) then
         add("balance", facts.balance, facts.currency)
@@ -163,6 +193,11 @@ local function calendar_file(translate, facts, now_ms)
         body = calendar(entries, now_ms) }
 end
 
+-- For each kind of mail that speaks of tickets, the texts for an order that has only items.
+local ITEM_KINDS = { booked = "items", again = "items", received = "items", readdressed = "items", restored = "items",
+    changed = "items", reserved = "items", transfer = "items", cancelled = "items_cancelled",
+    called_off = "items_cancelled", expired = "items_cancelled" }
+
 --- Returns a mail's view and its list of attachments. The view is a table with the translated subject, paragraphs and
 --- event sections. Both the HTML and the plain-text body are rendered from the view.
 ---@param facts MailFacts
@@ -177,17 +212,24 @@ local function build_view(facts, ctx)
     local deadline = job.ends_at or facts.bank and facts.bank["until"] or facts.expires_at
     -- The values for the placeholders in the texts.
     local values = { name = name, order = job.order, venue = ctx.settings.venue or "",
-        title = first_event and title_of(translate, first_event) or job.order,
+        title = first_event and title_of(translate, first_event) or facts.items or job.order,
         amount = job.amount and format_amount(translate, job.amount, job.currency),
         deadline = deadline and format_time(translate, deadline, first_event or {}) }
-    -- A mail about a reservation has its own texts wherever those of its kind would speak of tickets.
+    -- A mail about a reservation has its own texts wherever those of its kind would speak of tickets. So has one
+    -- about an order without seats.
     local function text_of(key)
+        if facts.items and ITEM_KINDS[job.kind] then
+            return translate((key:gsub("^.*_", ITEM_KINDS[job.kind] .. "_")), values)
+        elseif key == "refund_text" and not job.amount then -- All of it went back to a gift card.
+            return nil
+        end
         return facts.held and translate((key:gsub("_%a+$", "_held%0")), values) or translate(key, values)
     end
     local view = { language = language, subject = text_of(job.kind .. "_subject"), sections = {},
         opening = { translate(name ~= "" and "greeting" or "greeting_without_name", values),
             text_of(job.kind .. "_text") },
-        amounts = amount_lines(translate, facts), closing = { (translate("order", values)) },
+        bill = bill_rows(translate, facts), amounts = amount_lines(translate, facts),
+        closing = { (translate("order", values)) },
         bank = facts.bank and { text = translate(deadline and "bank_text" or "bank_text_without_deadline", values),
             rows = bank_rows(translate, facts.bank) } }
     local attachments = {}
@@ -202,7 +244,7 @@ local function build_view(facts, ctx)
     end
     -- Add a link to the order. `facts.key` is the secret that gives access to the order. A link normally needs the
     -- shop's public URL (`site`). In the demo, the shop itself displays the mails, so a relative link works.
-    if (site or mailbox.is_enabled(ctx)) and facts.key and facts.events[1] then
+    if (site or mailbox.is_enabled(ctx)) and facts.key and (facts.events[1] or facts.items) then
         view.link = ("%s/orders/%s#%s"):format(site or "", url.encode(job.order), facts.key)
         view.link_text = translate(job.kind == "offer" and "offer_link" or "link")
         table.insert(view.closing, 1, translate "link_warning")
@@ -226,12 +268,16 @@ local function render_text(view)
         for i, ticket in ipairs(section.tickets) do tickets[i] = ticket.label .. ": " .. ticket.code end
         add(tickets)
     end
+    local function add_rows(rows)
+        local lines = {}
+        for i, row in ipairs(rows) do lines[i] = row.label .. ": " .. row.value end
+        add(lines)
+    end
+    add_rows(view.bill)
     add(view.amounts)
     if view.bank then
-        local rows = {}
-        for i, row in ipairs(view.bank.rows) do rows[i] = row.label .. ": " .. row.value end
         add { view.bank.text }
-        add(rows)
+        add_rows(view.bank.rows)
     end
     add { view.link and view.link_text, view.link }
     add(view.closing)

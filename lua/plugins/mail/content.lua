@@ -3,6 +3,7 @@ local changes = require "changes"
 local describe = require "describe"
 local email = require "usher.email"
 local holds = require "holds"
+local money = require "usher.money"
 local outbox = require "outbox"
 
 local M = {}
@@ -16,7 +17,10 @@ local M = {}
 ---@field bank? BankDetails Where to send a transfer that is awaited.
 ---@field left MailEvent[] The events to remove from the buyer's calendar.
 ---@field key? string The guest key for the link to the order.
+---@field lines? MailLine[] The order's bill.
+---@field items? string The names of the items of an order without seats.
 ---@field price integer
+---@field gift_card_paid? integer
 ---@field balance integer
 ---@field currency? string
 ---@field expires_at? integer
@@ -59,6 +63,9 @@ local function applies(tx, job, order)
     return wait_ms <= 0, wait_ms > 0 and wait_ms or nil
 end
 
+-- These kinds of mail are not about the purchase, or do not go to the buyer.
+local WITHOUT_BILL = { reminder = true, rescheduled = true, received = true, reissued = true, offer = true }
+
 --- Adds the order's seats or tickets to `facts`, with its amounts. The bank details come with all orders that the
 --- transfer is for.
 ---@param facts MailFacts
@@ -68,7 +75,12 @@ local function add_seats(tx, facts, order)
         facts.bank = promise and promise.bank
     end
     -- The transfer may be for further orders, beside which this order's total would be confusing.
-    facts.price, facts.balance = (job.kind == "transfer" or not facts.bank) and order.price or 0, order.balance
+    local orders = promise and promise.orders or {}
+    local shows_total = not facts.bank or job.kind == "transfer" and #orders <= 1
+    facts.price, facts.balance = shows_total and order.price or 0, order.balance
+    if shows_total and not WITHOUT_BILL[job.kind] then
+        facts.lines, facts.gift_card_paid = describe.lines(order), money.paid_by(tx:ledger(order), "gift-card")
+    end
     if order.status == "booked" and job.kind ~= "transfer" then
         facts.events = describe.tickets(tx, order, job.event)
         return
@@ -78,11 +90,10 @@ local function add_seats(tx, facts, order)
         if not job.event or place.event.id == job.event then places[#places + 1] = place end
     end
     facts.events = describe.places(places)
-    for _, id in ipairs(job.kind == "transfer" and promise and promise.orders or {}) do
+    for _, id in ipairs(job.kind == "transfer" and orders or {}) do
         local other = id ~= order.id and tx:order(id)
         if other and other.customer == order.customer and describe.is_live(other) then
             describe.places(other.seats, facts.events)
-            facts.price = facts.price + other.price
         end
     end
 end
@@ -121,6 +132,7 @@ function M.read(tx, req)
     if not is_due then return { job = job, later_ms = later_ms } end
     local facts = { job = job, contact = contact, events = json.list {}, price = 0, balance = 0,
         currency = order.currency, held = job.held or order.status == "held" }
+    if #order.seats == 0 and not (job.gone or {})[1] then facts.items = describe.item_names(order) end
     -- Someone who has passed the order on must get neither its new codes nor its link.
     if is_owner and describe.is_live(order) and not WITHOUT_SEATS[job.kind] then
         add_seats(tx, facts, order)

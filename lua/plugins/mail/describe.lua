@@ -96,6 +96,30 @@ function M.places(places, events)
     return events
 end
 
+---@alias MailLine { text?: string, item?: string, event?: string, category?: string, type?: string, count: integer,
+--- total: integer, included?: integer }
+
+--- Returns the lines of an order, or nil if its total says all.
+---@param order Order
+---@return MailLine[]?
+function M.lines(order)
+    local lines = json.decode(json.encode(order.lines))
+    for _, line in ipairs(lines) do
+        -- The line of a voucher has its code, with which a reader could buy.
+        if not line.item and (line.text or ""):find "^Voucher ." then line.text = "voucher" end
+    end
+    return (lines[2] or lines[1] and lines[1].item) and lines or nil
+end
+
+--- Returns the names of an order's items, or its ID if it has none left.
+---@param order Order
+---@return string
+function M.item_names(order)
+    local names = {}
+    for i, item in ipairs(order.items or {}) do names[i] = item.text end
+    return attribute_text(names[1] and table.concat(names, ", ")) or order.id
+end
+
 --- Returns a list of the order's events, each with its `tickets`. Events that have been removed are left out. If
 --- `only_event_id` is given, all other events are left out too.
 ---@param tx Tx

@@ -93,8 +93,8 @@ end
 function M.mail_offer(tx, order)
     -- The waiting list marks its holds with the metadata field `waited_since`.
     if order.status ~= "held" or not (order.metadata or ""):find '^{"waited_since":' then return end
-    local key = wait_key(order.customer, order.seats[1].event.id)
-    local request = tx:get(key)
+    local key = order.seats[1] and wait_key(order.customer, order.seats[1].event.id)
+    local request = key and tx:get(key)
     if not request then return end
     tx:set(key, nil)
     outbox.enqueue(tx, tx:set_contact(order, { email = request.email, language = request.language }), "offer")

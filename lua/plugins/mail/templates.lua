@@ -27,6 +27,8 @@ return {
 </div>
 {{/tickets}}
 {{/sections}}
+{{#bill}}<div style="color:#5c574e">{{label}}: {{value}}</div>
+{{/bill}}
 {{#amounts}}<p>{{.}}</p>
 {{/amounts}}
 {{#bank}}<p>{{text}}</p>
