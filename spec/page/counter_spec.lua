@@ -24,6 +24,7 @@ local SCENES = {
     { "reserves", "reserves on the phone, and the door collects the payment" },
     { "exchanges", "exchanges tickets to another date, and collects or refunds the difference" },
     { "refunds", "refunds in cash what a removed gift card has paid" },
+    { "more", "makes the rarer changes, each with its amounts and a reason" },
     { "overrides", "shows a rule's hint on a phone, and lets only a manager override it" },
     { "keeps", "keeps and sells house seats, closes online sales, and adds a name to the waiting list" },
     { "finds", "finds customers however they are spelled, and erases them" },
@@ -55,6 +56,11 @@ describe("the counter", function()
     for _, scene in ipairs(SCENES) do
         it(scene[2], function() play(c, "staff/desk", scene[1], { seconds = 300 }) end)
     end
+
+    it("asks for no money that a gift card or a provider takes care of", function()
+        theatre.install(c, "test-pay")
+        play(c, "staff/desk", "settles", { seconds = 300 })
+    end)
 
     it("resends tickets once the mail plugin runs", function()
         theatre.install(c, "mail")

@@ -62,12 +62,17 @@ exports.selfService = async (/** @type {any} */ { buyer, open }) => {
     await page.getByRole("combobox", { name: "New date" }).selectOption("2");
     await inspect(page, "self-service");
     await press(page, "Change the date");
+    await page.getByRole("main").getByText("You pay €3.00 for this change.").waitFor();
+    await inspect(page, "self-service-amounts");
+    await press(page, "Confirm");
     await page.getByText("Wednesday, 9 January 2030").waitFor();
     await payWith(page, "€3.00", "Pay 3.00 EUR");
 
     await page.locator("summary", { hasText: "Cancel tickets" }).click();
     await page.getByRole("form", { name: "Cancel tickets" }).getByRole("combobox").selectOption({ index: 1 });
     await press(page, "Cancel tickets");
+    await page.getByRole("main").getByText(/goes back to the payment method that was used/).waitFor();
+    await press(page, "Confirm");
     await page.getByRole("heading", { name: "This order was cancelled" }).waitFor();
     await page.getByRole("main").getByText("will be refunded").waitFor();
 };
@@ -83,8 +88,48 @@ exports.resale = async (/** @type {any} */ { buyer, open }) => {
     await page.locator("summary", { hasText: "Offer tickets for resale" }).click();
     await page.getByRole("form", { name: "Offer tickets for resale" }).getByRole("combobox").selectOption({ index: 1 });
     await press(page, "Offer tickets for resale");
+    await page.getByRole("main").getByText("If the seats sell, €25.00 will be refunded.").waitFor();
+    await press(page, "Confirm");
     await page.getByRole("heading", { name: "Your tickets are on offer" }).waitFor();
     await page.reload();
     await page.getByText("You get a refund if they sell").waitFor();
     await inspect(page, "on-offer");
+};
+
+/** A gift card pays a part of a ticket. The order then gets items, and loses its ticket. */
+exports.giftCard = async (/** @type {any} */ { buyer, open, command }) => {
+    assert.equal((await command("set-code", { code: "CARD-2000", kind: "gift-card", amount: 2000 })).left, 2000);
+    /** @type {Page} */
+    const page = await buyer();
+    const receiptRow = (/** @type {string} */ text) => page.locator(".receipt > div", { hasText: text }).waitFor();
+    await open(page, "/events/1");
+    const order = await chooseSeat(page, "A9");
+    await page.getByText("Have a code?").press("Enter");
+    await page.getByRole("textbox", { name: "Code" }).fill("CARD-2000");
+    await page.keyboard.press("Enter");
+    await receiptRow("Paid by gift card€20.00");
+    await receiptRow("Left to pay€5.00");
+    await inspect(page, "gift-card");
+    await enterDetails(page);
+    await payWith(page, "€5.00", "Pay 5.00 EUR");
+    await page.getByText(CONFIRMED).waitFor();
+    await receiptRow("Paid by gift card€20.00");
+
+    await command("set-item", { id: "book", definition: { name: "Programme", price: 400, currency: "EUR" } });
+    await command("set-item", { id: "card", definition: { name: "Gift card", price: 1000, currency: "EUR", gift_card: true } });
+    assert.equal((await command("add-items", { order, items: ["book*2", "card"], method: "cash" })).price, 4300);
+    assert.deepEqual((await command("cancel", { order, seats: ["A9"] })).seats, []);
+    await page.reload();
+    await page.getByRole("heading", { name: "Programme, Gift card" }).waitFor();
+    await receiptRow("2 × Programme€8.00");
+    await page.getByText("Gift card, €10.00 left").waitFor();
+    await inspect(page, "items");
+
+    await open(page, `/staff/orders/${order}`);
+    await page.getByText("Gift card with €10.00 left").waitFor();
+    await inspect(page, "counter-items");
+    await press(page, "Cancel 2 × Programme");
+    await page.getByRole("dialog").getByText("€8.00").waitFor();
+    await page.getByRole("dialog").getByRole("button", { name: "Cancel 2 × Programme" }).click();
+    await page.locator(".sum", { hasText: "€10.00" }).waitFor();
 };

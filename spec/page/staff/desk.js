@@ -340,3 +340,89 @@ exports.resends = async (tools) => {
     await page.getByText("The mail is on its way.").waitFor();
     await inspect(page, "customer-mail");
 };
+
+exports.settles = async (tools) => {
+    const { visit, must, show, moneyOf } = desk(tools);
+    await show("settle", "Othello", 24);
+    assert.equal((await tools.command("set-code", { code: "CARD-2000", kind: "gift-card", amount: 2000 })).left, 2000);
+    const page = await visit("/staff/events/settle");
+    await select(page, "Balcony-A1");
+    await page.getByText("Voucher or promo code").press("Enter");
+    await page.getByLabel("Code", { exact: true }).fill("CARD-2000");
+    await page.getByText("The gift card pays £20.00.").waitFor();
+    await inspect(page, "counter-gift-card");
+    await press(page, "Sell 1 for £6.50");
+    const order = await shownOrder(page);
+    await press(page, "Cancel 1 seat");
+    const dialog = page.getByRole("dialog");
+    await dialog.getByText("Refund £6.50", { exact: true }).waitFor();
+    await dialog.getByText("£20.00 goes back to the gift card.").waitFor();
+    await inspect(page, "counter-cancel");
+    await press(dialog, "Cancel 1 seat");
+    await press(page, "Mark as refunded");
+    await page.locator("#refund").waitFor({ state: "detached" });
+    assert.deepEqual(await moneyOf(order),
+        ["payment gift-card 2000", "payment cash 650", "refund gift-card 2000", "refund cash 650"]);
+
+    // Only the cash part of this order is the cashier's to refund.
+    const mixed = (await must("sell", { event: "settle", customer: "pia", seats: ["Balcony-A2"], unpaid: true })).order;
+    await must("pay", { order: mixed, amount: 650, method: "cash" });
+    await must("pay", { order: mixed, amount: 2000, method: "test-pay", reference: "p1" });
+    await must("cancel-event", { event: "settle" }); // The provider's refund waits.
+    await tools.open(page, `/staff/orders/${mixed}`);
+    await page.getByText("£20.00 goes back automatically through test-pay. Do not hand it back.").waitFor();
+    await page.getByText("To refund: £6.50 (cash).").waitFor();
+    await inspect(page, "counter-owed");
+    await press(page, "Mark as refunded");
+    await page.getByText("Refund owed: £20.00.").waitFor();
+};
+
+exports.more = async (tools) => {
+    const { visit, must, show, moneyOf } = desk(tools);
+    await show("more", "Medea", 24);
+    const { order } = await must("sell", { event: "more", customer: "mo", seats: ["Balcony-A1"], method: "card", name: "Mo" });
+    const page = await visit(`/staff/orders/${order}`), dialog = page.getByRole("dialog");
+    async function start(change) {
+        await press(page, "More …");
+        await dialog.getByRole("combobox", { name: "Change" }).selectOption(change);
+    }
+    async function apply(amounts) {
+        await dialog.getByText(amounts, { exact: true }).waitFor();
+        await dialog.getByLabel("Reason").fill("The lift was broken");
+        await press(dialog, "Apply");
+        await dialog.waitFor({ state: "detached" });
+    }
+    await start("goodwill");
+    await dialog.getByLabel("Amount").fill("2,5");
+    await dialog.getByText("Refund £2.50", { exact: true }).waitFor();
+    await press(dialog, "Apply");
+    await dialog.getByText("Enter a reason.").waitFor();
+    await choose(page, "Cash");
+    await inspect(page, "counter-more");
+    await apply("Refund £2.50");
+    await page.getByText("£24.00", { exact: true }).waitFor();
+    assert.deepEqual(await moneyOf(order), ["payment card 2650", "refund cash 250"]);
+
+    await start("waive-fee");
+    await dialog.getByRole("combobox", { name: "Fee" }).selectOption("Booking fee");
+    await apply("Refund £1.50");
+    await start("waive-refund");
+    await dialog.getByLabel("Amount").fill("1.50");
+    await apply("Nothing to collect or refund.");
+    await start("change-type");
+    await dialog.getByRole("combobox", { name: "Ticket type" }).selectOption("child");
+    await apply("Refund £13.00");
+    await start("set-price");
+    await dialog.getByLabel("New total").fill("5");
+    await apply("Refund £4.50");
+
+    await start("move-free");
+    await dialog.getByLabel("Reason").fill("A pillar is in the way");
+    await press(dialog, "Choose seats");
+    await select(page, "Stalls-A1");
+    await page.getByText("The price stays the same.").waitFor();
+    await press(page, "Move");
+    await heading(page, "Mo");
+    const after = await must("order", { order });
+    assert.deepEqual([after.seats[0].seat, after.seats[0].type, after.price], ["Stalls-A1", "child", 500]);
+};

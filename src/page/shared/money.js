@@ -35,3 +35,11 @@ export function money(minor, currency) { return formatAmount(minor, currency, "s
 /** Returns an amount such as "35 euros", for screen readers.
  * @param {number} minor @param {string|null} [currency] */
 export function moneyInWords(minor, currency) { return formatAmount(minor, currency, "name"); }
+
+/** Converts a typed amount such as "12.50" or "12,5" to minor units. Returns undefined for any other text.
+ * @param {string} text @param {string|null} [currency] */
+export function minorUnits(text, currency) {
+    const digits = currency ? EXPONENTS[currency] ?? 2 : 0;
+    const [, whole, fraction = ""] = /^(\d{1,12})(?:[.,](\d+))?$/.exec(text.trim()) ?? [];
+    return whole && fraction.length <= digits ? Number(whole + fraction.padEnd(digits, "0")) : undefined;
+}

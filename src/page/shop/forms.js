@@ -4,12 +4,13 @@ import { announce, fill, h } from "../shared/dom.js";
 import { localized, translate } from "../shared/text.js";
 import { errorMessage } from "./event/notice.js";
 import { contactFields, focusInvalid, questionField } from "./fields.js";
+import { settlementSentences } from "./settlement.js";
 
 /** @typedef {import("../shared/text.js").Label} Label */
 /** The form for one custom command that guests can run, as the command `guest-forms` describes it. `values` has the
- * arguments that the page sends without prompting the guest.
+ * arguments that the page sends without prompting the guest. With `dry_run`, the guest sees the amounts before confirming.
  * @typedef {{ route: string, title: Label, text?: Label, button?: Label, done?: Label, contact: boolean,
- *   values: Record<string, string>, fields: import("./fields.js").Question[] }} Form */
+ *   dry_run?: true, values: Record<string, string>, fields: import("./fields.js").Question[] }} Form */
 /** The options of createForm(). `done` is called with the confirmation text after the form's command has succeeded.
  * Without `done`, the form shows that text itself.
  * @typedef {{ venue: string|null, currency: string|null, done?: (text: string) => Promise<void> }} Options */
@@ -39,7 +40,25 @@ export function createForm(definition, { venue, currency, done }) {
         ? contactFields(translate("form-consent", { theatre: venue || translate("the-theatre") })) : null;
     const errorNote = h("p", { class: "note bad", role: "alert", hidden: true });
     const title = h("h2", { id: `form-${definition.route}` }, h("bdi", null, localized(definition.title)));
+    const label = localized(definition.button ?? translate("form-send")), button = h("button", { class: "primary" }, label);
+    const quoteNote = h("p", { class: "note", hidden: true });
     let busy = false;
+
+    /** Shows what the command would cost or refund, or hides that if `text` is empty. @param {string} text */
+    function showQuote(text) {
+        Object.assign(quoteNote, { textContent: text, hidden: !text });
+        button.textContent = text ? translate("form-confirm") : label;
+    }
+    /** Resolves to whether the guest has seen the current amounts of a request. If not, it shows them.
+     * @param {Record<string, any>} body */
+    async function isQuoted(body) {
+        const { preview, settlement } = await request("POST", `/shop/${definition.route}`, { ...body, dry_run: true });
+        const text = [...preview ? [localized(preview)] : [], ...settlement ? settlementSentences(settlement) : []].join(" ");
+        if (text === quoteNote.textContent) return true;
+        showQuote(text);
+        announce(text);
+        return false;
+    }
 
     /** Replaces the form's fields with a confirmation message. @param {string} text */
     function showDone(text) {
@@ -59,11 +78,11 @@ export function createForm(definition, { venue, currency, done }) {
         try {
             const values = fields.map((field) => [field.name, field.read()]).filter(([, value]) => value !== null);
             // The request has the form's fixed values, the guest's answers, and the contact details if there are any.
-            const response = await request("POST", `/shop/${definition.route}`,
-                { ...definition.values, ...Object.fromEntries(values), ...contact && { contact: contact.read() } });
-            const text = localized(response?.message ?? definition.done ?? translate("form-done"));
-            const showConfirmation = done ?? showDone;
-            await showConfirmation(text);
+            const body = { ...definition.values, ...Object.fromEntries(values), ...contact && { contact: contact.read() } };
+            if (!definition.dry_run || await isQuoted(body)) {
+                const response = await request("POST", `/shop/${definition.route}`, body);
+                await (done ?? showDone)(localized(response?.message ?? definition.done ?? translate("form-done")));
+            }
         } catch (error) {
             if (!(error instanceof Problem)) throw error;
             errorNote.textContent = failureText(error);
@@ -74,8 +93,8 @@ export function createForm(definition, { venue, currency, done }) {
     const form = h("form", { class: "guest-form stack no-print", "aria-labelledby": title.id, novalidate: true,
         onsubmit: submit, oninput: contact?.save },
     title, definition.text && h("p", { class: "soft" }, localized(definition.text)),
-    fields.map((field) => field.element), contact?.details, contact?.consent, errorNote,
-    h("button", { class: "primary" }, localized(definition.button ?? translate("form-send"))));
+    fields.map((field) => field.element), contact?.details, contact?.consent, errorNote, quoteNote, button);
+    form.addEventListener("input", () => showQuote(""));
     return form;
 }
 

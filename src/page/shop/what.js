@@ -23,12 +23,12 @@ import { dateFormat, formatTime, startOf } from "../shared/time.js";
 /** A line of an order's receipt, such as a group of tickets or a fee. `included` is set for an amount that the prices
  * already contain, such as VAT.
  * @typedef {{ event?: string, category?: string, type?: string, count?: number, price?: number, total: number,
- *   text?: string, included?: number }} Line */
+ *   text?: string, item?: string, included?: number }} Line */
 /** An order as the shop receives it. Amounts are in minor units. `mine` is true if the order belongs to this buyer.
  * `already` is true if the request changed nothing, because the order was already in the requested state.
  * `linked` is true in a list if the browser has the order only through its buyer's link.
  * @typedef {{ order: string, status: string, customer?: string|null, expires_at: number|null, seats: OrderSeat[],
- *   lines: Line[],
+ *   lines: Line[], items?: { text: string, gift_card?: boolean }[], paid?: number, gift_card_paid?: number,
  *   price: number, currency: string|null, metadata?: Record<string, any>|null, mine?: boolean, already?: boolean,
  *   answers?: Record<string, any>, ticket_answers?: (Record<string, any>|null)[], codes_applied?: string[],
  *   codes_ignored?: string[], balance?: number, contact?: { email?: string }, linked?: boolean }} Order */
@@ -44,8 +44,8 @@ export function setZone(venueZone) { zone = venueZone ?? undefined; }
  * @param {{ event: string, attributes?: Record<string, any> }} event */
 export const titleOf = (event) => String(event.attributes?.title ?? translate("event-name", { event: event.event }));
 
-/** Returns the path of an event's page. @param {{ event: string }} event */
-export const eventPath = (event) => publicPath(`/events/${encodeURIComponent(event.event)}`);
+/** Returns the path of an event's page, or of the programme if the ID is empty. @param {{ event: string }} event */
+export const eventPath = (event) => publicPath(event.event ? `/events/${encodeURIComponent(event.event)}` : "/");
 
 /** Returns the path of a production's page. @param {string} id */
 export const productionPath = (id) => publicPath(`/?production=${encodeURIComponent(id)}`);

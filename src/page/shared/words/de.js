@@ -7,4 +7,6 @@ export default {
     "zoom-in": "Vergrößern",
     "zoom-out": "Verkleinern",
     "zoom-all": "Den ganzen Saal zeigen",
+    "line-adjustment": "Anpassung",
+    "line-retained": "Bei Stornierung einbehalten",
 };

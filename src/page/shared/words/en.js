@@ -8,4 +8,6 @@ export default {
     "zoom-in": "Zoom in",
     "zoom-out": "Zoom out",
     "zoom-all": "Show all seats",
+    "line-adjustment": "Adjustment",
+    "line-retained": "Kept on cancellation",
 };

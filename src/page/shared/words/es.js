@@ -7,4 +7,6 @@ export default {
     "zoom-in": "Acercar",
     "zoom-out": "Alejar",
     "zoom-all": "Mostrar toda la sala",
+    "line-adjustment": "Ajuste",
+    "line-retained": "Retenido por la anulación",
 };

@@ -7,4 +7,6 @@ export default {
     "zoom-in": "Agrandir",
     "zoom-out": "Réduire",
     "zoom-all": "Afficher toute la salle",
+    "line-adjustment": "Ajustement",
+    "line-retained": "Retenu à l’annulation",
 };

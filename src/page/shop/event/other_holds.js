@@ -25,6 +25,7 @@ export async function pendingNote(order) {
  * @param {(places: import("./basket.js").Place[]) => Promise<boolean>} holdHere Reserves the same seats for this
  *   page's performance, and resolves to true on success. The old seats are released only after a success. */
 export async function otherDateNote(order, production, holdHere) {
+    if (order.items) return null; // Moving the seats would release the items.
     const { event } = order.seats[0], otherPerformance = await fetchPerformance(event);
     if (otherPerformance?.production !== production || order.seats.some((place) => place.event !== event)
         || await isBeingPaid(order)) {

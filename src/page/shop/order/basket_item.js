@@ -15,7 +15,11 @@ import { loadSeatNames } from "./seats.js";
  * the event cannot be fetched, for example because it was removed, the result contains only the event's ID.
  * @param {Order} order @returns {Promise<ShopEvent>} */
 export async function fetchEventOf(order) {
-    const id = order.seats[0]?.event;
+    if (order.seats.length === 0) { // The order has only items, whose names serve as the title.
+        const title = order.lines.filter((line) => line.item).map((line) => line.text).join(", ") || order.order;
+        return { event: "", status: "", currency: order.currency, attributes: { title }, counts: {} };
+    }
+    const id = order.seats[0].event;
     const eventRequest = request("GET", `/shop/events/${encodeURIComponent(id ?? "")}`)
         .catch(() => ({ event: id, attributes: {}, counts: {} }));
     const [event] = await Promise.all([eventRequest, loadSeatNames(order.seats)]);

@@ -26,6 +26,9 @@ import { linkBox, redirectToDoor, showTicket } from "./ticket.js";
 /** @param {string} id @returns {Promise<Order>} */
 const fetchOrder = (id) => request("GET", `/shop/orders/${encodeURIComponent(id)}`);
 
+/** @param {Order} order */
+const formsOf = async (order) => order.mine && order.seats[0] ? fetchForms(order.seats[0].event ?? "", order.order) : [];
+
 /** Returns whether a payment arrived but could not be used for its order, and must therefore be refunded.
  * @param {Pick<Attempt, "status">|null} attempt */
 const isReturned = (attempt) => attempt?.status === "returned" || attempt?.status === "unmatched";
@@ -139,11 +142,12 @@ class OrderPage {
     async #showEnded(order, event) {
         const status = isHeld(order) ? "held" : order.status === "held" ? "expired" : order.status;
         // A plugin may know better what became of the tickets, for example that they are on offer for resale.
-        const [note] = order.mine && status === "cancelled" ? await fetchForms(order.seats[0]?.event ?? "", order.order) : [];
+        const [note] = status === "cancelled" ? await formsOf(order) : [];
         fill(this.main, h("section", { class: "middle stack" },
             h("h1", { tabindex: -1 }, localized(note?.title ?? translate(`order-${status}`))),
             h("p", { class: "soft" }, localized(note?.text ?? translate(`order-${status}-text`))),
-            h("a", { class: "button primary", href: eventPath(event) }, translate("to-event", { event: titleOf(event) }))));
+            h("a", { class: "button primary", href: eventPath(event) },
+                event.event ? translate("to-event", { event: titleOf(event) }) : translate("all-events"))));
     }
 
     /** Returns the forms with which the buyer runs the venue's custom commands on an order. A command may change the
@@ -154,8 +158,7 @@ class OrderPage {
             await this.show();
             showNote(text);
         };
-        const definitions = order.mine ? await fetchForms(order.seats[0]?.event ?? "", order.order) : [];
-        return createFormCards(definitions, { venue: this.settings.name, currency: order.currency, done });
+        return createFormCards(await formsOf(order), { venue: this.settings.name, currency: order.currency, done });
     }
 }
 

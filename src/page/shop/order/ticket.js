@@ -2,6 +2,7 @@
  * guest key, so a photo of a ticket cannot be used to change the order. */
 import { Problem, request } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
+import { money } from "../../shared/money.js";
 import { translate } from "../../shared/text.js";
 import { publicPath, ticketImage } from "../../shared/paths.js";
 import { browserStore } from "../../shared/storage.js";
@@ -77,6 +78,15 @@ async function codesOf(settings, order) {
         width: 200, height: 200, alt: translate("code-alt", { order: order.order }) }))];
 }
 
+/** Returns the codes of the gift cards that the buyer has bought with an order. @param {import("../what.js").Order} order */
+async function giftCardsOf(order) {
+    if (!order.mine || !order.items?.some((item) => item.gift_card)) return [];
+    /** @type {{ code: string, left: number }[]} */
+    const cards = await request("GET", `/shop/usher:gift-cards?order=${encodeURIComponent(order.order)}`);
+    return cards.map(({ code, left }) => h("div", { class: "ticket-code" },
+        h("strong", null, translate("gift-card", { price: money(left, order.currency) })), h("p", { class: "order-id" }, code)));
+}
+
 /** Renders the page of a single ticket, to which that ticket's QR code links.
  * @param {HTMLElement} main @param {string} code */
 export async function showOneTicket(main, code) {
@@ -109,17 +119,18 @@ function mailNote(order) {
 export async function showTicket(main, settings, order, event, { forms, payment }) {
     // Anyone with the order's URL can open this page. The parts that depend on `order.mine` are for the buyer only.
     const holder = order.metadata?.name;
-    const codes = await codesOf(settings, order);
+    const hasSeats = order.seats.length > 0;
+    const codes = [...hasSeats ? await codesOf(settings, order) : [], ...await giftCardsOf(order)];
     const details = h("dl", null,
-        h("div", { class: "wide" }, h("dt", null, translate("when")), h("dd", null, timeOf(event) || "–")),
+        hasSeats && h("div", { class: "wide" }, h("dt", null, translate("when")), h("dd", null, timeOf(event) || "–")),
         event.attributes.place && h("div", null, h("dt", null, translate("place")),
             h("dd", null, event.attributes.place)),
-        h("div", { class: "wide" }, h("dt", null, translate("seats")),
+        hasSeats && h("div", { class: "wide" }, h("dt", null, translate("seats")),
             h("dd", { class: "ticket-seats" }, seatLines(order).map((line) => h("div", null, line)))),
         holder && h("div", null, h("dt", null, translate("contact-name")), h("dd", null, holder)),
         h("div", null, h("dt", null, translate("order")), h("dd", null, order.order)));
     fill(main, h("div", { class: "ticket-view stack" },
-        order.mine && h("div", null, h("p", { class: "done" }, translate("done")), mailNote(order)),
+        order.mine && h("div", null, h("p", { class: "done" }, translate("done")), hasSeats && mailNote(order)),
         // The ticket itself.
         h("article", { class: codes.length > 1 ? "ticket several" : "ticket" },
             h("div", { class: "ticket-main" }, h("h1", { tabindex: -1 }, titleOf(event)), details),

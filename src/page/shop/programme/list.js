@@ -20,7 +20,8 @@ async function orderItem(order) {
     const [event, beingPaid] = await Promise.all([eventLookup, paymentLookup]);
     const count = order.seats.reduce((sum, seat) => sum + (seat.count ?? 1), 0);
     const statusKey = order.status === "held" ? "held-for-you" : "tickets-count";
-    const label = translate(beingPaid ? "pending" : statusKey, { count });
+    const label = beingPaid || count > 0 ? translate(beingPaid ? "pending" : statusKey, { count })
+        : order.items?.map((item) => item.text).join(", ");
     const href = orderPath(order.order);
     const title = h("strong", null, event ? titleOf(event) : order.order);
     const date = event && timeOf(event, { day: "numeric", month: "short" });

@@ -17,7 +17,7 @@ import { blockedPanel, housePanel } from "./blocked_panel.js";
 import { detailsPanel } from "./details_panel.js";
 import { categoriesByPrice, legend } from "./legend.js";
 import { datesPanel, movePanel, swapPanel } from "./move_panel.js";
-import { chosenPlaces, orderPanel, seatsOf } from "./order_panel.js";
+import { chosenPlaces, itemOrderView, orderPanel, seatsOf } from "./order_panel.js";
 import { loadQuestions } from "./questions.js";
 import { newDraft, salePanel } from "./sale_panel.js";
 import { startPanel } from "./start_panel.js";
@@ -34,7 +34,8 @@ import { startPanel } from "./start_panel.js";
  * - "house": setting seats aside for the venue's own guests.
  * - "order" and "details": viewing an order, and editing its contact details or deadline.
  * - "dates": choosing another date for an order's tickets.
- * - "move": moving tickets to the seats in `to`. `from` is set if the tickets come from another event.
+ * - "move": moving tickets to the seats in `to`. `from` is set if the tickets come from another event. With
+ *   `freeReason`, the tickets keep their price.
  * - "swap": swapping a seat with a seat of the order `other`.
  *
  * `override` is a manager's reason for skipping the rules.
@@ -43,7 +44,7 @@ import { startPanel } from "./start_panel.js";
  *   | { kind: "blocked", seats: string[] } | { kind: "house", seats: string[] }
  *   | { kind: "order", order: Order, seats: string[], todo?: string } | { kind: "details", order: Order }
  *   | { kind: "dates", order: Order, seats: string[], places: Place[] }
- *   | { kind: "move", order: Order, places: Place[], to: string[], from?: Event, override?: string }
+ *   | { kind: "move", order: Order, places: Place[], to: string[], from?: Event, override?: string, freeReason?: string }
  *   | { kind: "swap", order: Order, seats: string[], other: Order|null, to: string[] }} Task */
 /** What the view knows about its event. `hasLedger` is false while a node runs a version that cannot record payments.
  * @typedef {{ event: Event, prices: any, questions: import("./questions.js").Questions|null, hasLedger: boolean }} Facts */
@@ -52,6 +53,7 @@ import { startPanel } from "./start_panel.js";
  * @typedef {Facts & { draft: import("./sale_panel.js").Draft, set(task: Task): void, task(): Task, refresh(): Promise<void>,
  *   showOrder(order: Order, text?: string, todo?: string): Promise<void>, announce(text: string): void,
  *   categoryOf(label: string): string, nameOf(label: string): string }} Desk */
+/** The part of a Desk that does not need an event. @typedef {Pick<Desk, "hasLedger"|"prices"|"showOrder">} OrderDesk */
 
 const t = useWords("counter");
 useStyles("counter");
@@ -136,7 +138,9 @@ function highlightedSeats(task, event) {
 /** Opens the order whose ID is in the URL, next to the seat map of its event.
  * @param {import("../staff.js").Context} context */
 export async function openOrder(context) {
-    const { order, seats: [{ event }] } = /** @type {Order} */ (await runCommand("order", { order: context.params[0] }));
+    const found = /** @type {Order} */ (await runCommand("order", { order: context.params[0] }));
+    if (found.seats.length === 0) return itemOrderView(found);
+    const { order, seats: [{ event }] } = found;
     history.replaceState(null, "", `${staffUrl("events", event)}?order=${encodeURIComponent(order)}`);
     return open({ ...context, params: [event], query: new URLSearchParams({ order }) });
 }

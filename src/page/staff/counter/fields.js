@@ -115,3 +115,11 @@ export function deadlineField(value) {
         (text) => text > localInput(Date.now()) ? "" : t("until-fault"));
     return { ...field, read: () => localStart(field.input.value).start };
 }
+
+/** Formats a seat or a number of standing tickets as a command argument. "2:A1" is seat A1 at event 2, and
+ * "2:FLOOR*3=child" is three child tickets for the area FLOOR. The ticket type is included only for standing tickets.
+ * @param {string} event @param {{ seat: string, count?: number, type?: string }} place */
+export function placeArgument(event, { seat, count, type }) {
+    const typeSuffix = type ? `=${type}` : "";
+    return count ? `${event}:${seat}*${count}${typeSuffix}` : `${event}:${seat}`;
+}

@@ -1,8 +1,7 @@
 /* The panels that change an order's seats: a move, an exchange to another date, and a swap with another order. A dry run shows
  * the price difference, or the rule that forbids the change, before staff confirm it. */
 import { fill, h } from "../../shared/dom.js";
-import { money } from "../../shared/money.js";
-import { runCommand, dryRun } from "../data/ask.js";
+import { runCommand } from "../data/ask.js";
 import { nameOf } from "../data/contacts.js";
 import { countOf, dateAndTime, placeNames, startOf, titleOf } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
@@ -10,8 +9,8 @@ import { totals } from "../parts/event_bar.js";
 import { eventPages } from "../parts/event_pages.js";
 import { navigate, staffUrl } from "../parts/go.js";
 import { runAction, errorBox } from "../parts/problem.js";
-import { methodChoice, usualMethod } from "./fields.js";
-import { placeArgument } from "./order_panel.js";
+import { changeQuote } from "./change_quote.js";
+import { placeArgument } from "./fields.js";
 import { overrideButton, overrideNote } from "./quote.js";
 
 /** @typedef {import("./counter.js").Desk} Desk */
@@ -23,35 +22,6 @@ const t = useWords("counter");
 
 const LATE_EXCHANGE_MS = 3 * 3600000; // Tickets can be exchanged for a performance that started at most this long ago.
 
-/** Returns a sentence that describes how an order's price changes. @param {Order} before @param {Order} after */
-function priceChange(before, after) {
-    const increase = after.price - before.price;
-    return t(increase === 0 ? "price-same" : increase > 0 ? "price-up" : "price-down",
-        { amount: money(Math.abs(increase), after.currency) });
-}
-
-/** Returns the elements that show how much staff must collect or refund for a seat change, with a choice of payment
- * method. The callback `choose` receives the chosen method, or undefined if the difference is not settled now.
- * @param {Order} before @param {Order} after @param {(method: string|undefined) => void} choose */
-function settlement(before, after, choose) {
-    const toCollect = (after.balance ?? 0) - (before.balance ?? 0);
-    const toRefund = (after.refund_owed ?? 0) - (before.refund_owed ?? 0);
-    // No money changes hands now if the order is not booked yet, or if there is nothing to collect or refund.
-    if (after.status !== "booked" || (toCollect <= 0 && toRefund <= 0)) {
-        // `paid` can still change if the order was a gift or was paid outside Usher. In that case, show a note.
-        return [after.paid !== before.paid && h("p", { class: "small soft" }, t("difference-as-paid"))];
-    }
-    // The method "open" leaves the amount outstanding. Refunds default to "open", because a payment provider's plugin
-    // automatically refunds the orders that were paid through that provider.
-    const defaultMethod = toCollect > 0 ? usualMethod() : "open";
-    const amount = money(Math.max(toCollect, toRefund), after.currency);
-    const select = (/** @type {string} */ one) => choose(one === "open" ? undefined : one);
-    select(defaultMethod);
-    return [h("p", { class: "difference-due" }, t(toCollect > 0 ? "collect" : "refund", { amount })),
-        methodChoice(t("payment"), [["cash", t("method-cash")], ["card", t("method-card")],
-            ["open", t(toCollect > 0 ? "method-later" : "method-original")]], defaultMethod, select)];
-}
-
 /** Builds the panel for a move or a swap. `request` is null until all seats are chosen. The panel sends the request as
  * a dry run, and enables the confirm button if the dry run succeeds.
  *
@@ -59,31 +29,23 @@ function settlement(before, after, choose) {
  * announced after the change. `back` handles the Back button. If `override` is given, a manager can override a rule
  * that rejects the change, and `override` receives the manager's reason.
  * @param {Desk} desk @param {{ title: string, lines: import("../../shared/dom.js").Child[], verb: string, order: Order,
- *   command: "move"|"swap", request: Record<string, any>|null, done: string, back: () => void,
+ *   command: string, request: Record<string, any>|null, done: string, back: () => void,
  *   override?: (reason: string) => void }} options */
 function changePanel(desk, { order, command, request, override, ...options }) {
-    const quote = h("div", { class: "stack", "aria-live": "polite" }), errorSlot = h("div", { class: "foot-error" });
+    const errorSlot = h("div", { class: "foot-error" });
     const button = h("button", { class: "primary large", id: "do", disabled: true }, options.verb);
-    // Extracts the changed version of `order` from a response. `swap` returns a list of both orders, in which `order`
-    // comes first. `move` returns only the order.
-    const orderOf = (/** @type {any} */ response) => response.orders ? response.orders[0] : response;
-    /** Extra command arguments that settle the price difference. They are empty if no money changes hands now.
+    /** The arguments that settle the price difference. They are empty if no money changes hands now.
      * @type {{ method?: string, price?: number }} */
     let payment = {};
-    if (request) {
-        dryRun(command, request).then((response) => {
-            const after = orderOf(response);
-            const priceLine = h("p", null, priceChange(order, after));
-            // For a move, the user also chooses how the price difference is paid.
-            const paymentChoice = command === "move" && settlement(order, after, (method) => {
-                payment = method ? { method, price: after.price } : {};
-            });
-            fill(quote, priceLine, paymentChoice);
-            button.disabled = false;
-        }, (error) => fill(errorSlot, errorBox(error, override && overrideButton(error, override))));
-    }
+    const quote = request && changeQuote(command, request, { takesMethod: command === "move",
+        ready(quoted) {
+            payment = quoted?.method ? quoted : {};
+            button.disabled = !quoted;
+        },
+        failed: (error) => fill(errorSlot, errorBox(error, override && overrideButton(error, override))) });
     button.onclick = () => runAction(button, errorSlot, async () => {
-        const after = orderOf(await runCommand(command, { ...request, ...payment }));
+        const response = await runCommand(command, { ...request, ...payment });
+        const after = response.orders?.[0] ?? response; // `swap` returns both orders, and `order` comes first.
         // An exchange to another date is started by query parameters in the URL. Replace them with the order's ID, so
         // that reloading the page shows the order and does not start the exchange again.
         if (location.search) history.replaceState(null, "", `${location.pathname}?order=${encodeURIComponent(order.order)}`);
@@ -107,14 +69,14 @@ export function movePanel(desk, task) {
     const targets = places.map((place) => place.count ? place : { seat: to[seats.indexOf(place)] });
     // In the `move` command, `seats` lists each old seat followed by its new seat. `request` is null until all new
     // seats have been chosen.
-    const request = seatsToChoose > 0 ? null : { order: order.order, override: task.override,
+    const request = seatsToChoose > 0 ? null : { order: order.order, override: task.override, reason: task.freeReason,
         seats: places.flatMap((place, i) => [placeArgument(place.event, place), placeArgument(event, targets[i])]) };
     const source = [from && dateAndTime(startOf(from)), placeNames(places)].filter(Boolean).join(", ");
     const buyerName = h("strong", null, h("bdi", null, nameOf(order)));
     const summary = h("p", null, buyerName, h("span", { class: "below soft" }, t("moving-from", { seats: source })));
     const chosenSeats = to.map((label) => h("span", { class: "place on" }, desk.nameOf(label)));
     const chooseMore = seatsToChoose > 0 && h("p", null, t("choose-more", { count: seatsToChoose }));
-    return changePanel(desk, { order, command: "move", request, done: t("moved"),
+    return changePanel(desk, { order, command: task.freeReason ? "usher:move-free" : "move", request, done: t("moved"),
         verb: t(from ? "exchange-verb" : "move-verb"),
         title: t(from ? "exchange-seats" : "move-seats", { count: countOf(places) }),
         lines: [summary, h("p", { class: "places" }, chosenSeats), chooseMore, overrideNote(task.override)],

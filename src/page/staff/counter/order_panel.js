@@ -1,7 +1,6 @@
 /* The panel for one order: the customer, the price and the available actions. Staff can limit an action to some of the order's
  * seats by selecting them on the map. */
-import { fill, h } from "../../shared/dom.js";
-import { money } from "../../shared/money.js";
+import { announce, fill, h } from "../../shared/dom.js";
 import { can } from "../data/access.js";
 import { runCommand, fetchEvents } from "../data/ask.js";
 import { contactOf, nameOf } from "../data/contacts.js";
@@ -9,10 +8,10 @@ import { countOf, dateAndTime, placeName, placesOf, shortTime, startOf, statusNa
 import { answerList } from "../parts/answers.js";
 import { useWords } from "../parts/assets.js";
 import { staffUrl } from "../parts/go.js";
-import { confirmDialog } from "../parts/problem.js";
-import { actionButton } from "./fields.js";
+import { billSection, confirmCancellation } from "./bill_section.js";
+import { actionButton, placeArgument } from "./fields.js";
+import { moreButton } from "./more_dialog.js";
 import { paymentPanel } from "./payment_panel.js";
-import { priceLines } from "./quote.js";
 
 /** @typedef {import("../data/ask.js").Order} Order */
 /** @typedef {import("../data/ask.js").Place} Place */
@@ -80,13 +79,6 @@ export function seatsOf(order, event) {
     return isLive(order) ? placesOf(order, event).filter((place) => !place.count).map((place) => place.seat) : [];
 }
 
-/** Returns the amount to refund for a full or partial cancellation, which is the increase in the order's total refunds.
- * @param {Order} before @param {Order} after */
-function refundOf(before, after) {
-    const total = (/** @type {Order} */ order) => (order.refunds ?? []).reduce((sum, refund) => sum + refund.price, 0);
-    return total(after) - total(before);
-}
-
 /** Returns a note that links to the other events at which an order has seats. `ids` lists those events. The links are
  * added once the events have loaded. If loading fails, the note has no links.
  * @param {Order} order @param {string[]} ids */
@@ -101,25 +93,13 @@ function otherEventsNote(order, ids) {
 
 /** Asks for confirmation, and then cancels the order's seats and standing tickets that are listed in `places`.
  * @param {Desk} desk @param {Order} order @param {Place[]} places */
-async function cancel(desk, order, places) {
-    const verb = t("cancel-seats", { count: countOf(places) });
-    const text = h("p", null, t("cancel-text", { name: nameOf(order), seats: places.map(placeName).join(", ") }));
-    if (!await confirmDialog(t("cancel-question", { count: countOf(places) }), verb,
-        { danger: true, text, dismiss: t("keep-order") })) return;
+function cancel(desk, order, places) {
+    const count = countOf(places), isWhole = places.length === order.seats.length && !order.items;
     // Without `seats`, the command applies to the whole order.
-    const after = await runCommand(order.status === "held" ? "release" : "cancel", { order: order.order,
-        seats: places.length === order.seats.length ? undefined : places.map((place) => placeArgument(place.event, place)) });
-    const refund = refundOf(order, after);
-    await desk.showOrder(after, t("cancelled", { count: countOf(places) }),
-        refund > 0 ? t("refund-todo", { amount: money(refund, order.currency) }) : undefined);
-}
-
-/** Formats a seat or a number of standing tickets as a command argument. "2:A1" is seat A1 at event 2, and
- * "2:FLOOR*3=child" is three child tickets for the area FLOOR. The ticket type is included only for standing tickets.
- * @param {string} event @param {{ seat: string, count?: number, type?: string }} place */
-export function placeArgument(event, { seat, count, type }) {
-    const typeSuffix = type ? `=${type}` : "";
-    return count ? `${event}:${seat}*${count}${typeSuffix}` : `${event}:${seat}`;
+    const seats = isWhole ? undefined : places.map((place) => placeArgument(place.event, place));
+    return confirmCancellation(desk, order.status === "held" ? "release" : "cancel", { order: order.order, seats },
+        { question: t("cancel-question", { count }), verb: t("cancel-seats", { count }), done: t("cancelled", { count }),
+            text: t("cancel-text", { name: nameOf(order), seats: places.map(placeName).join(", ") }) });
 }
 
 /** Returns the buttons that change a held or booked order. The buttons act on the seats and standing tickets in
@@ -144,9 +124,10 @@ function orderActions(desk, { order, seats }, places) {
     const startEdit = async () => desk.set({ kind: "details", order });
     const startExchange = async () => desk.set({ kind: "dates", order, seats, places });
     const startSwap = async () => desk.set({ kind: "swap", order, seats, other: null, to: [] });
-    async function startMove() {
+    /** @param {string} [freeReason] The reason for a move that does not change the price. */
+    async function startMove(freeReason) {
         const numberedSeats = places.filter((place) => !place.count); // Only standing tickets have a `count`.
-        return desk.set({ kind: "move", order, places: numberedSeats, to: [] });
+        return desk.set({ kind: "move", order, places: numberedSeats, to: [], freeReason });
     }
     const confirmButton = mayConfirm && button("confirm", t("confirm"), confirmOrder, "primary large");
     const otherButtons = h("div", { class: "line pair" },
@@ -160,7 +141,8 @@ function orderActions(desk, { order, seats }, places) {
         button("exchange", t("exchange"), startExchange),
         seats.length > 0 && button("move", t("move-seats", { count: seats.length }), startMove),
         seats.length === 1 && button("swap", t("swap-with"), startSwap),
-        button("cancel", t("cancel-seats", { count: countOf(places) }), () => cancel(desk, order, places), "danger"));
+        button("cancel", t("cancel-seats", { count: countOf(places) }), () => cancel(desk, order, places), "danger"),
+        moreButton({ desk, order, places, moveFree: seats.length > 0 ? startMove : undefined }));
     return [confirmButton, otherButtons, errorSlot];
 }
 
@@ -189,10 +171,24 @@ export function orderPanel(desk, task) {
     return h("div", { class: "stack" }, header, todoNote, seatList,
         placesHere.length > 1 && canChange && h("p", { class: "small soft" }, t("some-seats")),
         otherEvents.length > 0 && otherEventsNote(order, otherEvents),
-        order.price > 0 && canChange && h("div", null, priceLines(order, desk.prices),
-            h("p", { class: "sum" }, money(order.price, order.currency))),
+        isLive(order) && billSection(desk, order),
         paymentPanel(desk, order),
-        canChange && orderActions(desk, task, chosen),
+        canChange ? orderActions(desk, task, chosen) : moreButton({ desk, order, places: [] }),
         canChange && order.status === "booked" && admission(order, event),
         answerList(order, event));
+}
+
+/** Returns the view of an order that has only items, and so no seat map. @param {Order} first */
+export function itemOrderView(first) {
+    const element = h("section", { class: "panel stack item-order", tabindex: -1 });
+    /** @type {import("./counter.js").OrderDesk} */
+    const desk = { hasLedger: true, prices: null, async showOrder(order, text, todo) {
+        fill(element, orderHeader(order), todo && h("p", { class: "note" }, h("strong", null, todo)),
+            isLive(order) && billSection(desk, order), paymentPanel(desk, order), moreButton({ desk, order, places: [] }));
+        if (!text) return;
+        element.focus();
+        announce(todo ? `${text} ${todo}` : text);
+    } };
+    void desk.showOrder(first);
+    return { title: t("order"), element: h("div", { class: "stack" }, h("h1", null, t("order")), element) };
 }

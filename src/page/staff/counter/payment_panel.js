@@ -5,24 +5,28 @@ import { money } from "../../shared/money.js";
 import { runCommand } from "../data/ask.js";
 import { shortTime } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
+import { errorBox } from "../parts/problem.js";
 import { actionButton } from "./fields.js";
 
 /** @typedef {import("../data/ask.js").Order} Order */
-/** @typedef {import("./counter.js").Desk} Desk */
+/** @typedef {import("./counter.js").OrderDesk} Desk */
 /** An entry of the ledger, which records an order's payments and refunds.
  * @typedef {{ kind: string, at: number, amount: number, currency?: string, method?: string, reference?: string,
  *   user?: string, chargeback?: boolean }} LedgerEntry */
+/** What is still owed from one payment.
+ * @typedef {{ payment?: number, method?: string, open: number, automatic?: boolean }} OpenRefund */
 
 const t = useWords("counter");
 
 const SHOWN_KINDS = ["payment", "refund_owed", "refund", "transfer_out", "transfer_in", "refund_withdrawn"];
-const TRANSLATED_METHODS = ["cash", "card", "comp", "elsewhere"];
+const TRANSLATED_METHODS = ["cash", "card", "comp", "elsewhere", "gift-card"];
+
+const methodName = (method = "") => TRANSLATED_METHODS.includes(method) ? t(`ledger-${method}`) : method;
 
 /** Returns a list element for an order's payments and refunds. The element is filled in when the data arrives.
- * @param {Order} order @param {(entries: LedgerEntry[]) => void} loaded */
-function ledgerList(order, loaded) {
+ * @param {Order} order */
+function ledgerList(order) {
     const list = h("ul", { class: "small soft", id: "ledger" });
-    const methodName = (method = "") => TRANSLATED_METHODS.includes(method) ? t(`ledger-${method}`) : method;
     /** @param {LedgerEntry} entry */
     function listItem(entry) {
         const kind = entry.chargeback ? "chargeback" : entry.kind;
@@ -33,9 +37,36 @@ function ledgerList(order, loaded) {
     }
     void runCommand("usher:ledger", { order: order.order }).then((/** @type {LedgerEntry[]} */ entries) => {
         fill(list, entries.filter((entry) => SHOWN_KINDS.includes(entry.kind)).map(listItem));
-        loaded(entries);
     }, () => fill(list, h("li", null, t("ledger-failed"))));
     return list;
+}
+
+/** Returns what is owed from each of an order's payments, with the buttons that record a refund. The element is filled in
+ * when the data arrives.
+ * @param {Desk} desk @param {Order} order @param {Element} errorSlot */
+function openRefunds(desk, order, errorSlot) {
+    const element = h("div", { class: "stack" });
+    /** @param {OpenRefund} refund @param {number} position */
+    function row({ payment, method, open, automatic }, position) {
+        const values = { amount: money(open, order.currency), method: methodName(method) };
+        /** @param {string} id @param {string} label @param {string} [how] The default is the method of the payment. */
+        const button = (id, label, how) => actionButton({ id: position === 0 ? id : `${id}-${position}` }, label, errorSlot,
+            async () => {
+                const updated = await runCommand("usher:refund", { order: order.order, amount: open, payment, method: how });
+                await desk.showOrder(updated, t("refund-recorded", values));
+            });
+        // A gift card that can no longer be spent rejects its refund.
+        const buttons = h("div", { class: "line pair" }, button("refund", t("mark-refunded")),
+            (automatic || method === "gift-card") && button("refund-cash", t("refunded-cash"), "cash"));
+        return h("div", { class: "stack" }, automatic
+            ? [h("p", null, t("owed-automatic", values)), h("details", null, h("summary", null, t("refund-failed")), buttons)]
+            : [method && h("p", null, h("strong", null, t("owed-by-hand", values))), buttons]);
+    }
+    runCommand("usher:ledger", { order: order.order, owed: true }).catch((error) => {
+        if (error.code !== "BADARG") throw error;
+        return [{ open: order.refund_owed }]; // A node before version 0.4.0 knows only the total.
+    }).then((rows) => fill(element, rows.map(row)), (error) => fill(element, errorBox(error)));
+    return element;
 }
 
 /** Returns the payment section of an order. Returns null if no money is involved or the server cannot record payments.
@@ -44,7 +75,7 @@ function ledgerList(order, loaded) {
  * @param {Desk} desk @param {Order} order */
 export function paymentPanel(desk, order) {
     const { paid = 0, balance = 0, refund_owed: owed = 0, currency } = order, errorSlot = h("div");
-    const involvesMoney = paid + balance + owed !== 0 || order.refunds;
+    const involvesMoney = paid || balance || owed || order.refunds;
     if (!desk.hasLedger || !involvesMoney) return null;
     const due = balance > 0 && (order.status === "held" || order.status === "booked");
     /** Returns a button that records that the balance was paid by `method`, such as "cash". @param {string} method */
@@ -53,22 +84,10 @@ export function paymentPanel(desk, order) {
             const updated = await runCommand("usher:collect", { order: order.order, amount: balance, method });
             return desk.showOrder(updated, t("payment-recorded", { amount: money(balance, currency) }));
         });
-    /** @param {string} [method] The default is the method of the payment. */
-    async function refund(method) {
-        const updated = await runCommand("usher:refund", { order: order.order, amount: owed, method });
-        return desk.showOrder(updated, t("refund-recorded", { amount: money(owed, currency) }));
-    }
     const amounts = h("p", null, t("paid", { amount: money(paid, currency) }), " ",
         due && h("strong", null, t("balance-due", { amount: money(balance, currency) }), " "),
-        owed > 0 && h("strong", null, t("refund-owed", { amount: money(owed, currency) })));
+        owed > 0 && t("refund-owed", { amount: money(owed, currency) }));
     const payButtons = due && h("div", { class: "line pair" }, collectButton("cash"), collectButton("card"));
-    const refundButton = owed > 0 && actionButton({ id: "refund" }, t("mark-refunded"), errorSlot, () => refund());
-    /** Offers a refund in cash, because a gift card that can no longer be spent rejects its refund.
-     * @param {LedgerEntry[]} entries */
-    function offerCash(entries) {
-        if (!refundButton || !entries.some((entry) => entry.method === "gift-card")) return;
-        refundButton.after(actionButton({ id: "refund-cash" }, t("refunded-cash"), errorSlot, () => refund("cash")));
-    }
     return h("div", { class: "stack section", id: "payments" },
-        amounts, payButtons, refundButton, errorSlot, ledgerList(order, offerCash));
+        amounts, payButtons, owed > 0 && openRefunds(desk, order, errorSlot), errorSlot, ledgerList(order));
 }

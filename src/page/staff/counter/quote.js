@@ -2,6 +2,7 @@
  * override that rule. */
 import { Problem } from "../../shared/api.js";
 import { h } from "../../shared/dom.js";
+import { lineText } from "../../shared/line_text.js";
 import { money } from "../../shared/money.js";
 import { can } from "../data/access.js";
 import { useWords } from "../parts/assets.js";
@@ -23,9 +24,9 @@ export function priceLines({ lines, currency }, prices) {
     return h("table", { class: "price-lines" }, h("tbody", null, lines.map((line) => {
         // `included` is set for a charge that the other prices already contain, such as VAT.
         const { included } = line, isTicketLine = !line.text;
-        const showsUnitPrice = included === undefined && (line.count > 1 || isTicketLine);
+        const showsUnitPrice = included === undefined && !line.item && (line.count > 1 || isTicketLine);
         return h("tr", { class: included !== undefined && "soft" },
-            h("td", null, line.text ?? ticketLabel(line, prices)),
+            h("td", null, isTicketLine ? ticketLabel(line, prices) : lineText(line)),
             h("td", { class: "number" }, showsUnitPrice ? `${line.count} × ${money(line.price, currency)}` : ""),
             h("td", { class: "number" }, included === undefined ? money(line.total, currency)
                 : t("amount-included", { price: money(included, currency) })));

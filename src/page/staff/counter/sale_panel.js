@@ -9,6 +9,7 @@ import { runCommand, dryRun } from "../data/ask.js";
 import { newCustomer } from "../data/contacts.js";
 import { useWords } from "../parts/assets.js";
 import { runAction, errorBox } from "../parts/problem.js";
+import { settlementNotes, settlementText } from "../parts/settlement.js";
 import { contactFields, deadlineField, focusFault, methodChoice, panelForm, usualDeadline, usualMethod } from "./fields.js";
 import { questionFields } from "./questions.js";
 import { overrideButton, overrideNote, priceLines } from "./quote.js";
@@ -154,12 +155,17 @@ function saleFields(desk, task, changed) {
     };
 }
 
+/** Returns what the customer pays at the counter. A node before version 0.4.0 sends no settlement.
+ * @param {import("../data/ask.js").Order} order */
+const toCollect = (order) => order.settlement?.collect ?? order.price;
+
 /** Returns the label of the button that completes a sale.
  * @param {string} method A payment method, "reserve", or "comp" for complimentary tickets.
  * @param {number} count @param {import("../data/ask.js").Order} [quote] */
 function submitLabel(method, count, quote) {
     if (method === "reserve" || method === "comp") return t(`submit-${method}`, { count });
-    return quote?.price ? t("sell-for", { count, price: money(quote.price, quote.currency) }) : t("sell", { count });
+    return quote && toCollect(quote) > 0 ? t("sell-for", { count, price: money(toCollect(quote), quote.currency) })
+        : t("sell", { count });
 }
 
 /** Returns the alert for a rejected sale, with up to two buttons. One selects the seats that the server suggests
@@ -197,6 +203,7 @@ export function salePanel(desk, task) {
     const count = ticketsOf(desk, task).length, { method } = desk.draft;
     const quoteSlot = h("div", { class: "quote", "aria-live": "polite" }), errorSlot = h("div", { class: "foot-error" });
     const submit = h("button", { class: "primary large", id: "sell" }, submitLabel(method, count));
+    const cardNote = h("p", { class: "quote", "aria-live": "polite" });
     const fields = saleFields(desk, task, scheduleQuote);
     /** @type {ReturnType<typeof setTimeout>|undefined} */
     let timer;
@@ -219,6 +226,7 @@ export function salePanel(desk, task) {
             response.codes_ignored?.length > 0 && h("p", { class: "fault" }, t("code-ignored", { code: desk.draft.code })),
             response.lines.length > 1 && priceLines(response, desk.prices),
             response.price > 0 && h("p", { class: "sum" }, money(response.price, response.currency))]);
+        cardNote.textContent = response.settlement ? settlementNotes(response.settlement).join(" ") : "";
     }
     function scheduleQuote() {
         clearTimeout(timer);
@@ -246,7 +254,10 @@ export function salePanel(desk, task) {
     async function placeOrder(command, values) {
         const order = await runCommand(command, values);
         desk.draft = newDraft();
-        await desk.showOrder(order, t(order.status === "booked" ? "sold" : "held", { count }));
+        // A gift card may have been spent since the quote, so staff see again what they collect.
+        const hasCode = order.status === "booked" && values.code;
+        await desk.showOrder(order, t(order.status === "booked" ? "sold" : "held", { count }),
+            hasCode ? settlementText(order.settlement) : undefined);
     }
     /** Validates the form and places the order at the quoted price. */
     function submitSale() {
@@ -275,7 +286,7 @@ export function salePanel(desk, task) {
     // `task.unblock` is set when staff sell blocked seats. The panel then offers no buttons to hold or block them.
     const otherButtons = !task.unblock && h("div", { class: "minor" },
         button("hold", () => placeOrder("hold", fields.plain())), blockButtons(desk, task, button));
-    const footer = h("div", { class: "foot stack" }, errorSlot, methodPicker, freeTicketHelp, submit, otherButtons);
+    const footer = h("div", { class: "foot stack" }, errorSlot, cardNote, methodPicker, freeTicketHelp, submit, otherButtons);
     const form = panelForm(submitSale, header, fields.elements, overrideNote(task.override), quoteSlot, footer);
     scheduleQuote();
     return form;

@@ -7,11 +7,16 @@ import { request, readPages } from "../../shared/api.js";
  * @typedef {{ event: string, seat: string, type?: string, count?: number }} Place */
 /** A line of an order's bill, such as a group of tickets or a fee.
  * @typedef {{ event?: string, category?: string, type?: string, count: number, price: number, total: number,
- *   text?: string, refundable?: boolean, included?: number }} Line */
+ *   text?: string, item?: string, refundable?: boolean, included?: number }} Line */
+/** What a change means for the money of one or more orders.
+ * @typedef {{ collect: number, hand_back: number, automatic: { method: string, amount: number }[],
+ *   covered: { method: string, amount: number }[], elsewhere: number, sold: number, currency?: string,
+ *   order?: string, orders?: Settlement[] }} Settlement */
 /** The response of the `order` command. Amounts are in minor units.
  * @typedef {{ order: string, status: string, customer: string, expires_at: number|null, seats: Place[], lines: Line[],
  *   price: number, currency: string|null, metadata: any, index?: number,
- *   paid?: number, balance?: number, refund_owed?: number, refunds?: { price: number }[],
+ *   paid?: number, balance?: number, refund_owed?: number, refunds?: { price: number }[], settlement?: Settlement,
+ *   items?: { item: string, text: string, count: number, price: number, gift_card?: boolean }[],
  *   answers?: Record<string, any>, ticket_answers?: (Record<string, any>|null)[] }} Order */
 /** The number of seats or standing tickets in each status.
  * @typedef {{ free: number, held: number, booked: number, blocked?: number }} Counts */

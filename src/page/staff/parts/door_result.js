@@ -3,8 +3,8 @@
 import { randomKey, Problem } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
-import { actionButton } from "../counter/fields.js";
-import { placeArgument, remainingSeats } from "../counter/order_panel.js";
+import { actionButton, placeArgument } from "../counter/fields.js";
+import { remainingSeats } from "../counter/order_panel.js";
 import { can } from "../data/access.js";
 import { fetchEvents, runCommand } from "../data/ask.js";
 import { hasTicketCodes } from "../data/code.js";
@@ -214,7 +214,9 @@ export async function checkInOrder(id, session, withoutTickets) {
     /** @type {Order|null} */
     const order = await runCommand("order", { order: id }).catch(() => null);
     // Reject a reservation that has no seats at the event for which staff are checking tickets.
-    if (order?.status === "held" && placesOf(order, session.event).length === 0) return wrongEventPanel(order.seats[0].event);
+    if (order?.status === "held" && placesOf(order, session.event).length === 0) {
+        return wrongEventPanel(order.seats[0]?.event ?? "");
+    }
     // For an unpaid reservation, ask staff to collect the balance before the check-in. Skip this step if the cluster
     // is too old to record payments. hasTicketCodes() is false for such a cluster.
     if (order?.status === "held" && order.balance && await hasTicketCodes()) {

@@ -39,8 +39,9 @@ function orderCells(order, events) {
     // Returns a line that shows an amount with the message `key`, or false if the amount is not positive.
     const amountLine = (/** @type {string} */ key, /** @type {number} */ value) =>
         value > 0 && h("small", { class: "below" }, t(key, { amount: money(value, order.currency) }));
+    const title = event ? titleOf(event) : order.seats.length === 0 && t("no-seats");
     const eventCell = [
-        event ? h("a", { href: staffUrl("orders", order.order) }, h("bdi", null, titleOf(event))) : t("event-removed"),
+        title ? h("a", { href: staffUrl("orders", order.order) }, h("bdi", null, title)) : t("event-removed"),
         event && h("small", { class: "below" }, dateAndTime(startOf(event)))];
     const seatsCell = [placeNames(order.seats.filter((place) => place.seat)),
         h("small", { class: "below id" }, order.order)];

@@ -5,6 +5,7 @@ import { money } from "../../../shared/money.js";
 import { runCommand } from "../../data/ask.js";
 import { useWords } from "../../parts/assets.js";
 import { confirmDialog, runAction } from "../../parts/problem.js";
+import { settlementLines } from "../../parts/settlement.js";
 import { field, formatLocal } from "./parts.js";
 
 /** @typedef {import("./parts.js").ProgrammeDate} ProgrammeDate */
@@ -23,16 +24,18 @@ async function mailNote() {
 }
 
 /** The response of a dry run of `cancel-event`, or with `events` that of `cancel-production`.
- * @typedef {{ cancelled: number, restorable_until?: number, events?: DryRun[],
+ * @typedef {{ cancelled: number, restorable_until?: number, events?: DryRun[], refund?: number,
+ *     settlement?: import("../../data/ask.js").Settlement,
  *     preview?: { refund: number, currency?: string, over: boolean } }} DryRun */
 
 /** Returns the paragraphs that say what a cancellation would do. @param {DryRun} dryRun */
 async function consequences(dryRun) {
     const previews = (dryRun.events ?? [dryRun]).flatMap(({ preview }) => preview ?? []);
-    const amount = money(previews.reduce((sum, { refund }) => sum + refund, 0), previews[0]?.currency);
+    const amount = money(dryRun.refund ?? previews[0]?.refund ?? 0, previews[0]?.currency);
     return h("div", { class: "stack" },
         previews.some(({ over }) => over) && h("p", { class: "note bad" }, t("cancel-over")),
         previews.length > 0 && h("p", null, h("strong", null, t("cancel-sum", { count: dryRun.cancelled, amount }))),
+        settlementLines(dryRun.settlement),
         h("p", null, t("cancel-text"), " ", await mailNote()),
         h("p", null, t(dryRun.restorable_until ? "cancel-wait" : "cancel-final")));
 }

@@ -34,4 +34,5 @@ export default {
     },
     "forget-confirm": "Löschen",
     "erased": "Die Personendaten des Kunden wurden gelöscht.",
+    "no-seats": "Nur Artikel",
 };

@@ -31,4 +31,5 @@ export default {
     },
     "forget-confirm": "Erase",
     "erased": "The customer's personal data was erased.",
+    "no-seats": "Items only",
 };

@@ -32,4 +32,5 @@ export default {
     },
     "forget-confirm": "Borrar",
     "erased": "Se han borrado los datos personales del cliente.",
+    "no-seats": "Solo artículos",
 };

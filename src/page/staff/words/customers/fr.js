@@ -32,4 +32,5 @@ export default {
     },
     "forget-confirm": "Effacer",
     "erased": "Les données personnelles du client ont été effacées.",
+    "no-seats": "Articles seulement",
 };

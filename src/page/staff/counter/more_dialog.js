@@ -1,0 +1,152 @@
+/* The dialog for the rarer changes to an order, such as a goodwill refund. Each needs a reason for the audit trail. */
+import { fill, h } from "../../shared/dom.js";
+import { minorUnits } from "../../shared/money.js";
+import { can } from "../data/access.js";
+import { runCommand } from "../data/ask.js";
+import { placeName, placeNames } from "../data/words.js";
+import { useWords } from "../parts/assets.js";
+import { errorBox, runAction } from "../parts/problem.js";
+import { settlementText } from "../parts/settlement.js";
+import { changeQuote } from "./change_quote.js";
+import { focusFault, panelForm, placeArgument, textField } from "./fields.js";
+
+/** @typedef {import("../data/ask.js").Order} Order */
+/** What a change applies to. `places` are the selected tickets. `moveFree` lets staff choose the new seats on the map, and
+ * is absent if no seat is selected.
+ * @typedef {{ desk: import("./counter.js").OrderDesk, order: Order, places: import("../data/ask.js").Place[],
+ *   moveFree?: (reason: string) => void }} Target */
+/** The fields of one change. `read` returns the command's arguments, or null while they are incomplete.
+ * @typedef {{ element: import("../../shared/dom.js").Child, validate?(): void, read(): Record<string, any>|null }} Fields */
+
+const t = useWords("money");
+
+const QUOTE_DELAY_MS = 250;
+
+/** @param {Order} order @param {string} label @param {number} minimum @param {Record<string, any>} [more] Further arguments.
+ * @returns {Fields} */
+function amountField({ currency }, label, minimum, more) {
+    const amount = (/** @type {string} */ text) => minorUnits(text, currency) ?? -1;
+    const field = textField("amount", label, { inputmode: "decimal" }, (text) => amount(text) < minimum ? t("amount-fault") : "");
+    return { ...field, read: () => amount(field.input.value) < minimum ? null : { amount: amount(field.input.value), ...more } };
+}
+
+/** @param {string} label @param {[value: string, label: string][]} choices
+ * @param {(value: string) => Record<string, any>} argumentsOf @returns {Fields} */
+function choiceField(label, choices, argumentsOf) {
+    const select = h("select", { id: "choice" }, choices.map(([value, text]) => h("option", { value }, text)));
+    return { element: h("label", null, label, select), read: () => argumentsOf(select.value) };
+}
+
+/** Returns the ticket types that all of the selected tickets can have, as [type, name]. @param {Target} target
+ * @returns {[string, string][]} */
+function ticketTypes({ desk }) {
+    /** @type {{ type: string|null, type_name?: string }[]} */
+    const prices = desk.prices?.prices ?? [];
+    return [...new Map(prices.map(({ type, type_name: name }) => [type ?? "", name ?? type ?? t("full-price")]))];
+}
+
+/** The changes by command. `applies` says whether the dialog offers one.
+ * @type {Record<string, { applies(target: Target): unknown, fields(target: Target): Fields, takesMethod?: false }>} */
+const CHANGES = {
+    "change-type": {
+        applies: (target) => target.places.length > 0 && ticketTypes(target).length > 1,
+        fields: (target) => choiceField(t("type-of", { seats: target.places.map(placeName).join(", ") }), ticketTypes(target),
+            (type) => ({ seats: target.places.map((place) =>
+                placeArgument(place.event, { seat: place.seat, count: place.count }) + (type && `=${type}`)) })),
+    },
+    "move-free": { applies: ({ moveFree }) => moveFree, fields: () => ({ element: null, read: () => null }) },
+    "goodwill": {
+        applies: ({ order }) => order.status !== "held" && (order.paid || order.balance),
+        fields: ({ order }) => amountField(order, t("amount"), 1),
+    },
+    "set-price": {
+        applies: ({ places }) => places.length > 0,
+        fields: ({ order, places }) => places.length === order.seats.length ? amountField(order, t("new-total"), 0)
+            : amountField(order, t("new-price-of", { seats: placeNames(places) }), 0,
+                { seats: places.map((place) => placeArgument(place.event, place)) }),
+    },
+    "waive-fee": {
+        applies: ({ order }) => order.paid || order.balance,
+        fields: ({ order }) => choiceField(t("fee"), [["", t("all-fees")], ...order.lines.flatMap(({ text, item, total }) =>
+            text && !item && total > 0 && text !== "adjustment" ? [/** @type {[string, string]} */ ([text, text])] : [])],
+        (text) => ({ text: text || undefined })),
+    },
+    "waive-refund": {
+        applies: ({ order }) => order.refund_owed, takesMethod: false,
+        fields: ({ order }) => amountField(order, t("amount"), 1),
+    },
+};
+
+/** @param {Target} target @param {string[]} commands */
+function openDialog(target, commands) {
+    const { desk, order } = target, fieldSlot = h("div"), quoteSlot = h("div"), errorSlot = h("div");
+    const command = h("select", { id: "change", onchange: showFields },
+        commands.map((value) => h("option", { value }, t(value))));
+    const reason = textField("reason", t("reason"), { maxlength: 200 }, (text) => text ? "" : t("reason-fault"));
+    const submit = h("button", { class: "primary", id: "apply" });
+    /** @type {Fields} */
+    let fields;
+    /** The chosen method while the amounts on the screen are current. @type {{ method?: string }|null} */
+    let quoted = null;
+    let timer = 0, generation = 0;
+
+    function showQuote() {
+        const values = fields.read(), started = generation;
+        if (!values) return;
+        // The reason does not affect the amounts, and may not have been entered yet.
+        fill(quoteSlot, changeQuote(`usher:${command.value}`, { order: order.order, ...values, reason: "-" }, {
+            takesMethod: CHANGES[command.value].takesMethod ?? true,
+            ready(quote) { if (started === generation) quoted = quote; },
+            failed(error) { if (started === generation) fill(errorSlot, errorBox(error)); },
+        }));
+    }
+    function scheduleQuote() {
+        clearTimeout(timer);
+        generation++;
+        quoted = null;
+        fill(quoteSlot);
+        fill(errorSlot);
+        timer = window.setTimeout(showQuote, QUOTE_DELAY_MS);
+    }
+    function showFields() {
+        fields = CHANGES[command.value].fields(target);
+        fill(fieldSlot, fields.element);
+        submit.textContent = t(command.value === "move-free" ? "choose-seats" : "apply");
+        scheduleQuote();
+    }
+    async function apply() {
+        fields.validate?.();
+        reason.validate();
+        if (focusFault(dialog)) return;
+        if (command.value === "move-free") {
+            dialog.close();
+            target.moveFree?.(reason.input.value.trim());
+        } else if (quoted) { // Otherwise staff have not seen the amounts yet.
+            const request = { order: order.order, ...fields.read(), reason: reason.input.value.trim(), method: quoted.method };
+            await runAction(submit, errorSlot, async () => {
+                const after = await runCommand(`usher:${command.value}`, request);
+                dialog.close();
+                await desk.showOrder(after, t("changed"), settlementText(after.settlement));
+            });
+        }
+    }
+    fieldSlot.addEventListener("input", scheduleQuote);
+    const dialog = h("dialog", { "aria-labelledby": "question", class: "more" }, panelForm(apply,
+        h("h2", { id: "question" }, t("more-title")), h("label", null, t("change"), command), fieldSlot, reason.element,
+        h("p", { class: "small soft" }, t("reason-help")), quoteSlot, errorSlot,
+        h("div", { class: "line end" }, h("button", { type: "button", onclick: () => dialog.close() }, t("cancel")), submit)));
+    dialog.addEventListener("close", () => {
+        clearTimeout(timer);
+        dialog.remove();
+    });
+    showFields();
+    document.body.append(dialog);
+    dialog.showModal();
+}
+
+/** Returns the button that opens the dialog, or null if the user can make none of its changes. @param {Target} target */
+export function moreButton(target) {
+    const commands = Object.keys(CHANGES).filter((name) => can(name) && CHANGES[name].applies(target));
+    return commands.length === 0 ? null
+        : h("button", { type: "button", id: "more", onclick: () => openDialog(target, commands) }, t("more"));
+}
