@@ -269,8 +269,10 @@ describe("a gift card that is sold", function()
         fails("NOTFOUND", "codes %s", cards[2].code)
     end)
 
-    it("is hidden from whoever is given the order, and from door staff", function()
-        local id = run("sell-items ann card=2000 --method cash").order
+    it("is shown to its buyer, and hidden from other guests, door staff and whoever is given the order", function()
+        local id = run("sell-items %s card=2000 --method cash", GUEST).order
+        assert.equal(2000, h:as { guest = GUEST }:grants("gift-cards " .. id)[1].left)
+        h:as { guest = (GUEST:gsub("0", "1")) }:refuses("gift-cards " .. id, { code = "NOPERM" })
         run("give %s bob", id)
         assert.equal(1, #run("gift-cards %s", id))
         assert.same({}, h:as { name = "app", access = "client" }:grants("gift-cards " .. id))
@@ -363,6 +365,6 @@ describe("the shipped plugins", function()
         end
         h:pass "1m"
         for _, job in ipairs(h:run_jobs()) do assert.is_nil(job.error) end
-        assert.is_true(#h:sent_mail() > 0)
+        assert.truthy(h:sent_mail()[1].text:find "Programme")
     end)
 end)
