@@ -10,4 +10,11 @@ describe("the price form", function()
             '[{"row":"A","seats":8,"category":"stalls"},{"row":"B","seats":8,"category":"circle"}]')
         play(c, "staff/prices", "edits", { seconds = 300 })
     end)
+
+    it("applies a price under Other seats only to seats without a category, and lets codes combine", function()
+        local c = theatre.open { n = 1 }
+        finally(function() c:close() end)
+        c:must(1, "add-chart", "auditorium", '[{"row":"A","seats":8},{"row":"B","seats":8,"category":"premium"}]')
+        play(c, "staff/prices", "otherSeats", { seconds = 300 })
+    end)
 end)

@@ -104,3 +104,34 @@ exports.edits = async ({ buyer, open, command }) => {
     assert.deepEqual((await command("price-list", { id: "hamlet" })).definition, definition);
     assert.equal((await command("price-list", { id: "macbeth" })).definition.prices.stalls, "40.00");
 };
+
+/** @param {any} tools */
+exports.otherSeats = async ({ buyer, open, command }) => {
+    const page = await buyer();
+    const field = (/** @type {string} */ label) => page.getByLabel(label, { exact: true });
+    const click = (/** @type {string} */ name) => page.getByRole("button", { name, exact: true }).click();
+    await open(page, "/staff/productions/_new");
+    await field("Title").fill("Hamlet");
+    await field("Full price, Other seats").fill("20");
+    await press(page, "Add ticket type", "Child");
+    await field("Child, Other seats").fill("0");
+    await click("Save as draft");
+    await page.locator('[aria-invalid][aria-label="Full price, Premium"]').waitFor();
+
+    await field("Full price, Premium").fill("60");
+    await press(page, "Add promotion code", "one", "10");
+    await press(page, "Add promotion code", "two", "20");
+    await page.getByLabel("Buyers can combine these codes").check();
+    await click("Save as draft");
+    await page.waitForURL(/hamlet$/);
+    const { definition } = await command("price-list", { id: "hamlet" });
+    const { prices } = await command("preview-prices", { definition, chart: "auditorium" });
+    assert.deepEqual(prices.map((/** @type {any} */ one) => `${one.category} ${one.type} ${one.price}`).sort(),
+        ["default child 0", "default comp 0", "default null 2000", "premium comp 0", "premium null 6000"]);
+    assert.equal(definition.stack_codes, true);
+
+    await open(page, "/staff/productions/hamlet/edit");
+    assert.equal(await field("Child, Premium").inputValue(), "");
+    assert.equal(await field("Comp, Premium").inputValue(), "0.00"); // The stored default applies to it.
+    await inspect(page, "prices-other-seats");
+};

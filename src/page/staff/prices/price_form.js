@@ -9,7 +9,7 @@ import { useStyles, useWords } from "../parts/assets.js";
 import { errorBox, runAction } from "../parts/problem.js";
 import { confirmDiscard } from "../parts/unsaved.js";
 import { createPreview } from "./price_preview.js";
-import { codeCells, feeCells, labelled, priceFields, selectBox, taxCells, typeCells } from "./price_rows.js";
+import { checkbox, codeCells, feeCells, labelled, priceFields, selectBox, taxCells, typeCells } from "./price_rows.js";
 
 const t = useWords("prices");
 useStyles("prices");
@@ -48,7 +48,8 @@ async function newList(lists, currency = "EUR") {
     // A staff-only ticket type is copied only if its sole price is "default", which applies to all seat categories.
     // Prices for specific categories would not fit, because the new list may have different categories.
     return unsavedList({ currency: template.currency, prices: {}, fees: template.fees, taxes: template.taxes, codes: [],
-        types: template.types.filter((one) => one.staff_only && Object.keys(one.prices).join() === "default") });
+        types: template.types.filter((one) => one.staff_only && !one.except
+            && Object.keys(one.prices).join() === "default") });
 }
 
 /** Returns the choices of the currency field. @param {string} current @returns {[string, string][]} */
@@ -114,6 +115,9 @@ class PriceForm {
      * @param {{ categories: string[] }} chart */
     setChart({ categories }) {
         const { definition, price_list: id } = this.#list;
+        for (const type of id ? [] : definition.types) {
+            if (type.except) type.except = type.except.filter((/** @type {string} */ one) => categories.includes(one));
+        }
         for (const { prices } of id ? [] : [definition, ...definition.types]) {
             for (const category of Object.keys(prices)) {
                 if (category !== "default" && !categories.includes(category)) delete prices[category];
@@ -133,8 +137,8 @@ class PriceForm {
         let id = storedId ?? defaultId;
         for (let n = 2; !storedId && this.#lists.some((one) => one.price_list === id); n++) id = `${defaultId}-${n}`;
         const result = { price_list: id, currency: definition.currency };
-        const hasPrice = (/** @type {string} */ category) => Object.hasOwn(definition.prices, category);
-        const unpriced = hasPrice("default") ? undefined : this.#categories.find((category) => !hasPrice(category));
+        const prices = new Map(Object.entries(definition.prices));
+        const unpriced = this.#categories.find((category) => !(prices.get(category) ?? prices.get("default")));
         this.#clearFaults();
         if (!storedId && !this.#dirty) return result;
         if (unpriced !== undefined && this.#showFault(`prices.${unpriced}`, t("fault-price"))) return null;
@@ -220,12 +224,15 @@ class PriceForm {
         const { definition, code_uses: uses } = this.#list, categories = this.#categories;
         const standard = h("div", { class: "cells price-row" },
             h("div", { class: "cell name" }, h("strong", null, t("standard"))),
-            priceFields(definition.prices, "prices", categories, t("standard")));
+            priceFields(definition, "prices", categories, t("standard")));
+        const stack = checkbox(t("stack-codes"), Boolean(definition.stack_codes),
+            (checked) => { definition.stack_codes = checked; });
         fill(this.#body,
             this.#part("types", (entry, path) => typeCells(entry, path, categories),
                 categories.length > 0 ? standard : h("p", { class: "soft" }, t("no-chart"))),
             this.#part("fees", feeCells), this.#part("taxes", taxCells),
-            this.#part("codes", (entry, path) => codeCells(entry, path, uses[entry.code])));
+            this.#part("codes", (entry, path) => codeCells(entry, path, uses[entry.code]),
+                definition.codes.length > 1 ? stack : undefined));
         this.#preview.update();
     }
 

@@ -10,7 +10,7 @@ const t = useWords("prices");
 /** One ticket type, fee, tax or promotion code of a price list. @typedef {Record<string, any>} Entry */
 /** The argument of `set-price-list`.
  * @typedef {{ name?: string, currency: string, prices: Record<string, string>, types: Entry[], fees: Entry[], taxes: Entry[],
- *   codes: Entry[] }} Definition */
+ *   codes: Entry[], stack_codes?: boolean }} Definition */
 
 /** Returns the display name of a seat category. @param {string} category */
 export const categoryName = (category) => category === "default" ? t("category-default")
@@ -63,7 +63,7 @@ function timeField(entry, key, path) {
 }
 
 /** @param {string} label @param {boolean} checked @param {(checked: boolean) => void} onChange */
-function checkbox(label, checked, onChange) {
+export function checkbox(label, checked, onChange) {
     const box = h("input", { type: "checkbox", checked, oninput: () => onChange(box.checked) });
     return h("label", { class: "choice cell" }, box, label);
 }
@@ -86,22 +86,37 @@ function amountOrPercent(entry, path, kind) {
     return [labelled(t(`${kind}-value`), input, "narrow"), labelled(t(`${kind}-kind`), select)];
 }
 
+/** Stores the prices of one row so that they mean what its fields show. The stored price for "default" applies to every
+ * category without a price of its own. While there is one, a ticket type therefore lists its empty fields in `except`,
+ * and an empty full price stays as an empty text, which cannot be saved.
+ * @param {Entry} entry @param {Map<string, string>} texts The text of each category's field. @param {boolean} isType */
+function storePrices(entry, texts, isType) {
+    const hasDefault = Boolean(texts.get("default")), all = [...texts];
+    entry.prices = Object.fromEntries(all.filter(([, text]) => text || hasDefault && !isType));
+    const except = hasDefault && isType ? all.filter(([, text]) => !text).map(([category]) => category) : [];
+    if (except.length > 0) entry.except = except;
+    else delete entry.except;
+}
+
 /** Returns a price field for each category. A ticket type that has one price for all categories gets a single field.
- * @param {Record<string, string>} prices @param {string} path @param {string[]} categories @param {string} typeName */
-export function priceFields(prices, path, categories, typeName) {
-    // The price for "default" applies to every category that has no price of its own.
-    const hasDefault = Object.hasOwn(prices, "default");
-    // For the standard prices, always show one input field per category. Only a ticket type can have a single field.
-    const isStandardPrices = path === "prices";
-    const hasSingleField = hasDefault && Object.keys(prices).length === 1 && !isStandardPrices
+ * @param {Entry} entry The price list or one of its ticket types.
+ * @param {string} path @param {string[]} categories @param {string} typeName */
+export function priceFields(entry, path, categories, typeName) {
+    const prices = new Map(/** @type {[string, string][]} */ (Object.entries(entry.prices)));
+    /** @type {string[]} */
+    const except = entry.except ?? [];
+    const isType = path !== "prices";
+    const hasSingleField = isType && prices.has("default") && prices.size === 1 && except.length === 0
         && !categories.includes("default");
-    const shown = hasSingleField ? ["default"] : [...new Set([...categories, ...Object.keys(prices)])];
+    const shown = hasSingleField ? ["default"] : [...new Set([...categories, ...prices.keys(), ...except])];
+    const texts = new Map(shown.map((category) =>
+        [category, except.includes(category) ? "" : prices.get(category) ?? prices.get("default") ?? ""]));
     return shown.map((category) => {
         const label = category !== "default" ? categoryName(category)
             : t(shown.length === 1 ? "all-seats" : "category-default");
-        const placeholder = hasDefault && category !== "default" ? prices.default : null;
-        const input = textField(prices, category, `${path}.${category}`,
-            { inputmode: "decimal", "data-category": category, "aria-label": `${typeName}, ${label}`, placeholder });
+        const input = h("input", { value: texts.get(category), inputmode: "decimal", autocomplete: "off",
+            "data-field": `${path}.${category}`, "data-category": category, "aria-label": `${typeName}, ${label}`,
+            oninput: () => storePrices(entry, texts.set(category, input.value.trim()), isType) });
         const cell = labelled(label, input, "narrow");
         cell.append(h("span", { class: "help all-in" }));
         return cell;
@@ -111,7 +126,7 @@ export function priceFields(prices, path, categories, typeName) {
 /** Returns the form cells for a ticket type: its name, its prices and whether only staff can sell it.
  * @param {Entry} type @param {string} path @param {string[]} categories */
 export function typeCells(type, path, categories) {
-    const prices = priceFields(type.prices, `${path}.prices`, categories, type.name || t("types-one"));
+    const prices = priceFields(type, `${path}.prices`, categories, type.name || t("types-one"));
     const name = textField(type, "name", `${path}.name`, { maxlength: 60, placeholder: t("type-example") });
     name.addEventListener("input", () => {
         // Delete the ticket type's ID, so that the server derives a new ID from the new name. The ID must match the

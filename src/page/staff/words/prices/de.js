@@ -47,6 +47,7 @@ export default {
     "codes-help": "Ein Code gilt für alle Produktionen mit dieser Preisliste.",
     "codes-one": "Aktionscode",
     "codes-add": "Aktionscode hinzufügen",
+    "stack-codes": "Diese Codes sind kombinierbar. Sonst zählt nur der günstigste.",
     "discount-value": "Rabatt",
     "discount-kind": "Art des Rabatts",
     "discount-ticket": "Betrag pro Ticket",

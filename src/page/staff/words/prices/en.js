@@ -47,6 +47,7 @@ export default {
     "codes-help": "A code is valid for every production that uses this price list.",
     "codes-one": "Promotion code",
     "codes-add": "Add promotion code",
+    "stack-codes": "Buyers can combine these codes. Otherwise only the best one counts.",
     "discount-value": "Discount",
     "discount-kind": "Kind of discount",
     "discount-ticket": "amount per ticket",

@@ -47,6 +47,7 @@ export default {
     "codes-help": "Un código es válido para todas las producciones que usan esta lista.",
     "codes-one": "Código promocional",
     "codes-add": "Añadir código promocional",
+    "stack-codes": "Estos códigos se pueden combinar. Si no, solo cuenta el más ventajoso.",
     "discount-value": "Descuento",
     "discount-kind": "Tipo de descuento",
     "discount-ticket": "importe por entrada",

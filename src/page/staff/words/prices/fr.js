@@ -47,6 +47,7 @@ export default {
     "codes-help": "Un code est valable pour tous les spectacles qui utilisent cette grille.",
     "codes-one": "Code promotionnel",
     "codes-add": "Ajouter un code promotionnel",
+    "stack-codes": "Ces codes sont cumulables. Sinon, seul le plus avantageux compte.",
     "discount-value": "Remise",
     "discount-kind": "Type de remise",
     "discount-ticket": "montant par billet",
