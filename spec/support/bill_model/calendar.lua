@@ -1,0 +1,168 @@
+--- What happens to events, and what time does to holds and payments. buyers.lua describes the form of an action.
+local books = require "bill_model.books"
+local money = require "bill_model.money"
+local pricing = require "bill_model.pricing"
+local seats = require "bill_model.seats"
+local terms = require "bill_model.terms"
+local venue = require "bill_model.venue"
+
+local M = {}
+local run = venue.run
+
+local function some_event(world, rng, statuses)
+    local event = world.events[rng:pick { "a", "b", "play-1", "play-2", "gala-1" }]
+    return statuses:find(event.status, 1, true) and event
+end
+
+--- Takes an event's tickets out of an order, and returns what a restoration needs.
+local function withdraw(world, order, event, refunds_fees)
+    local staying, leaving = seats.divide(order, function(ticket) return ticket.event == event.id end)
+    if not leaving[1] then return nil end
+    local loss = { order = order, tickets = leaving, kept = { table.unpack(order.kept) }, status = order.status,
+        price = books.price(order), event = event, at = world.step.number }
+    local before = books.snapshot(order)
+    if refunds_fees then
+        order.kept = {}
+        for _, line in ipairs(loss.kept) do order.kept[#order.kept + 1] = line.is_gift and line or nil end
+    end
+    if staying[1] then terms.detach(leaving) end
+    if staying[1] then pricing.withdraw(order, staying) else order.status = "cancelled" end
+    if not refunds_fees then books.keep(world, order, before) end
+    loss.kept_after, loss.is_whole = { table.unpack(order.kept) }, not staying[1]
+    loss.price = loss.price - books.price(order)
+    loss.refunds = books.settle(world, order, refunds_fees)
+    world.touched[order], order.loss = true, loss.is_whole and loss or nil
+    return loss
+end
+
+--- Only an event with a booking can be restored after its removal.
+local function has_booking(world, event)
+    for _, order in ipairs(world.orders) do
+        for _, ticket in ipairs(order.status == "booked" and order.tickets or {}) do
+            if ticket.event == event.id then return true end
+        end
+    end
+end
+
+local function end_event(status, command)
+    return function(world, rng)
+        local event = some_event(world, rng, "open")
+        if not event or status == "removed" and not has_booking(world, event) then return false end
+        run(world, command:format(event.id))
+        event.status, event.losses = status, {}
+        for _, order in ipairs(world.orders) do
+            local loss = books.is_live(order) and withdraw(world, order, event, status == "called off")
+            if loss and (loss.status == "booked" or status == "called off") then table.insert(event.losses, loss) end
+        end
+    end
+end
+M["cancel event"] = { weight = 2, run = end_event("called off", "cancel-orders %s") }
+M["remove event"] = { weight = 1, run = end_event("removed", "remove-event %s --cancel-orders") }
+
+local function has(list, wanted)
+    for _, one in ipairs(list) do
+        if one == wanted then return true end
+    end
+end
+
+local function restore(world, loss)
+    local order, kept = loss.order, {}
+    local tickets = books.is_live(order) and { table.unpack(order.tickets) } or {}
+    for _, ticket in ipairs(loss.tickets) do tickets[#tickets + 1] = ticket end
+    for _, line in ipairs(order.kept) do
+        if has(loss.kept, line) or not (line.is_gift or has(loss.kept_after, line)) then kept[#kept + 1] = line end
+    end
+    for _, line in ipairs(loss.kept) do
+        if not has(loss.kept_after, line) then kept[#kept + 1] = line end
+    end
+    local price = books.price(order) + loss.price
+    if not books.is_live(order) then order.status = loss.status end
+    order.kept = kept
+    order.tickets = (seats.sorted(tickets, venue.read(world, "order", order.id).seats))
+    terms.rejoin(order.tickets)
+    order.adjustment = price - terms.total(order.tickets)
+    money.withdraw_refunds(order, books.balance(order))
+    local has_card = false
+    for _, payment in ipairs(order.payments) do has_card = has_card or payment.method == "gift-card" end
+    books.settle_difference(world, order, has_card and price or 0)
+    money.pay_again(world, order, loss.refunds, books.balance(order))
+    if (order.returned_at or 0) > loss.at and order.status == "held" and books.balance(order) == 0 then
+        order.status = "booked"
+    end
+    order.loss, loss.is_undone = nil, true
+    world.touched[order] = true
+end
+
+M["restore event"] = { weight = 9, run = function(world, rng)
+    local event = some_event(world, rng, "called off, removed")
+    if not event then return false end
+    local response = run(world, "restore-event " .. event.id)
+    local failed = 0
+    event.status = "open"
+    for _, loss in ipairs(event.losses) do
+        local order, later = loss.order, loss.order.loss
+        if loss.is_whole or books.is_live(order) then
+            if not loss.is_undone then restore(world, loss) end
+        elseif later and later.event.status == "called off" then -- That date took the last tickets, and keeps them.
+            restore(world, later)
+            restore(world, loss)
+            table.insert(later.event.losses, withdraw(world, order, later.event, true))
+        else
+            failed = failed + 1
+        end
+    end
+    assert(response.restored and #response.failed == failed, "the wrong bookings were restored")
+end }
+
+M.wait = { weight = 2, run = function(world)
+    table.insert(world.history, "pass 11m")
+    world.house:pass "11m"
+    world.house:run_jobs()
+    for _, order in ipairs(world.orders) do
+        if order.status == "held" then
+            order.status, world.touched[order] = "expired", true
+            books.settle(world, order)
+        end
+    end
+    for _, id in ipairs { "a", "b", "play-1", "play-2", "gala-1" } do
+        if world.events[id].status == "called off" then
+            run(world, "open-event " .. id)
+            world.events[id].status = "open"
+            for _, loss in ipairs(world.events[id].losses) do
+                if loss.order.loss == loss then loss.order.loss = nil end
+            end
+        end
+    end
+end }
+
+M["abandon payment"] = { weight = 6, on = "held booked", run = function(world, _, order)
+    if books.balance(order) == 0 or #order.attempts >= 10 then return false end
+    local attempt = run(world, ("start-payment %s --provider bank --ttl 5m"):format(order.id))
+    assert(attempt.amount == books.balance(order), "the attempt is not for the balance")
+    run(world, "expire-payment " .. attempt.payment)
+    table.insert(order.attempts, attempt)
+end }
+
+local function can_return(world, order)
+    for _, ticket in ipairs(order.tickets) do
+        if world.events[ticket.event].status ~= "open" or not seats.is_free(world, ticket) then return false end
+    end
+    return true
+end
+
+M["pay late"] = { weight = 10, on = "held booked expired cancelled", run = function(world, _, order)
+    local attempt = table.remove(order.attempts)
+    if not attempt then return false end
+    local status = run(world, ("settle %s %d EUR"):format(attempt.payment, attempt.amount)).status
+    local was = order.status
+    if was == "held" or was == "expired" and can_return(world, order) then order.status = "booked" end
+    local is_paid = order.status == "booked" and books.balance(order) == attempt.amount
+    assert(status == (is_paid and "paid" or "returned"), "the payment is " .. status)
+    money.pay(world, order, "bank", attempt.amount)
+    if is_paid then return end
+    order.status = was
+    order.returned_at = world.step.number
+    money.give_back(world, order, attempt.amount)
+end }
+
+return M

@@ -1,0 +1,75 @@
+--- Compares the fixture with the model's books.
+local books = require "bill_model.books"
+local money = require "bill_model.money"
+local venue = require "bill_model.venue"
+
+local M = {}
+
+local function add(sums, key, amount)
+    local sum = (sums[key] or 0) + amount
+    sums[key] = sum ~= 0 and sum or nil
+end
+
+--- Adds the numbers of a line to `sums`, under keys that name everything else about it.
+local function add_line(sums, line)
+    local key = ("%s %s:%s%s %s from %s%s%s: "):format(line.kind, line.event, line.seat or line.item or "-",
+        line.type and "=" .. line.type or "", line.text or "-", line.source,
+        line.refundable and "" or ", not refundable", line.kept and ", kept" or "")
+    add(sums, key .. "net", line.net)
+    add(sums, key .. "gross", line.gross)
+    for name, tax in pairs(line.taxes) do
+        add(sums, key .. name, tax.amount)
+        add(sums, key .. name .. " base", tax.base)
+    end
+end
+
+local function differences(expected, actual)
+    local list = {}
+    for key, amount in pairs(expected) do
+        if actual[key] ~= amount then list[#list + 1] = ("  %s is %s, not %s"):format(key, actual[key] or 0, amount) end
+    end
+    for key, amount in pairs(actual) do
+        if not expected[key] then list[#list + 1] = ("  %s is %s, not 0"):format(key, amount) end
+    end
+    table.sort(list)
+    return list
+end
+
+function M.same(what, expected, actual)
+    local list = differences(expected, actual)
+    if list[1] then error(("%s:\n%s"):format(what, table.concat(list, "\n", 1, math.min(#list, 24))), 0) end
+end
+
+local function check_lines(world, order)
+    local actual, expected = order.billed or {}, {}
+    local lines, text = venue.unread_lines(world, order)
+    for _, line in ipairs(lines) do add_line(actual, line) end
+    order.read_text = order.status ~= "held" and text or nil
+    order.billed = order.status ~= "held" and actual or nil
+    for _, line in ipairs(books.statement(order)) do add_line(expected, line) end
+    M.same("the lines of $" .. order.name, expected, actual)
+end
+
+function M.order(world, order)
+    check_lines(world, order)
+    local actual = venue.read(world, "order", order.id)
+    local is_live = books.is_live(order)
+    M.same("the order $" .. order.name, { status = order.status, price = books.price(order), paid = money.paid(order),
+        balance = is_live and books.balance(order) or 0, owed = money.owed(order) },
+        { status = actual.status, price = is_live and actual.price or 0, paid = actual.paid, balance = actual.balance,
+            owed = actual.refund_owed or 0 })
+    M.same("the payments and refunds of $" .. order.name, order.moved, order.recorded or {})
+end
+
+--- Reads the new entries of the ledger, and adds their orders to the set `touched`.
+function M.ledger(world, touched)
+    for _, entry in ipairs(venue.read(world, "ledger", "--limit", "1000", "--after", tostring(world.entries))) do
+        local order = assert(world.by_id[entry.order], "the ledger has an unknown order")
+        world.entries, touched[order], order.recorded = entry.entry, true, order.recorded or {}
+        if entry.kind == "payment" or entry.kind == "refund" then
+            add(order.recorded, entry.kind .. " " .. entry.method:match "^%S+", entry.amount)
+        end
+    end
+end
+
+return M

@@ -1,0 +1,97 @@
+--- Runs one episode of random steps, and shortens it if it fails.
+local Random = require "usher.test.random"
+local checks = require "bill_model.checks"
+local venue = require "bill_model.venue"
+
+local M = { actions = {}, STEPS = 60 }
+
+local lottery = {}
+for _, module in ipairs { "buyers", "staff", "calendar" } do
+    for name, action in pairs(require("bill_model." .. module)) do
+        M.actions[name] = action
+        for _ = 1, action.weight do lottery[#lottery + 1] = name end
+    end
+end
+table.sort(lottery)
+
+--- Returns the name of a random order with one of these statuses. Recent orders are likelier.
+local function some_order(world, rng, statuses)
+    local names = {}
+    for _, order in ipairs(statuses and world.orders or {}) do
+        if statuses:find(order.status, 1, true) then names[#names + 1] = order.name end
+    end
+    return names[1] and names[math.max(rng:int(1, #names), rng:int(1, #names))]
+end
+
+--- A step has its own seed and names its orders, so it does much the same when other steps are left out.
+local function new_step(world, rng, number)
+    local name = rng:pick(lottery)
+    return { number = number, action = name, seed = rng:bits(), order = some_order(world, rng, M.actions[name].on),
+        other = some_order(world, rng, M.actions[name].other) }
+end
+
+local function fits(order, statuses) return not statuses or order and statuses:find(order.status, 1, true) end
+
+--- Runs a step and checks the orders that it concerns. Returns false if the step is not possible.
+local function perform(world, step)
+    local action, order, other = M.actions[step.action], world.by_name[step.order], world.by_name[step.other]
+    if not (fits(order, action.on) and fits(other, action.other)) then return false end
+    world.step, world.touched, world.house.now = step, {}, world.house.now + 1
+    if action.run(world, Random.new(step.seed), order, other) == false then return false end
+    for _, name in pairs { step.order, step.other, "o" .. step.number } do
+        if world.by_name[name] then world.touched[world.by_name[name]] = true end
+    end
+    checks.ledger(world, world.touched)
+    for _, one in ipairs(world.orders) do
+        if world.touched[one] then checks.order(world, one) end
+    end
+    return true
+end
+
+local function finish(world)
+    for _, order in ipairs(world.orders) do checks.order(world, order) end
+    assert(world.house.store:check())
+end
+
+--- Returns the commands and the error if these steps fail.
+local function replay(seed, steps)
+    local world = venue.open(Random.new(seed))
+    local ok, problem = pcall(function()
+        for _, step in ipairs(steps) do perform(world, step) end
+        finish(world)
+    end)
+    if ok then return nil end
+    local report = table.concat(world.history, "\n") .. "\n" .. tostring(problem)
+    return (report:gsub("%w+", function(id) return world.by_id[id] and "$" .. world.by_id[id].name end))
+end
+
+local function shortest_report(seed, steps)
+    local report = replay(seed, steps)
+    for _ = 1, 2 do
+        for i = #steps, 1, -1 do
+            local step = table.remove(steps, i)
+            local shorter = replay(seed, steps)
+            if shorter then report = shorter else table.insert(steps, i, step) end
+        end
+    end
+    return report
+end
+
+--- Runs an episode of `M.STEPS` steps, and counts them by action in `counts`. Raises an error with the seed and the
+--- shortest history that still fails, in which `$oN` is the order of the customer `cN`.
+function M.run(seed, counts)
+    local rng, steps = Random.new(seed), {}
+    local world = venue.open(rng)
+    local ok, problem = pcall(function()
+        while #steps < M.STEPS do
+            local step = new_step(world, rng, #steps + 1)
+            steps[#steps + 1] = step
+            local is_done = perform(world, step)
+            if is_done then counts[step.action] = (counts[step.action] or 0) + 1 else steps[#steps] = nil end
+        end
+        finish(world)
+    end)
+    if not ok then error(("BILL_SEED=%d\n%s"):format(seed, shortest_report(seed, steps) or problem), 0) end
+end
+
+return M

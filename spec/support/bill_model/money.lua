@@ -1,0 +1,84 @@
+--- The payments of an order, as docs/guides/payments.md describes them. `order.payments` lists, oldest first, what is
+--- `left` of each payment, and what is `owed` back to it. `order.moved` sums the ledger's amounts by kind and method.
+local M = {}
+
+local REFUNDED_AT_ONCE = { elsewhere = true, comp = true, ["gift-card"] = true }
+
+local function record(order, kind, method, amount)
+    local key = kind .. " " .. method
+    if amount ~= 0 then order.moved[key] = (order.moved[key] or 0) + amount end
+end
+
+local function total(order, field)
+    local sum = 0
+    for _, payment in ipairs(order.payments) do sum = sum + payment[field] end
+    return sum
+end
+function M.paid(order) return total(order, "left") end
+function M.owed(order) return total(order, "owed") end
+
+function M.pay(world, order, method, amount)
+    if amount <= 0 then return end
+    table.insert(order.payments, { method = method, left = amount, owed = 0 })
+    record(order, "payment", method, amount)
+    if method == "gift-card" then world.card = world.card - amount end
+end
+
+--- Gives back `amount`, from the newest payment first. With `is_held`, a payment made elsewhere is owed.
+--- Returns the refunds that need no payout.
+function M.give_back(world, order, amount, is_held)
+    local refunds = {}
+    for i = #order.payments, 1, -1 do
+        local payment = order.payments[i]
+        local part = math.max(0, math.min(amount, payment.left))
+        payment.left, amount = payment.left - part, amount - part
+        if payment.method == "gift-card" then world.card = world.card + part end
+        local is_done = payment.owed == 0 and REFUNDED_AT_ONCE[payment.method]
+            and not (is_held and payment.method == "elsewhere")
+        if is_done and part > 0 then
+            record(order, "refund", payment.method, part)
+            refunds[#refunds + 1] = { method = payment.method, amount = part }
+        else
+            payment.owed = payment.owed + part
+        end
+    end
+    return refunds
+end
+
+--- Withdraws refunds that are owed, up to `amount`.
+function M.withdraw_refunds(order, amount)
+    for i = #order.payments, 1, -1 do
+        local payment = order.payments[i]
+        local part = math.max(0, math.min(amount, payment.owed))
+        payment.owed, payment.left, amount = payment.owed - part, payment.left + part, amount - part
+    end
+end
+
+--- Records the payments again that `give_back` has refunded at once, up to `amount`.
+function M.pay_again(world, order, refunds, amount)
+    for _, refund in ipairs(refunds) do
+        local part = math.max(0, math.min(amount, refund.amount, refund.method == "gift-card" and world.card or amount))
+        M.pay(world, order, refund.method, part)
+        amount = amount - part
+    end
+end
+
+--- Pays out everything that is owed.
+function M.pay_out(order)
+    for _, payment in ipairs(order.payments) do
+        record(order, "refund", payment.method, payment.owed)
+        payment.owed = 0
+    end
+end
+
+--- Moves `amount` of the payments to the order `other`, from the newest payment first.
+function M.transfer(order, other, amount)
+    for i = #order.payments, 1, -1 do
+        local payment = order.payments[i]
+        local part = math.max(0, math.min(amount, payment.left))
+        payment.left, amount = payment.left - part, amount - part
+        if part > 0 then table.insert(other.payments, 1, { method = payment.method, left = part, owed = 0 }) end
+    end
+end
+
+return M

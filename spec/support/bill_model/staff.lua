@@ -1,0 +1,137 @@
+--- What staff do. buyers.lua describes the form of an action.
+local books = require "bill_model.books"
+local json = require("usher.test.core").json
+local money = require "bill_model.money"
+local pricing = require "bill_model.pricing"
+local seats = require "bill_model.seats"
+local terms = require "bill_model.terms"
+local venue = require "bill_model.venue"
+
+local M = {}
+local run = venue.run
+local STAFF = "staff:desk"
+
+M["edit prices"] = { weight = 5, run = function(world, rng)
+    venue.edit_tariff(world, rng, rng:pick { "policy", "policy", "play", "play", "gala" })
+end }
+
+M["edit code"] = { weight = 1, run = venue.edit_voucher }
+
+M.refund = { weight = 3, on = "booked cancelled expired", run = function(world, _, order)
+    if money.owed(order) == 0 then return false end
+    run(world, "refund " .. order.id)
+    money.pay_out(order)
+end }
+
+M.forget = { weight = 1, on = "booked cancelled", run = function(world, _, order)
+    local customer = order.customer
+    if not customer then return false end
+    run(world, "forget " .. customer)
+    for _, one in ipairs(world.orders) do
+        if one.customer == customer then one.customer, world.touched[one] = nil, true end
+    end
+end }
+
+local function add_named(world, order, tickets, line, amount)
+    local price = books.price(order)
+    terms.add_named(tickets, line, amount)
+    books.settle_difference(world, order, price)
+end
+
+--- Returns how much a named discount can take off these tickets.
+local function discountable(order, tickets) return math.min(books.price(order), terms.total(tickets)) end
+
+M.amend = { weight = 2, on = "booked", run = function(world, rng, order)
+    local price = rng:pick { 0, rng:int(0, books.price(order)), books.price(order) + rng:int(1, 999) }
+    run(world, ("amend %s %d"):format(order.id, price))
+    local old_price = books.price(order)
+    order.adjustment = price - terms.total(order.tickets)
+    books.settle_difference(world, order, old_price)
+end }
+
+M["add line"] = { weight = 2, on = "booked", run = function(world, rng, order)
+    local text = rng:pick { "Cover", "Wrapping", "Rebate" }
+    local amount = text == "Rebate" and -rng:int(0, discountable(order, order.tickets)) or rng:int(1, 999)
+    if amount == 0 then return false end
+    run(world, ("add-line %s %s ' %d'"):format(order.id, text, amount))
+    add_named(world, order, order.tickets, { text = text, source = "policy", kept = text == "Cover" }, amount)
+end }
+
+M["move free"] = { weight = 3, on = "booked", run = function(world, rng, order)
+    local old = seats.one_to_move(rng, order)
+    local place = seats.some_free(world, rng, seats.some_events(rng, old.event), 1)[1]
+    if not place or place.seat == old.seat and place.event == old.event then return false end
+    if world.events[place.event].tariff ~= world.events[old.event].tariff then return false end
+    local new = terms.copy(old)
+    new.event, new.seat, new.category = place.event, place.seat, place.category
+    local response = run(world, ("move-free %s %s %s --reason view"):format(order.id, seats.words { old },
+        seats.words { new }))
+    order.tickets = seats.replaced(order, old, new, response.seats)
+    terms.detach(order.tickets)
+end }
+
+M["change type"] = { weight = 3, on = "booked", run = function(world, rng, order)
+    local ticket, price = seats.one_of(rng, order), books.price(order)
+    if ticket.seat == "FLOOR" then return false end
+    ticket.type = not ticket.type and "child" or nil
+    local response = run(world, ("change-type %s %s --reason age"):format(order.id, seats.words { ticket }))
+    order.tickets = seats.arranged(order.tickets, response.seats)
+    pricing.set_ticket_price(order, ticket, select(2, pricing.quote(world, order.tickets))[ticket].price)
+    books.settle_difference(world, order, price)
+end }
+
+M["set price"] = { weight = 2, on = "booked", run = function(world, rng, order)
+    local ticket = rng:chance(50) and seats.one_of(rng, order)
+    local tickets = ticket and { ticket } or order.tickets
+    local old, new = ticket and terms.total(tickets) or books.price(order), rng:pick { 0, rng:int(1, 6000) }
+    if new == old or old - new > discountable(order, tickets) then return false end
+    run(world, ("set-price %s %d %s --reason friend"):format(order.id, new, ticket and seats.words(tickets) or ""))
+    add_named(world, order, tickets, { text = "Manager's price", source = STAFF }, new - old)
+end }
+
+M.goodwill = { weight = 2, on = "booked cancelled", run = function(world, rng, order)
+    local price = books.price(order)
+    local amount = rng:chance(30) and price + books.kept(order) or rng:int(0, price)
+    if amount == 0 or order.loss or math.min(amount, price) > terms.total(order.tickets) then return false end
+    run(world, ("goodwill %s %d --reason draught"):format(order.id, amount))
+    if amount > price then order.kept = {} end
+    add_named(world, order, order.tickets, { text = "Goodwill", source = STAFF }, -math.min(amount, price))
+end }
+
+M["waive fee"] = { weight = 3, on = "booked cancelled", run = function(world, rng, order)
+    local text, kept, is_charged = rng:pick { "Service", "Ticket fee", "Order fee", "Cover" }, {}, false
+    for _, line in ipairs(books.statement(order)) do is_charged = is_charged or line.text == text end
+    if not is_charged or order.loss then return false end
+    run(world, ("waive-fee %s '%s' --reason regular"):format(order.id, text))
+    for _, line in ipairs(order.kept) do kept[#kept + 1] = line.text ~= text and line or nil end
+    order.kept = kept
+    if order.status == "booked" then terms.remove(order.tickets, text) end
+    books.settle(world, order)
+end }
+
+M["waive refund"] = { weight = 2, on = "booked cancelled", run = function(world, rng, order)
+    local amount = rng:int(0, money.owed(order))
+    if amount == 0 then return false end
+    run(world, ("waive-refund %s %d --reason gift"):format(order.id, amount))
+    money.withdraw_refunds(order, amount)
+    table.insert(order.kept, { kind = "fee", text = "Waived refund", source = STAFF, event = order.tickets[1].event,
+        refundable = true, kept = true, is_gift = true, net = amount, gross = amount, taxes = {} })
+end }
+
+M["sell package"] = { weight = 2, run = function(world, rng)
+    local dates, price = rng:pick { { "play-1", "play-2" }, { "a", "b" } }, rng:int(1, 9000)
+    local tickets = seats.some_free(world, rng, { dates[1] }, 1)
+    tickets[2] = tickets[1] and terms.copy(tickets[1])
+    if not tickets[2] then return false end
+    tickets[2].event = dates[2]
+    if world.events[dates[2]].status ~= "open" or not seats.is_free(world, tickets[2]) then return false end
+    run(world, { "set-package", "both", json.encode { name = "Both", dates = dates, price = price } })
+    local customer = "c" .. world.step.number
+    local response = run(world, ("sell-package both %s %s --method card"):format(customer, seats.words(tickets)))
+    local order = books.open(world, response.order, "booked", customer)
+    order.tickets = pricing.quote(world, tickets)
+    add_named(world, order, order.tickets, { text = "Both", source = "price-list" }, price - books.price(order))
+    money.pay(world, order, "card", price)
+end }
+
+return M

@@ -1,0 +1,281 @@
+--- The terms of an order and the lines that follow from them, as "Bills" in docs/internals/architecture.md describes.
+--- A ticket has a `price`, and `shares`, which maps each charge that applies to it to its part of that charge.
+local cents = require "bill_model.cents"
+
+local M = {}
+
+function M.copy(original)
+    local copy = {}
+    for key, value in pairs(original) do copy[key] = value end
+    return copy
+end
+
+local function by_step(a, b) return a.step < b.step or a.step == b.step and a.serial < b.serial end
+
+--- Returns the charges that apply to any of the tickets, in the sequence of their calculation.
+function M.charges_of(tickets)
+    local list, seen = {}, {}
+    for _, ticket in ipairs(tickets) do
+        for charge in pairs(ticket.shares) do
+            if not seen[charge] then seen[charge], list[#list + 1] = true, charge end
+        end
+    end
+    table.sort(list, by_step)
+    return list
+end
+
+--- Returns the denominator of a rate: 100%, plus the ticket's included rates if the charge is one of them.
+local function whole_of(charge, ticket)
+    local whole = 10000
+    for other in pairs(charge.included and ticket.shares or {}) do
+        if other.included then whole = whole + other.rate end
+    end
+    return whole
+end
+
+local function shares_of(charge, tickets, costs, given)
+    if charge.each then
+        local shares = {}
+        for i, cost in ipairs(costs) do shares[i] = math.max(charge.amount, -cost) end
+        return shares
+    end
+    local total, own, is_uniform = cents.sum(costs), {}, true
+    for i, ticket in ipairs(charge.included and tickets or {}) do
+        own[i] = cents.scale(costs[i], charge.rate, whole_of(charge, ticket))
+        is_uniform = is_uniform and whole_of(charge, ticket) == whole_of(charge, tickets[1])
+    end
+    if not is_uniform then return own end
+    local amount = charge.amount or given or cents.scale(total, charge.rate, whole_of(charge, tickets[1]))
+    return cents.allot(math.max(amount, -total), costs)
+end
+
+local function is_free(ticket)
+    local cost = ticket.price
+    for charge, share in pairs(ticket.shares) do
+        if charge.source == "code" then cost = cost + share end
+    end
+    return cost == 0
+end
+
+--- Returns the tickets that share a charge.
+local function payers_of(tickets, charge)
+    local payers = {}
+    for _, ticket in ipairs(tickets) do
+        if ticket.shares[charge] and not (charge.not_if_free and is_free(ticket)) then payers[#payers + 1] = ticket end
+    end
+    return payers
+end
+
+function M.total_of(tickets, charge)
+    local total = 0
+    for _, ticket in ipairs(tickets) do total = total + (ticket.shares[charge] or 0) end
+    return total
+end
+
+--- A named discount never exceeds what its ticket costs.
+local function cap_named(ticket, cost)
+    local list = {}
+    for i, named in ipairs(ticket.named or {}) do
+        list[i] = M.copy(named)
+        list[i].share = math.max(named.share, -cost)
+        cost = cost + list[i].share
+    end
+    ticket.named = list[1] and list
+end
+
+--- Calculates each charge once for all of its tickets, and shares it out. `given` may have the totals of percentages,
+--- by their serial number.
+function M.share_out(tickets, given)
+    local cost, base = {}, {}
+    for _, ticket in ipairs(tickets) do cost[ticket] = ticket.price end
+    for _, charge in ipairs(M.charges_of(tickets)) do
+        for _, ticket in ipairs(tickets) do
+            if ticket.shares[charge] then
+                ticket.shares[charge], base[ticket] = 0, charge.same_base and base[ticket] or cost[ticket]
+            end
+        end
+        local payers, costs = payers_of(tickets, charge), {}
+        for i, ticket in ipairs(payers) do costs[i] = base[ticket] end
+        for i, share in ipairs(payers[1] and shares_of(charge, payers, costs, given and given[charge.serial]) or {}) do
+            payers[i].shares[charge], cost[payers[i]] = share, cost[payers[i]] + (charge.included and 0 or share)
+        end
+    end
+    for _, ticket in ipairs(tickets) do cap_named(ticket, cost[ticket]) end
+end
+
+--- Fixes each amount per order at what these tickets carry of it, after other tickets have left with their shares.
+--- The tickets get their own copies of all charges.
+function M.detach(tickets)
+    for _, charge in ipairs(M.charges_of(tickets)) do
+        local own, total = M.copy(charge), 0
+        for _, ticket in ipairs(tickets) do
+            total = total + (ticket.shares[charge] or 0)
+            ticket.shares[own], ticket.shares[charge] = ticket.shares[charge], nil
+        end
+        if own.amount and not own.each then own.amount = total end
+    end
+end
+
+--- Undoes `detach`: tickets that had the same charge have it in common again.
+function M.rejoin(tickets)
+    local first = {}
+    for _, charge in ipairs(M.charges_of(tickets)) do
+        local common = first[charge.serial] or charge
+        first[charge.serial] = common
+        for _, ticket in ipairs(common ~= charge and tickets or {}) do
+            ticket.shares[common], ticket.shares[charge] = ticket.shares[charge] or ticket.shares[common], nil
+        end
+        if common ~= charge and charge.amount and not charge.each then common.amount = common.amount + charge.amount end
+    end
+end
+
+local function new_line(ticket, kind, charge, amount)
+    return { kind = kind, text = charge and charge.text, source = (charge or ticket).source, event = ticket.event,
+        seat = ticket.seat, type = ticket.type, refundable = not (charge and charge.kept), count = 1, net = amount,
+        gross = amount, taxes = {} }
+end
+
+--- Returns the key of a tax in the `taxes` of a line.
+function M.tax_name(text, percent, included)
+    return ("%s %.2f%% %s"):format(text, percent, included and "included" or "added")
+end
+
+--- Divides a ticket's share of a tax among its lines so far.
+local function add_tax(lines, ticket, charge)
+    local name = M.tax_name(charge.text, charge.rate / 100, charge.included)
+    local largest, rest = lines[1], ticket.shares[charge]
+    for _, line in ipairs(lines) do
+        if not charge.same_base then line.taxed = line.gross end
+        if line.taxed > largest.taxed then largest = line end
+    end
+    for _, line in ipairs(lines) do
+        local amount = line == largest and 0 or cents.scale(line.taxed, charge.rate, whole_of(charge, ticket))
+        line.taxes[name], rest = { base = line.taxed, amount = amount, rate = charge.rate,
+            included = charge.included }, rest - amount
+    end
+    largest.taxes[name].amount = rest
+    for _, line in ipairs(lines) do
+        local amount = line.taxes[name].amount
+        if charge.included then line.net = line.net - amount else line.gross = line.gross + amount end
+    end
+end
+
+--- Returns a line with the tax rates of one that costs nothing.
+local function at_rates(line)
+    local sample = { net = 10000, gross = 10000, taxes = {} }
+    for name, tax in pairs(line.taxes) do
+        sample.taxes[name], sample.gross = { base = 10000, amount = tax.rate, rate = tax.rate }, sample.gross + tax.rate
+    end
+    return sample
+end
+
+--- Returns a copy of a line that has the amount `gross`, with taxes in proportion. A discount takes back no more tax
+--- than the line has.
+function M.part_of(line, gross)
+    local part, whole = M.copy(line), line.gross <= 0 and gross > 0 and at_rates(line) or line
+    local taxed = math.max(gross, -math.max(0, whole.gross))
+    part.gross, part.net, part.taxes = gross, gross, {}
+    for name, tax in pairs(whole.taxes) do
+        part.taxes[name] = { amount = cents.scale(tax.amount, taxed, whole.gross), rate = tax.rate }
+        part.net = part.net - part.taxes[name].amount
+    end
+    for name, tax in pairs(whole.taxes) do
+        part.taxes[name].base = tax.base == whole.net and part.net - gross + taxed
+            or cents.scale(tax.base, taxed, whole.gross)
+    end
+    return part
+end
+
+function M.negated(line)
+    local credit = M.copy(line)
+    credit.net, credit.gross, credit.taxes = -line.net, -line.gross, {}
+    for name, tax in pairs(line.taxes) do
+        credit.taxes[name] = { base = -tax.base, amount = -tax.amount, rate = tax.rate }
+    end
+    return credit
+end
+
+--- Returns a line that has only the amounts and taxes of all `lines`.
+function M.sum_of(lines)
+    local sum = { net = 0, gross = 0, taxes = {} }
+    for _, line in ipairs(lines) do
+        sum.net, sum.gross = sum.net + line.net, sum.gross + line.gross
+        for name, tax in pairs(line.taxes) do
+            local old = sum.taxes[name] or { base = 0, amount = 0 }
+            sum.taxes[name] = { base = old.base + tax.base, amount = old.amount + tax.amount, rate = tax.rate }
+        end
+    end
+    return sum
+end
+
+--- Returns the lines of one ticket.
+function M.lines_of(ticket)
+    local lines = { new_line(ticket, "ticket", nil, ticket.price) }
+    for _, charge in ipairs(M.charges_of { ticket }) do
+        local share = ticket.shares[charge]
+        if charge.tax then
+            add_tax(lines, ticket, charge)
+        elseif share ~= 0 then
+            lines[#lines + 1] = new_line(ticket, share < 0 and "discount" or "fee", charge, share)
+        end
+    end
+    for _, line in ipairs(lines) do
+        for _, tax in pairs(line.taxes) do
+            if tax.included then tax.base = line.net end
+        end
+    end
+    for _, named in ipairs(ticket.named or {}) do
+        local line = new_line(ticket, named.share < 0 and "discount" or "fee", named)
+        local part = M.part_of(M.sum_of(lines), named.share)
+        line.net, line.gross, line.taxes = part.net, part.gross, part.taxes
+        lines[#lines + 1] = line
+    end
+    return lines
+end
+
+--- Returns what the tickets cost with all of their charges.
+function M.total(tickets)
+    local total = 0
+    for _, ticket in ipairs(tickets) do
+        total = total + ticket.price
+        for charge, share in pairs(ticket.shares) do total = total + (charge.included and 0 or share) end
+        for _, named in ipairs(ticket.named or {}) do total = total + named.share end
+    end
+    return total
+end
+
+--- Shares out a named line in proportion to what the tickets cost.
+function M.add_named(tickets, line, amount)
+    local totals = {}
+    for i, ticket in ipairs(tickets) do totals[i] = M.total { ticket } end
+    for i, share in ipairs(cents.allot(amount, totals)) do
+        local own, named = M.copy(line), { table.unpack(tickets[i].named or {}) }
+        local position = 1
+        while named[position] and named[position].text ~= line.text do position = position + 1 end
+        own.share = share + (named[position] and named[position].share or 0)
+        named[position], tickets[i].named = own, named
+    end
+end
+
+--- Takes the fee with this text off the tickets, and calculates the other charges again.
+function M.remove(tickets, text)
+    local has_changed = false
+    for _, ticket in ipairs(tickets) do
+        local named = {}
+        for _, line in ipairs(ticket.named or {}) do named[#named + 1] = line.text ~= text and line or nil end
+        ticket.named = named
+        for charge, share in pairs(ticket.shares) do
+            if charge.text == text then
+                has_changed = has_changed or share ~= 0
+                if charge.amount and not charge.each then charge.amount = 0 end -- A move does not charge it again.
+                ticket.shares[charge] = charge.amount == 0 and 0 or nil
+            end
+        end
+    end
+    if has_changed then M.share_out(tickets) end
+    for _, ticket in ipairs(tickets) do
+        cap_named(ticket, M.total { { price = ticket.price, shares = ticket.shares } })
+    end
+end
+
+return M
