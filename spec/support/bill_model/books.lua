@@ -5,15 +5,22 @@ local venue = require "bill_model.venue"
 
 local M = {}
 
-function M.open(world, id, status, customer)
-    local order = { id = id, name = "o" .. world.step.number, status = status, customer = customer, tickets = {},
-        kept = {}, payments = {}, moved = {}, attempts = {}, adjustment = 0 }
+function M.open(world, id, status, customer, role)
+    local order = { id = id, name = "o" .. world.step.number .. (role or ""), status = status, customer = customer,
+        tickets = {}, items = {}, kept = {}, payments = {}, moved = {}, attempts = {}, adjustment = 0 }
     world.orders[#world.orders + 1], world.by_id[id], world.by_name[order.name] = order, order, order
+    world.touched[order] = true
     return order
 end
 
 function M.is_live(order) return order.status == "held" or order.status == "booked" end
-function M.price(order) return M.is_live(order) and math.max(0, terms.total(order.tickets) + order.adjustment) or 0 end
+
+--- Returns an order's price without its items.
+function M.ticket_price(order)
+    return M.is_live(order) and math.max(0, terms.total(order.tickets) + order.adjustment) or 0
+end
+
+function M.price(order) return M.ticket_price(order) + (M.is_live(order) and terms.sum_of(order.items).gross or 0) end
 
 function M.kept(order)
     local total = 0
@@ -26,7 +33,7 @@ function M.balance(order) return M.price(order) + M.kept(order) - money.paid(ord
 
 --- Settles the money after a change: what has been paid too much goes back. Returns what `money.give_back` does.
 function M.settle(world, order, is_held)
-    order.adjustment = M.is_live(order) and M.price(order) - terms.total(order.tickets) or 0
+    order.adjustment = M.is_live(order) and M.ticket_price(order) - terms.total(order.tickets) or 0
     return money.give_back(world, order, -M.balance(order), is_held)
 end
 
@@ -48,13 +55,14 @@ function M.statement(order)
             lines[#lines + 1], taxed[#taxed + 1] = line, counts and line or nil
         end
     end
-    local adjustment = lines[1] and M.price(order) - terms.total(order.tickets) or 0
+    local adjustment = lines[1] and M.ticket_price(order) - terms.total(order.tickets) or 0
     if adjustment ~= 0 then
         local line = terms.part_of(terms.sum_of(taxed), adjustment)
         line.kind, line.text, line.event = adjustment < 0 and "discount" or "fee", "adjustment", order.tickets[1].event
         line.source, line.refundable = "policy", true
         lines[#lines + 1] = line
     end
+    if M.is_live(order) then table.move(order.items, 1, #order.items, #lines + 1, lines) end
     return table.move(order.kept, 1, #order.kept, #lines + 1, lines)
 end
 

@@ -1,5 +1,6 @@
 --- What buyers do. Each action runs commands and updates the books, or returns false if it is not possible now.
---- `weight` says how often it is chosen, and `on` lists the statuses of the order that it needs.
+--- `weight` says how often it is chosen, and `on` lists the statuses of the order that it needs. That order has
+--- tickets, unless `any` is set. An action with `needs_clock` cannot run on a real node.
 local books = require "bill_model.books"
 local money = require "bill_model.money"
 local pricing = require "bill_model.pricing"
@@ -68,7 +69,7 @@ M.confirm = { weight = 3, on = "held", run = function(world, rng, order)
     book(world, order, method)
 end }
 
-M.cancel = { weight = 3, on = "held booked", run = function(world, _, order)
+M.cancel = { weight = 3, on = "held booked", any = true, run = function(world, _, order)
     run(world, "cancel " .. order.id)
     local before = books.snapshot(order)
     order.status = "cancelled"
@@ -78,7 +79,7 @@ end }
 
 M["cancel some"] = { weight = 9, on = "held booked", run = function(world, rng, order)
     local staying, leaving = seats.some_of(rng, order)
-    if not staying[1] then return false end
+    if not (staying[1] or order.items[1]) then return false end
     local response = run(world, ("cancel %s %s"):format(order.id, seats.words(leaving)))
     local before = books.snapshot(order)
     pricing.shrink(world, order, seats.arranged(staying, response.seats))
@@ -88,7 +89,8 @@ end }
 
 M.move = { weight = 8, on = "held booked", run = function(world, rng, order)
     local old, price = seats.one_to_move(rng, order), books.price(order)
-    if price > 0 and price == order.adjustment then return false end -- It counts as an order without ticket prices.
+    -- Such an order cannot be told from one of version 0.1.0, which has only a total.
+    if order.adjustment > 0 and terms.total(order.tickets) == 0 then return false end
     local new = seats.some_free(world, rng, seats.some_events(rng, old.event), 1)[1]
     if not new or new.seat == old.seat and new.event == old.event then return false end
     if order.voucher and world.events[new.event].tariff ~= world.events[old.event].tariff then return false end
@@ -125,10 +127,10 @@ end }
 
 M.split = { weight = 6, on = "held booked", run = function(world, rng, order)
     local staying, leaving = seats.some_of(rng, order)
-    if not staying[1] then return false end
+    if not staying[1] or order.items[1] and order.tickets[1].named then return false end
     local first, second = table.unpack(run(world, ("split %s %s"):format(order.id, seats.words(leaving))).orders)
     local other = books.open(world, second.order, order.status, order.customer)
-    other.voucher, other.is_elsewhere, other.has_card = order.voucher, order.is_elsewhere, order.has_card
+    other.voucher, other.is_elsewhere = order.voucher, order.is_elsewhere
     local price = books.price(order)
     staying, leaving = seats.arranged(staying, first.seats), seats.arranged(leaving, second.seats)
     if order.status == "held" then
@@ -157,7 +159,7 @@ M.give = { weight = 1, on = "booked", run = function(world, _, order)
     run(world, ("give %s %s"):format(order.id, order.customer))
 end }
 
-M.pay = { weight = 4, on = "held booked", run = function(world, rng, order)
+M.pay = { weight = 4, on = "held booked", any = true, run = function(world, rng, order)
     local amount = rng:pick { rng:int(1, 300), rng:int(1, 5000), math.max(1, books.balance(order)) }
     if order.is_elsewhere then return false end
     run(world, ("pay %s %d --method transfer --overpay"):format(order.id, amount))

@@ -17,19 +17,28 @@ end
 --- Takes an event's tickets out of an order, and returns what a restoration needs.
 local function withdraw(world, order, event, refunds_fees)
     local staying, leaving = seats.divide(order, function(ticket) return ticket.event == event.id end)
-    if not leaving[1] then return nil end
-    local loss = { order = order, tickets = leaving, kept = { table.unpack(order.kept) }, status = order.status,
-        price = books.price(order), event = event, at = world.step.number }
+    local items, lost_items = {}, {}
+    for _, item in ipairs(order.items) do table.insert(item.event == event.id and lost_items or items, item) end
+    if not (leaving[1] or lost_items[1]) then return nil end
+    local is_whole = not (staying[1] or items[1])
+    local loss = { order = order, tickets = leaving, items = lost_items, is_whole = is_whole,
+        kept = { table.unpack(order.kept) }, status = order.status,
+        price = books.ticket_price(order), event = event, at = world.step.number }
     local before = books.snapshot(order)
     if refunds_fees then
         order.kept = {}
         for _, line in ipairs(loss.kept) do order.kept[#order.kept + 1] = line.is_gift and line or nil end
     end
-    if staying[1] then terms.detach(leaving) end
-    if staying[1] then pricing.withdraw(order, staying) else order.status = "cancelled" end
+    if is_whole then
+        order.status = "cancelled"
+    elseif leaving[1] then
+        terms.detach(leaving)
+        pricing.withdraw(order, staying)
+    end
+    order.items = items
     if not refunds_fees then books.keep(world, order, before) end
-    loss.kept_after, loss.is_whole = { table.unpack(order.kept) }, not staying[1]
-    loss.price = loss.price - books.price(order)
+    loss.kept_after = { table.unpack(order.kept) }
+    loss.price = loss.price - books.ticket_price(order)
     loss.refunds = books.settle(world, order, refunds_fees)
     world.touched[order], order.loss = true, loss.is_whole and loss or nil
     return loss
@@ -48,7 +57,10 @@ local function end_event(status, command)
     return function(world, rng)
         local event = some_event(world, rng, "open")
         if not event or status == "removed" and not has_booking(world, event) then return false end
-        run(world, command:format(event.id))
+        local response = run(world, command:format(event.id))
+        while not (response.done or response.removed) do
+            response = run(world, command:format(event.id) .. (response.after and " --after " .. response.after or ""))
+        end
         event.status, event.losses = status, {}
         for _, order in ipairs(world.orders) do
             local loss = books.is_live(order) and withdraw(world, order, event, status == "called off")
@@ -75,7 +87,8 @@ local function restore(world, loss)
     for _, line in ipairs(loss.kept) do
         if not has(loss.kept_after, line) then kept[#kept + 1] = line end
     end
-    local price = books.price(order) + loss.price
+    local price = books.ticket_price(order) + loss.price
+    table.move(loss.items, 1, #loss.items, #order.items + 1, order.items)
     if not books.is_live(order) then order.status = loss.status end
     order.kept = kept
     order.tickets = (seats.sorted(tickets, venue.read(world, "order", order.id).seats))
@@ -84,7 +97,7 @@ local function restore(world, loss)
     money.withdraw_refunds(order, books.balance(order))
     local has_card = false
     for _, payment in ipairs(order.payments) do has_card = has_card or payment.method == "gift-card" end
-    books.settle_difference(world, order, has_card and price or 0)
+    books.settle_difference(world, order, has_card and books.price(order) or 0)
     money.pay_again(world, order, loss.refunds, books.balance(order))
     if (order.returned_at or 0) > loss.at and order.status == "held" and books.balance(order) == 0 then
         order.status = "booked"
@@ -114,7 +127,7 @@ M["restore event"] = { weight = 9, run = function(world, rng)
     assert(response.restored and #response.failed == failed, "the wrong bookings were restored")
 end }
 
-M.wait = { weight = 2, run = function(world)
+M.wait = { weight = 2, needs_clock = true, run = function(world)
     table.insert(world.history, "pass 11m")
     world.house:pass "11m"
     world.house:run_jobs()

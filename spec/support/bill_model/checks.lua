@@ -5,16 +5,18 @@ local venue = require "bill_model.venue"
 
 local M = {}
 
-local function add(sums, key, amount)
+function M.add(sums, key, amount)
     local sum = (sums[key] or 0) + amount
     sums[key] = sum ~= 0 and sum or nil
 end
+
+local add = M.add
 
 --- Adds the numbers of a line to `sums`, under keys that name everything else about it.
 local function add_line(sums, line)
     local key = ("%s %s:%s%s %s from %s%s%s: "):format(line.kind, line.event, line.seat or line.item or "-",
         line.type and "=" .. line.type or "", line.text or "-", line.source,
-        line.refundable and "" or ", not refundable", line.kept and ", kept" or "")
+        line.refundable and "" or ", not refundable", line.kept and ", kept" or line.liability and ", owed" or "")
     add(sums, key .. "net", line.net)
     add(sums, key .. "gross", line.gross)
     for name, tax in pairs(line.taxes) do
@@ -62,7 +64,7 @@ function M.order(world, order)
 end
 
 --- Reads the new entries of the ledger, and adds their orders to the set `touched`.
-function M.ledger(world, touched)
+local function read_ledger(world, touched)
     for _, entry in ipairs(venue.read(world, "ledger", "--limit", "1000", "--after", tostring(world.entries))) do
         local order = assert(world.by_id[entry.order], "the ledger has an unknown order")
         world.entries, touched[order], order.recorded = entry.entry, true, order.recorded or {}
@@ -70,6 +72,31 @@ function M.ledger(world, touched)
             add(order.recorded, entry.kind .. " " .. entry.method:match "^%S+", entry.amount)
         end
     end
+end
+
+--- Checks the orders that the model or the ledger says have changed in this step.
+function M.touched(world)
+    read_ledger(world, world.touched)
+    for _, order in ipairs(world.orders) do
+        if world.touched[order] then M.order(world, order) end
+    end
+end
+
+--- Returns the amounts of an order from which a change's `settlement` follows.
+function M.account(order)
+    return { cost = books.price(order) + books.kept(order), balance = books.balance(order), owed = money.owed(order),
+        to_card = order.moved["refund gift-card"] or 0, status = order.status }
+end
+
+--- Checks what the response to a change of a booking tells staff to collect and to hand back.
+function M.settlement(before, order, settlement)
+    local after, automatic = M.account(order), 0
+    for _, refund in ipairs(settlement.automatic or {}) do automatic = automatic + refund.amount end
+    M.same("the settlement of $" .. order.name,
+        { sold = after.cost - before.cost, due = after.balance, collect = math.max(0, after.balance - before.balance),
+            hand_back = after.owed - before.owed, automatic = after.to_card - before.to_card },
+        { sold = settlement.sold or 0, due = settlement.due or 0, collect = settlement.collect or 0,
+            hand_back = settlement.hand_back or 0, automatic = automatic })
 end
 
 return M

@@ -1,12 +1,18 @@
 --- Runs one episode of random steps, and shortens it if it fails.
 local Random = require "usher.test.random"
+local books = require "bill_model.books"
 local checks = require "bill_model.checks"
 local venue = require "bill_model.venue"
 
 local M = { actions = {}, STEPS = 60 }
 
+--- The actions whose `settlement` is checked. They change one order, and record no payment at the counter.
+local SETTLED = { cancel = true, ["cancel some"] = true, move = true, amend = true, ["add line"] = true,
+    ["change type"] = true, ["set price"] = true, goodwill = true, ["waive fee"] = true, ["add items"] = true,
+    ["cancel item"] = true }
+
 local lottery = {}
-for _, module in ipairs { "buyers", "staff", "calendar" } do
+for _, module in ipairs { "buyers", "staff", "calendar", "items", "resale" } do
     for name, action in pairs(require("bill_model." .. module)) do
         M.actions[name] = action
         for _ = 1, action.weight do lottery[#lottery + 1] = name end
@@ -30,26 +36,34 @@ local function new_step(world, rng, number)
         other = some_order(world, rng, M.actions[name].other) }
 end
 
-local function fits(order, statuses) return not statuses or order and statuses:find(order.status, 1, true) end
+local function fits(order, statuses, any)
+    return not statuses or order and statuses:find(order.status, 1, true) and (any or order.tickets[1])
+end
 
 --- Runs a step and checks the orders that it concerns. Returns false if the step is not possible.
 local function perform(world, step)
     local action, order, other = M.actions[step.action], world.by_name[step.order], world.by_name[step.other]
-    if not (fits(order, action.on) and fits(other, action.other)) then return false end
-    world.step, world.touched, world.house.now = step, {}, world.house.now + 1
+    if not (fits(order, action.on, action.any) and fits(other, action.other)) then return false end
+    if world.house.now then
+        world.house.now = world.house.now + 1
+    elseif action.needs_clock then
+        return false
+    end
+    world.step, world.touched = step, {}
+    local before = SETTLED[step.action] and order.status == "booked" and checks.account(order)
     if action.run(world, Random.new(step.seed), order, other) == false then return false end
-    for _, name in pairs { step.order, step.other, "o" .. step.number } do
-        if world.by_name[name] then world.touched[world.by_name[name]] = true end
-    end
-    checks.ledger(world, world.touched)
-    for _, one in ipairs(world.orders) do
-        if world.touched[one] then checks.order(world, one) end
-    end
+    for _, one in pairs { order, other } do world.touched[one] = true end
+    checks.touched(world)
+    if before then checks.settlement(before, order, world.response.settlement or { due = books.balance(order) }) end
     return true
 end
 
+--- Checks every order. Then cancels them all, which must leave only what the venue has kept, with its taxes.
 local function finish(world)
-    for _, order in ipairs(world.orders) do checks.order(world, order) end
+    for _, order in ipairs(world.orders) do
+        checks.order(world, order)
+        perform(world, { number = 0, action = "cancel", seed = 0, order = order.name })
+    end
     assert(world.house.store:check())
 end
 
@@ -92,6 +106,21 @@ function M.run(seed, counts)
         finish(world)
     end)
     if not ok then error(("BILL_SEED=%d\n%s"):format(seed, shortest_report(seed, steps) or problem), 0) end
+end
+
+--- Runs an episode on a `house` that stands for a real node, and calls `check(world)` after each step.
+function M.run_on_node(house, seed, check)
+    local rng, number = Random.new(seed), 0
+    local world = venue.open(rng, house)
+    local ok, problem = pcall(function()
+        while number < M.STEPS do
+            if perform(world, new_step(world, rng, number + 1)) then
+                number = number + 1
+                check(world)
+            end
+        end
+    end)
+    if not ok then error(("BILL_SEED=%d\n%s\n%s"):format(seed, table.concat(world.history, "\n"), problem), 0) end
 end
 
 return M

@@ -9,7 +9,6 @@ local venue = require "bill_model.venue"
 
 local M = {}
 local run = venue.run
-local STAFF = "staff:desk"
 
 M["edit prices"] = { weight = 5, run = function(world, rng)
     venue.edit_tariff(world, rng, rng:pick { "policy", "policy", "play", "play", "gala" })
@@ -17,13 +16,13 @@ end }
 
 M["edit code"] = { weight = 1, run = venue.edit_voucher }
 
-M.refund = { weight = 3, on = "booked cancelled expired", run = function(world, _, order)
+M.refund = { weight = 3, on = "booked cancelled expired", any = true, run = function(world, _, order)
     if money.owed(order) == 0 then return false end
     run(world, "refund " .. order.id)
     money.pay_out(order)
 end }
 
-M.forget = { weight = 1, on = "booked cancelled", run = function(world, _, order)
+M.forget = { weight = 1, on = "booked cancelled", any = true, run = function(world, _, order)
     local customer = order.customer
     if not customer then return false end
     run(world, "forget " .. customer)
@@ -42,6 +41,7 @@ end
 local function discountable(order, tickets) return math.min(books.price(order), terms.total(tickets)) end
 
 M.amend = { weight = 2, on = "booked", run = function(world, rng, order)
+    if order.items[1] then return false end
     local price = rng:pick { 0, rng:int(0, books.price(order)), books.price(order) + rng:int(1, 999) }
     run(world, ("amend %s %d"):format(order.id, price))
     local old_price = books.price(order)
@@ -86,16 +86,17 @@ M["set price"] = { weight = 2, on = "booked", run = function(world, rng, order)
     local old, new = ticket and terms.total(tickets) or books.price(order), rng:pick { 0, rng:int(1, 6000) }
     if new == old or old - new > discountable(order, tickets) then return false end
     run(world, ("set-price %s %d %s --reason friend"):format(order.id, new, ticket and seats.words(tickets) or ""))
-    add_named(world, order, tickets, { text = "Manager's price", source = STAFF }, new - old)
+    local line = { text = "Manager's price", source = world.staff, has_seats = ticket and true or nil }
+    add_named(world, order, tickets, line, new - old)
 end }
 
 M.goodwill = { weight = 2, on = "booked cancelled", run = function(world, rng, order)
-    local price = books.price(order)
-    local amount = rng:chance(30) and price + books.kept(order) or rng:int(0, price)
+    local price = books.ticket_price(order)
+    local amount = not order.items[1] and rng:chance(30) and price + books.kept(order) or rng:int(0, price)
     if amount == 0 or order.loss or math.min(amount, price) > terms.total(order.tickets) then return false end
     run(world, ("goodwill %s %d --reason draught"):format(order.id, amount))
     if amount > price then order.kept = {} end
-    add_named(world, order, order.tickets, { text = "Goodwill", source = STAFF }, -math.min(amount, price))
+    add_named(world, order, order.tickets, { text = "Goodwill", source = world.staff }, -math.min(amount, price))
 end }
 
 M["waive fee"] = { weight = 3, on = "booked cancelled", run = function(world, rng, order)
@@ -114,8 +115,8 @@ M["waive refund"] = { weight = 2, on = "booked cancelled", run = function(world,
     if amount == 0 then return false end
     run(world, ("waive-refund %s %d --reason gift"):format(order.id, amount))
     money.withdraw_refunds(order, amount)
-    table.insert(order.kept, { kind = "fee", text = "Waived refund", source = STAFF, event = order.tickets[1].event,
-        refundable = true, kept = true, is_gift = true, net = amount, gross = amount, taxes = {} })
+    table.insert(order.kept, { kind = "fee", text = "Waived refund", source = world.staff, refundable = true,
+        event = order.tickets[1].event, kept = true, is_gift = true, net = amount, gross = amount, taxes = {} })
 end }
 
 M["sell package"] = { weight = 2, run = function(world, rng)

@@ -244,14 +244,16 @@ function M.total(tickets)
     return total
 end
 
---- Shares out a named line in proportion to what the tickets cost.
+--- Shares out a named line in proportion to what the tickets cost. It joins one with the same text, but a fee
+--- for the whole order joins only another such fee.
 function M.add_named(tickets, line, amount)
     local totals = {}
     for i, ticket in ipairs(tickets) do totals[i] = M.total { ticket } end
     for i, share in ipairs(cents.allot(amount, totals)) do
         local own, named = M.copy(line), { table.unpack(tickets[i].named or {}) }
+        own.key = line.text .. tostring(amount > 0 and not line.has_seats)
         local position = 1
-        while named[position] and named[position].text ~= line.text do position = position + 1 end
+        while named[position] and named[position].key ~= own.key do position = position + 1 end
         own.share = share + (named[position] and named[position].share or 0)
         named[position], tickets[i].named = own, named
     end

@@ -6,7 +6,7 @@ local test = require "usher.test"
 
 local M = {}
 
-local POLICY = [[
+M.POLICY = [[
 return policy {
     types = { "child" },
     codes = {},
@@ -37,8 +37,18 @@ return policy {
 }]]
 
 --- The tariff of each event.
-local EVENTS = { a = "policy", b = "policy", ["play-1"] = "play", ["play-2"] = "play", ["gala-1"] = "gala" }
+local EVENTS = { a = "policy", b = "policy", ["play-1"] = "play", ["play-2"] = "play", ["gala-1"] = "gala",
+    ["duo-1"] = "play" }
 M.CARD = 9000
+
+local SETUP = { "set-code CARD gift-card --currency EUR --amount " .. M.CARD,
+    [=[add-chart pair '[{"row":"A","seats":2,"category":"stalls"}]']=],
+    "add-production play --title Play --chart house --zone UTC --currency EUR",
+    "add-production gala --title Gala --chart house --zone UTC --currency EUR",
+    "add-production duo --title Duo --chart pair --zone UTC --currency EUR --price-list play",
+    "add-dates play '2099-11-05 19:30' '2099-11-06 19:30'", "add-dates gala '2099-11-07 19:30'",
+    "add-dates duo '2099-11-08 19:30'", "set-production play --status published",
+    "set-production gala --status published", "set-production duo --status published" }
 
 --- Runs a command that must succeed, and notes it in the history.
 function M.run(world, line)
@@ -46,6 +56,7 @@ function M.run(world, line)
     table.insert(world.history, text)
     local response, rejection = world.house:run(line)
     if not response then error(("rejected: %s %s"):format(rejection.code, rejection.message), 0) end
+    world.response = response
     return response
 end
 
@@ -89,22 +100,16 @@ function M.edit_voucher(world, rng)
         or "--amount " .. -voucher.amount, voucher.each and " --per ticket" or ""))
 end
 
---- Returns the state of a new episode: the fixture as `house`, and the model's empty books.
-function M.open(rng)
+--- Returns the state of a new episode: the model's empty books, and `house`, which is a new fixture by default.
+function M.open(rng, house)
     local world = { history = {}, orders = {}, by_id = {}, by_name = {}, tariffs = {}, vouchers = {}, events = {},
-        attempts = {}, serial = 0, card = M.CARD, entries = 0 }
-    world.house = test.house { policy = POLICY, rows = { "A stalls: ..........", "B circle: ........" },
+        serial = 0, card = M.CARD, entries = 0, staff = house and "staff:" or "staff:desk" }
+    world.house = house or test.house { policy = M.POLICY, rows = { "A stalls: ..........", "B circle: ........" },
         areas = { FLOOR = 200 }, events = { a = { currency = "EUR" }, b = { currency = "EUR" } },
         user = { name = "desk", access = "admin" } }
     for _, name in ipairs { "policy", "play", "gala" } do M.edit_tariff(world, rng, name) end
+    for _, line in ipairs(SETUP) do assert(world.house:run(line), line) end
     M.edit_voucher(world, rng)
-    for _, line in ipairs { "set-code CARD gift-card --amount " .. M.CARD,
-        "add-production play --title Play --chart house --zone UTC --currency EUR",
-        "add-production gala --title Gala --chart house --zone UTC --currency EUR",
-        "add-dates play '2026-11-05 19:30' '2026-11-06 19:30'", "add-dates gala '2026-11-07 19:30'",
-        "set-production play --status published", "set-production gala --status published" } do
-        world.house:grants(line)
-    end
     for id, tariff in pairs(EVENTS) do world.events[id] = { id = id, tariff = tariff, status = "open" } end
     return world
 end
