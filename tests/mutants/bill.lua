@@ -1,0 +1,69 @@
+--- The mutants of the rules for bills, which the model of spec/support/bill_model finds. init.lua describes the fields.
+local mutants = {
+    {
+        name = "tie-to-later-ticket", breaks = "a tie in the largest remainder goes to the earlier ticket",
+        file = "src/policy/objects/orders/shares.c",
+        from = "(x->index > y->index ? 1 : -1)", to = "(x->index < y->index ? 1 : -1)",
+    },
+    {
+        name = "discount-spills", breaks = "a discount per ticket never exceeds its ticket",
+        file = "src/policy/objects/orders/shares.c",
+        from = "(exceeds && !c->capped)", to = "exceeds",
+    },
+    {
+        name = "fee-on-free-ticket", breaks = "a ticket that a voucher makes free has no fee of a price list",
+        file = "src/policy/objects/orders/shares.c",
+        from = "(c->skip_discounted && p->total == 0)", to = "(c->skip_discounted && p->total < 0)",
+    },
+    {
+        name = "tax-cent-on-first-line", breaks = "the largest line gets the rest of a ticket's tax",
+        file = "src/policy/objects/orders/statement.c",
+        from = "parts[largest] += amount;", to = "parts[0] += amount;",
+    },
+    {
+        name = "adjustment-untaxed", breaks = "tx:amend takes the tax out of the difference",
+        file = "src/policy/objects/orders/statement.c",
+        from = "line_scale(&rest, price - rest.amount);", to = "rest.amount = price - rest.amount;\n"
+            .. "        rest.taxes_count = 0;",
+    },
+    {
+        name = "kept-fee-untaxed", breaks = "a kept fee keeps its tax",
+        file = "src/policy/objects/orders/order_bill.c",
+        from = "if (line.taxes[i].amount < 0) {", to = "if (line.taxes[i].amount != 0) {",
+    },
+    {
+        name = "move-reprices-others", breaks = "only a ticket that is moved gets today's price",
+        file = "src/policy/tx/orders/move_price.c",
+        from = "price_of_staying(L, &old.tickets[pairs.old[i]], &old_quote,",
+        to = "price_of_staying(L, ticket, &old_quote,",
+    },
+    {
+        name = "split-repeats-order-fee", breaks = "a split leaves fixed fees with the original order",
+        file = "src/policy/tx/orders/split_price.c",
+        from = "(!only_fees || c->price > 0)", to = "!only_fees",
+    },
+    {
+        name = "venue-change-reprices", breaks = "calling off a date leaves the other tickets alone",
+        file = "lua/engine/event_orders.lua",
+        from = "force = true, venue = true }", to = "force = true }",
+    },
+    {
+        name = "restoration-reprices", breaks = "a restored ticket has its stored terms",
+        file = "lua/engine/event_orders.lua",
+        from = "{ rules = false, terms = part.terms }", to = "{ rules = false }",
+    },
+    {
+        name = "late-payment-reprices", breaks = "a hold that is paid late has its stored terms",
+        file = "lua/engine/settlement.lua",
+        from = "late = order, terms = terms, method", to = "late = order, method",
+    },
+    {
+        name = "resale-return-reprices", breaks = "a ticket that returns from resale has its stored terms",
+        file = "lua/plugins/self-service/resale.lua",
+        from = ", terms = offer.terms }", to = " }",
+    },
+}
+for _, mutant in ipairs(mutants) do
+    mutant.spec, mutant.case = "spec/policy/bill_model_spec.lua", "as the model's books say"
+end
+return mutants
