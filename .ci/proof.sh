@@ -20,7 +20,7 @@ cmd_proof() {
     say "the rest of the work in the background"
     finish_background
     say "tests of the release build"
-    run_tests release -R "^($(IFS='|'; echo "${RELEASE_TESTS[*]}")|spec/functional/(readme|disk))\$"
+    run_tests release -R "^($(IFS='|'; echo "${RELEASE_TESTS[*]}")|spec/functional/(readme|faults))\$"
     test_sim 180
     test_fuzz 8
     closing
@@ -41,7 +41,7 @@ checks_without_deadlines() {
     say "manual"
     step site cmd_site
     say "release build"
-    step build build release usher lua_interpreter usher_faults "${RELEASE_TESTS[@]}"
+    step build build release usher lua_interpreter "${RELEASE_TESTS[@]}"
     step "targets that link shared libraries" test_shared_links
     step package test_package
     say "fuzz build"
