@@ -173,6 +173,7 @@ static bool read_string(struct json_scan *s)
         ascii = ascii && c < 0x80;
         if (c != '\\') {
             s->p++;
+            s->p += json_plain_length(span_make(s->p, (size_t)(s->end - s->p)));
             continue;
         }
         escaped = true;

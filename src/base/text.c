@@ -39,11 +39,22 @@ static size_t utf8_decode(const unsigned char *p, size_t left, uint32_t *cp)
     return n;
 }
 
+static bool is_ascii_word(const unsigned char *eight_bytes)
+{
+    uint64_t word;
+    memcpy(&word, eight_bytes, sizeof word);
+    return (word & 0x8080808080808080) == 0;
+}
+
 struct span text_utf8_beginning(struct span s)
 {
     const unsigned char *p = (const unsigned char *)s.data;
     size_t i = 0;
     while (i < s.len) {
+        if (s.len - i >= sizeof(uint64_t) && is_ascii_word(p + i)) {
+            i += sizeof(uint64_t);
+            continue;
+        }
         uint32_t cp;
         /* Most bytes are ASCII, so they skip the slower decoder. */
         size_t n = p[i] < 0x80 ? 1 : utf8_decode(p + i, s.len - i, &cp);

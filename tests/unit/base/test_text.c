@@ -131,9 +131,21 @@ static void test_suggests_names_for_typos(void **state)
     assert_true(text_distance(span_of(""), span_of("abc"), 2) > 2);
 }
 
+static void test_an_invalid_byte_ends_long_text_at_any_position(void **state)
+{
+    (void)state;
+    char text[27];
+    for (size_t at = 0; at < sizeof text; at++) {
+        memset(text, 'a', sizeof text);
+        text[at] = (char)0xff;
+        assert_int_equal(text_utf8_beginning(span_make(text, sizeof text)).len, at);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_an_invalid_byte_ends_long_text_at_any_position),
         cmocka_unit_test(test_truncation_keeps_whole_characters),
         cmocka_unit_test(test_allowed_id_characters),
         cmocka_unit_test(test_id_accepts_only_visible_utf8),
