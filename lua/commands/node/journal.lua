@@ -5,7 +5,7 @@ local request = node.require "node.reports.request"
 local reject = request.reject
 
 local PAGE_DEFAULT, PAGE_MAX = 100, 1000
--- A file of this many rows has about 20 MB. The node holds it in memory, and sends it as one response.
+-- A file of this many rows has about 15 MB. The node holds it in memory, and sends it as one response.
 local CSV_ROWS_MAX, CSV_BYTES_MAX = 120000, 30 << 20
 local ROWS_PER_READ = 400
 

@@ -300,7 +300,7 @@ async function checkMonth({ accounts }, manager, comps) {
     await look(manager, "sales");
     const [download] = await Promise.all([page.waitForEvent("download"), manager.press("Download CSV")]);
     const lines = readFileSync(await download.path(), "utf8").trim().replaceAll('"', "").split("\r\n").slice(1);
-    const totals = lines.map((line) => line.split(",").slice(0, 6).join());
+    const totals = lines.map((line) => line.split(",").slice(0, -12).join()); // Without the net and gross columns.
     assert.deepEqual(totals.sort(), productions.map(([title, tickets, ...amounts]) =>
         [title, "GBP", tickets, ...amounts.map((pence) => pence / 100)].join()).sort());
     console.log(`March: ${all[0]} tickets for ${pounds(all[3])}`);
