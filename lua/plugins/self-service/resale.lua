@@ -138,7 +138,7 @@ function M.offer(tx, req)
     if count > TICKETS_PER_REQUEST_MAX then words.reject(order, "LIMIT", "too_many") end
     -- The key "number" stores the serial number of the latest offer.
     local number, ends_at = tx:get "number" or 0, nil
-    local refund, paid_terms = 0, nil
+    local refund, paid_terms = 0, tx:terms(order)
     ---@cast places Place[]
     for _, place in ipairs(places) do
         local event, label = place.event, (place.seat or place.area).label

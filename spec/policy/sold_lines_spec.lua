@@ -1,0 +1,51 @@
+--- Tickets keep the prices and taxes with which they were sold.
+local test = require "usher.test"
+
+--- Tickets cost 4000, or 2000 in a group of four, until the key "price" is set.
+local function new_house(charges, hooks)
+    local events = {}
+    for id in ("1234"):gmatch "." do events[id] = { currency = "EUR" } end
+    return test.house { rows = { "A: ...." }, events = events, policy = ([[return policy {
+        price = function(tx, ask) return tx:get "price" or #ask.all == 4 and 2000 or 4000 end,
+        charges = { %s }, hooks = { %s } }]])
+        :format(charges or "{ text = 'VAT', percent = 25, included = true }", hooks or "") }
+end
+
+it("a late payment keeps the prices and taxes of its hold", function()
+    local house = new_house()
+    house:play "o = hold 1 ann A1 A2"
+    local payment = house:grants "start-payment $o --provider card".payment
+    house:pass "31m"
+    house:grants "set price 8000"
+    house:grants(("settle %s 8000 EUR"):format(payment), { status = "paid" })
+    house:grants("bill $o", { gross = 8000, tax = 1600 })
+    house:grants("cancel $o A1", { price = 4000, refund_owed = 4000 })
+end)
+
+it("a move prices only the moved ticket again", function()
+    local house = new_house()
+    house:play "o = book 1 ann A1 A2"
+    house:grants "set price 5000"
+    house:grants("move $o A1 A3", { price = 9000 })
+end)
+
+it("calling off one date leaves the group discount of the others", function()
+    local house = new_house()
+    house:play "o = book 1 ann A1 2:A1 3:A1 4:A1 --method card"
+    house:grants "cancel-orders 2"
+    house:grants("order $o", { price = 6000, balance = 0, refund_owed = 2000 })
+end)
+
+it("tx:amend corrects the included tax", function()
+    local house = new_house(nil, "take = function(tx, order) tx:amend(order, { price = 0 }) end")
+    house:play "o = book 1 ann A1"
+    house:grants("bill $o", { gross = 0, tax = 0 })
+end)
+
+it("a kept fee keeps its added tax", function()
+    local house = new_house [[{ text = "Fee", price = 1000, refundable = false },
+        { text = "Tax", percent = 20, tax = true }]]
+    house:play "o = book 1 ann A1 --method card"
+    house:grants("cancel $o", { paid = 1200, refund_owed = 4800 })
+    house:grants("bill $o", { gross = 1200, tax = 200 })
+end)
