@@ -5,8 +5,8 @@
  * currency units.
  *
  * Invariants (store_check() verifies them)
- *   B1 The lines of an entry add up to the amount that the entry records as sold. An order's lines
- *      therefore add up to its price plus the fees that the venue keeps.
+ *   B1 An order's lines add up to what its entries record as sold, which is its price plus the
+ *      fees that the venue keeps.
  *   B2 No ticket or item is credited more than was charged for it.
  *   B3 No tax is credited more than was charged. */
 #ifndef USHER_STORE_BILL_H
