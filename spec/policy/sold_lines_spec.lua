@@ -49,3 +49,9 @@ it("a kept fee keeps its added tax", function()
     house:grants("cancel $o", { paid = 1200, refund_owed = 4800 })
     house:grants("bill $o", { gross = 1200, tax = 200 })
 end)
+
+it("a move keeps the adjustment of tickets that were free", function()
+    local house = new_house(nil, "take = function(tx, order) tx:amend(order, { price = 500 }) end")
+    house:play "set price 0\no = book 1 ann A1 A2\nset price 4000"
+    house:grants("move $o A1 A3", { price = 4500 })
+end)

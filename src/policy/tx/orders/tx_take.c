@@ -630,7 +630,8 @@ static void reject_growth_at_closed_events(lua_State *L, const struct places *af
 static int64_t adjustment_to_keep(lua_State *L, const struct order *o, const struct places *before)
 {
     int64_t adjustment = price_adjustment(L, o), quoted_price = 0;
-    if (adjustment == 0 || adjustment != o->price - lowest_price(o)) {
+    if (adjustment == 0 || adjustment != o->price - lowest_price(o) ||
+        store_order_field(vm_store(L), o, ORDER_SHARES).len > 0) {
         return adjustment;
     }
     /* The order stores only a total, and no ticket prices. Get the ticket prices from the policy.
