@@ -17,6 +17,23 @@ local function describe(change)
     return { tickets = { from = moves.words(change.from), to = moves.words(change.to) } }
 end
 
+--- Returns a function that accepts the tickets that `place` names. Without a type, these are the order's first ones
+--- there, as for `move`.
+local function selector(change, place)
+    local wanted, left = {}, place.count
+    for _, ticket in ipairs(change.old) do
+        if left > 0 and not ticket.leaves and ticket.event == place.event and ticket.label == place.label
+            and (not place.type or ticket.type == place.type) then
+            wanted[ticket.type or ""], left = (wanted[ticket.type or ""] or 0) + 1, left - 1
+        end
+    end
+    return function(ticket)
+        local kind = ticket.type or ""
+        wanted[kind] = (wanted[kind] or 0) - 1
+        return wanted[kind] >= 0
+    end
+end
+
 local function move_free(tx, order, req)
     if #req.seats % 2 ~= 0 then
         deny { code = "BADARG", message = "seats must be given in pairs: FROM TO [FROM TO]..." }
@@ -28,7 +45,7 @@ local function move_free(tx, order, req)
             deny { code = "BADARG",
                 message = ("%s has %d places but %s has %d"):format(old.label, old.count, new.label, new.count) }
         end
-        moves.replace(change, old, function(ticket) return not old.type or ticket.type == old.type end, function(ticket)
+        moves.replace(change, old, selector(change, old), function(ticket)
             if new.type and new.type ~= ticket.type then
                 deny { code = "BADARG", message = "a free move keeps the ticket type", hint = "use change-type" }
             end
