@@ -166,9 +166,13 @@ end
 M["pay late"] = { weight = 10, on = "held booked expired cancelled", run = function(world, _, order)
     local attempt = table.remove(order.attempts)
     if not attempt then return false end
+    -- An expired hold charges its gift card again. The manual is silent on a card that no longer has just that amount.
+    local from_card = order.status == "expired" and order.has_card and terms.total(order.tickets) - attempt.amount
+    if from_card and from_card ~= world.card then return false end
     local status = run(world, ("settle %s %d EUR"):format(attempt.payment, attempt.amount)).status
     local was = order.status
     if was == "held" or was == "expired" and can_return(world, order) then order.status = "booked" end
+    if from_card and order.status == "booked" then money.pay(world, order, "gift-card", from_card) end
     local is_paid = order.status == "booked" and books.balance(order) == attempt.amount
     assert(status == (is_paid and "paid" or "returned"), "the payment is " .. status)
     money.pay(world, order, "bank", attempt.amount)

@@ -32,8 +32,9 @@ M.forget = { weight = 1, on = "booked cancelled", any = true, run = function(wor
 end }
 
 local function add_named(world, order, tickets, line, amount)
-    local price = books.price(order)
+    local price, total = books.price(order), terms.total(order.tickets) + order.adjustment + amount
     terms.add_named(tickets, line, amount)
+    order.adjustment = total - terms.total(order.tickets)
     books.settle_difference(world, order, price)
 end
 

@@ -244,6 +244,12 @@ function M.total(tickets)
     return total
 end
 
+local function cap_all_named(tickets)
+    for _, ticket in ipairs(tickets) do
+        cap_named(ticket, M.total { { price = ticket.price, shares = ticket.shares } })
+    end
+end
+
 --- Shares out a named line in proportion to what the tickets cost. It joins one with the same text, but a fee
 --- for the whole order joins only another such fee.
 function M.add_named(tickets, line, amount)
@@ -257,6 +263,7 @@ function M.add_named(tickets, line, amount)
         own.share = share + (named[position] and named[position].share or 0)
         named[position], tickets[i].named = own, named
     end
+    cap_all_named(tickets)
 end
 
 --- Takes the fee with this text off the tickets, and calculates the other charges again.
@@ -275,9 +282,7 @@ function M.remove(tickets, text)
         end
     end
     if has_changed then M.share_out(tickets) end
-    for _, ticket in ipairs(tickets) do
-        cap_named(ticket, M.total { { price = ticket.price, shares = ticket.shares } })
-    end
+    cap_all_named(tickets)
 end
 
 return M
