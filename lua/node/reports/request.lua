@@ -97,7 +97,7 @@ end
 function M.await_ledger(node)
     -- The call looks up no orders, and is made only for its wait.
     local ready, message, code, hint = usher.call("usher:lookup-orders", {})
-    if not ready then reject(message, hint, code) end
+    if not ready then reject(tostring(message), hint, code) end
     if node.status().feature_level < 3 then
         reject("reports need the ledger, which starts at feature level 3", "upgrade all nodes", "NOTREADY")
     end
