@@ -55,3 +55,11 @@ it("a move keeps the adjustment of tickets that were free", function()
     house:play "set price 0\no = book 1 ann A1 A2\nset price 4000"
     house:grants("move $o A1 A3", { price = 4500 })
 end)
+
+it("a fee and a discount that cancel each other out on a free ticket stay on the bill", function()
+    local house = new_house "{ text = 'Fee', price = 200 }"
+    house:play "set price 0\no = book 1 ann A1\ngoodwill $o 200 --reason sorry"
+    local amounts = {}
+    for i, line in ipairs(house:grants "bill $o".lines) do amounts[i] = line.gross end
+    assert.same({ 0, 200, -200 }, amounts)
+end)

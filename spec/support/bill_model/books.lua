@@ -47,8 +47,12 @@ end
 
 --- Returns the lines that the order's bill adds up to.
 function M.statement(order)
-    local lines, taxed, is_free = {}, {}, M.price(order) == 0 and terms.total(order.tickets) == 0
-    for _, ticket in ipairs(order.tickets) do is_free = is_free and ticket.price == 0 end
+    local lines, taxed, is_free = {}, {}, M.price(order) == 0
+    for _, ticket in ipairs(order.tickets) do
+        is_free = is_free and ticket.price == 0
+        for _, share in pairs(ticket.shares) do is_free = is_free and share == 0 end
+        for _, named in ipairs(ticket.named or {}) do is_free = is_free and named.share == 0 end
+    end
     for i, ticket in ipairs(M.is_live(order) and not is_free and order.tickets or {}) do
         local counts = i == 1 or terms.total { ticket } ~= 0
         for _, line in ipairs(terms.lines_of(ticket)) do

@@ -204,8 +204,11 @@ static bool has_amounts(const struct terms *t, int64_t price)
     bool any = price != 0;
     for (uint32_t i = 0; i < t->count && !any; i++) {
         any = t->tickets[i].price != 0;
+        for (uint32_t k = 0; k < t->tickets[i].count; k++) {
+            any = any || t->tickets[i].shares[k].amount != 0;
+        }
     }
-    return any || terms_total(t, NULL) != 0;
+    return any;
 }
 
 static void add_adjustment(struct bill_table *out, struct bill_line *line)
