@@ -55,7 +55,7 @@ local mutants = {
     {
         name = "late-payment-reprices", breaks = "a hold that is paid late has its stored terms",
         file = "lua/engine/settlement.lua",
-        from = "late = order, terms = terms, method", to = "late = order, method",
+        from = "order.price, tx:terms(order), {}", to = "order.price, nil, {}",
     },
     {
         name = "resale-return-reprices", breaks = "a ticket that returns from resale has its stored terms",
