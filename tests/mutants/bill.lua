@@ -56,6 +56,7 @@ local mutants = {
         name = "late-payment-reprices", breaks = "a hold that is paid late has its stored terms",
         file = "lua/engine/settlement.lua",
         from = "order.price, tx:terms(order), {}", to = "order.price, nil, {}",
+        spec = "spec/policy/sold_lines_spec.lua", case = "a late payment keeps", -- The model's sample misses it.
     },
     {
         name = "resale-return-reprices", breaks = "a ticket that returns from resale has its stored terms",
@@ -64,6 +65,7 @@ local mutants = {
     },
 }
 for _, mutant in ipairs(mutants) do
-    mutant.spec, mutant.case = "spec/policy/bill_model_spec.lua", "as the model's books say"
+    mutant.spec = mutant.spec or "spec/policy/bill_model_spec.lua"
+    mutant.case = mutant.case or "as the model's books say"
 end
 return mutants
