@@ -207,3 +207,9 @@ bool vm_flag_member(lua_State *L, int table, const char *name)
     lua_pop(L, 1);
     return value;
 }
+
+void vm_set_integer(lua_State *L, const char *name, int64_t value)
+{
+    lua_pushinteger(L, value);
+    lua_setfield(L, -2, name);
+}

@@ -73,4 +73,7 @@ int64_t vm_integer_member(lua_State *L, int table, const char *name);
 uint64_t vm_unsigned_member(lua_State *L, int table, const char *name, int64_t max);
 bool vm_flag_member(lua_State *L, int table, const char *name);
 
+/* Sets a member of the table on top of the stack. [-0, +0] */
+void vm_set_integer(lua_State *L, const char *name, int64_t value);
+
 #endif

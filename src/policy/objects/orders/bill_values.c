@@ -3,13 +3,8 @@
 
 #include <lauxlib.h>
 
+#include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
-
-static void set_integer(lua_State *L, const char *name, int64_t value)
-{
-    lua_pushinteger(L, value);
-    lua_setfield(L, -2, name);
-}
 
 static void set_text(lua_State *L, const char *name, struct span text)
 {
@@ -40,11 +35,11 @@ static void push_tax(lua_State *L, const struct bill_tax *tax)
         lua_pushnumber(L, tax->rate / 1000.0);
         lua_setfield(L, -2, "percent");
     } else if (tax->rate != 0) {
-        set_integer(L, "percent", tax->rate / 1000);
+        vm_set_integer(L, "percent", tax->rate / 1000);
     }
     set_boolean(L, "included", tax->included);
-    set_integer(L, "base", tax->base);
-    set_integer(L, "amount", tax->amount);
+    vm_set_integer(L, "base", tax->base);
+    vm_set_integer(L, "amount", tax->amount);
 }
 
 static void push_line(lua_State *L, const struct bill_line *line)
@@ -56,9 +51,9 @@ static void push_line(lua_State *L, const struct bill_line *line)
     for (unsigned i = 0; i < BILL_TEXTS; i++) {
         set_text(L, names[i], line->text[i]);
     }
-    set_integer(L, "count", line->count);
-    set_integer(L, "net", line->amount - bill_line_tax(line));
-    set_integer(L, "gross", line->amount);
+    vm_set_integer(L, "count", line->count);
+    vm_set_integer(L, "net", line->amount - bill_line_tax(line));
+    vm_set_integer(L, "gross", line->amount);
     set_boolean(L, "refundable", (line->flags & BILL_NOT_REFUNDABLE) == 0);
     set_if_true(L, "credit", bill_line_is_credit(line));
     set_if_true(L, "kept", (line->flags & BILL_KEPT) != 0);
@@ -81,8 +76,8 @@ void bill_append_lines(lua_State *L, struct span lines, const struct ledger_entr
     for (struct bill_reader r = { .bytes = lines }; bill_next_line(&r, &line);) {
         push_line(L, &line);
         if (entry != NULL) {
-            set_integer(L, "entry", entry->serial);
-            set_integer(L, "at", (int64_t)entry->time_ms);
+            vm_set_integer(L, "entry", entry->serial);
+            vm_set_integer(L, "at", (int64_t)entry->time_ms);
             set_if_true(L, "opening", entry->opening);
         }
         lua_rawseti(L, -2, ++count);

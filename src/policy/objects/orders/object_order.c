@@ -8,12 +8,6 @@
 #include "sandbox/lua_json.h"
 #include "store/ledger/ledger.h"
 
-static void set_integer(lua_State *L, const char *name, int64_t value)
-{
-    lua_pushinteger(L, value);
-    lua_setfield(L, -2, name);
-}
-
 static void push_line(lua_State *L, const struct order_line *line)
 {
     struct store *s = vm_store(L);
@@ -37,11 +31,11 @@ static void push_line(lua_State *L, const struct order_line *line)
         vm_push_span(L, store_name(s, line->type));
         lua_setfield(L, -2, "type");
     }
-    set_integer(L, "count", line->count);
-    set_integer(L, "price", line->each);
-    set_integer(L, "total", line->total);
+    vm_set_integer(L, "count", line->count);
+    vm_set_integer(L, "price", line->each);
+    vm_set_integer(L, "total", line->total);
     if (line->included != 0) {
-        set_integer(L, "included", line->included);
+        vm_set_integer(L, "included", line->included);
     }
     if (line->kept) { /* The venue keeps this amount if the order is cancelled. */
         lua_pushboolean(L, 0);

@@ -10,12 +10,6 @@
 #include "sandbox/lua_json.h"
 #include "store/ledger/bill.h"
 
-static void set_integer(lua_State *L, const char *name, int64_t value)
-{
-    lua_pushinteger(L, value);
-    lua_setfield(L, -2, name);
-}
-
 static void push_charge(lua_State *L, const struct charge *c)
 {
     lua_createtable(L, 0, 6);
@@ -23,9 +17,9 @@ static void push_charge(lua_State *L, const struct charge *c)
     lua_setfield(L, -2, "text");
     vm_push_span(L, charge_source(c));
     lua_setfield(L, -2, "source");
-    set_integer(L, "price", c->price);
-    set_integer(L, "rate", c->rate);
-    set_integer(L, "flags", charge_flags(c));
+    vm_set_integer(L, "price", c->price);
+    vm_set_integer(L, "rate", c->rate);
+    vm_set_integer(L, "flags", charge_flags(c));
     lua_pushboolean(L, c->event != 0);
     lua_setfield(L, -2, "per_event");
 }
@@ -33,7 +27,7 @@ static void push_charge(lua_State *L, const struct charge *c)
 static void push_ticket(lua_State *L, const struct ticket_terms *ticket)
 {
     lua_createtable(L, 0, 2);
-    set_integer(L, "price", ticket->price);
+    vm_set_integer(L, "price", ticket->price);
     lua_createtable(L, 2 * (int)ticket->count, 0);
     for (uint32_t k = 0; k < ticket->count; k++) {
         lua_pushinteger(L, ticket->shares[k].charge + 1);
@@ -99,8 +93,8 @@ int tx_terms(lua_State *L)
     terms_drop_unused(&t);
     terms_freeze(&t, /*only_discounts=*/false);
     lua_createtable(L, 0, 3);
-    set_integer(L, "total", terms_total(&t, NULL));
-    set_integer(L, "rest", lua_isnil(L, SEATS_ARG) ? price_adjustment(L, o) : 0);
+    vm_set_integer(L, "total", terms_total(&t, NULL));
+    vm_set_integer(L, "rest", lua_isnil(L, SEATS_ARG) ? price_adjustment(L, o) : 0);
     lua_createtable(L, (int)t.charges.count, 0);
     for (uint32_t i = 0; i < t.charges.count; i++) {
         push_charge(L, &t.charges.list[i]);
