@@ -1,5 +1,5 @@
---- Implements `./dev bench`. It measures a three-node release cluster, and libraft, etcd and Redis doing the same job
---- on the same disk. It prints JSON lines as it goes, and finally the ratios between results of the same round.
+--- Implements `./dev bench`. It measures a three-node release cluster, and PostgreSQL, Redis, etcd and libraft doing
+--- the same job on the same disk. It prints JSON lines as it goes, and finally the ratios within each round.
 ---
 --- Options: --seconds N (per measurement, default 4), --rounds N (default 3; the median is reported), --quick (one
 --- short round without etcd) and --no-etcd. `./dev bench NAME [ARG...]` runs only scenarios/NAME.lua.
@@ -14,6 +14,7 @@ local process = require "spec.support.process"
 local loads = require "tests.bench.loads"
 local policies = require "tests.bench.policies"
 local results = require "tests.bench.results"
+local venue = require "tests.bench.venue"
 
 local options = { seconds = 4, rounds = 3, etcd = true }
 do
@@ -173,6 +174,8 @@ machine()
 policies.verify()
 for round = 1, options.rounds do
     note("round %d of %d", round, options.rounds)
+    note("round %d: a venue, and PostgreSQL alone", round)
+    venue.round { seconds = options.seconds, build = "build/release" }
     local peers = { { "bare libraft", raft_round }, { "our cluster alone", cluster_round } }
     for i = 1, 2 do -- Alternate which system runs first.
         local peer = peers[(round + i) % 2 + 1]
@@ -194,6 +197,7 @@ lines_of({ "build/release/bench_policy" }, function(r) record("policy: " .. r.fi
 print(("\nmedians of %d round(s), %s s each"):format(options.rounds, options.seconds))
 results.print_medians()
 print("\nratios within a round, the median")
+venue.print_ratios()
 ratio("one client, p50: usher / bare libraft commit", "1 client p50 us",
     "bare libraft, 1 in flight p50 us")
 for _, n in ipairs { 1, 64, 256 } do
