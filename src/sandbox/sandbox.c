@@ -22,6 +22,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "sandbox/blame.h"
+#include "sandbox/cpu_profile.h"
 
 bool sandbox_is_sandboxed(lua_State *L) { return lua_getallocf(L, NULL) == sandbox_alloc; }
 
@@ -103,7 +104,8 @@ static void budget_hook(lua_State *L, lua_Debug *ar);
  * sb->quantum. It is 1 for the first SANDBOX_EXACT_MAX instructions if an exact count is wanted. */
 static int next_interval(const struct sandbox *sb)
 {
-    return sb->counts_exactly && sb->spent < SANDBOX_EXACT_MAX ? 1 : sb->quantum;
+    return sb->counts_exactly && sb->spent < SANDBOX_EXACT_MAX ? 1
+                                                               : cpu_profile_quantum(sb->quantum);
 }
 
 /* Makes the budget hook run every `quantum` instructions. */
@@ -176,6 +178,7 @@ static void budget_hook(lua_State *L, lua_Debug *ar)
     }
     /* `quantum_armed` is the number of instructions between two calls of this hook. */
     sb->spent += (uint64_t)sb->quantum_armed;
+    cpu_profile_sample(L);
     if (sb->on_count != NULL) {
         sb->on_count(L, sb->on_count_arg);
     }

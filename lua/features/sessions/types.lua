@@ -16,6 +16,12 @@ object("User", "The user of a connection.", {
     { "roles?", "string[]", "The user's roles, which rules can exempt." },
 })
 
+object("TimeShare", "A part of a node's time in Lua.", {
+    { "name", "string", "The work, such as `hook booked`, a function's file and first line, or a stack of those." },
+    { "us", "integer", "Its time in microseconds." },
+    { "percent", "number", "Its share of all the sampled time." },
+})
+
 alias("Profile", "table<string, any>", "A profile of config.lua. The configuration reference describes its keys.")
 
 object("Script", "A node script. Only `script`, `state`, `hooks` and `last_error` are set if it failed to load.", {

@@ -15,6 +15,7 @@
 #include "policy/response/response.h"
 #include "policy/rules/rules.h"
 #include "policy/vm/diagnostics.h"
+#include "sandbox/cpu_profile.h"
 #include "store/ledger/ledger.h"
 
 /* ---- The coroutine ---- */
@@ -101,7 +102,10 @@ int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error 
     p->plugins.exhausted = false;
     sandbox_arm(&p->sb, co, budget);
     rules_reset_costs(p);
+    cpu_profile_begin(p->call != NULL ? "command" : "timed",
+                      p->call != NULL ? p->call->def->name : "work", &p->rule_state.hook_depth);
     int status = lua_resume(co, p->sb.L, 0, &results);
+    cpu_profile_end(co);
     sandbox_disarm(co);
     engine->no_memory = engine->no_memory || p->sb.no_memory;
     if (status == LUA_OK && !p->sb.over) {

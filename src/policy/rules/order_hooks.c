@@ -5,6 +5,7 @@
 #include <lauxlib.h>
 #include <string.h>
 
+#include "sandbox/cpu_profile.h"
 #include "store/order_items.h"
 
 /* The maximum number of distinct rulesets whose hooks run for one order. The hooks of any further
@@ -122,6 +123,7 @@ static void call_hook(lua_State *L, enum hook hook, int order, int removed, int 
     }
     p->rule_state.moved[p->rule_state.hook_depth] =
         hook == HOOK_RESEAT ? object_test(L, order, OBJECT_ORDER) : NULL;
+    cpu_profile_hook(p->rule_state.hook_depth, hook_names[hook]);
     int function = lua_gettop(L);
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     lua_pushvalue(L, order);

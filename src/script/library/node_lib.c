@@ -7,6 +7,7 @@
 #include "cluster/core/feature.h"
 #include "command/permission.h"
 #include "policy/policy.h"
+#include "sandbox/cpu_profile.h"
 #include "sandbox/lua_codecs.h"
 #include "sandbox/lua_json.h"
 #include "script/files/node_scripts.h"
@@ -377,6 +378,7 @@ int script_push_node(lua_State *L)
         { "may", node_may },
         { "tasks", node_tasks },
         { "kill", node_kill },
+        { "cpu_profile", cpu_profile_start },
         { "snapshot", node_snapshot },
         { "snapshot_bytes", node_snapshot_bytes },
         { "archive", node_archive },

@@ -20,6 +20,7 @@
 #include "base/mem.h"
 #include "command/permission.h"
 #include "sandbox/blame.h"
+#include "sandbox/cpu_profile.h"
 #include "sandbox/lua_json.h"
 #include "script/tasks/await.h"
 #include "script/tasks/task_reason.h"
@@ -546,7 +547,9 @@ static void run_slice(struct task *t)
     vm->sandbox.slice = SCRIPT_SLICE_INSTRUCTIONS;
     vm->sandbox.slice_ns = SCRIPT_SLICE_NS;
     sandbox_arm(&vm->sandbox, t->co, t->budget);
+    cpu_profile_begin(t->node_request != NULL ? "command" : "task", t->name, NULL);
     int rc = lua_resume(t->co, NULL, t->args, &results);
+    cpu_profile_end(t->co);
     sandbox_disarm(t->co);
     s->running = NULL;
     if (vm->kind == VM_PLUGIN) {
