@@ -51,6 +51,9 @@ string(REGEX REPLACE ";$" "" lua_path "${lua_path}")
 file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/lua_options.h CONTENT [[
 #define LUA_USE_LINUX
 #define LUA_COMPAT_5_3
+/* The cache of strings that C code passes must hold all the field names of a request. */
+#define STRCACHE_N 251
+#define STRCACHE_M 2
 #define LUA_PATH_DEFAULT "${lua_path}"
 #define LUA_CPATH_DEFAULT "${lua_cpath}"
 ]])

@@ -102,7 +102,8 @@ end
 
 --- Returns a UTF-8 MIME part of type text/SUBTYPE, with CR LF line endings.
 local function text_part(subtype, text)
-    return single_part(("Content-Type: text/%s; charset=UTF-8"):format(subtype), (text:gsub("\r?\n", "\r\n")))
+    return single_part(("Content-Type: text/%s; charset=UTF-8"):format(subtype),
+        (text:gsub("\r\n", "\n"):gsub("\n", "\r\n")))
 end
 
 --- Returns the MIME part of an attachment. A file name with unusual characters is encoded as in RFC 2231.

@@ -81,7 +81,9 @@ end
 ---@return any ...
 function M.adapt(response, ...)
     if type(response) == "table" and not adapt_orders(response) and not rawget(response, 1) then
-        for _, value in next, response do adapt_orders(value) end
+        for _, value in pairs(response) do
+            if type(value) == "table" then adapt_orders(value) end
+        end
     end
     return response, ...
 end

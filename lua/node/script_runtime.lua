@@ -16,6 +16,7 @@
 ---   host.mail(message, user, password, sender, recipient, ...) -> true | nil, message, code, hint
 ---   host.mail_sender()               -> the profile's mail.from, or nil if it has no relay
 local host = ...
+local command_words = require "node.command_words"
 local dates = require "base.dates"
 local order_fields = require "node.order_fields"
 local time_zone = require "base.time_zone"
@@ -36,102 +37,11 @@ end
 
 local function send(...) return order_fields.adapt(host.call(...)) end
 
---- Converts a Lua value to the text of a command argument. A table becomes JSON.
-local function to_argument(value)
-    if type(value) == "table" then return json.encode(value) end
-    return tostring(value)
-end
+local to_argument = command_words.of_value
+
+local function table_arguments(name, arguments) return command_words.of_table(name, host.define(name), arguments) end
 
 local function is_list(value) return type(value) == "table" and json.is_list(value) end
-
---- If `value` is a list and the argument's usage has the form "NAME[,NAME...]", returns the items joined with commas.
---- Otherwise returns `value` unchanged.
-local function join_if_list(argument, value)
-    local commas = argument.type == "string" and not argument.many and argument.value:find("[,", 1, true)
-    if not (commas and is_list(value)) then return value end
-    local items = {}
-    for i, item in ipairs(value) do items[i] = to_argument(item) end
-    return table.concat(items, ",")
-end
-
---- Builds a command's argument list. Inserts `--` if a positional value starts with "--", so that it is not parsed as
---- an option.
-local function command_line(name, options, values)
-    local line = { name, table.unpack(options) }
-    for _, value in ipairs(values) do
-        if value:sub(1, 2) == "--" then
-            line[#line + 1] = "--"
-            break
-        end
-    end
-    return table.move(values, 1, #values, #line + 1, line)
-end
-
---- Converts a table of positional and named arguments to the argument list of the command `name`. Raises an error if
---- the table has an entry that the command does not accept.
-local function table_arguments(name, arguments)
-    local definition = host.define(name)
-    local words = {}
-    if not definition then -- Send the unknown command anyway, so that the node's error can suggest a similar name.
-        for _, value in ipairs(arguments) do words[#words + 1] = to_argument(value) end
-        return command_line(name, {}, words)
-    end
-    -- Copy `arguments`, and remove each entry when it is used. Any entry left at the end is an unknown argument.
-    local given = {}
-    for key, value in pairs(arguments) do given[key] = value end
-    local options = {}
-    local function append_values(list, value) -- Appends `value`, or each of its items if it is a list.
-        if is_list(value) then
-            for _, item in ipairs(value) do list[#list + 1] = to_argument(item) end
-        else
-            list[#list + 1] = to_argument(value)
-        end
-    end
-    local next_unnamed = 1 -- The index in `given` of the next value that was passed without a name.
-    for _, argument in ipairs(definition.args) do
-        local key = argument.name:gsub("-", "_")
-        local value = join_if_list(argument, given[key])
-        given[key] = nil
-        if argument.option then -- Write "--name VALUE" for each value. A boolean option is written as "--name" alone.
-            if value ~= nil and value ~= false then
-                local values = argument.many and type(value) == "table" and value or { value }
-                for _, item in ipairs(values) do
-                    options[#options + 1] = "--" .. argument.name
-                    if argument.type ~= "bool" then options[#options + 1] = to_argument(item) end
-                end
-            end
-        elseif value ~= nil then -- A positional argument that was given by name.
-            if argument.type == "json" and type(value) == "table" then value = json.encode(value) end
-            append_values(words, value)
-        else -- Use the next unnamed value, or all that remain if the argument accepts several.
-            while given[next_unnamed] ~= nil do
-                local unnamed_value = join_if_list(argument, given[next_unnamed])
-                if argument.many and argument.type ~= "json" then
-                    append_values(words, unnamed_value)
-                else
-                    words[#words + 1] = to_argument(unnamed_value)
-                end
-                given[next_unnamed] = nil
-                next_unnamed = next_unnamed + 1
-                if not argument.many then break end
-            end
-        end
-    end
-    -- Add the options that all commands accept.
-    for _, common in ipairs { "request", "dry_run", "min_index", "local", "linearizable" } do
-        local value = given[common]
-        given[common] = nil
-        if value then
-            options[#options + 1] = "--" .. common:gsub("_", "-")
-            if value ~= true then options[#options + 1] = to_argument(value) end
-        end
-    end
-    local unknown = next(given)
-    if unknown ~= nil then
-        error(("%s takes no argument `%s`"):format(name, tostring(unknown)), 3)
-    end
-    return command_line(name, options, words)
-end
 
 --- Converts the arguments of a call such as `usher.hold(...)` to a list of strings that starts with the command's name.
 --- Keep the call of table_arguments a tail call. Otherwise its error messages would not point to the user's script.
@@ -219,12 +129,10 @@ local function with_cursor(words, after)
     return out
 end
 
---- Runs a command. If the response is a truncated list and the command line has no --limit, it fetches the remaining
+--- Takes a command's results. If they are a truncated list and the command has no --limit, it fetches the remaining
 --- pages and returns the whole list.
-local function call_all_pages(words)
-    local results = table.pack(send(table.unpack(words)))
-    local list = results[1]
-    local last = type(list) == "table" and list[#list]
+local function all_pages(words, list, ...)
+    local last = type(list) == "table" and rawget(list, #list)
     -- A truncated list ends with the marker row { more = true, next = COMMAND }.
     while type(last) == "table" and last.more == true and last.next and not has_limit(words) do
         local after, next_words = cursor_of(last.next), {}
@@ -239,8 +147,10 @@ local function call_all_pages(words)
         table.move(page, 1, #page, #list + 1, list)
         last = list[#list]
     end
-    return table.unpack(results, 1, results.n)
+    return list, ...
 end
+
+local function call_all_pages(words) return all_pages(words, send(table.unpack(words))) end
 
 --- Implements usher.each, which iterates over a list and fetches each page when it is needed. Raises an error if a page
 --- fails. If `arguments.limit` is set, the iteration stops after that many rows.

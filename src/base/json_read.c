@@ -36,7 +36,8 @@ _Static_assert(JSON_DEPTH_MAX <= 128, "struct json_scan keeps one bit for each l
 
 void json_scan_init(struct json_scan *s, struct span text)
 {
-    memset(s, 0, sizeof *s);
+    memset(s, 0, offsetof(struct json_scan, error));
+    error_clear(&s->error); /* It is large, and this touches little of it. */
     text = text_without_mark(text);
     s->start = s->p = text.data;
     /* An empty text may have a NULL pointer, and adding even 0 to NULL is undefined. */

@@ -19,7 +19,8 @@
 
 struct registry_slot {
     struct span name;
-    const struct command_def *def; /* NULL if the slot is empty. */
+    const struct command_def *def;     /* NULL if the slot is empty. */
+    const struct command_def *builtin; /* What usher:NAME runs, or NULL if it is none or hidden. */
 };
 
 /* The priority of a command when several have the same name. The first rank listed wins: that
@@ -99,7 +100,7 @@ static size_t name_hash(struct span name)
 }
 
 /* Looks up a name or alias in the hash table, ignoring case. Returns NULL if it is not there. */
-static const struct command_def *find_visible(const struct registry *r, struct span name)
+static const struct registry_slot *find_slot(const struct registry *r, struct span name)
 {
     if (r->slots_count == 0) {
         return NULL;
@@ -107,10 +108,16 @@ static const struct command_def *find_visible(const struct registry *r, struct s
     size_t mask = r->slots_count - 1;
     for (size_t i = name_hash(name) & mask; r->slots[i].def != NULL; i = (i + 1) & mask) {
         if (text_ieq(r->slots[i].name, name)) {
-            return r->slots[i].def;
+            return &r->slots[i];
         }
     }
     return NULL;
+}
+
+static const struct command_def *find_visible(const struct registry *r, struct span name)
+{
+    const struct registry_slot *slot = find_slot(r, name);
+    return slot != NULL ? slot->def : NULL;
 }
 
 /* Returns whether `def` is a built-in command that was added after the first release. Every
@@ -123,22 +130,23 @@ static bool is_later_builtin(const struct command_def *def)
 /* Returns the command that runs when a client calls usher:NAME, or NULL if no built-in command has
  * that name. If a user's command has replaced a built-in command from version 0.1.0, returns the
  * user's command. For a newer built-in command, always returns the built-in command. */
+static const struct command_def *builtin_of(const struct registered *entry)
+{
+    const struct command_def *original = entry->replaced != NULL ? entry->replaced : entry->def;
+    if (original->plugin != NULL || original->since == NULL) {
+        return NULL;
+    }
+    return is_later_builtin(original) ? original : entry->def;
+}
+
 static const struct command_def *find_builtin(const struct registry *r, struct span name)
 {
-    for (size_t i = 0; i < r->count; i++) {
-        const struct registered *entry = &r->defs[i];
-        /* If a user's command (entry->def) has replaced a built-in command, the built-in command is
-         * in entry->replaced. */
-        const struct command_def *original = entry->replaced != NULL ? entry->replaced : entry->def;
-        /* A definition is built-in if it has a `since` version and does not belong to a plugin. */
-        if (original->plugin == NULL && original->since != NULL &&
-            original->name[0] == (name.data[0] | 0x20) && /* Built-in names are in lower case. */
-            text_ieq(span_of(original->name), name)) {
-            /* is_later_builtin() is true for a command that was added after version 0.1.0. */
-            return is_later_builtin(original) ? original : entry->def;
-        }
+    const struct registry_slot *slot = find_slot(r, name);
+    const struct command_def *def = slot != NULL ? slot->builtin : NULL;
+    for (size_t i = r->visible_count; def == NULL && i < r->count; i++) {
+        def = text_ieq(span_of(r->defs[i].def->name), name) ? builtin_of(&r->defs[i]) : NULL;
     }
-    return NULL;
+    return def;
 }
 
 const struct command_def *registry_find(const struct registry *r, struct span name)
@@ -177,13 +185,14 @@ const struct command_def *registry_owner(const struct registry *r, struct span n
     return NULL;
 }
 
-static void slot_put(struct registry *r, const char *name, const struct command_def *def)
+static void slot_put(struct registry *r, const char *name, const struct command_def *def,
+                     const struct command_def *builtin)
 {
     size_t mask = r->slots_count - 1, i = name_hash(span_of(name)) & mask;
     while (r->slots[i].def != NULL) {
         i = (i + 1) & mask;
     }
-    r->slots[i] = (struct registry_slot){ span_of(name), def };
+    r->slots[i] = (struct registry_slot){ span_of(name), def, builtin };
 }
 
 static size_t count_names(const struct command_def *def)
@@ -224,10 +233,10 @@ static void show_unless_taken(struct registry *r, struct registered *entry)
         return;
     }
     r->visible_count++;
-    slot_put(r, def->name, def);
+    slot_put(r, def->name, def, builtin_of(entry));
     for (char **a = def->aliases; a != NULL && *a != NULL; a++) {
         if (registry_find(r, span_of(*a)) == NULL) {
-            slot_put(r, *a, def);
+            slot_put(r, *a, def, NULL);
         }
     }
 }

@@ -33,13 +33,18 @@ static int compare_numbers(lua_State *L, int a, int b)
     return lua_compare(L, b, a, LUA_OPLT);
 }
 
-/* Compares the strings at two stack indices bytewise, regardless of the locale. */
-static int compare_strings(lua_State *L, int a, int b)
+static struct span text_at(lua_State *L, int index)
 {
-    size_t alen, blen;
-    const char *as = lua_tolstring(L, a, &alen), *bs = lua_tolstring(L, b, &blen);
-    int c = memcmp(as, bs, alen < blen ? alen : blen);
-    return c != 0 ? c : (alen > blen) - (alen < blen);
+    struct span text;
+    text.data = lua_tolstring(L, index, &text.len);
+    return text;
+}
+
+/* Compares bytewise, regardless of the locale. */
+static int compare_strings(struct span a, struct span b)
+{
+    int c = memcmp(a.data, b.data, a.len < b.len ? a.len : b.len);
+    return c != 0 ? c : (a.len > b.len) - (a.len < b.len);
 }
 
 /* Compares the keys at stack indices `a` and `b`. Tables, functions and userdata all compare as
@@ -52,7 +57,7 @@ static int compare_keys(lua_State *L, int a, int b)
     }
     switch (rank_a) {
     case RANK_NUMBER: return compare_numbers(L, a, b);
-    case RANK_STRING: return compare_strings(L, a, b);
+    case RANK_STRING: return compare_strings(text_at(L, a), text_at(L, b));
     case RANK_BOOLEAN: return lua_toboolean(L, a) - lua_toboolean(L, b);
     default: return 0;
     }
@@ -79,10 +84,46 @@ static bool is_list(lua_State *L, int t, lua_Integer *count)
 
 static bool key_less(lua_State *L) { return compare_keys(L, -2, -1) < 0; }
 
+#define FEW_KEYS 24
+
+/* Fills the list on top of the stack with the sorted keys of the table at `t`, if they are at most
+ * FEW_KEYS strings. Most tables are such records, and sorting them in C is several times faster. */
+static bool sort_few_strings(lua_State *L, int t)
+{
+    struct {
+        struct span text;
+        int index;
+    } keys[FEW_KEYS];
+    int list = lua_gettop(L), n = 0;
+    luaL_checkstack(L, FEW_KEYS + 3, NULL);
+    for (lua_pushnil(L); lua_next(L, t); lua_copy(L, -2, -1)) { /* Each key stays on the stack. */
+        if (n == FEW_KEYS || lua_type(L, -2) != LUA_TSTRING) {
+            lua_settop(L, list);
+            return false;
+        }
+        struct span text = text_at(L, -2);
+        int at = n++;
+        for (; at > 0 && compare_strings(keys[at - 1].text, text) > 0; at--) {
+            keys[at] = keys[at - 1];
+        }
+        keys[at].text = text;
+        keys[at].index = list + n;
+    }
+    for (int i = 0; i < n; i++) {
+        lua_pushvalue(L, keys[i].index);
+        lua_rawseti(L, list, i + 1);
+    }
+    lua_settop(L, list);
+    return true;
+}
+
 /* Pushes the sorted list of the `n` keys of the table at stack index `t`. [-0, +1] */
 static void push_keys(lua_State *L, int t, lua_Integer n)
 {
     lua_createtable(L, (int)n, 0);
+    if (sort_few_strings(L, t)) {
+        return;
+    }
     int list = lua_absindex(L, -1);
     lua_Integer i = 0;
     lua_pushnil(L);

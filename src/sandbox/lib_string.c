@@ -104,6 +104,7 @@ static int find_or_match(lua_State *L, bool find)
     bool anchor = plen > 0 && *p == '^';
     p += anchor;
     for (const char *from = s + at; from <= s + len; from++) {
+        from = anchor ? from : pattern_skip(&m, from, p);
         const char *end = pattern_match(&m, from, p);
         if (end != NULL) {
             if (!find) {
@@ -241,6 +242,9 @@ static int s_gsub(lua_State *L)
     luaL_Buffer b;
     luaL_buffinit(L, &b);
     while (replaced < max) {
+        const char *start = anchor ? s : pattern_skip(&m, s, p);
+        luaL_addlstring(&b, s, (size_t)(start - s));
+        s = start;
         const char *end = pattern_match(&m, s, p);
         /* An empty match where the previous match ended does not count. */
         if (end != NULL && end != last_end) {

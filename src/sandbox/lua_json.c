@@ -529,6 +529,7 @@ static struct json_scan *push_scan(lua_State *L, struct span text)
 static void push_scalar(lua_State *L, const struct json_scan *s, enum json_token token, bool nulls)
 {
     switch (token) {
+    case JSON_KEY:
     case JSON_STRING: lua_pushlstring(L, s->text.data, s->text.len); break;
     case JSON_INT: lua_pushinteger(L, s->integer); break;
     case JSON_FLOAT: lua_pushnumber(L, s->number); break;
@@ -541,22 +542,6 @@ static void push_scalar(lua_State *L, const struct json_scan *s, enum json_token
             lua_pushnil(L);
         }
         break;
-    }
-}
-
-/* Stores the decoded value on top of the stack in its parent table. If the parent is a list, *next
- * is the index to store at, and is incremented. If the parent is an object, *next is 0 and the key
- * is on the stack below the value. The value and any key are popped. At `depth` 0 there is no
- * parent, so the value stays on the stack. */
-static void store_value(lua_State *L, unsigned depth, lua_Integer *next)
-{
-    if (depth == 0) {
-        return;
-    }
-    if (*next > 0) {
-        lua_rawseti(L, -2, (*next)++);
-    } else {
-        lua_rawset(L, -3);
     }
 }
 
@@ -573,54 +558,80 @@ static void charge_input(lua_State *L, const struct json_scan *s, const char **p
     }
 }
 
-/* Decodes the scanner's whole text and pushes the value. If `nulls` is true, null becomes a NULL
- * light userdata instead of nil. Returns false if the text is invalid, and may then leave partial
- * values on the stack. [-0, +1] */
-static bool decode_value(lua_State *L, struct json_scan *s, bool nulls)
+/* Growing a table takes longer than parsing its members. Up to this many keys and values therefore
+ * wait on the stack, and the table is created with the right size. */
+#define WAITING_MAX 64
+
+struct decoder {
+    lua_State *L;
+    struct json_scan *scan;
+    const char *paid; /* The script's budget has paid for the input up to here. */
+    bool nulls;       /* Whether null becomes a NULL light userdata instead of nil. */
+};
+
+/* Moves the values above the stack index `table` into the table there, which is created if
+ * `stored`, the number of values that were moved before, is 0. */
+static void store_waiting(lua_State *L, int table, bool is_list, lua_Integer stored, bool has_null)
 {
-    /* For the open table at each depth: the next index if it is a list, or 0 if it is an object. */
-    lua_Integer next_index[JSON_DEPTH_MAX + 1] = { 0 };
-    const char *charged_to = s->p; /* The script's budget has paid for the input up to here. */
-    for (;;) {
-        charge_input(L, s, &charged_to);
-        unsigned depth = s->depth; /* The depth before the token. json_next() updates s->depth. */
-        enum json_token token = json_next(s);
-        switch (token) {
-        case JSON_FAILED: return false;
-        case JSON_DONE: return true;
-        case JSON_KEY: lua_pushlstring(L, s->text.data, s->text.len); break;
-        case JSON_LIST:
-        case JSON_OBJECT:
-            /* Preallocate 8 fields for the outermost object, because it is usually a small record
-             * and growing a table is slow. Lists are not preallocated, because that would change
-             * the result of `#` for a list with nulls. */
-            lua_createtable(L, 0, depth == 0 && token == JSON_OBJECT ? 8 : 0);
-            next_index[s->depth] = token == JSON_LIST ? 1 : 0;
-            if (token == JSON_LIST) {
-                lua_json_mark_list(L);
-            }
-            break;
-        case JSON_LIST_END:
-        case JSON_OBJECT_END: store_value(L, s->depth, &next_index[s->depth]); break;
-        default:
-            push_scalar(L, s, token, nulls);
-            store_value(L, depth, &next_index[depth]);
-            break;
+    int count = lua_gettop(L) - table;
+    if (stored == 0) {
+        /* Preallocating a list with nulls would change the result of `#`. */
+        lua_createtable(L, is_list && !has_null && count < WAITING_MAX ? count : 0,
+                        is_list ? 0 : count / 2);
+        if (is_list) {
+            lua_json_mark_list(L);
+        }
+        lua_replace(L, table);
+    }
+    for (int i = 1; i <= count; i++) {
+        lua_pushvalue(L, table + i);
+        if (is_list) {
+            lua_rawseti(L, table, stored + i);
+        } else if (i % 2 == 0) {
+            lua_rawset(L, table);
         }
     }
+    lua_settop(L, table);
+}
+
+/* Pushes the value or key that begins with `token`. Returns false if the text is invalid, and may
+ * then leave partial values on the stack. The scanner limits the depth. [-0, +1] */
+static bool decode_value(struct decoder *d, enum json_token token)
+{
+    lua_State *L = d->L;
+    charge_input(L, d->scan, &d->paid);
+    if (token != JSON_LIST && token != JSON_OBJECT) {
+        push_scalar(L, d->scan, token, d->nulls);
+        return token != JSON_FAILED;
+    }
+    bool is_list = token == JSON_LIST, has_null = false;
+    luaL_checkstack(L, WAITING_MAX + SCRATCH_SLOTS, "JSON");
+    lua_pushnil(L);
+    int table = lua_gettop(L);
+    lua_Integer count = 0;
+    while ((token = json_next(d->scan)) != JSON_LIST_END && token != JSON_OBJECT_END) {
+        has_null = has_null || token == JSON_NULL;
+        if (!decode_value(d, token)) {
+            return false;
+        }
+        if (++count % WAITING_MAX == 0) {
+            store_waiting(L, table, is_list, count - WAITING_MAX, has_null);
+        }
+    }
+    store_waiting(L, table, is_list, count - count % WAITING_MAX, has_null);
+    return true;
 }
 
 /* Decodes JSON text. Pushes the value and returns true, or pushes an error message and returns
  * false. If `nulls` is true, null becomes a NULL light userdata instead of nil. [-0, +1] */
 static bool decode_text(lua_State *L, struct span text, bool nulls)
 {
-    /* Reserve room for a table, a key and a value at each level of nesting. */
-    luaL_checkstack(L, 3 * JSON_DEPTH_MAX + SCRATCH_SLOTS, "JSON");
+    luaL_checkstack(L, SCRATCH_SLOTS, "JSON");
     int top = lua_gettop(L);
     /* The scanner needs a buffer for unescaped strings, which never holds more than the text and a
      * NUL. For a short text, that buffer is on the C stack. For a long text it is on the heap, so
      * the scanner is a userdata whose finalizer frees the buffer after an error. */
-    uint8_t short_buffer[1024];
+    uint8_t short_buffer[4096];
     struct json_scan short_scan, *s = &short_scan;
     bool is_short = text.len < sizeof short_buffer;
     if (is_short) {
@@ -630,7 +641,8 @@ static bool decode_text(lua_State *L, struct span text, bool nulls)
         s = push_scan(L, text);
     }
     int result_index = lua_gettop(L) + 1;
-    bool ok = decode_value(L, s, nulls);
+    struct decoder d = { L, s, s->p, nulls };
+    bool ok = decode_value(&d, json_next(s)) && json_next(s) == JSON_DONE;
     if (!ok) {
         lua_settop(L, result_index - 1); /* Drop any partly decoded values. */
         lua_pushstring(L, s->error.message);

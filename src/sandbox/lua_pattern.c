@@ -44,7 +44,16 @@ void pattern_init(struct pattern *m, lua_State *L, const char *src, size_t src_l
     m->pat_end = pat_end;
     m->depth = 0;
     m->steps = 0;
+    memset(m->is_skipped, 0, sizeof m->is_skipped);
     m->level = 0;
+}
+
+/* Returns whether the item at `p` is something other than one character of a class. */
+static bool is_special(const struct pattern *m, const char *p)
+{
+    return *p == '(' || *p == ')' || (*p == '$' && p + 1 == m->pat_end) ||
+           (*p == ESCAPE && p + 1 < m->pat_end &&
+            (p[1] == 'b' || p[1] == 'f' || isdigit((unsigned char)p[1])));
 }
 
 static unsigned char byte_of(const char *p) { return (unsigned char)*p; }
@@ -340,9 +349,7 @@ static const char *match(struct pattern *m, const char *s, const char *p)
         }
         /* An item is special if it is not a character class: a parenthesis, a final '$', %b, %f or
          * a back reference. */
-        bool special = *p == '(' || *p == ')' || (*p == '$' && p + 1 == m->pat_end) ||
-                       (*p == ESCAPE && p + 1 < m->pat_end &&
-                        (p[1] == 'b' || p[1] == 'f' || isdigit((unsigned char)p[1])));
+        bool special = is_special(m, p);
         const char *end = special ? NULL : class_end(m, p);
         /* For a special item, or a class with a repetition suffix, match_item() matches the item
          * and the rest of the pattern. */
@@ -397,4 +404,23 @@ int pattern_push_all(struct pattern *m, const char *s, const char *e)
         pattern_push(m, i, s, e);
     }
     return n;
+}
+
+/* Escaping and validating text are searches for a rare character, so each byte value is tested
+ * once. */
+const char *pattern_skip(struct pattern *m, const char *s, const char *pat)
+{
+    pat += pat < m->pat_end && *pat == '(';
+    if (pat == m->pat_end || is_special(m, pat)) {
+        return s;
+    }
+    const char *end = class_end(m, pat), *from = s;
+    if (end < m->pat_end && (*end == '?' || *end == '*' || *end == '-')) {
+        return s;
+    }
+    for (; s < m->src_end && (m->is_skipped[byte_of(s)] || !matches_single(m, s, pat, end)); s++) {
+        m->is_skipped[byte_of(s)] = true;
+    }
+    sandbox_charge(m->L, (uint64_t)(s - from) / 4);
+    return s;
 }

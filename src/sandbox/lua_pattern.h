@@ -19,11 +19,15 @@ struct pattern {
          * "()". */
         ptrdiff_t len;
     } capture[PATTERN_CAPTURES_MAX];
+    unsigned char
+        is_skipped[256]; /* The bytes at which pattern_skip() found that no match starts. */
 };
 
 /* Prepares to match a Lua pattern, which ends at `pat_end`, against the text `src`. */
 void pattern_init(struct pattern *m, lua_State *L, const char *src, size_t src_len,
                   const char *pat_end);
+/* Returns the first position from `s` on at which a match of `pat` may start. MAY_RAISE */
+const char *pattern_skip(struct pattern *m, const char *s, const char *pat);
 /* Resets the captures and matches `pat` at `s`. Returns the end of the match, or NULL. MAY_RAISE */
 const char *pattern_match(struct pattern *m, const char *s, const char *pat);
 /* Pushes capture `i` of the match from `s` to `e`. If the pattern has no captures, capture 0 is the

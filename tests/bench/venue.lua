@@ -23,7 +23,7 @@ local PROFILE = [[plugins = { ["test-pay"] = { secrets = { allow = "free tickets
 
 --- The commands that make a plugin take part in sales.
 local SET_UP = {
-    invoices = { "set-seller", "Playhouse", "Quay 1", "20095", "Hamburg", "DE", "DE123456789" },
+    invoices = { "set-seller", "Playhouse", "Quay 1", "20095", "Hamburg", "DE", "DE123456789", "--zone", "UTC" },
     members = { "set-membership", "Friend", "3000", "EUR" },
 }
 

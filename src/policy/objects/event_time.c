@@ -5,7 +5,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
+#include "base/hash.h"
 #include "base/json_read.h"
 
 #define START_MIN_MS             (-62167219200000.0) /* Start times are limited to the years 0 to 9999. */
@@ -14,6 +16,7 @@
  * lua/features/productions/productions.lua must use the same values. */
 #define DURATION_MINUTES_MAX     1e9
 #define DURATION_MINUTES_DEFAULT 180
+#define CACHE_SLOTS              128
 #define MS_PER_MINUTE            60000
 
 struct time_attributes {
@@ -84,7 +87,7 @@ static void read_attributes(struct span json, struct time_attributes *out)
     json_scan_free(&s);
 }
 
-void event_time_read(struct span attributes, const char *venue_zone, struct event_time *out)
+static void compute(struct span attributes, const char *venue_zone, struct event_time *out)
 {
     struct time_attributes given = { 0 };
     read_attributes(attributes, &given);
@@ -113,4 +116,23 @@ void event_time_read(struct span attributes, const char *venue_zone, struct even
             break;
         }
     }
+}
+
+/* A booking asks for its event's time about ten times. A result is kept only within one second of
+ * the clock, because a zone's file can change. */
+void event_time_read(struct span attributes, const char *venue_zone, struct event_time *out)
+{
+    static _Thread_local struct {
+        uint64_t key;
+        struct event_time time;
+    } cache[CACHE_SLOTS];
+    struct span zone = span_of(venue_zone != NULL ? venue_zone : "");
+    uint64_t key = hash64_seed(attributes.data, attributes.len,
+                               hash64_seed(zone.data, zone.len, (uint64_t)time(NULL)));
+    size_t slot = key % CACHE_SLOTS;
+    if (cache[slot].key != key) {
+        cache[slot].key = key;
+        compute(attributes, venue_zone, &cache[slot].time);
+    }
+    *out = cache[slot].time;
 }

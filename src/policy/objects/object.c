@@ -21,8 +21,9 @@
  * of 200 levels would overflow a C stack of 8 MiB. Hooks at their deepest need about 2 MiB. */
 #define STACK_BYTES_MAX ((uintptr_t)4 * 1024 * 1024)
 
-/* The object cache is discarded between calls once it has more entries than this. */
-#define OBJECTS_KEPT 4096
+/* The object cache is discarded between calls once it has more entries than this. It is small, so
+ * that its objects die young, which is cheap for the garbage collector. */
+#define OBJECTS_KEPT 48
 
 static const char *const kind_names[OBJECT_KINDS] = { "tx",   "event", "row",   "seat",
                                                       "area", "place", "order", "json" };
@@ -54,7 +55,7 @@ static void push_cache(lua_State *L)
     /* p->epoch identifies the current call, and p->objects.epoch the last one to use the cache. */
     if (p->objects.count > OBJECTS_KEPT && p->objects.epoch != p->epoch) {
         lua_pop(L, 1);
-        lua_newtable(L);
+        lua_createtable(L, 0, OBJECTS_KEPT);
         lua_pushvalue(L, -1);
         lua_rawseti(L, LUA_REGISTRYINDEX, p->objects.table);
         p->objects.count = 0;

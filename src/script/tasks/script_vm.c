@@ -200,11 +200,25 @@ size_t vm_memory_total(const struct scripts *s)
     return sum;
 }
 
+#define GENERATIONAL_BYTES_MAX (8 * 1024 * 1024)
+
+/* Most of what routes and jobs allocate dies young, which suits the generational collector. Its
+ * full collections are not incremental, however, so they would block the node on a large heap. */
+static void choose_collector(struct sandbox *sb)
+{
+    if (sb->memory_bytes > GENERATIONAL_BYTES_MAX) {
+        (void)lua_gc(sb->L, LUA_GCINC, 0, 0, 0);
+    } else if (sb->memory_bytes < GENERATIONAL_BYTES_MAX / 4) {
+        (void)lua_gc(sb->L, LUA_GCGEN, 0, 0);
+    }
+}
+
 void vm_update_memory_limit(struct vm *vm)
 {
     struct scripts *s = vm->scripts;
     if (vm->kind == VM_PLUGIN) {
         vm->sandbox.memory_max = PLUGIN_MEMORY_BYTES_MAX;
+        choose_collector(&vm->sandbox);
         return;
     }
     size_t used_by_all = vm_memory_total(s);

@@ -85,13 +85,19 @@ local function new_usher(state, services)
         return state.callable[name] or error(("the plugin %s may not call `%s`; add it to needs.commands")
             :format(state.name, tostring(name)), 3)
     end
+    local callers = {}
     return setmetatable({
         call = function(name, ...) return services.usher.call(resolve_command(name), ...) end,
         each = function(name, arguments) return services.usher.each(resolve_command(name), arguments) end,
     }, {
         __index = function(_, key)
+            if callers[key] then return callers[key] end
             local name = tostring(key):gsub("_", "-")
-            return function(...) return services.usher[resolve_command(name)](...) end
+            if not state.callable[name] then
+                return function(...) return services.usher[resolve_command(name)](...) end
+            end
+            callers[key] = services.usher[state.callable[name]]
+            return callers[key]
         end,
         __newindex = function() error("usher is read-only", 2) end,
         __metatable = false,

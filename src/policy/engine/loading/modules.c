@@ -137,6 +137,13 @@ static int require(lua_State *L)
     char path[ID_BYTES_MAX];
     struct span name = vm_check_span(L, NAME, "the module's name");
     lua_settop(L, NAME);
+    lua_pushvalue(L, NAME);
+    /* A loaded module is also cached under its dotted name, which spares translating that. */
+    if (memchr(name.data, '/', name.len) == NULL &&
+        lua_rawget(L, lua_upvalueindex(1)) == LUA_TTABLE) {
+        return 1;
+    }
+    lua_settop(L, NAME);
     if (!make_path(name, path, sizeof(path) - 4)) { /* Leave 4 bytes for ".lua". */
         return luaL_error(L, "require: invalid module name");
     }
@@ -150,6 +157,8 @@ static int require(lua_State *L)
         return luaL_error(L, "module '%s' requires itself", name.data);
     }
     if (found != LUA_TNIL) {
+        lua_pushvalue(L, -1);
+        lua_setfield(L, LOADED, name.data);
         return 1;
     }
     lua_pop(L, 1);

@@ -1,0 +1,104 @@
+--- Converts the Lua arguments of a call such as `usher.hold{...}` to the words of a command line.
+local M = {}
+
+local COMMON_OPTIONS = { "request", "dry_run", "min_index", "local", "linearizable" }
+
+--- Converts a Lua value to the text of an argument. A table becomes JSON.
+---@param value any
+---@return string
+function M.of_value(value)
+    local kind = type(value)
+    return kind == "string" and value or kind == "table" and json.encode(value) or tostring(value)
+end
+local of_value, is_list = M.of_value, json.is_list
+
+--- Appends `value`, or each of its items if it is a list.
+local function append_values(list, value)
+    if not is_list(value) then
+        list[#list + 1] = of_value(value)
+        return list
+    end
+    for _, item in ipairs(value) do list[#list + 1] = of_value(item) end
+    return list
+end
+
+--- Joins a list with commas if the argument's usage has the form "NAME[,NAME...]".
+local function join_if_list(argument, value)
+    return argument.has_commas and is_list(value) and table.concat(append_values({}, value), ",") or value
+end
+
+--- The arguments of each definition, prepared once, because routes and jobs call many commands.
+local prepared = setmetatable({}, { __mode = "k" })
+
+local function prepare(definition)
+    local list = {}
+    for i, argument in ipairs(definition.args) do
+        list[i] = { key = (argument.name:gsub("-", "_")), flag = argument.option and "--" .. argument.name,
+            type = argument.type, many = argument.many,
+            has_commas = argument.type == "string" and not argument.many and argument.value:find("[,", 1, true) }
+    end
+    for _, key in ipairs(COMMON_OPTIONS) do list[#list + 1] = { key = key, flag = "--" .. key:gsub("_", "-") } end
+    prepared[definition] = list
+    return list
+end
+
+local function append_option(line, argument, value)
+    line[#line + 1] = argument.flag
+    local is_switch = argument.type == "bool" or not argument.type and value == true
+    if not is_switch then line[#line + 1] = of_value(value) end
+end
+
+--- Appends the positional values to a line, after `--` if one of them could be taken for an option.
+local function with_values(line, values)
+    for i = 1, #values do
+        if values[i]:sub(1, 2) == "--" then
+            line[#line + 1] = "--"
+            break
+        end
+    end
+    for i = 1, #values do line[#line + 1] = values[i] end
+    return line
+end
+
+--- Converts a table of positional and named arguments. Raises an error, for its caller's caller, if the table has an
+--- entry that the command does not accept.
+---@param name string
+---@param definition? table Without it the command is sent anyway, so that the node's error can suggest another name.
+---@param arguments table
+---@return string[]
+function M.of_table(name, definition, arguments)
+    local line, values = { name }, {}
+    if not definition then
+        for i, value in ipairs(arguments) do values[i] = of_value(value) end
+        return with_values(line, values)
+    end
+    local given, left, unnamed = {}, 0, 1 -- Each entry is removed when it is used.
+    for key, value in pairs(arguments) do given[key], left = value, left + 1 end
+    local accepted = prepared[definition] or prepare(definition)
+    for i = 1, #accepted do
+        if left == 0 then break end
+        local argument = accepted[i]
+        local value = given[argument.key]
+        if value ~= nil then
+            value, given[argument.key], left = join_if_list(argument, value), nil, left - 1
+            if not argument.flag then
+                append_values(values, argument.type == "json" and of_value(value) or value)
+            elseif argument.many and type(value) == "table" then
+                for _, item in ipairs(value) do append_option(line, argument, item) end
+            elseif value then
+                append_option(line, argument, value)
+            end
+        elseif not argument.flag then -- Use the next unnamed value, or all that remain if the argument accepts several.
+            while given[unnamed] ~= nil do
+                value = join_if_list(argument, given[unnamed])
+                append_values(values, argument.many and argument.type ~= "json" and value or of_value(value))
+                given[unnamed], unnamed, left = nil, unnamed + 1, left - 1
+                if not argument.many then break end
+            end
+        end
+    end
+    if left > 0 then error(("%s takes no argument `%s`"):format(name, tostring((next(given)))), 3) end
+    return with_values(line, values)
+end
+
+return M
