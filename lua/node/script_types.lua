@@ -84,6 +84,13 @@ local RunningJob = {}
 ---@param reason? string The error that `jobs` shows.
 function RunningJob:give_up(reason) end
 
+--- Fails the attempt with an error of `mail`. The job is dead after `DENIED`, `BADARG` or `TOOBIG`, and is otherwise
+--- retried. Since 0.4.0.
+---@param message? string The error that `jobs` shows, from which e-mail addresses are removed.
+---@param code? string The error code.
+---@param options? { discard: boolean } `discard` deletes a job that would be dead. Use it if anyone can cause the mail.
+function RunningJob:mail_failed(message, code, options) end
+
 --- Schedules the job to run again after a delay, if the handler succeeds. The new job has the same data and key, and a
 --- new ID.
 ---@param delay integer|string Milliseconds, or a duration such as `"30s"`.

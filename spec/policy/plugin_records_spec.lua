@@ -12,6 +12,7 @@ local verbs = {
     get = function(tx, id) return tx:records "member":get(id) end,
     delete = function(tx, id) tx:records "member":delete(id) end,
     set = function(tx, key, value) tx:set(key, value) end,
+    fill_keys = function(tx, count) for i = 1, count do tx:set("k" .. i, i) end end,
     keys = function(tx) return tx:keys "" end,
     ids = function(tx, where, options)
         local ids = {}
@@ -136,6 +137,36 @@ describe("records", function()
             assert.equal("m299", run("ids", { email = "cy@x.org" }))
         end)
     end
+
+    describe("that replace plain keys", function()
+        local V2 = V1 .. [[, data_version = 2, migrations = { [2] = { keys = function(tx, key, number)
+            tx:records "member":put(key, { number = number + 0 })
+            tx:set(key, nil)
+        end } }]]
+        before_each(function() install 'version = "1"' end)
+
+        it("can be searched right after the installation if there are 1,000", function()
+            run("fill_keys", 1000)
+            install(V2)
+            assert.equal("k999", run("ids", { number = 999 }))
+        end)
+
+        it("are left to the job if there are many", function()
+            run("fill_keys", 8000)
+            install(V2)
+            house:refuses(line("get", "k1"), { code = "BUSY" })
+            house:advance "10s"
+            assert.same({ "k1", "k999", {} }, { run("ids", { number = 1 }), run("ids", { number = 999 }), run "keys" })
+        end)
+
+        it("stay untouched by the installation if the migration fails", function()
+            run("fill_keys", 1)
+            run("set", "text", "x")
+            install(V2)
+            assert.same({ "k1", "text" }, run "keys")
+            house:grants "change-plugin club rollback"
+        end)
+    end)
 
     describe("of a new version", function()
         local function v2(migration, index)

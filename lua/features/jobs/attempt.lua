@@ -1,5 +1,6 @@
 --- Runs one attempt of a durable job. Node scripts, plugins and in-process tests share this module.
 local DELAY_MS_MAX = 3650 * 86400000
+local PERMANENT_MAIL_ERRORS = { DENIED = true, BADARG = true, TOOBIG = true }
 
 --- Returns a delay in milliseconds, or nil if it is invalid. `delay` is a number of milliseconds or text such as "30s".
 local function delay_ms(delay)
@@ -28,6 +29,12 @@ return function(handler, job)
     local outcome, methods = {}, {}
     function methods.give_up(_, reason)
         outcome.error, outcome.last = message_of(reason or "the handler gave up"), true
+    end
+    function methods.mail_failed(_, problem, code, options)
+        if PERMANENT_MAIL_ERRORS[code] and options and options.discard then return end
+        -- The relay's reply may contain the address, and `forget` does not erase the errors of jobs.
+        outcome.error = message_of((tostring(problem):gsub("%S+@%S+", "[address]")))
+        outcome.last = PERMANENT_MAIL_ERRORS[code]
     end
     function methods.repeat_after(_, delay)
         outcome.repeat_ms = delay_ms(delay)

@@ -9,6 +9,7 @@ local M = {}
 
 local PAGE = 50
 local USED_MAX = 3 -- The percentage of the budget after which a step ends, so that bookings wait only briefly.
+local INSTALLATION_USED_MAX = 60
 
 --- The name of the plugin whose migration of keys is running, if any.
 ---@type string?
@@ -49,10 +50,11 @@ local function has_key_migration(manifest, after_version)
 end
 
 local function declare_kinds(tx, layout, prefix, declared)
+    local gets_old_shapes = layout.keys_pending and layout.keys_done + 1 < layout.version
     for _, stored in pairs(layout.kinds) do stored.retired = true end
     for _, kind in ipairs(declared) do
         local indexes = layout.kinds[kind.name] and layout.kinds[kind.name].indexes or {}
-        local is_empty = not tx:keys(("%sr/%s/"):format(prefix, kind.name), nil, 1)[1] and not layout.keys_pending
+        local is_empty = not tx:keys(("%sr/%s/"):format(prefix, kind.name), nil, 1)[1] and not gets_old_shapes
         local new = {}
         for index in pairs(indexes) do new[index] = not is_empty and "retired" or nil end
         for _, index in ipairs(kind.indexes) do
@@ -92,22 +94,25 @@ end
 
 --- Each of the two phases visits one page.
 ---@param store RecordStore
-local function migrate_keys(store)
+local function migrate_keys(store, migrations, used_max)
     local tx, layout = store.tx, store.layout
-    local migrate = (records.migrations[store.name][layout.keys_done + 1] or {}).keys
+    local migrate = (migrations[layout.keys_done + 1] or {}).keys
     local after = layout.after and crypto.from_hex(layout.after)
     local keys = migrate and M.plain_keys(tx, store.name, "", after, PAGE) or {}
     for _, full_key in ipairs(keys) do
         local key, value = full_key:sub(#records.prefix(store.name) + 1), tx:get(full_key)
-        layout.written, layout.after = math.max(layout.written, layout.keys_done + 1), crypto.hex(key)
-        store:save_layout()
+        layout.after = crypto.hex(key)
+        if layout.written <= layout.keys_done then
+            layout.written = layout.keys_done + 1
+            store:save_layout()
+        end
         if migrate and value ~= nil then
             M.running = store.name
             local done, problem = pcall(migrate, tx, key, value)
             M.running = nil
             if not done then error(problem, 0) end
         end
-        if tx:used() >= USED_MAX then return end
+        if tx:used() >= used_max then return end
     end
     if keys[1] then return end
     layout.keys_done, layout.after = layout.keys_done + 1, nil
@@ -136,6 +141,24 @@ local function rewrite_records(store)
     end
 end
 
+--- Moves a plugin's keys into its first records during the installation, as far as the budget allows, so that requests
+--- need not wait for the job. An error is left for the job to report.
+---@param tx Tx
+---@param name string
+---@param load fun(): table<integer, PluginMigration> Returns the migrations of the new revision, which is not loaded.
+function M.head_start(tx, name, load)
+    local store = records.open(tx, name)
+    if not (store and store.layout.keys_pending) or tx:keys(store.prefix .. "r/", nil, 1)[1] then return end
+    local layout, migrations, first = store.layout, load(), store.layout.keys_done
+    tx:attempt(function()
+        while layout.keys_done == first and tx:used() < INSTALLATION_USED_MAX do
+            migrate_keys(store, migrations, INSTALLATION_USED_MAX)
+        end
+        store:save_layout()
+    end)
+    M.running = nil
+end
+
 --- Runs one bounded step of the migration of an enabled plugin.
 ---@param tx Tx
 ---@param name string
@@ -145,7 +168,11 @@ function M.step(tx, name)
     repeat
         local store = records.open(tx, name)
         if not store or not is_unfinished(store.layout) then return true end
-        if store.layout.keys_pending then migrate_keys(store) else rewrite_records(store) end
+        if store.layout.keys_pending then
+            migrate_keys(store, records.migrations[name], USED_MAX)
+        else
+            rewrite_records(store)
+        end
         store:save_layout()
     until tx:used() >= USED_MAX
     return false

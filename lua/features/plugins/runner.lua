@@ -346,6 +346,14 @@ function M.add_rules(ruleset_rules, verb)
     return all
 end
 
+--- Returns the migrations of a revision that is being installed.
+---@param record table The stored plugin.
+---@param files table<string, string>
+---@return table<integer, PluginMigration>
+function M.migrations_of(record, files)
+    return prepare(record, (load_definition(files, record.name, record.manifest))).migrations or {}
+end
+
 --- Loads a plugin without activating it, and returns its manifest and its definition. Raises an error if the plugin is
 --- invalid.
 ---@param files table<string, string>

@@ -9,7 +9,6 @@ local M = {}
 M.SENDER_MAX, M.MESSAGE_MAX = 60, 200
 local DAY_MS = 86400000
 local HELD_MS, BOOKED_MS = 60 * DAY_MS, 400 * DAY_MS -- How long a recipient is kept for a payment that may still come.
-local PERMANENT_ERRORS = { DENIED = true, BADARG = true }
 
 local function count_cards(order, id, amount)
     local count = 0
@@ -103,12 +102,9 @@ function M.send(ctx, job)
     if not cards[gift.position] then return end
     local message = compose(ctx, gift, cards[gift.position])
     message.id = job.id
-    local sent, _, code = mail(message)
+    local sent, problem, code = mail(message)
     if sent then return ctx:records "gift":delete(gift.id) end
-    -- The relay's reply may contain the address, so the job's error has only the code.
-    local problem = ("the gift card of order %s was not mailed: %s"):format(gift.order, code)
-    if PERMANENT_ERRORS[code] then return job:give_up(problem) end
-    return nil, problem
+    job:mail_failed(("the gift card of order %s was not mailed: %s"):format(gift.order, problem), code)
 end
 
 return M

@@ -12,7 +12,6 @@ local M = {}
 local ATTACHED_MAX = 5
 local FULL_MAILS = { booked = true, again = true, readdressed = true }
 local CHANGE_MAILS = { changed = true, cancelled = true, called_off = true, restored = true }
-local PERMANENT_ERRORS = { DENIED = true, BADARG = true, NOPERM = true }
 
 local function file_name(document, extension) return document.number:gsub("[^%w-]", "_") .. "." .. extension end
 
@@ -67,13 +66,9 @@ end
 function M.send(_, job)
     local message = assert(usher.invoice_letter { tonumber(job.data.document), reminder = job.data.reminder })
     if not message.to then return end
-    local sent, _, code = mail { id = job.id, to = message.to, subject = message.subject, text = message.text,
+    local sent, problem, code = mail { id = job.id, to = message.to, subject = message.subject, text = message.text,
         attachments = message.attachments }
-    if sent then return end
-    -- The relay's reply may contain the address, so the job's error has only the code.
-    local problem = ("%s was not sent: %s"):format(message.subject, code == "NOPERM" and "no relay is set" or code)
-    if PERMANENT_ERRORS[code] then return job:give_up(problem) end
-    return nil, problem
+    if not sent then job:mail_failed(("%s was not sent: %s"):format(message.subject, problem), code) end
 end
 
 local function download(ctx, req, may_see)

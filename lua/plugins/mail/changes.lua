@@ -1,7 +1,6 @@
 --- Collects what one transaction does to an order, so that a single mail reports it. A cancellation, for example, can
---- run the hook `cancel` for each ticket and the hook `refund` for each payment. This module uses these keys:
----   news/OWNER/INDEX   the change at that log index, until its mail is sent; for a giver, OWNER is GIVER_KEY/ORDER
----   returned/ORDER     exists if the order brings back a ticket that was not resold
+--- run the hook `cancel` for each ticket and the hook `refund` for each payment. A record `change` exists until its
+--- mail is sent. The key returned/ORDER exists if the order brings back a ticket that was not resold.
 local describe = require "describe"
 local outbox = require "outbox"
 
@@ -19,9 +18,12 @@ local RANKS = { refund = 1, changed = 2, resale_ended = 3, resale_sold = 4, pass
     resale_offered = 7, called_off = 8 }
 
 ---@class MailChange
+---@field id string
+---@field order string
+---@field topic string Identifies the order and the person to write to.
 ---@field kind? string Selects the texts, such as "booked". It is nil while there are only refunds that are due.
 ---@field owner string The result of describe.owner when the job was added.
----@field giver? string The key of the person to write to, if that person has passed the order on.
+---@field giver? string The ID of the person to write to, if that person has passed the order on.
 ---@field gone? MailEvent[] The seats that the order has lost. Their event may be removed before the job runs.
 ---@field left? { id: string, starts_at: integer }[] The events from which the order has lost seats.
 ---@field held? boolean Whether the order was never booked.
@@ -36,30 +38,26 @@ local RANKS = { refund = 1, changed = 2, resale_ended = 3, resale_sold = 4, pass
 ---@field due_at? integer The mail is not sent before this time.
 ---@field expires_at? integer
 
-local function prefix_of(order, giver)
-    return giver and ("news/%s/%s/"):format(giver, order.id) or ("news/%s/"):format(describe.owner(order))
-end
+local function topic_of(order, giver) return giver and giver .. "/" .. order.id or describe.owner(order) end
 
---- Returns the key and the change of this transaction.
----@return string key, MailChange change
+--- Returns the change of this transaction.
+---@return MailChange
 local function current(tx, order, giver)
-    local key = ("%s%012d"):format(prefix_of(order, giver), tx.index)
-    return key, tx:get(key) or { owner = describe.owner(order), giver = giver, currency = order.currency }
+    local topic = topic_of(order, giver)
+    local id = ("%s/%012d"):format(topic, tx.index)
+    return tx:records "change":get(id) or { id = id, topic = topic, order = order.id,
+        owner = describe.owner(order), giver = giver, currency = order.currency }
 end
 
---- Calls `visit(key, change)` for each of the order's changes from earlier transactions whose mail has not been sent.
-local function each_unsent(tx, order, giver, current_key, visit)
-    for _, key in ipairs(tx:keys(prefix_of(order, giver), nil, 20)) do
-        if key ~= current_key then visit(key, tx:get(key)) end
-    end
-end
+--- Returns the changes whose mail has not been sent, oldest first.
+local function unsent(tx, topic) return (tx:records "change":find({ topic = topic }, { limit = 20 })) end
 
-local function save(tx, order, key, change, kind)
-    if kind and not change.kind then outbox.enqueue_change(tx, order, key) end
+local function save(tx, order, change, kind)
+    if kind and not change.kind then outbox.enqueue_change(tx, order, change.id) end
     if kind and RANKS[kind] >= (RANKS[change.kind] or 0) then change.kind = kind end
     if change.kind ~= "refund" then change.due_at = nil end
-    change.expires_at = tx.now + (change.kind and KEEP_MS or 0)
-    tx:set(key, change)
+    change.expires_at = tx.now + (change.kind and KEEP_MS or 1)
+    tx:records "change":put(change.id, change)
 end
 
 --- Adds events to `change.left`. Only an event with a start is in a calendar.
@@ -82,46 +80,46 @@ end
 --- lists `gone`, and removes the events of `left` from the calendar unless the order still has tickets for them.
 function M.report(tx, order, kind, details)
     details = details or {}
-    local key, change = current(tx, order, details.giver)
+    local change = current(tx, order, details.giver)
     change.ends_at = details.ends_at or change.ends_at
     if details.gone then
         change.gone = describe.places(details.gone, change.gone)
         change.held, change.ended = not order.booked_at or nil, not describe.is_live(order) or nil
         -- An unsent mail about an exchange is dropped once the order has ended, so this one cancels its dates.
-        each_unsent(tx, order, details.giver, key, function(_, earlier) add_left(change, earlier.left or {}) end)
+        for _, earlier in ipairs(unsent(tx, change.topic)) do add_left(change, earlier.left or {}) end
     end
     local events = {}
     for _, place in ipairs(details.left or {}) do events[#events + 1] = place.event end
     add_left(change, events)
-    save(tx, order, key, change, kind)
+    save(tx, order, change, kind)
 end
 
 --- Adds a refund that is due or has been made. One that is only due causes no mail by itself.
 ---@param tx Tx
 ---@param order Order
 ---@param entry LedgerEntry
----@param giver? string The key of the payer, if the payer has passed the order on.
+---@param giver? string The ID of the payer, if the payer has passed the order on.
 function M.add_refund(tx, order, entry, giver)
     if entry.kind ~= "refund" and entry.kind ~= "refund_owed" then return end
-    local key, change = current(tx, order, giver)
+    local change = current(tx, order, giver)
     local owed, payment = change.owed or {}, "entry " .. (entry.payment or 0)
     change.owed, change.currency = owed, entry.currency
     if entry.kind == "refund_owed" then
         owed[payment], change.entry = (owed[payment] or 0) + entry.amount, entry.entry
-        return save(tx, order, key, change)
+        return save(tx, order, change)
     end
     owed[payment] = (owed[payment] or 0) - entry.amount -- A gift card is credited before this hook hears of the debt.
     local field = REFUND_FIELDS[entry.method] or "refunded"
     change[field] = (change[field] or 0) + entry.amount
-    each_unsent(tx, order, giver, key, function(earlier_key, earlier)
-        if (earlier.due_at or 0) > tx.now then
+    for _, earlier in ipairs(unsent(tx, change.topic)) do
+        if earlier.id ~= change.id and (earlier.due_at or 0) > tx.now then
             change.refunded = (change.refunded or 0) + (earlier.refunded or 0) + (earlier.elsewhere or 0)
             change.credited = earlier.credited and earlier.credited + (change.credited or 0) or change.credited
-            tx:set(earlier_key, nil)
+            tx:records "change":delete(earlier.id)
         end
-    end)
+    end
     change.due_at = order.refund_owed > 0 and tx.user.name:find "^plugin:" and tx.now + REFUND_WAIT_MS or nil
-    save(tx, order, key, change, "refund")
+    save(tx, order, change, "refund")
 end
 
 --- Withdraws the unsent mails which say that the order has ended, and returns whether there were any.
@@ -130,12 +128,12 @@ end
 ---@return boolean
 function M.withdraw_ending(tx, order)
     local found = false
-    each_unsent(tx, order, nil, nil, function(key, change)
+    for _, change in ipairs(unsent(tx, topic_of(order))) do
         if change.ended then
-            tx:set(key, nil)
+            tx:records "change":delete(change.id)
             found = true
         end
-    end)
+    end
     return found
 end
 
@@ -161,7 +159,7 @@ end
 ---@return MailJob
 function M.complete(tx, job)
     if job.kind == "booked" and tx:get("returned/" .. job.order) then job.kind = "resale_returned" end
-    local change = job.change and tx:get(job.change)
+    local change = job.change and tx:records "change":get(job.change)
     if not change then return job end
     for name, value in pairs(change) do job[name] = value end
     local amount = job.elsewhere or 0

@@ -145,7 +145,8 @@ function M.read(tx, req)
     local job = changes.complete(tx, json.decode(req.job))
     local order = job.kind and tx:order(job.order)
     local is_owner = order and not job.giver and describe.owner(order) == job.owner and describe.address(order)
-    local contact = job.giver and (tx:get(job.giver) or {}).contact or is_owner and order and order.contact
+    local contact = job.giver and (tx:records "giver":get(job.giver) or {}).contact
+        or is_owner and order and order.contact
     if not (order and contact) then return { job = job } end
     if job.letter then return letters.facts(tx, job, order) end
     local is_due, later_ms = applies(tx, job, order)

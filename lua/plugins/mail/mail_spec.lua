@@ -224,21 +224,33 @@ describe("the mail plugin", function()
         local mail = only_mail(house)
         assert_has(mail.text, "until Thursday, 1 January 2026 at 01:15")
         assert_has(mail.text, ("/orders/%s#"):format(house:order(ANN).id))
-        assert.is_nil(house:plugin_data("mail", "wait/" .. ANN .. "/1"))
-        assert.is_nil(house:plugin_data("mail", "wait/" .. BOB .. "/1"))
+        assert.same({}, house:records("mail", "waiter"))
+    end)
+
+    it("takes over the addresses that version 1.0 has stored", function()
+        local house = new_house()
+        house:grants "change-plugin mail remove --purge"
+        house:install [[return plugin { name = "mail", jobs = { find = function() end } }]]
+        local order = house:grants("book 1 carl A1..A4").id
+        house:grants(("wait 1 %s 2"):format(ANN))
+        house:grants(([[plugin-set mail wait/%s/1 '{"email":"w@example.org","event":"1"}']]):format(ANN))
+        house:install "."
+        house:grants("cancel " .. order)
+        assert.equal("w@example.org", only_mail(house).to)
+        assert.same({}, house:grants("plugin-keys mail wait/").keys)
     end)
 
     it("stores an address only for a guest who waits, until the event has started", function()
-        local house, key = new_house(), "wait/" .. ANN .. "/1"
+        local house = new_house()
         assert.equal(200, leave_address(house).status)
-        assert.is_nil(house:plugin_data("mail", key))
+        assert.is_nil(house:records("mail", "waiter")[1])
         house:grants "book 1 carl A1..A4"
         house:grants(("wait 1 %s 2"):format(ANN))
         leave_address(house)
         house:advance "8d"
-        assert.truthy(house:plugin_data("mail", key))
+        assert.truthy(house:records("mail", "waiter")[1])
         house:advance "2d"
-        assert.is_nil(house:plugin_data("mail", key))
+        assert.is_nil(house:records("mail", "waiter")[1])
     end)
 
     it("sends tickets again without revealing an address or flooding it", function()
@@ -323,13 +335,13 @@ end)
 
 describe("the demo's mailbox", function()
     it("keeps its mails while outdated addresses are deleted", function()
-        local house, key = new_house(), "wait/" .. ANN .. "/1"
+        local house = new_house()
         house:install(".", nil, { mailbox = "yes" })
         book(house, ANN, "A1")
         house:grants(("wait 1 %s 4"):format(ANN))
         assert.equal(204, leave_address(house).status)
         house:advance "10d"
-        assert.is_nil(house:plugin_data("mail", key))
+        assert.is_nil(house:records("mail", "waiter")[1])
         assert_has(house:request("GET /x/mail/box", { user = { access = "admin" } }).body, "Your tickets: Hamlet")
     end)
 end)

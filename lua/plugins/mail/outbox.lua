@@ -7,8 +7,7 @@ local ATTEMPTS = 1000 -- With this many attempts, a failing mail is retried for 
 
 --- A job's data. A job for a change has only `order` and `change`, and changes.complete adds the other fields.
 ---@class MailJob: MailChange
----@field order string
----@field change? string The key of the MailChange that the mail reports.
+---@field change? string The ID of the MailChange that the mail reports.
 ---@field event? string For a reminder or a changed start, the event's ID.
 ---@field start_index? integer For a reminder, the result of M.start_index when the job was added.
 ---@field old_start? integer For a changed start, the one that the buyer knew.
@@ -50,12 +49,12 @@ function M.enqueue(tx, order, kind, details)
         { attempts = ATTEMPTS, key = not details and ("%s/%s/%d"):format(kind, order.id, tx.index) or nil })
 end
 
---- Adds the job that reports the change which is stored under `key`.
+--- Adds the job that reports a MailChange.
 ---@param tx Tx
 ---@param order Order
----@param key string
-function M.enqueue_change(tx, order, key)
-    tx:enqueue("send", { order = order.id, change = key }, { attempts = ATTEMPTS, key = key })
+---@param id string
+function M.enqueue_change(tx, order, id)
+    tx:enqueue("send", { order = order.id, change = id }, { attempts = ATTEMPTS, key = id })
 end
 
 --- Schedules a reminder for each of the order's events whose reminder time is still in the future. It does nothing if

@@ -1,6 +1,7 @@
 -- Mails buyers their tickets, and tells them about offers, changes and refunds. See docs/sell/mail.md.
 local compose = require "compose"
 local content = require "content"
+local delete_outdated = require "outdated"
 local letters = require "letters"
 local mailbox = require "mailbox"
 local requests = require "requests"
@@ -13,8 +14,6 @@ local triggers = require "triggers"
 ---@field mail_letter function
 ---@field mail_rescheduled function
 ---@field mail_tickets function
-
-local PERMANENT_ERRORS = { DENIED = true, BADARG = true, TOOBIG = true }
 
 --- Submits a mail, and returns true. After a failure, it returns nil, a message and an error code.
 ---@param facts MailFacts
@@ -31,19 +30,12 @@ end
 ---@param job RunningJob
 local function send(ctx, job)
     local facts = assert(usher.mail_content { json.encode(job.data) })
-    if facts.later_ms then return job:repeat_after(facts.later_ms) end -- The mail is not due yet.
-    ---@type boolean?, string?, string?
-    local done, problem, code = true, nil, nil
-    if facts.contact then done, problem, code = deliver(facts, ctx, job) end -- Otherwise the mail no longer applies.
-    if done then
-        if job.data.change and facts.job.kind then ctx:set(job.data.change, nil) end
-        return
+    if facts.later_ms then return job:repeat_after(facts.later_ms .. "ms") end -- The mail is not due yet.
+    if facts.contact then
+        local sent, problem, code = deliver(facts, ctx, job)
+        if not sent then return job:mail_failed(("order %s: %s"):format(job.data.order, problem), code) end
     end
-    -- The relay's reply may contain the buyer's address. Remove it, because `forget CUSTOMER` does not erase the error
-    -- messages of jobs.
-    problem = ("order %s: %s"):format(job.data.order, (tostring(problem):gsub("%S+@%S+", "[address]")))
-    if PERMANENT_ERRORS[code] then return job:give_up(problem) end
-    return nil, problem
+    if job.data.change and facts.job.kind then ctx:records "change":delete(job.data.change) end
 end
 
 return plugin {
@@ -62,10 +54,15 @@ return plugin {
     -- `lookup-orders` is needed because the command `search` calls it.
     needs = { mail = true, tx = { "guest_key", "set_contact" },
         commands = { "usher:search", "usher:lookup-orders", "usher:waits", "usher:programme" } },
+    records = {
+        change = { indexes = { "topic" }, expires = true }, search = { personal = true, expires = true },
+        giver = { personal = true, expires = true }, waiter = { personal = true, expires = true },
+    },
+    data_version = 2, migrations = { [2] = { keys = requests.migrate_key } },
     publishes = { "tickets" },
     shop = { sends_mail = true, resend_route = "/resend", waiting_route = "/wait" },
     hooks = {
-        take = requests.mail_offer, unwait = requests.unwait, forget = requests.forget, tick = requests.delete_outdated,
+        take = requests.mail_offer, unwait = requests.unwait, tick = delete_outdated,
         booked = triggers.booked, reseat = triggers.reseat, give = triggers.give, split = triggers.split,
         cancel = triggers.cancel, release = triggers.cancel, expire = triggers.expire, refund = triggers.refund,
         notice = triggers.notice, reschedule = reschedule.record,

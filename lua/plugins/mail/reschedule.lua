@@ -12,7 +12,7 @@ local STEP_ORDERS = 200 -- One transaction visits at most this many orders, so t
 local STEP_PERCENT = 30
 
 --- A stored record of the latest change of an event's start time. Once the event has started,
---- requests.delete_outdated deletes the record.
+--- outdated.lua deletes the record.
 ---@class StartChange
 ---@field event string
 ---@field index integer The log index of the change.
@@ -41,7 +41,7 @@ function M.record(tx, event, previous)
         change.known_start, change.known_before = earlier.known_start, earlier.known_before
     end
     tx:set(key, change)
-    tx:enqueue("rescheduled", { event = event.id }, { delay = DELAY_MS })
+    tx:enqueue("rescheduled", { event = event.id }, { delay = DELAY_MS .. "ms" })
 end
 
 --- Returns whether an order's buyer must be told about a change of the event's start time. No mail is needed if the

@@ -181,7 +181,8 @@ function M.resend(tx, req)
         if is_past(tx, order) then return { queued = false, past = true } end
         -- Resend an order's tickets at most once per `resend_every`. The job "cooldown" serves as the timer: as long as
         -- it is queued, another job with the same key cannot be added, and `is_first` is false.
-        local _, is_first = tx:enqueue("cooldown", nil, { key = order.id, delay = tx.plugin.settings.resend_every })
+        local _, is_first = tx:enqueue("cooldown", nil,
+            { key = order.id, delay = tx.plugin.settings.resend_every .. "ms" })
         if not is_first then return { queued = false } end
     end
     outbox.enqueue(tx, order, "again")

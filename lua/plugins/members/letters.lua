@@ -3,9 +3,7 @@ local words = require "words"
 
 local M = {}
 
-local PERMANENT_ERRORS = { DENIED = true, BADARG = true }
-
---- Sends the mail `kind` of words.lua, and returns what the job's handler should return.
+--- Sends the mail `kind` of words.lua.
 ---@param ctx PluginContext
 ---@param job RunningJob
 ---@param kind "login"|"reminder"
@@ -19,9 +17,8 @@ function M.send(ctx, job, kind, to, values)
         return ((words[key][language] or words[key].en):gsub("{(%l+)}",
             { url = ctx.site .. "/x/members/page/account.html" .. (values.fragment or ""), date = values.date }))
     end
-    local sent, _, code = mail { to = to.email, subject = text(kind .. "_subject"), text = text(kind .. "_text") }
-    -- The relay's reply may contain the address, so the job's error has only the code.
-    if not sent and not PERMANENT_ERRORS[code] then return nil, ("the mail was not sent: %s"):format(code) end
+    local sent, problem, code = mail { to = to.email, subject = text(kind .. "_subject"), text = text(kind .. "_text") }
+    if not sent then job:mail_failed(problem, code, { discard = true }) end
 end
 
 return M

@@ -9,8 +9,6 @@ local wishes = require "wishes"
 
 local M = {}
 
-local PERMANENT_ERRORS = { DENIED = true, BADARG = true }
-
 --- Returns nothing to send if the mail is out of date, or the address was erased.
 local function compose(tx, req)
     if tx.user.name ~= "plugin:" .. tx.plugin.name then
@@ -36,12 +34,9 @@ function M.send(ctx, job)
     local letter = assert(usher.renewal_letter { job.data.order, job.data.kind })
     if not letter.to then return end
     local ending = ctx.site and letter.path and ctx.site .. letter.path or texts.text(letter.language, "ask_us")
-    local sent, _, code = mail { to = letter.to, subject = letter.subject, text = letter.text .. "\n\n" .. ending }
-    if sent then return end
-    -- The relay's reply may contain the address, so the job's error has only the code.
-    local problem = ("the mail for order %s was not sent: %s"):format(job.data.order, code)
-    if PERMANENT_ERRORS[code] then return job:give_up(problem) end
-    return nil, problem
+    local sent, problem, code = mail { to = letter.to, subject = letter.subject,
+        text = letter.text .. "\n\n" .. ending }
+    if not sent then job:mail_failed(("order %s: %s"):format(job.data.order, problem), code) end
 end
 
 M.commands = {

@@ -315,7 +315,8 @@ local function install(tx, req)
         if not old and #tx:keys(RECORD) >= PLUGINS_MAX then
             reject("LIMIT", ("%d plugins are installed, which is the limit"):format(PLUGINS_MAX))
         end
-        response = change_response(add_revision(tx, req, old, manifest, base64, sha256))
+        local record = add_revision(tx, req, old, manifest, base64, sha256)
+        response = change_response(record)
         -- Check for --yes last, so that the user sees any other error before being asked to confirm. The rejection
         -- undoes the installation above.
         if not req.yes and not tx.dry_run then
@@ -323,6 +324,9 @@ local function install(tx, req)
             if adds[1] then reason = (old and "now also asks to: " or "asks to: ") .. table.concat(adds, "; ") end
             reject("DENIED", ("the plugin %s %s"):format(manifest.name, reason),
                 "`plugin check` shows the full list; add --yes to install it")
+        end
+        if record.enabled and not tx.dry_run then
+            migration.head_start(tx, record.name, function() return runner.migrations_of(record, files) end)
         end
     end
     response.before, response.adds, response.warnings = old and old.revision or 0, adds, warnings
