@@ -1,7 +1,6 @@
 --- Stores the waiting rooms in the internal key-value data. docs/internals/storage-formats.md lists the keys.
 --- The records that are written whenever a visitor joins are JSON arrays, which are shorter and faster to encode than
 --- JSON objects.
---- src/policy/engine/direct_join.c reads and writes these records too.
 local crypto = require "usher.crypto"
 local draw = require "features.waiting_room.draw"
 local helpers = require "engine.order_helpers"

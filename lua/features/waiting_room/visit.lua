@@ -1,8 +1,5 @@
 --- Implements the visitor's commands for a waiting room: `join` enters the queue, and `place` returns the visitor's
 --- position. When it is the visitor's turn, either command issues a pass, which permits buying for a limited time.
----
---- The simplest case of `join` has a faster implementation in C (src/policy/engine/direct_join.c). The engine uses it
---- if the request only appends a new visitor, and the policy has no rules or groups for joining.
 local crypto = require "usher.crypto"
 local data = require "features.waiting_room.data"
 local draw = require "features.waiting_room.draw"

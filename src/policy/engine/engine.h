@@ -117,16 +117,12 @@ int bill_hook_run(struct policy *p, uint32_t veto_until, struct error *e);
  * result is as for bill_hook_run(). */
 int engine_finish_request(struct policy *p, struct error *e);
 
-/* ---- Fast paths (direct_take.c, direct_join.c) ----------------------------------------------- */
+/* ---- The fast path (direct_take.c) ----------------------------------------------------------- */
 
 /* The fast path for a simple `book` or `hold`. It executes the current call and writes the
  * response, or raises the rejection. Returns false, with the store unchanged, if the command's Lua
  * `run` function must handle the call instead. [-0, +0] */
 bool direct_take(lua_State *L);
-/* The fast path for a `join` that only appends a new visitor to a waiting room. Executes the call,
- * writes the response and returns true. Returns false if the Lua command must handle the call
- * instead. [-0, +0] */
-bool direct_join(lua_State *L);
 
 /* ---- Guests (guest_request.c) ---------------------------------------------------------------- */
 

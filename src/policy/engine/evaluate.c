@@ -130,7 +130,7 @@ static int run_command(lua_State *L)
      * guest (an anonymous buyer in the web shop) cannot use the fast path, because
      * features/guests/requests.lua has to check that booking. */
     bool is_repeat = engine_of(p)->repeated_result != NULL;
-    if (!is_repeat && ((!guest && direct_take(L)) || direct_join(L))) {
+    if (!is_repeat && !guest && direct_take(L)) {
         return 0;
     }
     command_table_push(L, p->call->def->name);

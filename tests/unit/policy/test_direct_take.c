@@ -1,4 +1,4 @@
-/* Checks that the C fast paths of `book`, `hold` and `join`, and the shortcuts for rules, prices
+/* Checks that the C fast paths of `book` and `hold`, and the shortcuts for rules, prices
  * and charges, give the same responses and effects as the Lua code. */
 #include "base/hash.h"
 #include "base/ticket_cipher.h"
@@ -385,97 +385,6 @@ static void test_own_command_wins(void **state)
          { "book 1 ann A1", "{'own':true}" }, { "hold 1 ann A1", "{'status':'held'}" });
 }
 
-/* ---- Joining a waiting room ---- */
-
-static bool ignore_transaction(void *arg, const char *command, struct span effects)
-{
-    (void)arg, (void)command, (void)effects;
-    return true;
-}
-
-/* Lets some seconds pass, after which the leader's scheduled work may or may not have run. */
-static void pass_time(struct vm_pair *t)
-{
-    uint64_t ms = 1000 * (1 + draw(t, 15));
-    bool advances = draw(t, 2) == 0;
-    for (struct play *p = t->play; p < t->play + 2; p++) {
-        p->now_ms += ms;
-        play_begin(p);
-        if (advances) {
-            (void)policy_run_due_work(p->policy, p->store, p->now_ms, p->index, ignore_transaction,
-                                      NULL);
-        }
-        play_end(p);
-    }
-}
-
-/* Sends random requests to a waiting room. Counts those that take the fast path in the first two
- * minutes (counts[0]) and later (counts[1]). */
-static void join_at_random(struct vm_pair *t, unsigned counts[2])
-{
-    static const char *const commands[] = { "join", "place" }, *const events[] = { "1", "closed",
-                                                                                   "none" };
-    static const char *const options[] = { "--code=SPRING", "--code=1", "--dry-run" };
-    const struct play *direct = &t->play[DIRECT];
-    for (int i = 0; i < 600; i++) {
-        char customer[ID_BYTES_MAX + 1];
-        int width = draw(t, 9) == 0 ? ID_BYTES_MAX - 4 : 1;
-        (void)snprintf(customer, sizeof customer, "\xc3\xab\"-%0*u", width, (unsigned)draw(t, 400));
-        struct span words[] = { draw_word(t, commands, COUNT(commands)),
-                                draw_word(t, events, COUNT(events)), span_of(customer),
-                                draw_word(t, options, COUNT(options)) };
-        call_both(t, words, span_is(words[0], "join") && draw(t, 8) == 0 ? 4 : 3);
-        assert_same_bytes(&t->answer[DIRECT].facts, &t->answer[IN_LUA].facts);
-        /* The fast path is charged for three effects, and for little more than the call of `opens`.
-         */
-        uint64_t spent = direct->policy->sb.spent,
-                 effects = 3 * (uint64_t)POLICY_INSTRUCTIONS_PER_EFFECT;
-        /* Lua's instructions are counted in steps, so a run in Lua can cost the same by chance. */
-        bool ran_lua = t->play[IN_LUA].policy->sb.spent < spent + 200;
-        counts[direct->now_ms >= 120000] += !ran_lua && spent >= effects && spent < effects + 40;
-        if (draw(t, 15) == 0) {
-            pass_time(t);
-        }
-    }
-}
-
-static void test_joins(void **state)
-{
-    (void)state;
-    static const struct {
-        int opens_minute;
-        const char *room, *rules;
-        bool is_usual;
-    } cases[] = {
-        { 2, "rate = 2", "", true },
-        { 0, "rate = 9999", "", true },
-        { 2, "rate = 2, group = function(_, _, who) return #who % 2 + 1 end", "", false },
-        { 2, "rate = 2",
-          "rule { name = 'r', on = 'join', check = function(_, ask) "
-          "return #ask.customer % 2 == 0 end }",
-          false },
-    };
-    for (size_t i = 0; i < COUNT(cases); i++) {
-        char policy[400];
-        unsigned counts[2] = { 0 };
-        struct vm_pair t;
-        (void)snprintf(policy, sizeof policy,
-                       "policy return policy { waiting_room = { opens = function() return "
-                       "'1970-01-01T00:%02d:00Z' end, %s }, rules = { %s } }",
-                       cases[i].opens_minute, cases[i].room, cases[i].rules);
-        /* The policy under test moves the opening forward after a visitor has joined. */
-        open_pair(
-            &t,
-            "policy return policy { waiting_room = { opens = '2100-01-01T00:00:00Z', rate = 1 } }");
-        call_both(&t, (struct span[]){ span_of("join"), span_of("1"), span_of("ann") }, 3);
-        play_both(&t, policy, "");
-        join_at_random(&t, counts);
-        assert_int_equal(counts[0] > 0, cases[i].is_usual);
-        assert_int_equal(counts[1] > 0, cases[i].is_usual);
-        close_pair(&t);
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -490,7 +399,6 @@ int main(void)
         cmocka_unit_test(test_usual_calls_run_no_lua),
         cmocka_unit_test(test_unknown_arguments_run_lua),
         cmocka_unit_test(test_own_command_wins),
-        cmocka_unit_test(test_joins),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
