@@ -1,5 +1,6 @@
 --- Formats an e-mail message (RFC 5322 and MIME). Names, subjects and file names are encoded, so that no text from a
 --- user can add a header or a recipient.
+local codecs = require "base.codecs"
 local crypto = require "usher.crypto"
 local email = require "usher.email"
 local url = require "usher.url"
@@ -12,7 +13,6 @@ local M = {}
 local PLAIN_TEXT_BYTES_MAX = 68
 -- The number of text bytes that are encoded on one header line. The line then fits RFC 2047's limit of 76 characters.
 local ENCODED_WORD_BYTES = 39
-local BASE64_LINE_LENGTH = 76 -- The maximum that MIME allows in a body.
 
 --- Returns text as one line of valid UTF-8. If the text is invalid UTF-8, each of its non-ASCII bytes becomes "?".
 local function single_line(text)
@@ -93,11 +93,7 @@ end
 --- Returns a MIME part with the given headers. The content is base64-encoded, so that it cannot contain a MIME boundary
 --- or an overlong line.
 local function single_part(headers, content)
-    local encoded, lines = crypto.base64(content), {}
-    for at = 1, #encoded, BASE64_LINE_LENGTH do
-        lines[#lines + 1] = encoded:sub(at, at + BASE64_LINE_LENGTH - 1) .. "\r\n"
-    end
-    return headers .. "\r\nContent-Transfer-Encoding: base64\r\n\r\n" .. table.concat(lines)
+    return headers .. "\r\nContent-Transfer-Encoding: base64\r\n\r\n" .. codecs.crypto.mime_base64(content)
 end
 
 --- Returns a UTF-8 MIME part of type text/SUBTYPE, with CR LF line endings.

@@ -158,7 +158,8 @@ local function compile(source)
         if kind == "" then
             local context = value_context(parser)
                 or fail("{{%s}} cannot be escaped here; put it between tags or in an ordinary quoted attribute", name)
-            section[#section + 1] = { name = name, line = line, context = context, optional = optional == "?" }
+            section[#section + 1] = { name = name, line = line, context = context, optional = optional == "?",
+                first = name:match "^[^.]*" }
         elseif kind == "/" then
             if section.name ~= name then fail("{{/%s}} does not close an open section", name) end
             if section.place ~= html_state then -- `place` is the `html_state` at the start of the section.
@@ -170,7 +171,7 @@ local function compile(source)
             parser.prefix = section.prefix or parser.prefix
         elseif kind then
             sections[#sections + 1] = { name = name, line = line, inverted = kind == "^", place = html_state,
-                prefix = parser.prefix }
+                prefix = parser.prefix, first = name:match "^[^.]*" }
             section[#section + 1] = sections[#sections] -- The new section is a node of its parent.
         elseif not tag:find "^!" then -- {{! text }} is a comment, and adds no node.
             fail("{{%s}} is not a valid tag; to insert HTML, pass html.raw(text) to {{name}}", tag)
@@ -185,14 +186,14 @@ end
 
 --- Looks up a dotted name such as "order.price". The first part of the name is taken from the innermost scope that
 --- defines it.
-local function look_up(scopes, name)
+local function look_up(scopes, node)
+    local name, first, value = node.name, node.first, nil
     if name == "." then return scopes[#scopes] end
-    local is_dotted, value = name:find(".", 1, true), nil
-    local first = is_dotted and name:match "^[^.]*" or name
     for i = #scopes, 1, -1 do
-        if value == nil and type(scopes[i]) == "table" then value = scopes[i][first] end
+        if type(scopes[i]) == "table" then value = scopes[i][first] end
+        if value ~= nil then break end
     end
-    if not is_dotted then return value end
+    if first == name then return value end
     for key in name:gmatch "%.([^.]+)" do
         if type(value) ~= "table" then return nil end
         value = value[key]
@@ -203,6 +204,7 @@ end
 --- Returns the escaped HTML for the value of a `{{name}}` node. A value from html.raw is escaped only inside an
 --- attribute. Raises an error if a required value is missing, or if the value is not printable.
 local function render_value(node, value)
+    if type(value) == "string" and node.context ~= "url" then return M.escape(value) end
     if value == nil and node.optional then return "" end
     if getmetatable(value) == Raw then return node.context == "text" and value.markup or M.escape(value.markup) end
     if type(value) ~= "string" and type(value) ~= "number" and type(value) ~= "boolean" then
@@ -232,11 +234,11 @@ local function render(nodes, scopes, out)
         if type(node) == "string" then
             out[#out + 1] = node
         elseif node.context then -- {{name}}
-            out[#out + 1] = render_value(node, look_up(scopes, node.name))
+            out[#out + 1] = render_value(node, look_up(scopes, node))
         elseif node.inverted then -- {{^name}} is rendered if the value has no items.
-            if section_items(look_up(scopes, node.name))[1] == nil then render(node, scopes, out) end
+            if section_items(look_up(scopes, node))[1] == nil then render(node, scopes, out) end
         else -- {{#name}} is rendered once for each item.
-            for _, item in ipairs(section_items(look_up(scopes, node.name))) do
+            for _, item in ipairs(section_items(look_up(scopes, node))) do
                 scopes[#scopes + 1] = item
                 render(node, scopes, out)
                 scopes[#scopes] = nil

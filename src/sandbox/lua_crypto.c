@@ -122,6 +122,27 @@ static int crypto_base64(lua_State *L)
     return 1;
 }
 
+/* Implements mime_base64(bytes), whose lines have 76 characters and end with CR LF (RFC 2045). */
+static int crypto_mime_base64(lua_State *L)
+{
+    enum { LINE_BYTES = 57, LINE_LENGTH = 78 };
+    size_t len;
+    const unsigned char *bytes = (const unsigned char *)luaL_checklstring(L, 1, &len);
+    lua_codecs_charge(L, len / 16);
+    luaL_Buffer b;
+    unsigned char *start = (unsigned char *)luaL_buffinitsize(L, &b,
+                                                              (len / LINE_BYTES + 1) * LINE_LENGTH),
+                  *out = start;
+    for (size_t at = 0; at < len; at += LINE_BYTES) {
+        out +=
+            EVP_EncodeBlock(out, bytes + at, len - at < LINE_BYTES ? (int)(len - at) : LINE_BYTES);
+        *out++ = '\r';
+        *out++ = '\n';
+    }
+    luaL_pushresultsize(&b, (size_t)(out - start));
+    return 1;
+}
+
 /* Implements unbase64(text), which returns nothing for malformed text. If `text` is a secret object
  * instead of a string, so is the result. */
 static int crypto_unbase64(lua_State *L)
@@ -269,6 +290,7 @@ void lua_crypto_open(lua_State *L)
         { "equal", crypto_equal },
         { "random", crypto_random },
         { "base64", crypto_base64 },
+        { "mime_base64", crypto_mime_base64 },
         { "unbase64", crypto_unbase64 },
         { "sign", crypto_sign },
         { "verify", crypto_verify },
