@@ -83,6 +83,16 @@ local function is_counted_booking(tx, claim, order, event)
     return tx.now < (productions.ends_at(event) or booked_at + UNDATED_MS)
 end
 
+--- Returns whether the tickets that a claim's order has at `event` count toward the seat limit.
+---@param tx Tx
+---@param claim Claim
+---@param order Order
+---@param event Event
+---@return boolean
+function M.is_counted(tx, claim, order, event)
+    return M.is_held(tx, order) or is_counted_booking(tx, claim, order, event)
+end
+
 --- Returns how many tickets of a guest's order or waiting list entry (`claim`) currently count toward the seat limit of
 --- the guest's IP network.
 ---@param tx Tx
@@ -91,8 +101,7 @@ end
 function M.places_of(tx, claim)
     if claim.entry then return (tx:get(claim.entry) or {}).count or 0 end
     local order, event = tx:order(claim.order), tx:event(claim.event)
-    if not order or not event then return 0 end
-    if not is_counted_booking(tx, claim, order, event) and not M.is_held(tx, order) then return 0 end
+    if not (order and event and M.is_counted(tx, claim, order, event)) then return 0 end
     local count = 0
     for _, place in ipairs(order.seats) do
         if place.event == event then count = count + place.count end

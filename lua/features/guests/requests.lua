@@ -62,19 +62,25 @@ local function check_order(declaration, order, customer)
     end
 end
 
+local function check_places(tx, places, checked)
+    for i = 1, #places do
+        local event = places[i].event
+        if event ~= checked then sale_dates.check_guest(tx, event) end
+        checked = event
+    end
+end
+
 -- Rejects a guest's request to reserve seats if online sales have ended for any of the requested events. Booking an
 -- expired hold also counts as reserving seats.
 local function check_events(tx, req, command, order)
-    local function check_places(places)
-        for _, place in ipairs(places) do sale_dates.check_guest(tx, place.event) end
-    end
-    if command.guest.books and order and order.status == "expired" then return check_places(order.seats) end
+    if command.guest.books and order and order.status == "expired" then return check_places(tx, order.seats) end
     if not command.guest.reserves then return end
     -- Event and seat objects are userdata. Ignore arguments that have these names but another type.
     if type(req.event) == "userdata" then sale_dates.check_guest(tx, req.event) end
-    if type(req.seats) == "table" and type(req.seats[1]) == "userdata" then check_places(req.seats) end
+    if type(req.seats) == "table" and type(req.seats[1]) == "userdata" then check_places(tx, req.seats, req.event) end
     -- The command `best` also accepts a comma-separated list of event IDs.
-    for id in (command.name == "best" and req.events or ""):gmatch "[^,]+" do
+    if command.name ~= "best" then return end
+    for id in (req.events or ""):gmatch "[^,]+" do
         local event = tx:event(id)
         if event then sale_dates.check_guest(tx, event) end
     end

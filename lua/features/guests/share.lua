@@ -15,7 +15,7 @@ local SWEEP_EVERY = 8
 -- If the guests at one IP address have more than MANY_CLAIMS orders and waiting list entries, their total number of
 -- seats is cached. This saves reading all those orders on every request. The cache is not updated when staff, or guests
 -- at another address, add seats to the orders. It therefore expires after TOTAL_MS.
-local MANY_CLAIMS, TOTAL_MS = 16, 60000
+local MANY_CLAIMS, TOTAL_MS, PAGE = 16, 60000, 200
 
 --- The values of the setting `web.guests`, and the guest's orders as they were before the command.
 ---@class GuestRequest
@@ -47,9 +47,9 @@ local function scope_of(request, event)
 end
 
 --- Returns the number of unpaid seats and standing tickets that guests from one IP network have at an event. `added` is
---- the number that this request contributes. A result above the limit is exact. A result within the limit can be an
+--- the number in the claim `added_key`. A result above the limit is exact. A result within the limit can be an
 --- overestimate, because it can come from a cached total.
-local function count_places(tx, scope, added)
+local function count_places(tx, scope, added, added_key)
     local total_key = records.key(scope.network, scope.event, "total")
     local total = tx:get(total_key)
     if total and total.expires_at > tx.now and total.places + added <= scope.limit then
@@ -58,16 +58,16 @@ local function count_places(tx, scope, added)
         return total.places
     end
     -- Count exactly, by reading the network's claims in batches. A claim is a record that points to an order or a
-    -- waiting list entry. The claim for this request is already stored, so `added` is not needed.
+    -- waiting list entry. The claim for this request is already stored.
     local prefix, count, claims, keys = records.key(scope.network, scope.event, "claim", ""), 0, 0, {}
     repeat
-        keys = tx:keys(prefix, keys[#keys]) -- Continue after the last key of the previous batch.
+        keys = tx:keys(prefix, keys[#keys], PAGE) -- Continue after the last key of the previous batch.
         for _, key in ipairs(keys) do
-            local places = records.places_of(tx, tx:get(key))
+            local places = key == added_key and added or records.places_of(tx, tx:get(key))
             if places == 0 then tx:set(key, nil) end -- Delete the record if it has no seats left to count.
             count, claims = count + places, claims + 1
         end
-    until #keys == 0
+    until #keys < PAGE
     -- Refresh the cached total if there is one. Create one only if there are many claims to count.
     if total or claims > MANY_CLAIMS then tx:set(total_key, { places = count, expires_at = tx.now + TOTAL_MS }) end
     return count
@@ -75,8 +75,8 @@ end
 
 --- Rejects the request if the guests from one IP network have more unpaid seats at the event than `scope.limit`.
 --- `added` is the number of seats that this request contributes.
-local function check_share(tx, scope, added)
-    local count = count_places(tx, scope, added)
+local function check_share(tx, scope, added, added_key)
+    local count = count_places(tx, scope, added, added_key)
     if count <= scope.limit then return end
     deny { code = "LIMIT", rule = "guest_share",
         message = ("buyers on one network can have at most %d unpaid seats at this event"):format(scope.limit),
@@ -101,19 +101,22 @@ local function claim_order(tx, request, declaration, order)
         local was_held = old_order and old_order.expires_at ~= nil -- Only a hold has an expiry time.
         -- Record that this command booked seats at no charge. Such seats count toward the limit on unpaid seats.
         if is_free and (has_grown or was_held) then claim.free = true end
-        if records.places_of(tx, claim) > 0 then
-            tx:set(key, claim)
+        if records.is_counted(tx, claim, order, event) then
+            if not stored_claim or claim.free then tx:set(key, claim) end
             -- Check the IP network's seat limit if seats were added, or if a free booking is new to this network. The
             -- second case occurs when a guest creates a hold from one IP address and confirms it from another. A free
             -- booking is never paid, so its seats keep counting toward the limit until the event ends.
-            if has_grown or (claim.free and not stored_claim) then check_share(tx, scope, counts[event]) end
+            if has_grown or (claim.free and not stored_claim) then check_share(tx, scope, counts[event], key) end
             if order.status == "held" then
                 -- Update the seats' timers. They limit how long guests from one IP network can hold a seat.
-                claim.clocks = clocks.update(tx, scope, order, claim.clocks or {}, declaration.reserves or false,
+                local running = claim.clocks or {}
+                claim.clocks = clocks.update(tx, scope, order, running, declaration.reserves or false,
                     old_order and old_order.expires_at)
-                tx:set(key, claim)
+                if table.concat(running, "\n") ~= table.concat(claim.clocks, "\n") then tx:set(key, claim) end
             end
-            record_count = record_count + counts[event] + 1 -- One stored timer per seat, plus 1 for `claim` itself.
+            if not stored_claim or declaration.reserves or has_grown then
+                record_count = record_count + #(claim.clocks or {}) + 1
+            end
         end
     end
     return record_count
@@ -180,7 +183,7 @@ end
 ---@param response any The command's response. If it is an order, it counts even if it has another customer.
 function M.enforce(tx, req, command, request, response)
     local declaration, changed = command.guest, {}
-    local record_count = 1 -- Estimates how many records this request stores. It is at least 1, so cleanup never stalls.
+    local record_count = 0 -- Estimates how many records this request stores.
     for order in tx:each_order { customer = request.customer, status = "live" } do
         if order.index == tx.index then changed[#changed + 1] = order end -- The current log entry changed the order.
     end
@@ -191,7 +194,7 @@ function M.enforce(tx, req, command, request, response)
     for _, order in ipairs(changed) do record_count = record_count + claim_order(tx, request, declaration, order) end
     if declaration.waiting_list and req.event then claim_waiting_list_entry(tx, request, req.event) end
     -- Occasionally delete outdated records. On average, two records are examined for each record that is added.
-    if tx.index % SWEEP_EVERY == 0 then records.sweep(tx, 2 * SWEEP_EVERY * record_count) end
+    if tx.index % SWEEP_EVERY == 0 then records.sweep(tx, 2 * SWEEP_EVERY * math.max(record_count, 1)) end
 end
 
 return M

@@ -109,18 +109,23 @@ local function is_reusable(ctx, attempt, orders, amount)
     return matches
 end
 
---- Returns when the earliest event of the orders starts, or nil if none has a start time.
-local function earliest_start(ctx, orders)
-    local seen, earliest = {}, nil
+local starts, starts_second = {}, nil -- The start times that were read in one second. Many buyers share an event.
+
+--- Returns when the earliest event of the orders starts, or nil if none has a start time. It is read afresh if it
+--- decides whether a slow method is allowed.
+local function earliest_start(provider, ctx, orders)
+    local second = ctx.now() // 1000
+    if second ~= starts_second or provider.slow or provider.slow_ms and ctx.settings.slow_methods then
+        starts, starts_second = {}, second
+    end
+    local known, earliest = starts, math.maxinteger
     for _, order in ipairs(orders) do
         for _, seat in ipairs(order.seats) do
-            ---@type any
-            local starts_at = not seen[seat.event] and assert(ctx.usher.event { seat.event }).starts_at
-            seen[seat.event] = true -- Each event is looked up once.
-            if math.type(starts_at) then earliest = math.min(earliest or starts_at, starts_at) end
+            known[seat.event] = known[seat.event] or assert(ctx.usher.event { seat.event }).starts_at or math.maxinteger
+            earliest = math.min(earliest, known[seat.event])
         end
     end
-    return earliest
+    return earliest < math.maxinteger and earliest or nil
 end
 
 ---@return CheckoutDetails
@@ -181,7 +186,7 @@ local function pay(provider, ctx, req)
     if #earlier >= GUEST_ATTEMPTS_MAX then
         return problem("LIMIT", "there have been too many payment attempts; please choose your seats again")
     end
-    local ttl_ms, starts_at = provider.ttl and provider.ttl(ctx), earliest_start(ctx, orders)
+    local ttl_ms, starts_at = provider.ttl and provider.ttl(ctx), earliest_start(provider, ctx, orders)
     if provider.slow and starts_at and starts_at < ctx.now() + ttl_ms then
         return problem("DENIED", "the event is too soon for this way to pay; please choose another")
     end

@@ -15,9 +15,20 @@ local function has_test_key(provider, ctx)
     return provider.test == true or key ~= nil and crypto.is_test_key(key)
 end
 
+local RECENT_MS = 1000
+local recent = setmetatable({}, { __mode = "k" }) -- For each provider, the stored mode and when it was last read.
+
+--- Returns the stored mode if it has just been read and fits this node's key. This spares each purchase two reads.
+local function recent_mode(provider, ctx)
+    local last = recent[provider]
+    local is_fresh = last and math.abs(ctx.now() - last.at) < RECENT_MS
+    return is_fresh and last.mode.test_key == has_test_key(provider, ctx) and last.mode or nil
+end
+
 --- Returns the mode on this node, and what is stored.
 local function read(provider, ctx)
     local stored, test_key = ctx:get(DATA_KEY) or { test = false, test_key = false }, has_test_key(provider, ctx)
+    recent[provider] = { mode = stored, at = ctx.now() }
     if stored.test_key == test_key then return stored, stored end
     return { test = test_key, test_key = test_key }, stored
 end
@@ -31,10 +42,13 @@ function M.is_test(provider, ctx) return read(provider, ctx).test end
 ---@param reported? boolean What the provider has just said, if anything.
 ---@return boolean
 function M.publish(provider, ctx, reported)
+    local known = recent_mode(provider, ctx)
+    if known and (reported == nil or reported == known.test) then return known.test end
     local current, stored = read(provider, ctx)
     if reported ~= nil then current = { test = reported, test_key = current.test_key } end
     if current.test ~= stored.test or current.test_key ~= stored.test_key then
         ctx:set(DATA_KEY, (current.test or current.test_key) and current or nil)
+        recent[provider] = nil
     end
     return current.test
 end
@@ -49,7 +63,8 @@ function M.is_published_test(provider, tx) return provider.test == true or (tx:g
 ---@param attempt? table A response of `payment`.
 ---@return boolean
 function M.is_left_over(provider, ctx, attempt)
-    return attempt ~= nil and (attempt.data or {}).test == true and not M.is_test(provider, ctx)
+    if not attempt or (attempt.data or {}).test ~= true then return false end
+    return not ((recent_mode(provider, ctx) or {}).test or M.is_test(provider, ctx))
 end
 
 return M
