@@ -141,15 +141,15 @@ set(USHER_PROFILED base store sandbox command policy)
 
 # Profile-guided optimization. A booking runs about 45 KiB of code, which exceeds the instruction
 # cache. With a profile, GCC places the common paths together, which makes a booking 8 to 10%
-# faster. The modules are first built with counters and trained with bench_policy.c. Code that the
-# training does not run is optimized as usual.
+# faster. Lua and the modules are first built with counters and trained with bench_policy.c. Code
+# that the training does not run is optimized as usual.
 if(CMAKE_INTERPROCEDURAL_OPTIMIZATION AND CMAKE_C_COMPILER_ID STREQUAL "GNU"
    AND NOT CMAKE_CROSSCOMPILING)
   set(profile ${PROJECT_BINARY_DIR}/profile)
   add_executable(usher_train EXCLUDE_FROM_ALL tests/bench/bench_policy.c)
-  target_include_directories(usher_train PRIVATE src)
+  target_include_directories(usher_train PRIVATE src ${LUA_FOLDER})
   target_link_options(usher_train PRIVATE -fprofile-generate)
-  target_link_libraries(usher_train PRIVATE usher_lua usher_cjson PkgConfig::CRYPTO
+  target_link_libraries(usher_train PRIVATE ${CJSON_ARCHIVE} ${CMAKE_DL_LIBS} PkgConfig::CRYPTO
                         PkgConfig::XXHASH PkgConfig::ZLIB PkgConfig::EXPAT PkgConfig::IDN2
                         PkgConfig::UTF8PROC PkgConfig::QRENCODE Threads::Threads m)
   add_custom_command(
@@ -160,13 +160,14 @@ if(CMAKE_INTERPROCEDURAL_OPTIMIZATION AND CMAKE_C_COMPILER_ID STREQUAL "GNU"
     COMMENT "Running usher_train for a profile"
     VERBATIM)
   add_custom_target(usher_profile DEPENDS ${profile}.done)
-  foreach(module ${USHER_PROFILED})
+  foreach(module lua ${USHER_PROFILED})
     # GCC matches static functions to their profile by -dumpdir, or else by the object's path.
     set(options "SHELL:-dumpdir ${module}/" -fprofile-prefix-path=${PROJECT_BINARY_DIR})
     get_target_property(sources usher_${module} SOURCES)
     add_library(usher_train_${module} OBJECT EXCLUDE_FROM_ALL ${sources})
     target_include_directories(usher_train_${module} PRIVATE src include)
-    target_link_libraries(usher_train_${module} PRIVATE usher_lua usher_cjson)
+    target_include_directories(usher_train_${module} SYSTEM PRIVATE ${LUA_FOLDER})
+    target_compile_options(usher_train_${module} PRIVATE -idirafter${CJSON_FOLDER})
     target_compile_options(usher_train_${module} PRIVATE -fprofile-generate=${profile} ${options})
     target_link_libraries(usher_train PRIVATE usher_train_${module})
     target_compile_options(usher_${module} PRIVATE -fprofile-use=${profile}

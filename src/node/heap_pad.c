@@ -18,6 +18,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "base/mem.h"
+
 /* Bytes prefaulted per madvise() call. This size is small because the call blocks any other thread
  * that tries to map memory. The size must be a multiple of every page size. */
 #define STEP_BYTES  ((ptrdiff_t)128 * 1024)
@@ -66,11 +68,27 @@ static void *watch_heap(void *first_end)
     return NULL;
 }
 
+#define HUGE_BYTES (32 * 1024 * 1024)
+
+/* The start of the heap holds the Lua states, whose accesses are so scattered that huge pages make
+ * a purchase a tenth faster. The growing store gets none, because each new one would stall
+ * requests. */
+static void use_huge_pages(void)
+{
+    char *from = sbrk(0);
+    (void)mallopt(M_TOP_PAD, HUGE_BYTES);
+    (void)mallopt(M_TRIM_THRESHOLD, HUGE_BYTES + HEAP_PAD_BYTES);
+    void *volatile block = mem_alloc(HEAP_PAD_BYTES / 4); /* This grows the heap. */
+    mem_free(block);
+    (void)madvise(from, (size_t)((char *)sbrk(0) - from), MADV_HUGEPAGE);
+}
+
 void heap_pad_start(void)
 {
-    (void)mallopt(M_TOP_PAD, HEAP_PAD_BYTES);
     /* Serve even large blocks from the prefaulted heap instead of from separate mappings. */
     (void)mallopt(M_MMAP_THRESHOLD, HEAP_PAD_BYTES / 2);
+    use_huge_pages();
+    (void)mallopt(M_TOP_PAD, HEAP_PAD_BYTES);
     pthread_t thread;
     /* Block all signals while creating the thread, which inherits the signal mask. Only the event
      * loop's thread may receive signals. */

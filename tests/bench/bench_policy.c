@@ -13,6 +13,7 @@
 #include "base/ticket_cipher.h"
 #include "policy/policy.h"
 #include "store/effects/effect.h"
+#include "store/ledger/bill.h"
 
 #define BATCH 64
 
@@ -244,7 +245,7 @@ static void replicated_bookings(struct bench *b, const char *what, int batches)
         next_group(b);
         buf_clear(&entry);
         store_group_cancel(b->store);
-        entry_begin(&entry, b->now_ms, store_digest(b->store), LEVEL_ORDERS_AND_PLUGINS);
+        entry_begin(&entry, b->now_ms, store_digest(b->store), LEVEL_BILL);
         store_group_begin(b->store, b->now_ms, b->index);
         for (int i = 0; i < BATCH; i++) {
             int seat = 1 + i % 50 * 2, row = k % 90 * 2 + i / 50;
@@ -326,10 +327,67 @@ static void joins(struct bench *b, const char *what, int count)
     report(what, us, count);
 }
 
+/* Copies the string that follows `before` in the latest response. */
+static void copy_value(struct bench *b, const char *before, char out[ID_BYTES_MAX])
+{
+    buf_put_u8(&b->answer.json, 0);
+    const char *at = strstr((const char *)b->answer.json.data, before) + strlen(before);
+    (void)snprintf(out, ID_BYTES_MAX, "%.*s", (int)strcspn(at, "\""), at);
+}
+
+/* Measures the commands that the shop and a payment plugin send for a guest's purchase. */
+static void purchases(struct bench *b, const char *what, int count)
+{
+    static unsigned number;
+    char line[400], customer[40], share[40], ids[2][ID_BYTES_MAX];
+    const struct policy_user guest = { .name = span_of(GUEST_USER),
+                                       .access = ACCESS_CLIENT,
+                                       .guest = customer,
+                                       .guest_share = share };
+    enum { ORDER, PAYMENT };
+    static const struct {
+        const char *command, *options;
+        int id;
+        bool by_guest;
+    } steps[] = {
+        { "order", "", ORDER, true },
+        { "confirm", "--unpaid --dry-run", ORDER, false },
+        { "start-payment", "--provider card", ORDER, false },
+        { "set-payment", "--data {\"url\":\"https://pay.example/checkout\"}", PAYMENT, false },
+        { "payment", "", PAYMENT, false },
+        { "settle", "5300 EUR", PAYMENT, false },
+        { "tickets", "", ORDER, true },
+    };
+    double us = 0;
+    for (int i = 0; i < count && is_selected(b, what); i++) {
+        (void)snprintf(customer, sizeof customer, "guest-%032u", ++number);
+        (void)snprintf(share, sizeof share, "%08x 250000 20", number * 2654435761u);
+        (void)snprintf(line, sizeof line, "hold play-1 %s R%d-1 R%d-2", customer, i % 200, i % 200);
+        b->user = &guest;
+        us += call(b, line);
+        copy_value(b, "\"order\":\"", ids[ORDER]);
+        for (size_t k = 0; k < sizeof steps / sizeof steps[0]; k++) {
+            if (steps[k].id == PAYMENT) {
+                copy_value(b, "\"payment\":\"", ids[PAYMENT]);
+            }
+            (void)snprintf(line, sizeof line, "%s %s %s", steps[k].command, ids[steps[k].id],
+                           steps[k].options);
+            b->user = steps[k].by_guest ? &guest : NULL;
+            us += call(b, line);
+        }
+        b->user = NULL;
+        (void)snprintf(line, sizeof line, "cancel %s", ids[ORDER]);
+        (void)call(b, line);
+    }
+    if (us > 0) {
+        report(what, us, count);
+    }
+}
+
 /* Raises the store to the current feature level, at which bookings write the ledger. */
 static void raise_feature_level(struct bench *b)
 {
-    static const char level[4] = { LEVEL_ORDERS_AND_PLUGINS }, key[TICKET_KEY_BYTES] = { 0 };
+    static const char level[4] = { LEVEL_BILL }, key[TICKET_KEY_BYTES] = { 0 };
     const struct effect records[] = {
         { EFFECT_RECORD_SET, .id = span_of(FEATURE_RECORD), .text = { level, sizeof level } },
         { EFFECT_RECORD_SET, .id = span_of(TICKET_KEY_RECORD), .text = { key, sizeof key } },
@@ -419,7 +477,8 @@ int main(int argc, char **argv)
         load(&b, "return policy { name = 'plain' }");
         b.event = "play-1";
         b.user = &(struct policy_user){ .name = span_of("shop"), .access = ACCESS_CLIENT };
-        bookings(&b, "book, 2 seats, production with a price list", " ", 10);
+        bookings(&b, "book, 2 seats, production with a price list", " ", 50);
+        purchases(&b, "a guest's paid purchase", 3000);
         b.event = "big";
         b.user = NULL;
     }

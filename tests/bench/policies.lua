@@ -1,5 +1,5 @@
---- Measures bookings under a realistic policy, which has a limit per customer, a price and a fee. It compares them with
---- bookings under the default policy, and with a Redis function that does the same work (redis_functions.lua).
+--- Measures bookings under a realistic policy, which has a limit per customer, the README's Lua rule, a price and a
+--- fee. It compares them with the default policy, and with the same work in Redis (redis_functions.lua).
 local assert = require "luassert"
 local cluster = require "spec.support.cluster"
 local json = require "cjson"
@@ -11,10 +11,12 @@ local results = require "tests.bench.results"
 local M = {}
 
 M.SOURCE = [[local rules = require "usher.rules"
-return policy { rules = { rules.max_per_customer(6) }, price = rules.price_zones { default = 2500 },
+local front_row = rule { name = "front-row", message = "SEAT is reserved for members",
+    seat = function(_, ask, seat) return seat.row.name ~= "A" or ask.codes.MEMBER == true end }
+return policy { rules = { rules.max_per_customer(6), front_row }, price = rules.price_zones { default = 2500 },
     charges = { { text = "Fee", per = "ticket", price = 150 } } }]]
 
-local PRICED, DEFAULT, REDIS = ", limit, price and fee", ", default policy", "Redis alone, "
+local PRICED, DEFAULT, REDIS = ", rules, price and fee", ", default policy", "Redis alone, "
 
 --- Calls `work` with a new cluster that has the given policy, or else the default policy.
 local function with_cluster(source, work)
@@ -40,11 +42,12 @@ function M.verify()
     with_cluster(M.SOURCE, function(c)
         local redis <close> = redis_peer.start()
         local leader = c:leader()
-        c:must(leader, "add-chart", "hall", '[{"row":"A","seats":10}]')
+        c:must(leader, "add-chart", "hall", '[{"row":"A","seats":10},{"row":"B","seats":10}]')
         c:must(leader, "add-event", "show", "hall")
         local usher, peer = c:connect(leader), resp.connect(redis.port)
-        for _, step in ipairs { { "ann A1", 2650 }, { "ann A2 A3 A4 A5", 10600 }, { "ann A6 A7", "LIMIT" },
-            { "ann A6", 2650 }, { "ann A7", "LIMIT" }, { "bob A6", "TAKEN" }, { "bob A7", 2650 } } do
+        for _, step in ipairs { { "ann B1", 2650 }, { "ann B2 B3 B4 B5", 10600 }, { "ann B6 B7", "LIMIT" },
+            { "ann B6", 2650 }, { "ann B7", "LIMIT" }, { "bob B6", "TAKEN" }, { "bob B7", 2650 },
+            { "bob A1", "DENIED" } } do
             local ours = outcome(usher, { "book" }, "show " .. step[1])
             assert.equal(step[2], type(ours) == "table" and ours.price or ours, step[1])
             assert.same(ours, outcome(peer, { "FCALL", "sell", "1" }, "show " .. step[1]), step[1])
@@ -67,9 +70,9 @@ end
 --- Prints the ratios of the recorded rounds.
 function M.print_ratios()
     local clients, batches = loads.CLIENTS[1] .. PRICED .. " /s", loads.BATCHES[1] .. PRICED .. " /s"
-    results.print_ratio("limit, price and fee, 64 clients: usher / Redis alone", clients, REDIS .. clients)
-    results.print_ratio("limit, price and fee, batches: usher / Redis alone", batches, REDIS .. batches)
-    results.print_ratio("batches: limit, price and fee / default policy", batches, loads.BATCHES[1] .. DEFAULT .. " /s")
+    results.print_ratio("rules, price and fee, 64 clients: usher / Redis alone", clients, REDIS .. clients)
+    results.print_ratio("rules, price and fee, batches: usher / Redis alone", batches, REDIS .. batches)
+    results.print_ratio("batches: rules, price and fee / default policy", batches, loads.BATCHES[1] .. DEFAULT .. " /s")
 end
 
 return M

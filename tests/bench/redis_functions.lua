@@ -35,6 +35,7 @@ redis.register_function("sell", function(keys, args)
     local found = redis.call("HMGET", event, customer_key, unpack(args, 2))
     for i = 2, count + 1 do
         if found[i] then return redis.error_reply("TAKEN " .. args[i] .. " is booked") end
+        if args[i]:find "^A%d" then return redis.error_reply("DENIED " .. args[i] .. " is reserved for members") end
     end
     local has, orders = 0, ""
     if found[1] then has, orders = cmsgpack.unpack(found[1]) end

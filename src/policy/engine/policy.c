@@ -329,7 +329,7 @@ static int open_vm(lua_State *L)
      * garbage afterwards. This collector reuses the same few hundred kilobytes while they are still
      * in the CPU cache. The incremental collector would cycle through as much memory as the loaded
      * policy occupies. */
-    (void)lua_gc(L, LUA_GCGEN, 0, 0);
+    (void)lua_gc(L, LUA_GCGEN, /* percent of the heap between collections */ 6, 0);
     return 0;
 }
 

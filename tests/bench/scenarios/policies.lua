@@ -1,4 +1,4 @@
---- Compares bookings under a policy that has a limit, a price and a fee with Redis and with the default policy.
+--- Compares bookings under a policy that has two rules, a price and a fee with Redis and with the default policy.
 ---
 ---     ./dev bench policies [SECONDS [ROUNDS [FOLDER]]]
 ---
