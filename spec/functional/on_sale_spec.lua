@@ -36,6 +36,7 @@ local FAULTS = {
     ["wrong price"] = function(e) e.ticket_price = e.ticket_price - 1 end,
     ["ledger differs"] = function(e) table.insert(e.ledger, e.ledger[1]) end,
     ["no visitor paid"] = function(e) table.insert(e.ledger, { kind = "sale", order = "X", amount = 0, sold = 1 }) end,
+    ["not mailed"] = function(e) e.without_mail[1] = e.purchases[1] end,
     ["verify-draw failed"] = function(e) e.verifications[1].status = 1 end,
     ["digests differ"] = function(e) e.digests[3] = "0" end,
 }

@@ -340,10 +340,9 @@ static void purchases(struct bench *b, const char *what, int count)
 {
     static unsigned number;
     char line[400], customer[40], share[40], ids[2][ID_BYTES_MAX];
-    const struct policy_user guest = { .name = span_of(GUEST_USER),
-                                       .access = ACCESS_CLIENT,
-                                       .guest = customer,
-                                       .guest_share = share };
+    struct policy_user guest = { .name = span_of(GUEST_USER),
+                                 .access = ACCESS_CLIENT,
+                                 .guest = customer };
     enum { ORDER, PAYMENT };
     static const struct {
         const char *command, *options;
@@ -364,7 +363,9 @@ static void purchases(struct bench *b, const char *what, int count)
         (void)snprintf(share, sizeof share, "%08x 250000 20", number * 2654435761u);
         (void)snprintf(line, sizeof line, "hold play-1 %s R%d-1 R%d-2", customer, i % 200, i % 200);
         b->user = &guest;
+        guest.guest_share = share;
         us += call(b, line);
+        guest.guest_share = NULL; /* Only writes have one. */
         copy_value(b, "\"order\":\"", ids[ORDER]);
         for (size_t k = 0; k < sizeof steps / sizeof steps[0]; k++) {
             if (steps[k].id == PAYMENT) {

@@ -123,7 +123,7 @@ local function prepare_rule(original, name, guard)
     out.fail = guard(what, function(message) error(message, 0) end)
     -- `ask` is the booking request. The rule receives `view`, a proxy for `ask`. The proxy is reused until `ask` or its
     -- event changes, so that the rule can cache values in the proxy between calls.
-    local last_ask, last_event, view
+    local last = {}
     for _, member in ipairs { "check", "seat" } do
         local f = original[member]
         if f then
@@ -132,10 +132,10 @@ local function prepare_rule(original, name, guard)
             -- Only the rule's `seat` function gets the last two arguments. `seat` is the seat to evaluate.
             -- `place` is the request's item for that seat, with details such as the ticket type. It may be nil.
             out[member] = function(tx, ask, seat, place)
-                if ask ~= last_ask or rawget(ask, "event") ~= last_event then
-                    last_ask, last_event, view = ask, rawget(ask, "event"), view_of(ask)
+                if ask ~= last.ask or rawget(ask, "event") ~= last.event then
+                    last.ask, last.event, last.view = ask, rawget(ask, "event"), view_of(ask)
                 end
-                return guarded(tx, view, seat, copy_field(place))
+                return guarded(tx, last.view, seat, copy_field(place))
             end
         end
     end

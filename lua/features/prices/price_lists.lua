@@ -114,12 +114,13 @@ end
 
 -- Caches the price list that was used last, with the booking request (`ask`) and the event that it was read for. The
 -- cache cannot become stale, because the state does not change while a request is evaluated.
-local last_ask, last_event, last_list
+-- It is a table, because whatever is assigned to an upvalue survives until the next full garbage collection.
+local last = {}
 
 --- Returns an event's price list, which the caller must not change. Rejects the request if the event has no price list,
 --- so that tickets are never free by mistake. It also rejects the request if the list's currency is not the event's.
 local function list_for_sale(tx, ask, event)
-    if ask == last_ask and event == last_event then return last_list end
+    if ask == last.ask and event == last.event then return last.list end
     local id = M.id_of_event(tx, event)
     local list = id and shortcuts.get(tx, M.PREFIX .. id)
     if not list then
@@ -130,7 +131,7 @@ local function list_for_sale(tx, ask, event)
         deny { rule = RULE_NAME,
             message = ("event %s is not sold in %s, the currency of its price list"):format(event.id, list.currency) }
     end
-    last_ask, last_event, last_list = ask, event, list
+    last.ask, last.event, last.list = ask, event, list
     return list
 end
 

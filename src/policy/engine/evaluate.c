@@ -17,6 +17,7 @@
 #include "policy/engine/engine.h"
 #include "policy/engine/loading/load.h"
 #include "policy/objects/places.h"
+#include "policy/plugins/plugin_access.h"
 #include "policy/response/response.h"
 #include "policy/response/response_json.h"
 #include "policy/response/settlement.h"
@@ -188,7 +189,7 @@ void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
     size_t undo_point = p->read_only ? 0 : store_tx_mark(s);
     struct error e;
     error_clear(&e);
-    diagnostics_begin(p);
+    diagnostics_begin(p, user != NULL && user_is_plugin(user));
     /* A dry run reports the result of each rule, so trace_begin() first creates a list for them. */
     int rc = p->dry_run ? engine_run(p, trace_begin, engine_of(p)->budget, &e) : 0;
     if (rc == 0) {

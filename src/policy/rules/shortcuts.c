@@ -24,15 +24,17 @@
 
 /* ---- Shared JSON values ---- */
 
+#define SHARED_BYTES_MAX (128 * 1024)
+
 /* Decodes the JSON `text` and leaves the result on top of the Lua stack. Temporary values can
- * remain below the result. If the C fast paths are enabled, the result is cached.
+ * remain below the result. The result is cached unless the request is profiled or debugged.
  *
- * The cache is upvalue 1 of the running function. It is a table with weak values that maps the hash
- * of a text to the pair {text, decoded value}. A lookup compares the text too, so it never returns
- * the value of a different text. */
+ * The cache is upvalue 1 of the running function. It maps the hash of a text to the pair {text,
+ * decoded value}, and a lookup compares the text too. Upvalue 2 is the size of its texts, and it
+ * starts afresh when that passes SHARED_BYTES_MAX. */
 static void push_shared(lua_State *L, struct span text)
 {
-    if (!shortcuts_allowed(vm_of(L))) {
+    if (vm_of(L)->sb.counts_exactly || vm_of(L)->sb.on_line != NULL) {
         lua_json_decode(L, text);
         return;
     }
@@ -42,6 +44,14 @@ static void push_shared(lua_State *L, struct span text)
         lua_rawgeti(L, -2, 2); /* A cache hit. The entry is {text, value}, so push element 2. */
         return;
     }
+    lua_Integer bytes = lua_tointeger(L, lua_upvalueindex(2));
+    if (bytes > SHARED_BYTES_MAX) {
+        bytes = 0;
+        lua_newtable(L);
+        lua_replace(L, lua_upvalueindex(1));
+    }
+    lua_pushinteger(L, bytes + (lua_Integer)text.len);
+    lua_replace(L, lua_upvalueindex(2));
     /* On a cache miss, decode the text and cache {text, value}. The value stays on the stack. */
     lua_json_decode(L, text);
     lua_createtable(L, 2, 0);
@@ -84,14 +94,9 @@ void shortcuts_open(lua_State *L)
     static const luaL_Reg functions[] = { { "get", shared_get },
                                           { "attributes", shared_attributes },
                                           { NULL, NULL } };
-    /* Create the cache of decoded JSON, a table with weak values. It becomes the upvalue that both
-     * functions share. */
     lua_newtable(L);
-    lua_createtable(L, 0, 1);
-    lua_pushliteral(L, "v");
-    lua_setfield(L, -2, "__mode");
-    lua_setmetatable(L, -2);
-    luaL_setfuncs(L, functions, 1);
+    lua_pushinteger(L, 0);
+    luaL_setfuncs(L, functions, 2);
 }
 
 /* ---- Loading ---- */

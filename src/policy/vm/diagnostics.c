@@ -14,14 +14,16 @@
 #define PRINTED_BYTES_MAX (64 * 1024)
 #define FRAMES_MAX        16
 
-void diagnostics_begin(struct policy *p)
+void diagnostics_begin(struct policy *p, bool is_plugin)
 {
     struct diagnostics *d = &p->diagnostics;
     /* If an operator makes a dry run, the response shows the diagnostics. In addition, one in every
      * SAMPLE_INTERVAL real write requests is measured for the metrics. */
     d->in_response = p->dry_run && p->user != NULL && p->user->access >= ACCESS_OPERATOR;
     d->is_sample = !p->dry_run && !p->read_only && d->requests++ % SAMPLE_INTERVAL == 0;
-    p->sb.counts_exactly = d->in_response || d->is_sample || p->sb.on_count != NULL;
+    /* Counting each instruction is slow, and a payment plugin makes a dry run for every purchase.
+     */
+    p->sb.counts_exactly = (d->in_response && !is_plugin) || d->is_sample || p->sb.on_count != NULL;
     buf_clear(&d->printed);
     buf_clear(&d->traceback);
     d->truncated = false;

@@ -7,7 +7,7 @@
 #include "policy/vm/vm.h"
 
 /* Decides what to collect for the call that is about to be evaluated. */
-void diagnostics_begin(struct policy *p);
+void diagnostics_begin(struct policy *p, bool is_plugin);
 /* Stops collecting printed text, tracebacks and rule costs for the current request. Some requests
  * are sampled for the metrics. For such a request, adds each rule's cost (its number of Lua
  * instructions) to the metrics. */

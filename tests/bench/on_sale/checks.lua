@@ -109,6 +109,8 @@ local function ledger_balances(e)
     expect(not next(totals), "the ledger has an order that no visitor paid", select(2, next(totals)))
 end
 
+local function tickets_mailed(e) expect(#e.without_mail == 0, "a ticket was not mailed", e.without_mail[1]) end
+
 local function draw_verified(e)
     expect(#e.verifications > 0, "no receipt was verified", #e.receipts)
     for _, result in ipairs(e.verifications) do expect(result.status == 0, "verify-draw failed", result) end
@@ -125,6 +127,7 @@ local CHECKS = {
     { "Visitors were admitted in the order of their positions", admitted_in_order },
     { "No seat was sold twice, and every buyer has tickets", seats_sold_once },
     { "The ledger matches what the visitors paid", ledger_balances },
+    { "Every ticket was mailed", tickets_mailed },
     { "usher verify-draw accepts the draw", draw_verified },
     { "The nodes have the same state after the leader was killed", digests_agree },
 }

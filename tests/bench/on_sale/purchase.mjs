@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { bodyOf, count, sharing, timed } from "./browser.mjs";
 
-const EVENT = "/shop/events/1";
+const EVENT = "/shop/events/show-1";
 
 const pathOf = (url) => url.slice(url.indexOf("/x/"));
 
@@ -36,10 +36,10 @@ export class Shop {
     /** Loads the event's page, and returns the same as seats(). */
     loadMap(browser) {
         return timed("load the map", async () => {
-            await browser.load("/events/1");
+            await browser.load("/events/show-1");
             await Promise.all(["/shop/usher:shop-features", EVENT].map((path) => browser.load(path)));
-            const others = [`${EVENT}/layout?compact=true`, "/shop/usher:programme?event=1", "/shop/orders",
-                "/shop/usher:guest-forms?event=1"];
+            const others = [`${EVENT}/layout?compact=true`, "/shop/usher:programme?event=show-1", "/shop/orders",
+                "/shop/usher:guest-forms?event=show-1"];
             return (await Promise.all([this.seats(browser), ...others.map((path) => browser.load(path))]))[0];
         });
     }
@@ -49,7 +49,7 @@ export class Shop {
 
     /** Requests a hold, and returns the order or the problem. */
     async hold(browser, seats) {
-        return (await timed("hold", () => browser.post("/shop/hold", { event: "1", seats }))).json();
+        return (await timed("hold", () => browser.post("/shop/hold", { event: "show-1", seats }))).json();
     }
 
     /** Enters the contact details and pays. Returns the amount paid, or 0 if the hold expired first. */

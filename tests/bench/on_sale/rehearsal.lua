@@ -1,5 +1,6 @@
 --- Runs an on-sale on a new three-node cluster, kills the leader halfway, and collects the evidence for checks.lua.
 --- simulate.mjs plays the visitors.
+local cluster = require "spec.support.cluster"
 local node_cpu = require "tests.bench.node_cpu"
 local plugin_cluster = require "spec.support.plugin_cluster"
 local process = require "spec.support.process"
@@ -17,8 +18,6 @@ return policy {
     name = "on-sale", hold_ttl = "%dms",
     waiting_room = { opens = %q, rate = %d, active = %d, claim = "%dms", window = "%dms", party = 2 },
     rules = { rules.max_per_customer(4) },
-    price = rules.price_zones { default = %d },
-    charges = { { text = "Fee", per = "ticket", price = %d } },
 }]]
 
 ---@class OnSaleOptions
@@ -40,13 +39,14 @@ local function schedule(poll_ms)
         hold = math.max(poll_ms // 2, 5000), window = math.max(poll_ms, 15000), down = math.max(poll_ms, 1000) }
 end
 
---- Installs the test provider, and waits until every node runs it.
-local function install_provider(c, poll_ms)
-    process.wait_for("the cluster accepts plugins", 60, function()
-        local status, out, err = c:run("plugin", "install", "usher:test-pay", "--yes", "--set",
-            ("poll=%dms"):format(3 * poll_ms))
-        return status == 0, out .. err
-    end)
+--- Installs mail and the test provider, and waits until every node runs them.
+local function install_plugins(c, poll_ms)
+    for _, words in ipairs { { "usher:mail" }, { "usher:test-pay", "--set", ("poll=%dms"):format(3 * poll_ms) } } do
+        process.wait_for("the cluster accepts plugins", 60, function()
+            local status, out, err = c:run("plugin", "install", "--yes", table.unpack(words))
+            return status == 0, out .. err
+        end)
+    end
     for i = 1, c.n do
         process.wait_for("test-pay runs", 60, function()
             return select(2, c.web:get(i, "/x/test-pay/return/none")) == "There is no such payment."
@@ -65,7 +65,7 @@ end
 
 --- Creates the event and its policy, and returns the options of simulate.mjs.
 local function prepare(c, options, times)
-    install_provider(c, options.poll_ms)
+    install_plugins(c, options.poll_ms)
     local key = process.wait_for("a key", 60, function()
         return c:json(1, "key", "create", "staff-" .. wall_ms(), "--access", "operator")
     end).key
@@ -73,16 +73,26 @@ local function prepare(c, options, times)
     for first = 0, options.seats - 1, ROW_SEATS do
         rows[#rows + 1] = { row = ("R%d-"):format(#rows + 1), seats = math.min(ROW_SEATS, options.seats - first) }
     end
-    command(c, "add-event", "1", json.encode(rows), "--currency", "EUR", "--request", "add-event")
+    for _, words in ipairs {
+        { "add-chart", "hall", json.encode(rows) },
+        { "set-price-list", "show", json.encode { currency = "EUR", prices = { default = ("%.2f"):format(PRICE / 100) },
+            fees = { { text = "Fee", amount = ("%.2f"):format(FEE / 100) } },
+            taxes = { { text = "VAT", percent = 7, included = true } } } },
+        { "add-production", "show", "--title", "Show", "--chart", "hall", "--zone", "Europe/Berlin" },
+        { "add-dates", "show", "2099-03-01T19:30" },
+        { "set-production", "show", "--status", "published" },
+    } do
+        command(c, words[1], "--request", words[1], table.unpack(words, 2))
+    end
     local buyers = math.ceil(math.min(options.visitors, options.seats / PARTY))
     local opens = (wall_ms() + times.joining) // 1000 + 1
     command(c, "deploy-policy", POLICY:format(times.hold, os.date("!%Y-%m-%dT%H:%M:%SZ", opens),
-        buyers * 60000 // times.sale + 1, buyers // 2 + 1, times.claim, times.window, PRICE, FEE))
+        buyers * 60000 // times.sale + 1, buyers // 2 + 1, times.claim, times.window))
     c:ready()
     return { ports = { c.port, c.port + 1, c.port + 2 }, staffKey = key, visitors = options.visitors,
         seats = options.seats, rowSeats = ROW_SEATS, pollMs = options.poll_ms, opens = opens * 1000,
         saleMs = times.sale, deadline = wall_ms() + options.limit_ms, seed = math.random(1 << 30),
-        output = c.dir .. "/evidence.json" }
+        output = c.dir .. "/evidence.json", relayPort = c.relay_port }
 end
 
 --- Returns the peak resident memory and the CPU time of node i's current process.
@@ -159,7 +169,8 @@ local function verify_draw(c, receipts)
     for i = 1, math.min(TOKENS_VERIFIED, #tokens) do
         results[i] = {}
         process.poll(60, function() -- The command can fail during an election.
-            local status, out, err = c:run("verify-draw", "1", "--token", tokens[math.max(1, #tokens * (i - 1) // 2)])
+            local token = tokens[math.max(1, #tokens * (i - 1) // 2)]
+            local status, out, err = c:run("verify-draw", "show-1", "--token", token)
             results[i] = { status = status, output = out .. err }
             return not (err:find "NOTREADY" or err:find "NOQUORUM")
         end)
@@ -189,8 +200,12 @@ end
 ---@param options OnSaleOptions
 ---@return table evidence
 function M.run(options)
-    local c = plugin_cluster.new { web = 'proxies = { "127.0.0.1" }, guests = { share = 0.25 }',
-        profile = 'plugins = { ["test-pay"] = { secrets = { allow = "free tickets" } } }' }
+    local relay_port = cluster.free_port()
+    local c = plugin_cluster.new {
+        web = 'url = "http://localhost", proxies = { "127.0.0.1" }, guests = { share = 0.25 }',
+        profile = ([[plugins = { ["test-pay"] = { secrets = { allow = "free tickets" } } },
+            mail = { relay = "smtp://127.0.0.1:%d", from = "shop@venue.example", tls = "none" }]]):format(relay_port) }
+    c.relay_port = relay_port
     local ok, result = pcall(rehearse, c, options)
     if c.simulator then c.simulator:kill() end
     local logs = c:logs()

@@ -8,6 +8,7 @@ import { Browser, bodyOf, counts, durations } from "./browser.mjs";
 import { hexHash } from "./draw.mjs";
 import { Proxy } from "./proxy.mjs";
 import { Shop } from "./purchase.mjs";
+import { startRelay } from "./relay.mjs";
 import { Visitor, evidence } from "./visitor.mjs";
 
 const options = JSON.parse(process.argv[2]);
@@ -19,7 +20,7 @@ const labels = Array.from({ length: seats }, (_, i) => `R${Math.floor(i / rowSea
 const sale = { proxy: new Proxy(ports), shop: new Shop(labels), random: seededRandom(seed), pollMs, sold: 0 };
 const visitors = Array.from({ length: options.visitors }, (_, i) => new Visitor(i + 1, sale));
 const staff = new Browser(new Proxy(ports), `Authorization: Bearer ${staffKey}\r\n`);
-const startedAt = Date.now(), samples = [], errors = [];
+const startedAt = Date.now(), samples = [], errors = [], mailed = startRelay(options.relayPort);
 
 /** Runs a visitor, who arrives at a random time. */
 async function visit(visitor) {
@@ -43,7 +44,8 @@ function countStates() {
 async function observe() {
     const half = Math.min(seats, visitors.reduce((sum, { party }) => sum + party, 0)) / 2;
     for (let printedAt = Date.now(), isHalfway = false; ; await sleep(SAMPLE_MS)) {
-        const at = Date.now(), room = bodyOf(await staff.post("/v1/waiting-room", { event: "1", linearizable: true }));
+        const at = Date.now();
+        const room = bodyOf(await staff.post("/v1/waiting-room", { event: "show-1", linearizable: true }));
         samples.push({ at, called: room.called });
         if (!isHalfway && sale.sold >= half) console.log("halfway");
         isHalfway = sale.sold >= half;
@@ -58,7 +60,8 @@ async function observe() {
 async function readHeads() {
     const heads = [];
     for (let more = true; more;) {
-        const page = bodyOf(await staff.post("/v1/draw", { event: "1", after: heads.length, linearizable: true }));
+        const page = bodyOf(await staff.post("/v1/draw",
+            { event: "show-1", after: heads.length, linearizable: true }));
         for (const entry of page.entries) heads.push(hexHash(`${heads.at(-1) ?? page.commitment}:${entry}`));
         more = page.more;
     }
@@ -78,5 +81,8 @@ const totals = { states: countStates(), steps: Object.entries(durations).map(sum
 const receipts = [...evidence.receipts]; // After a timeout, visitors are still active.
 const heads = await readHeads();
 await Promise.all(visitors.map((visitor) => visitor.rereadHead(heads.length)));
+const lacksMail = ({ tickets }) => tickets.some(({ code }) => !mailed.has(code));
+while (evidence.purchases.some(lacksMail) && Date.now() < deadline) await sleep(SAMPLE_MS);
+totals.without_mail = evidence.purchases.filter(lacksMail);
 writeFileSync(output, JSON.stringify({ ...evidence, ...totals, receipts, heads, samples, errors, counts }));
 process.exit(0);

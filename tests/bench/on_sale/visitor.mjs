@@ -46,7 +46,7 @@ export class Visitor {
 
     /** Reads the waiting room's shared document. */
     async #poll() {
-        const start = performance.now(), room = readRoom(await this.browser.get("/shop/waiting-room?event=1"));
+        const start = performance.now(), room = readRoom(await this.browser.get("/shop/waiting-room?event=show-1"));
         recordSince("poll", start);
         if (room.status === "sold_out") this.state = "sold out";
         return room;
@@ -54,7 +54,7 @@ export class Visitor {
 
     async #join() {
         this.state = "joining";
-        const place = bodyOf(await timed("join", () => this.browser.post("/shop/join", { event: "1" })));
+        const place = bodyOf(await timed("join", () => this.browser.post("/shop/join", { event: "show-1" })));
         if (place.number === this.receipt?.number) return place;
         this.receipt = { visitor: this.id, number: place.number, head: place.head };
         if (evidence.receipts.push(this.receipt) % TOKEN_EVERY === 1) this.receipt.token = place.token;
@@ -71,12 +71,12 @@ export class Visitor {
     /** Asks the node for the head of the visitor's entry again, unless the published list of `size` entries has it. */
     async rereadHead(size) {
         if (!(this.receipt?.number > size)) return;
-        this.receipt.head_now = bodyOf(await this.browser.post("/shop/place", { event: "1" })).head;
+        this.receipt.head_now = bodyOf(await this.browser.post("/shop/place", { event: "show-1" })).head;
     }
 
     /** Asks for the visitor's place, which claims the turn if it has been called. */
     async #claim(position) {
-        const place = bodyOf(await timed("claim", () => this.browser.post("/shop/place", { event: "1" })));
+        const place = bodyOf(await timed("claim", () => this.browser.post("/shop/place", { event: "show-1" })));
         this.#recordPlace(place, position);
         if (place.missed) count("missed turns");
         return place;
@@ -107,7 +107,7 @@ export class Visitor {
     }
 
     async #holdEarly() {
-        const response = await this.browser.post("/shop/hold", { event: "1", seats: ["R1-1"] });
+        const response = await this.browser.post("/shop/hold", { event: "show-1", seats: ["R1-1"] });
         evidence.early_holds.push({ visitor: this.id, status: response.status, code: response.json().code });
     }
 
