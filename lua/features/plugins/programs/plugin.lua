@@ -258,6 +258,9 @@ local function sends_files(args) return WITH_CLUSTER[args[1]] and args[2] and no
 
 local function run(o)
     local verb = o.args[1]
+    for _ = 3, verb == "install" and #o.args or 0 do -- These flags may also come before the plugin.
+        if CLIENT_FLAGS[o.args[2]] then table.insert(o.args, table.remove(o.args, 2)) end
+    end
     if project.VERBS[verb] or checks_locally(o.args) then
         return command.unless_defined(o, run_locally, project.VERBS[verb] or verb == "pack")
     end
