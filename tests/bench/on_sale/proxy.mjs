@@ -95,6 +95,7 @@ class Pool {
     #all = new Set();
     #idle = [];
     #waiting = [];
+    #oldest = []; // The front of the queue, reversed. Array.shift() would copy a long queue each time.
 
     /** @param {number} port */
     constructor(port) {
@@ -112,14 +113,21 @@ class Pool {
         if (this.#idle.length > 0) this.#idle.pop().send(request); else this.#waiting.push(request);
     }
 
+    #takeWaiting() {
+        if (this.#oldest.length === 0) this.#oldest = this.#waiting.splice(0).reverse();
+        return this.#oldest.pop();
+    }
+
     release(connection) {
-        if (this.#waiting.length > 0) connection.send(this.#waiting.shift()); else this.#idle.push(connection);
+        const request = this.#takeWaiting();
+        if (request) connection.send(request); else this.#idle.push(connection);
     }
 
     remove(connection) {
         this.#all.delete(connection);
         this.#idle = this.#idle.filter((other) => other !== connection);
-        if (this.#waiting.length > 0) this.send(this.#waiting.shift());
+        const request = this.#takeWaiting();
+        if (request) this.send(request);
     }
 }
 
