@@ -121,7 +121,10 @@
 ---@field run_node fun(profile: Profile, id: integer, directory: string, o: Invocation)
 --- Returns the summary as JSON and whether `carry-over` can run, or nil and what is wrong with the options.
 ---@field restore fun(profile: Profile, address: string, directory: string, o: Invocation): string?, any
----@field recover fun(directories: string[], o: Invocation): status: integer
+--- src/cluster/recovery/recover.h describes these three, which take a Survivor's `handle`.
+---@field inspect_survivor fun(directory: string): Survivor
+---@field compare_logs fun(a: userdata, b: userdata): integer
+---@field make_sole_member fun(directory: string, handle: userdata, address: string): cluster_id: integer
 ---@field check_data fun(directory: string): damage: Problem[], json: string
 ---@field bench fun(o: Invocation): status: integer
 ---@field print_bench_usage fun()
@@ -143,6 +146,23 @@ local native = {}
 
 --- A password, which Lua cannot read.
 ---@class Password: userdata
+
+--- What the data directory of a stopped member contains.
+---@class Survivor
+---@field directory string
+---@field address string
+---@field handle userdata
+---@field members { id: integer, address: string, is_voter: boolean, is_self: boolean }[]
+---@field node_id integer
+---@field cluster_id integer
+---@field last_index integer
+---@field last_term integer
+---@field time_ms integer
+---@field voters integer
+---@field quorum integer
+---@field events integer
+---@field orders_live integer
+---@field orders_ended integer
 
 ---@class Profile
 ---@field name string

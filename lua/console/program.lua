@@ -95,6 +95,13 @@ function M.as_failure(problem) problem.status = problem.status or M.FAILED end
 ---@param problem Problem
 function M.as_wrong_name(problem) problem.status = problem.code == "NOTFOUND" and M.USAGE or problem.status end
 
+--- For `amending`: the message starts with `prefix` and a colon.
+---@param prefix string
+---@return fun(problem: Problem)
+function M.prefixed(prefix)
+    return function(problem) problem.message = ("%s: %s"):format(prefix, problem.message) end
+end
+
 --- Prints a Problem on stderr, and returns the exit status for it.
 ---@param problem Problem|string
 ---@return integer

@@ -21,10 +21,10 @@ static const char *const code_names[ERR_COUNT_] = { ERROR_MAP(NAME_OF) };
 void native_push_error(lua_State *L, const struct error *e)
 {
     lua_newtable(L);
-    native_set_text(L, "code", code_names[e->code != 0 ? e->code : ERR_INTERNAL]);
-    native_set_text(L, "public_code", error_wire(e->code));
-    native_set_text(L, "message", e->message);
-    native_set_text(L, "hint", e->hint);
+    fields_set_string(L, "code", code_names[e->code != 0 ? e->code : ERR_INTERNAL]);
+    fields_set_string(L, "public_code", error_wire(e->code));
+    fields_set_string(L, "message", e->message);
+    fields_set_string(L, "hint", e->hint);
     lua_pushboolean(L, e->reason == REASON_UNKNOWN_COMMAND);
     lua_setfield(L, -2, "unknown_command");
 }
@@ -101,12 +101,6 @@ void *native_new_object(lua_State *L, size_t size, const char *class, const luaL
     return object;
 }
 
-void native_set_text(lua_State *L, const char *key, const char *text)
-{
-    lua_pushstring(L, text);
-    lua_setfield(L, -2, key);
-}
-
 void native_push_texts(lua_State *L, const char *const *texts)
 {
     lua_newtable(L);
@@ -130,22 +124,6 @@ const char *native_text_field(lua_State *L, int index, const char *key)
     const char *text = lua_getfield(L, index, key) == LUA_TSTRING ? lua_tostring(L, -1) : NULL;
     lua_pop(L, 1);
     return text;
-}
-
-bool native_flag_field(lua_State *L, int index, const char *key)
-{
-    lua_getfield(L, index, key);
-    bool flag = lua_toboolean(L, -1);
-    lua_pop(L, 1);
-    return flag;
-}
-
-lua_Integer native_integer_field(lua_State *L, int index, const char *key)
-{
-    lua_getfield(L, index, key);
-    lua_Integer number = lua_tointeger(L, -1);
-    lua_pop(L, 1);
-    return number;
 }
 
 char **native_texts(lua_State *L, int index)
@@ -176,7 +154,8 @@ static void push_entry(lua_State *L, const char *function)
                                  native_http_functions,
                                  native_backup_functions,
                                  native_sqlite_functions,
-                                 native_node_functions };
+                                 native_node_functions,
+                                 native_data_functions };
     (void)luaL_getsubtable(L, LUA_REGISTRYINDEX, LUA_PRELOAD_TABLE);
     lua_pushcfunction(L, luaopen_usher_house);
     lua_setfield(L, -2, "usher.house");
@@ -186,8 +165,8 @@ static void push_entry(lua_State *L, const char *function)
     for (size_t i = 0; i < sizeof groups / sizeof groups[0]; i++) {
         luaL_setfuncs(L, groups[i], 0);
     }
-    native_set_text(L, "version", USHER_VERSION);
-    native_set_text(L, "lua_release", LUA_RELEASE);
+    fields_set_string(L, "version", USHER_VERSION);
+    fields_set_string(L, "lua_release", LUA_RELEASE);
     lua_setfield(L, -2, "console/native");
     lua_host_require(L, "console.main");
     lua_getfield(L, -1, function);
@@ -219,9 +198,9 @@ static int run_node_console(lua_State *L)
     lua_setfield(L, -2, "password");
     native_push_texts(L, (const char *const[]){ console->address, NULL });
     lua_setfield(L, -2, "addresses");
-    native_set_text(L, "profile_name", console->profile);
-    native_set_text(L, "file", console->file);
-    native_set_text(L, "user", console->user);
+    fields_set_string(L, "profile_name", console->profile);
+    fields_set_string(L, "file", console->file);
+    fields_set_string(L, "user", console->user);
     lua_pushlightuserdata(L, (void *)(uintptr_t)&console->stop);
     lua_setfield(L, -2, "node_stop");
     lua_call(L, 1, 0);

@@ -9,11 +9,12 @@
 #include "base/buf.h"
 #include "base/error.h"
 #include "console/client/client.h"
+#include "sandbox/lua_fields.h"
 
 extern const luaL_Reg native_file_functions[], native_process_functions[],
     native_terminal_functions[], native_client_functions[], native_draft_functions[],
     native_http_functions[], native_backup_functions[], native_sqlite_functions[],
-    native_node_functions[];
+    native_node_functions[], native_data_functions[];
 
 /* Pushes `e` as a Problem. [-0, +1] */
 void native_push_error(lua_State *L, const struct error *e);
@@ -31,17 +32,12 @@ void *native_new_object(lua_State *L, size_t size, const char *class, const luaL
                         lua_CFunction release);
 /* Pushes a Password that takes ownership of `password`, which may be NULL. */
 void native_push_password(lua_State *L, char *password);
-/* Sets a field of the table on top of the stack to `text`, or to nil for NULL. */
-void native_set_text(lua_State *L, const char *key, const char *text);
 void native_push_texts(lua_State *L, const char *const *texts); /* `texts` ends with NULL. */
 
 /* What these functions return is valid as long as the Lua value at `index` holds it. */
 struct span native_span(lua_State *L, int index);
 const char *native_text_field(lua_State *L, int index,
-                              const char *key); /* NULL if it is missing. */
-bool native_flag_field(lua_State *L, int index, const char *key);
-lua_Integer native_integer_field(lua_State *L, int index,
-                                 const char *key);          /* 0 if it is missing. */
+                              const char *key);             /* NULL if it is missing. */
 const char *native_password_field(lua_State *L, int index); /* NULL without a user. */
 /* Converts a list of strings to an array that ends with NULL, and pushes its owner. [-0, +1] */
 char **native_texts(lua_State *L, int index);

@@ -70,7 +70,7 @@ static void call_hook(lua_State *L, int arguments)
 static void on_frame(void *arg, struct span kind, struct span text, struct span columns)
 {
     lua_State *L = arg;
-    if (native_flag_field(L, HOOKS_INDEX, "on_frame")) {
+    if (fields_flag(L, HOOKS_INDEX, "on_frame")) {
         lua_getfield(L, HOOKS_INDEX, "on_frame");
         lua_pushlstring(L, kind.data, kind.len);
         lua_pushlstring(L, text.data, text.len);
@@ -83,7 +83,7 @@ static void on_waiting(void *arg, unsigned presses)
 {
     lua_State *L = arg;
     (void)presses;
-    if (native_flag_field(L, HOOKS_INDEX, "on_waiting")) {
+    if (fields_flag(L, HOOKS_INDEX, "on_waiting")) {
         lua_getfield(L, HOOKS_INDEX, "on_waiting");
         call_hook(L, 0);
     }
@@ -92,8 +92,8 @@ static void on_waiting(void *arg, unsigned presses)
 static struct client_hooks check_hooks(lua_State *L)
 {
     luaL_checktype(L, HOOKS_INDEX, LUA_TTABLE);
-    bool closes = native_flag_field(L, HOOKS_INDEX, "close_on_interrupt");
-    bool interruptible = closes || native_flag_field(L, HOOKS_INDEX, "on_waiting");
+    bool closes = fields_flag(L, HOOKS_INDEX, "close_on_interrupt");
+    bool interruptible = closes || fields_flag(L, HOOKS_INDEX, "on_waiting");
     return (struct client_hooks){ .output = on_frame,
                                   .still_waiting = on_waiting,
                                   .arg = L,
@@ -172,7 +172,7 @@ static int run_script(lua_State *L)
     struct client_script script = { .name = span_field(L, 2, "name"),
                                     .text = span_field(L, 2, "text"),
                                     .modules = span_field(L, 2, "modules"),
-                                    .dry_run = native_flag_field(L, 2, "dry_run") };
+                                    .dry_run = fields_flag(L, 2, "dry_run") };
     lua_getfield(L, 2, "args");
     script.args = house_check_words(L, lua_gettop(L), &script.args_count);
     int status = client_run(native_client(L, 1), &script, &hooks, &e, &traceback);

@@ -43,11 +43,11 @@ static int load_profile(lua_State *L)
     lua_setfield(L, -2, "handle");
     native_check(L, config_load_changed(file, name, changes, &loaded, &e), &e);
     *c = loaded;
-    native_set_text(L, "file", c->file);
-    native_set_text(L, "name", c->profile);
-    native_set_text(L, "data", c->data != NULL ? c->data : "data");
-    native_set_text(L, "web_listen", c->web.listen);
-    native_set_text(L, "archive", c->archive.dir);
+    fields_set_string(L, "file", c->file);
+    fields_set_string(L, "name", c->profile);
+    fields_set_string(L, "data", c->data != NULL ? c->data : "data");
+    fields_set_string(L, "web_listen", c->web.listen);
+    fields_set_string(L, "archive", c->archive.dir);
     native_push_texts(L, (const char *const *)c->nodes);
     lua_setfield(L, -2, "nodes");
     lua_pushlstring(L, (const char *)c->json.data, c->json.len);
@@ -122,9 +122,9 @@ static int run_node(lua_State *L)
         .user = native_text_field(L, 4, "user"),
         .file = native_text_field(L, 4, "file"),
         .profile = native_text_field(L, 4, "profile"),
-        .no_console = native_flag_field(L, 4, "no_console"),
-        .found = native_flag_field(L, 4, "found"),
-        .rebuild = native_flag_field(L, 4, "rebuild"),
+        .no_console = fields_flag(L, 4, "no_console"),
+        .found = fields_flag(L, 4, "found"),
+        .rebuild = fields_flag(L, 4, "rebuild"),
     };
     struct error e = { 0 };
     native_check(L, node_program(&options, &e), &e);
@@ -149,9 +149,9 @@ static int restore(lua_State *L)
         .archive = native_text_field(L, 4, "archive"),
         .cluster = native_text_field(L, 4, "cluster"),
         .find = native_text_field(L, 4, "find"),
-        .is_temporary = native_flag_field(L, 4, "is_temporary"),
-        .closed = native_flag_field(L, 4, "closed"),
-        .dry_run = native_flag_field(L, 4, "dry_run"),
+        .is_temporary = fields_flag(L, 4, "is_temporary"),
+        .closed = fields_flag(L, 4, "closed"),
+        .dry_run = fields_flag(L, 4, "dry_run"),
     };
     struct restore_point until = { 0 };
     struct restore_result result = { 0 };
@@ -165,17 +165,6 @@ static int restore(lua_State *L)
     (void)native_result(L, restore_run(&options, until, &result, &json, &e), &json, &e);
     lua_pushboolean(L, result.can_carry_over);
     return 2;
-}
-
-static int recover(lua_State *L)
-{
-    const struct recover_options options = { .user = native_text_field(L, 2, "user"),
-                                             .password = native_password_field(L, 2),
-                                             .address = native_text_field(L, 2, "address"),
-                                             .yes = native_flag_field(L, 2, "yes"),
-                                             .dirs = (const char *const *)native_texts(L, 1) };
-    lua_pushinteger(L, recover_main(&options));
-    return 1;
 }
 
 static void add_damage(void *arg, const struct error *damage)
@@ -222,7 +211,6 @@ const luaL_Reg native_node_functions[] = {
     { "run_node", run_node },
     { "adopt_owner", adopt_owner },
     { "restore", restore },
-    { "recover", recover },
     { "check_data", check_data },
     { "bench", bench },
     { "print_bench_usage", print_bench_usage },

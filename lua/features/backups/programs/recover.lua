@@ -1,6 +1,9 @@
---- Implements `usher recover`. Its checks and questions are in src/console/programs/data/recover_program.c.
+--- Implements `usher recover`.
 local native = require "console.native"
 local program = require "console.program"
+local recovery = require "features.backups.recovery"
+
+local DIRECTORIES_MAX = 64 -- The same as CLUSTER_MEMBERS_MAX in src/base/limits.h.
 
 --- Gives a single node a new address, and renames its data directory if that is named after an address.
 local function change_address(o)
@@ -11,8 +14,7 @@ local function change_address(o)
     if new ~= old and native.file_kind(new) then
         program.fail("CONFLICT", new .. " already exists", "move it away; nothing was changed")
     end
-    local status = native.recover(o.args, o)
-    if status ~= program.DONE then return status end
+    program.amending(program.as_failure, recovery.change_address, o.args[1], o.address)
     local _, why = os.rename(old, new)
     if new ~= old and why then program.fail("IO", "cannot rename " .. why, "rename it to " .. new) end
     program.say(("Done: the data is in %s. Put %s into the profile's `nodes`, and start the node.")
@@ -32,6 +34,10 @@ return {
         end
         if o.address then return change_address(o) end
         o.password = native.read_password(o.user)
-        return native.recover(o.args, o)
+        if #o.args == 0 or #o.args > DIRECTORIES_MAX then
+            program.fail_with_usage("usher: recover takes the data directory of a stopped node\n\n"
+                .. "usher recover DATADIR [OTHER-DATADIR...] [--yes]\n")
+        end
+        program.amending(program.as_failure, recovery.run, o)
     end,
 }

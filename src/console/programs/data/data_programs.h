@@ -44,16 +44,6 @@ int restore_parse_point(const struct restore_options *o, struct restore_point *u
 int restore_run(const struct restore_options *o, struct restore_point until,
                 struct restore_result *result, struct buf *json, struct error *e);
 
-struct recover_options {
-    /* A NULL-terminated list of data directories. The first is the one to recover. */
-    const char *const *dirs;
-    const char *user, *password; /* Credentials for querying the other members. */
-    const char *address;         /* The node's new address, or NULL to keep it. */
-    bool yes;
-};
-/* Runs `usher recover DATADIR [OTHER...]` and returns the exit status. */
-int recover_main(const struct recover_options *options);
-
 /* ---- Rebuilding a node from the others (rebuild.c) ---- */
 
 struct rebuild_options {
