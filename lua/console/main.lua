@@ -60,4 +60,8 @@ function M.run(words, commit) return program.status_of(run, words, commit) end
 ---@param o Invocation
 function M.console_in_node(o) program.status_of(require("console.session").run, o) end
 
+--- Makes a rebuilt node a member again, on a thread of its own.
+---@param words string
+function M.rejoin(words) require("console.rebuild").rejoin(words) end
+
 return M

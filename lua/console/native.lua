@@ -51,7 +51,7 @@
 ---
 --- Processes. `argv` starts with the program's name.
 --- Runs this binary, and returns its exit status.
----@field run_usher fun(argv: string[], stdout_to_stderr?: boolean): integer
+---@field run_usher fun(argv: string[], stdout_to_stderr?: boolean, no_input?: boolean): integer
 --- Starts this binary in the background, with its output appended to `log` and the environment variable `variable` set
 --- to 1. The child gets SIGTERM when this process ends.
 ---@field start_usher fun(argv: string[], log: string, variable: string): pid: integer?, why: string?
@@ -125,6 +125,8 @@
 ---@field inspect_survivor fun(directory: string): Survivor
 ---@field compare_logs fun(a: userdata, b: userdata): integer
 ---@field make_sole_member fun(directory: string, handle: userdata, address: string): cluster_id: integer
+--- Tells whether a data directory has a Raft term, log entries, snapshots or damaged files.
+---@field has_data fun(directory: string): boolean
 ---@field check_data fun(directory: string): damage: Problem[], json: string
 ---@field bench fun(o: Invocation): status: integer
 ---@field print_bench_usage fun()

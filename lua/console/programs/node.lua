@@ -21,6 +21,8 @@ return {
         -- A demo whose ports are in use starts another cluster beside its earlier one.
         o.found = o.found or #profile.nodes == 1 and os.getenv(node_choice.DEMO_VARIABLE) ~= nil
         program.amending(program.as_wrong_name, native.adopt_owner, directory)
+        o.rejoin = o.rebuild
+            and program.amending(program.as_failure, require("console.rebuild").prepare, o, profile, id, directory)
         program.amending(program.as_failure, native.run_node, profile, id, directory, o)
     end,
 }

@@ -207,6 +207,14 @@ static int run_node_console(lua_State *L)
     return 0;
 }
 
+static int run_rejoin(lua_State *L)
+{
+    push_entry(L, "rejoin");
+    lua_pushstring(L, lua_touserdata(L, 1));
+    lua_call(L, 1, 0);
+    return 0;
+}
+
 static void run_host(lua_CFunction f, void *arg)
 {
     struct error e;
@@ -223,3 +231,9 @@ int console_main(char **arguments, const char *commit)
 }
 
 void console_in_node(struct node_console *console) { run_host(run_node_console, console); }
+
+void *console_rejoin(void *command)
+{
+    run_host(run_rejoin, command);
+    return NULL;
+}

@@ -4,6 +4,7 @@
 #include "cluster/recovery/recover.h"
 #include "console/native/native.h"
 #include "console/programs/offline.h"
+#include "raftio/journal/opening/journal_inspect.h"
 
 #define FACTS_CLASS "usher.recover_facts"
 
@@ -79,9 +80,26 @@ static int make_sole_member(lua_State *L)
     return 1;
 }
 
+static int has_data(lua_State *L)
+{
+    struct error e = { 0 };
+    struct offline o;
+    struct journal_inspection in;
+    const char *dir = luaL_checkstring(L, 1);
+    native_check(L, offline_open(&o, &e), &e);
+    int code = journal_inspect(o.env, dir, &in, &e);
+    lua_pushboolean(L, in.damage_count > 0 || in.found.term > 0 || in.found.entries_count > 0 ||
+                           in.snapshots_count > 0);
+    journal_inspection_free(&in);
+    offline_close(&o);
+    native_check(L, code != ERR_NOTFOUND ? code : 0, &e);
+    return 1;
+}
+
 const luaL_Reg native_data_functions[] = {
     { "inspect_survivor", inspect_survivor },
     { "compare_logs", compare_logs },
     { "make_sole_member", make_sole_member },
+    { "has_data", has_data },
     { NULL, NULL },
 };

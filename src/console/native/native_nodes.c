@@ -121,10 +121,9 @@ static int run_node(lua_State *L)
         .dir = luaL_checkstring(L, 3),
         .user = native_text_field(L, 4, "user"),
         .file = native_text_field(L, 4, "file"),
-        .profile = native_text_field(L, 4, "profile"),
         .no_console = fields_flag(L, 4, "no_console"),
         .found = fields_flag(L, 4, "found"),
-        .rebuild = fields_flag(L, 4, "rebuild"),
+        .rejoin = native_text_field(L, 4, "rejoin"),
     };
     struct error e = { 0 };
     native_check(L, node_program(&options, &e), &e);

@@ -38,12 +38,15 @@ static int run_usher(lua_State *L)
 {
     posix_spawn_file_actions_t actions;
     pid_t child;
-    bool to_stderr = lua_toboolean(L, 2);
+    bool to_stderr = lua_toboolean(L, 2), no_input = lua_toboolean(L, 3);
     char **argv = native_texts(L, 1);
     (void)fflush(stdout);
     (void)posix_spawn_file_actions_init(&actions);
     if (to_stderr) {
         (void)posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
+    }
+    if (no_input) {
+        (void)posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
     }
     int rc = posix_spawn(&child, PROGRAM_PATH, &actions, NULL, argv, environ);
     (void)posix_spawn_file_actions_destroy(&actions);

@@ -37,4 +37,5 @@ void offline_close(struct offline *o)
     env_uv_free(o->env);
     (void)uv_run(&o->loop, UV_RUN_DEFAULT);
     (void)uv_loop_close(&o->loop);
+    log_set_level(LOG_INFO);
 }

@@ -1,5 +1,4 @@
-/* The subcommands that work with backups and data directories on this machine: backup, restore,
- * recover and `node --rebuild`. */
+/* The C parts of `usher check` and `usher restore`. */
 #ifndef USHER_CONSOLE_DATA_PROGRAMS_H
 #define USHER_CONSOLE_DATA_PROGRAMS_H
 
@@ -9,8 +8,6 @@
 #include "base/error.h"
 #include "cluster/recovery/archive_restore.h"
 #include "console/client/client.h"
-
-/* ---- Backup, restore and recovery ---- */
 
 /* Downloads a backup, verifies it and stores it durably as `file`. If the connection is lost, the
  * download starts again from another node. `metadata` receives the node's description of the backup
@@ -43,26 +40,5 @@ int restore_parse_point(const struct restore_options *o, struct restore_point *u
  * matching commands instead. After an error, nothing has changed. */
 int restore_run(const struct restore_options *o, struct restore_point until,
                 struct restore_result *result, struct buf *json, struct error *e);
-
-/* ---- Rebuilding a node from the others (rebuild.c) ---- */
-
-struct rebuild_options {
-    const char *dir, *address;
-    /* A NULL-terminated list of the node addresses in the configuration. */
-    const char *const *nodes;
-    const char *user;    /* User name or NULL. The password is in $USHER_PASSWORD. */
-    const char *program; /* The name of this program, used as argv[0] of child processes. */
-    /* The configuration file (--file) and the profile in that file (--config). Either may be NULL.
-     * Child processes use them to find the certificate authority to trust for TLS. */
-    const char *file, *profile;
-};
-
-/* Renames the data directory so that the node starts empty, and prints the new name. Does nothing
- * if the directory is missing or holds no data. Returns ERR_CONFLICT if another process is using
- * the directory, or if the configuration lists no other node to copy the data from. */
-int rebuild_prepare(const struct rebuild_options *o, struct error *e);
-/* Starts a background thread that asks the other nodes to replace the old member at this address
- * with the new node. Call it once the node is listening. The result is printed on stderr. */
-void rebuild_join(const struct rebuild_options *o);
 
 #endif

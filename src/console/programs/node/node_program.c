@@ -7,7 +7,6 @@
 #include "base/mem.h"
 #include "console/client/client_tls.h"
 #include "console/console.h"
-#include "console/programs/data/data_programs.h"
 #include "console/programs/node/node_programs.h"
 #include "node/heap_pad.h"
 #include "node/node.h"
@@ -57,21 +56,13 @@ int node_program(const struct node_program_options *o, struct error *e)
                                     .dir = dir,
                                     .found = o->found,
                                     .version = USHER_VERSION };
-    const struct rebuild_options rebuild = { .dir = dir,
-                                             .address = address,
-                                             .nodes = (const char *const *)config->nodes,
-                                             .user = o->user,
-                                             .file = o->file,
-                                             .profile = o->profile,
-                                             .program = "usher" };
     struct node *node;
     heap_pad_start();
     notify_mark_log();
     /* Static because the detached thread outlives this function. */
     static struct node_console console;
     bool with_console;
-    if ((o->rebuild && rebuild_prepare(&rebuild, e) != 0) ||
-        choose_console(o, &console, &with_console, e) != 0 ||
+    if (choose_console(o, &console, &with_console, e) != 0 ||
         (with_console && client_tls_profile(config, /*always=*/true, e) != 0) ||
         node_start(&options, &node, e) != 0) {
         if (e->code == ERR_CORRUPT && config->nodes[1] == NULL) {
@@ -83,14 +74,21 @@ int node_program(const struct node_program_options *o, struct error *e)
         return e->code;
     }
     notify_serve(node, address);
-    if (o->rebuild) {
-        rebuild_join(&rebuild);
+    pthread_t thread;
+    static char *rejoin;
+    rejoin = copy_text(o->rejoin);
+    if (rejoin != NULL && pthread_create(&thread, NULL, console_rejoin, rejoin) == 0) {
+        (void)pthread_detach(thread);
+    } else if (rejoin != NULL) {
+        (void)fprintf(stderr,
+                      "cannot start a thread to rejoin the cluster; run on another node: usher "
+                      "replace-node %s %s\n",
+                      address, address);
     }
     console.address = copy_text(address);
     console.profile = copy_text(config->profile);
     console.user = copy_text(o->user);
     console.file = copy_text(o->file);
-    pthread_t thread;
     if (with_console && pthread_create(&thread, NULL, run_console, &console) == 0) {
         (void)pthread_detach(thread);
     }

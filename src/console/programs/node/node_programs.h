@@ -10,8 +10,9 @@ struct node_program_options {
     const struct config *config;
     size_t id; /* The node's position in the profile. */
     const char *dir;
-    const char *user, *file, *profile; /* The values of --user, --file and --config, or NULL. */
-    bool no_console, found, rebuild;
+    const char *user, *file; /* The values of --user and --file, or NULL. */
+    const char *rejoin;      /* For console_rejoin(), or NULL without --rebuild. */
+    bool no_console, found;
 };
 /* Runs a node until it stops. Call it once per process. */
 int node_program(const struct node_program_options *o, struct error *e);
