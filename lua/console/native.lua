@@ -92,6 +92,10 @@
 --- Nodes. The functions that choose the trusted certificates are described in src/console/client/client_tls.h.
 --- `to` has the fields `addresses`, `user` and `password` of an Invocation.
 ---@field connect fun(to: table, timeout_ms?: integer): Connection
+--- Connects to one node, and logs in with the fields `user` and `password` of `login`.
+---@field dial fun(address: string, login: table): NodeSocket
+--- Parses "CODE message; hint".
+---@field parse_error fun(line: string): Problem
 --- Gets the password from the environment or from a prompt. Without a user, the password is empty.
 ---@field read_password fun(user?: string): Password
 --- Opens an HTTP client for one origin. `ca` is a PEM file to trust instead of the system's authorities. Its method
@@ -128,8 +132,8 @@
 --- Tells whether a data directory has a Raft term, log entries, snapshots or damaged files.
 ---@field has_data fun(directory: string): boolean
 ---@field check_data fun(directory: string): damage: Problem[], json: string
----@field bench fun(o: Invocation): status: integer
----@field print_bench_usage fun()
+--- `settings` and the result follow `struct bench_load`. `broken` says why the run ended early.
+---@field generate_load fun(settings: table, on_connected: fun()): table
 ---
 --- The debugger (src/policy/trial/replay_lib.c).
 --- `replay` opens a cursor over recorded requests. The cursor can run the requests only if `snapshot` is given.
@@ -206,6 +210,23 @@ local native = {}
 ---@field address fun(self: Connection): string
 --- Returns how many console sessions it has opened.
 ---@field sessions fun(self: Connection): integer
+
+--- A RESP reply. An array's elements are the elements of this table, as text.
+---@class NodeReply
+---@field text? string
+---@field error? string
+---@field [integer] string
+
+--- A connection to one node, which a `<close>` variable can hold. If it is lost, a method returns nil and the reason.
+---@class NodeSocket
+---@field call fun(self: NodeSocket, words: string[], timeout_ms?: integer): NodeReply?, string?
+---@field send fun(self: NodeSocket, words: string[]): true?, string?
+--- Waits for bytes and stores them. Returns false after `ms`, or after a caught Ctrl-C if it is `interruptible`.
+---@field receive fun(self: NodeSocket, ms: integer, interruptible?: any): boolean?, string?
+--- Returns the next reply if it has been received completely.
+---@field take_reply fun(self: NodeSocket): NodeReply?, string?
+---@field descriptor fun(self: NodeSocket): integer
+---@field close fun(self: NodeSocket)
 
 --- A policy VM and an empty store in this process, which a `<close>` variable can hold.
 ---@class Draft

@@ -25,13 +25,4 @@ void console_in_node(struct node_console *console);
 /* Runs rejoin() of lua/console/rebuild.lua with the text `command`, as a thread's main function. */
 void *console_rejoin(void *command);
 
-struct console_options {
-    const char *const *addresses; /* NULL-terminated list of node addresses. */
-    const char *user, *password;  /* Credentials, or NULL for none. */
-    const char *format;           /* Output format from -w, or NULL for a table. */
-};
-/* Runs `usher bench`, the load generator, and returns the exit status. */
-int bench_main(const struct console_options *o, int argc, char **argv);
-void bench_usage(FILE *out);
-
 #endif

@@ -155,7 +155,8 @@ static void push_entry(lua_State *L, const char *function)
                                  native_backup_functions,
                                  native_sqlite_functions,
                                  native_node_functions,
-                                 native_data_functions };
+                                 native_data_functions,
+                                 native_socket_functions };
     (void)luaL_getsubtable(L, LUA_REGISTRYINDEX, LUA_PRELOAD_TABLE);
     lua_pushcfunction(L, luaopen_usher_house);
     lua_setfield(L, -2, "usher.house");

@@ -14,7 +14,8 @@
 extern const luaL_Reg native_file_functions[], native_process_functions[],
     native_terminal_functions[], native_client_functions[], native_draft_functions[],
     native_http_functions[], native_backup_functions[], native_sqlite_functions[],
-    native_node_functions[], native_data_functions[];
+    native_node_functions[], native_data_functions[], native_socket_functions[];
+int native_generate_load(lua_State *L);
 
 /* Pushes `e` as a Problem. [-0, +1] */
 void native_push_error(lua_State *L, const struct error *e);

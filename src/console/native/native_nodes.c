@@ -182,24 +182,6 @@ static int check_data(lua_State *L)
     return 1 + native_result(L, check_directory(dir, &json, add_damage, L, &e), &json, &e);
 }
 
-static int bench(lua_State *L)
-{
-    const struct client_options client = native_client_options(L, 1);
-    const struct console_options options = { client.addresses, client.user, client.password,
-                                             native_text_field(L, 1, "format") };
-    lua_getfield(L, 1, "args");
-    int count = (int)luaL_len(L, -1);
-    lua_pushinteger(L, bench_main(&options, count, native_texts(L, -1)));
-    return 1;
-}
-
-static int print_bench_usage(lua_State *L)
-{
-    (void)L;
-    bench_usage(stdout);
-    return 0;
-}
-
 const luaL_Reg native_node_functions[] = {
     { "load_profile", load_profile },
     { "check_profile", check_profile },
@@ -211,7 +193,6 @@ const luaL_Reg native_node_functions[] = {
     { "adopt_owner", adopt_owner },
     { "restore", restore },
     { "check_data", check_data },
-    { "bench", bench },
-    { "print_bench_usage", print_bench_usage },
+    { "generate_load", native_generate_load },
     { NULL, NULL },
 };

@@ -1,4 +1,4 @@
-/* The parts of `usher bench`: the latency histogram, the load generator and per-stage timing. */
+/* The C parts of `usher bench`: the latency histogram and the load generator. */
 #ifndef USHER_CONSOLE_BENCH_LOAD_H
 #define USHER_CONSOLE_BENCH_LOAD_H
 
@@ -15,23 +15,19 @@
  * Every value is accurate to 3%. It takes about 16 KiB and never allocates. */
 
 #define HISTOGRAM_STEPS 32
+#define HISTOGRAM_ROWS  64
 
 struct histogram {
     uint64_t count; /* Total number of samples. */
-    uint64_t buckets[64 * HISTOGRAM_STEPS];
+    uint64_t buckets[HISTOGRAM_ROWS * HISTOGRAM_STEPS];
 };
 
 void histogram_add(struct histogram *h, uint64_t ns);
 /* Returns the latency in microseconds at the given quantile (0 to 1), or 0 if there are no
  * samples. */
 double histogram_us(const struct histogram *h, double quantile);
-/* Prints one line for each non-empty range of latencies, with the range's upper bound in
- * microseconds, its number of samples and a bar. The upper bounds are 2^k nanoseconds, so each is
- * twice the previous one. */
-void histogram_print(const struct histogram *h, FILE *out);
-/* Appends a JSON list with one [upper bound in microseconds, count] pair for each non-empty range
- * of latencies. The upper bounds are 2^k nanoseconds, so each is twice the previous one. */
-void histogram_json(const struct histogram *h, struct buf *out);
+/* Returns the number of samples below 2^(row + 5) ns that are not in an earlier row. */
+uint64_t histogram_row(const struct histogram *h, size_t row);
 
 /* ---- The load generator (bench_load.c) ---- */
 
@@ -75,26 +71,5 @@ int bench_load_run(struct bench_load *b, struct error *e);
 void bench_load_free(struct bench_load *b);
 
 uint64_t bench_now_ns(void);
-
-/* ---- Per-stage timing for --stages (bench_stages.c) ---- */
-
-struct bench_stages;
-
-/* Connects to every node, and makes each one start measuring how long the stages of request
- * processing take. On error, *out is NULL. */
-int bench_stages_begin(struct client *client, const struct client_options *o,
-                       struct bench_stages **out, struct error *e);
-/* Fetches the measurements from every node. */
-int bench_stages_end(struct bench_stages *s, struct error *e);
-/* Prints a table with one column per node and one row per measurement, in microseconds. A
- * processing stage shows the CPU time and the elapsed time per request. A wait shows its average
- * duration. The last row is the percentage of time in which each node was idle. */
-void bench_stages_print(const struct bench_stages *s, uint64_t requests, FILE *out);
-/* Appends a JSON array with one object per node. Each object has the node's idle fraction, its time
- * per request in each processing stage, and the average time that a request waits for evaluation,
- * for the commit and for the disk. */
-void bench_stages_json(const struct bench_stages *s, uint64_t requests, struct buf *out);
-/* Closes the connections to the measured nodes and frees `s`, which may be NULL. */
-void bench_stages_free(struct bench_stages *s);
 
 #endif

@@ -1,12 +1,6 @@
 /* Implements the latency histogram of `usher bench`. */
 #include "console/programs/bench/bench_load.h"
 
-#include "base/json.h"
-
-#define BAR_CHARS 50
-/* The number of rows of buckets to scan for output. No 64-bit duration falls into a later row. */
-#define ROWS      63
-
 /* Returns the histogram bucket for a duration. The range between two consecutive powers of two is
  * divided into HISTOGRAM_STEPS buckets. */
 static size_t bucket_of(uint64_t ns)
@@ -54,42 +48,11 @@ double histogram_us(const struct histogram *h, double quantile)
     return 0;
 }
 
-static uint64_t row_samples(const struct histogram *h, size_t row)
+uint64_t histogram_row(const struct histogram *h, size_t row)
 {
     uint64_t n = 0;
     for (size_t i = 0; i < HISTOGRAM_STEPS; i++) {
         n += h->buckets[row * HISTOGRAM_STEPS + i];
     }
     return n;
-}
-
-void histogram_print(const struct histogram *h, FILE *out)
-{
-    uint64_t largest = 1;
-    for (size_t row = 0; row < ROWS; row++) {
-        largest = row_samples(h, row) > largest ? row_samples(h, row) : largest;
-    }
-    for (size_t row = 0; row < ROWS; row++) {
-        uint64_t n = row_samples(h, row);
-        if (n > 0) {
-            int bar = 1 + (int)(n * (BAR_CHARS - 1) / largest);
-            (void)fprintf(out, "under %10.0f us  %10llu  %.*s\n",
-                          bucket_us((row + 1) * HISTOGRAM_STEPS), (unsigned long long)n, bar,
-                          "##################################################");
-        }
-    }
-}
-
-void histogram_json(const struct histogram *h, struct buf *out)
-{
-    buf_put_u8(out, '[');
-    for (size_t row = 0; row < ROWS; row++) {
-        uint64_t n = row_samples(h, row);
-        if (n > 0) {
-            json_put_comma(out);
-            buf_printf(out, "[%.0f,%llu]", bucket_us((row + 1) * HISTOGRAM_STEPS),
-                       (unsigned long long)n);
-        }
-    }
-    buf_put_u8(out, ']');
 }
