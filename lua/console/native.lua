@@ -71,10 +71,15 @@
 ---
 --- The terminal.
 ---@field is_terminal fun(file: file*): boolean
---- Returns 80 and 24 if the size is unknown.
----@field terminal_size fun(file: file*): columns: integer, rows: integer
---- Prints the text a screen at a time. Returns false, and prints nothing, if it fits. Ctrl-C must be caught.
----@field page fun(file: file*, text: string, color: boolean): boolean
+--- If the size is unknown, it returns `default_columns` or 80, and 24.
+---@field terminal_size fun(file: file*, default_columns?: integer): columns: integer, rows: integer
+--- Returns the mode of standard input, if that is a terminal.
+---@field terminal_mode fun(): userdata?
+---@field restore_terminal fun(mode?: userdata)
+--- Makes keys available at once and without echo. Ctrl-C raises SIGINT.
+---@field disable_echo fun()
+--- Returns "" at the end of the input. Returns nil after `ms` (-1 is never), a signal, or input on `other_descriptor`.
+---@field read_byte fun(ms: integer, other_descriptor?: integer): string?
 --- Ends the process if a write to the file has failed, unless `ignore_output_errors` was called.
 ---@field flush fun(file: file*)
 ---@field ignore_output_errors fun()

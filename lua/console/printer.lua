@@ -77,7 +77,8 @@ local function print_formatted(printer, kind, json, columns)
     if not ok or not text then text, note, ending = json, nil, "\n" end
     end_progress(printer)
     local may_page = printer.paged and printer.on_terminal and not kind
-    if not (may_page and native.page(printer.out, text, printer.color)) then printer.out:write(text, ending) end
+    local is_shown = may_page and require "console.pager"(printer.out, text, printer.color)
+    if not is_shown then printer.out:write(text, ending) end
     native.flush(printer.out)
     if note then program.note(note) end
 end

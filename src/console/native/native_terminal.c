@@ -1,8 +1,11 @@
 /* The terminal, the standard streams and Ctrl-C. */
 #include <editline/readline.h>
+#include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
+#include <termios.h>
 #include <unistd.h>
 
 #include "console/native/native.h"
@@ -23,15 +26,9 @@ static int terminal_size(lua_State *L)
 {
     struct winsize size;
     bool known = ioctl(fileno(check_file(L)), TIOCGWINSZ, &size) == 0;
-    lua_pushinteger(L, known && size.ws_col > 0 ? size.ws_col : 80);
+    lua_pushinteger(L, known && size.ws_col > 0 ? size.ws_col : luaL_optinteger(L, 2, 80));
     lua_pushinteger(L, known && size.ws_row > 0 ? size.ws_row : 24);
     return 2;
-}
-
-static int page(lua_State *L)
-{
-    lua_pushboolean(L, pager_show(check_file(L), native_span(L, 2), lua_toboolean(L, 3)));
-    return 1;
 }
 
 static int flush(lua_State *L)
@@ -63,6 +60,55 @@ static int read_line(lua_State *L)
     }
     lua_pushstring(L, line);
     free(line);
+    return 1;
+}
+
+/* ---- Single keys ---- */
+
+static int terminal_mode(lua_State *L)
+{
+    struct termios *mode = lua_newuserdatauv(L, sizeof *mode, 0);
+    return tcgetattr(STDIN_FILENO, mode) == 0 ? 1 : 0;
+}
+
+static int restore_terminal(lua_State *L)
+{
+    if (lua_isuserdata(L, 1)) {
+        (void)tcsetattr(STDIN_FILENO, TCSADRAIN, lua_touserdata(L, 1));
+    }
+    return 0;
+}
+
+static int disable_echo(lua_State *L)
+{
+    struct termios mode;
+    (void)L;
+    if (tcgetattr(STDIN_FILENO, &mode) == 0) {
+        mode.c_lflag &= (tcflag_t) ~(ICANON | ECHO);
+        mode.c_lflag |= ISIG;
+        /* A read waits for at least one byte, without a timeout. */
+        mode.c_cc[VMIN] = 1;
+        mode.c_cc[VTIME] = 0;
+        (void)tcsetattr(STDIN_FILENO, TCSADRAIN, &mode);
+    }
+    return 0;
+}
+
+static int read_byte(lua_State *L)
+{
+    char byte;
+    struct pollfd p[3] = { { STDIN_FILENO, POLLIN, 0 },
+                           { interrupt_fd(), POLLIN, 0 },
+                           { (int)luaL_optinteger(L, 2, -1), POLLIN, 0 } };
+    (void)poll(p, 3, (int)luaL_checkinteger(L, 1));
+    if (p[0].revents == 0 || interrupt_count() > 0) {
+        return 0;
+    }
+    ssize_t n = read(STDIN_FILENO, &byte, 1);
+    if (n < 0 && (errno == EINTR || errno == EAGAIN)) {
+        return 0;
+    }
+    lua_pushlstring(L, &byte, n > 0 ? 1 : 0);
     return 1;
 }
 
@@ -107,7 +153,6 @@ static int was_interrupted(lua_State *L)
 const luaL_Reg native_terminal_functions[] = {
     { "is_terminal", is_terminal },
     { "terminal_size", terminal_size },
-    { "page", page },
     { "flush", flush },
     { "ignore_output_errors", ignore_output_errors },
     { "take_output", take_output },
@@ -116,5 +161,9 @@ const luaL_Reg native_terminal_functions[] = {
     { "catch_interrupts", catch_interrupts },
     { "clear_interrupts", clear_interrupts },
     { "was_interrupted", was_interrupted },
+    { "terminal_mode", terminal_mode },
+    { "restore_terminal", restore_terminal },
+    { "disable_echo", disable_echo },
+    { "read_byte", read_byte },
     { NULL, NULL },
 };

@@ -1,4 +1,4 @@
-/* Terminal and standard I/O handling for client subcommands: Ctrl-C, write errors and paging. */
+/* Terminal and standard I/O handling for client subcommands: Ctrl-C and write errors. */
 #ifndef USHER_CONSOLE_TERMINAL_IO_H
 #define USHER_CONSOLE_TERMINAL_IO_H
 
@@ -48,13 +48,5 @@ int output_finish(int status);
 struct lua_State;
 /* Implements open_editor() of lua/console/native.lua. */
 int terminal_open(struct lua_State *L);
-
-/* ---- pager.c: long output ---- */
-
-/* Prints `text` and a newline, pausing after each screen. Space shows the next page, Enter shows
- * the next line, and q or Ctrl-C quits. The caller must have called interrupt_catch(), so that
- * SIGINT cannot leave the terminal in raw mode. Returns false without printing if the text fits or
- * standard input is not a terminal. */
-bool pager_show(FILE *out, struct span text, bool color);
 
 #endif
