@@ -1,4 +1,5 @@
 --- Finds the cluster that a command line refers to, and connects to it.
+local connections = require "console.connection"
 local host = require "base.host"
 local native = require "console.native"
 local program = require "console.program"
@@ -69,7 +70,7 @@ end
 ---@return Connection
 function M.connect(o, timeout_ms)
     M.resolve(o)
-    return native.connect(o, timeout_ms)
+    return connections.open(o, timeout_ms)
 end
 
 --- Tells whether the cluster has a user-defined command of this name. Only built-in commands have the field `since`.

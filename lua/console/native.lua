@@ -7,7 +7,6 @@
 ---@field code? string A name from src/base/error.h without "ERR_", such as "BADARG" or "UNREACHABLE".
 ---@field message? string
 ---@field hint? string
----@field public_code? string The code as users see it. Only C sets this and the next field.
 ---@field unknown_command? boolean
 ---@field traceback? string
 ---@field text? string What to print instead of the code, the message and the hint.
@@ -18,6 +17,8 @@
 ---@field lua_release string
 --- Prints "CODE message; hint" on stderr.
 ---@field print_error fun(problem: Problem)
+--- Returns the code as users see it.
+---@field public_code fun(problem: Problem): string
 ---
 --- Files. `number` is the value of errno.
 ---@field file_kind fun(path: string): kind: "file"|"folder"|nil, why: string?, number: integer?
@@ -33,7 +34,19 @@
 ---@field read_link fun(path: string): string
 --- Opens a file for writing, and does not truncate it.
 ---@field open_output fun(path: string, must_be_new?: boolean): file: file*?, why: string?
----@field truncate fun(file: file*, bytes: integer): ok: true?, why: string?
+--- Opens a file for appending, and lets only its owner read it. It does not follow a symbolic link.
+---@field open_private fun(path: string): file: file*?, why: string?
+--- Opens a private file for writing and locks it, if the file system has locks. Returns false if the lock is taken.
+---@field open_locked fun(path: string): file: file*|false|nil, why: string?, number: integer?
+---@field truncate fun(file: file*, bytes: integer): ok: true?, why: string?, number: integer?
+---@field sync fun(file: file*): ok: true?, why: string?, number: integer?
+--- Makes a hard link, or renames the file if the file system has no links. It fails if `to` exists.
+---@field link_or_rename fun(from: string, to: string): ok: true?, why: string?, number: integer?
+--- Returns 0 if the file does not exist, and after `backdate`.
+---@field modified_ns fun(path: string): number
+---@field backdate fun(path: string): ok: true?, why: string?
+--- Returns a name such as "ENOENT".
+---@field error_name fun(number: integer): string
 --- Reads a file, or standard input for "-", as UTF-8. A workbook or a picture becomes a `data:` URL. Text in a legacy
 --- code page is an error without `keep_legacy`.
 ---@field read_text fun(path: string, keep_legacy?: boolean): string
@@ -87,18 +100,21 @@
 ---@field take_output fun(): file: file*?, why: string?
 --- Reads a line with simple editing. Returns nil at the end of the input.
 ---@field read_line fun(prompt: string): string?
---- The caller keeps the connection and `profile` alive until it has closed the editor.
----@field open_editor fun(connection: Connection, profile: string, node_stop?: lightuserdata): Editor
+--- libedit calls the methods `on_key`, `on_tab` and `on_paste` of `owner`.
+---@field open_editor fun(owner: table, history_lines: integer, node_stop?: lightuserdata): Libedit
 --- Catches Ctrl-C until the result is closed. Calls must not be nested. `guard` also ignores Ctrl-Z and Ctrl-\.
 ---@field catch_interrupts fun(guard?: boolean): caught: Closable?, why: string?
 ---@field clear_interrupts fun()
+---@field interrupt_count fun(): integer
 ---@field was_interrupted fun(): boolean
 ---
 --- Nodes. The functions that choose the trusted certificates are described in src/console/client/client_tls.h.
---- `to` has the fields `addresses`, `user` and `password` of an Invocation.
+--- The same as `open` of console.connection.
 ---@field connect fun(to: table, timeout_ms?: integer): Connection
 --- Connects to one node, and logs in with the fields `user` and `password` of `login`.
 ---@field dial fun(address: string, login: table): NodeSocket
+--- Returns 32 hex digits.
+---@field random_id fun(): string
 --- Parses "CODE message; hint".
 ---@field parse_error fun(line: string): Problem
 --- Gets the password from the environment or from a prompt. Without a user, the password is empty.
@@ -136,6 +152,7 @@
 ---@field make_sole_member fun(directory: string, handle: userdata, address: string): cluster_id: integer
 --- Tells whether a data directory has a Raft term, log entries, snapshots or damaged files.
 ---@field has_data fun(directory: string): boolean
+---@field verify_backup fun(path: string)
 ---@field check_data fun(directory: string): damage: Problem[], json: string
 --- `settings` and the result follow `struct bench_load`. `broken` says why the run ended early.
 ---@field generate_load fun(settings: table, on_connected: fun()): table
@@ -187,35 +204,6 @@ local native = {}
 ---@field has_authority boolean Whether the cluster issues its own certificates.
 ---@field handle Closable Closing it frees the settings.
 
---- Ctrl-C affects a request only if it is caught, and `on_waiting` or `close_on_interrupt` is set.
----@class ConnectionHooks
----@field on_frame? fun(kind: string, text: string, columns: string)
----@field on_waiting? fun() Called at the second Ctrl-C. The first cancels the request, and the third disconnects.
----@field close_on_interrupt? boolean
-
----@class ScriptFile
----@field name string
----@field text string
----@field args string[]
----@field modules? string A bundle.
----@field dry_run? boolean
-
---- A connection to a cluster, which a `<close>` variable can hold. Responses are JSON. src/console/client/client.h says
---- what is retried.
----@class Connection
----@field call fun(self: Connection, words: string[]): string
----@field stream fun(self: Connection, words: string[], hooks: ConnectionHooks): string
---- Returns the response of `commands`, without retries.
----@field definitions fun(self: Connection): string
---- These two return a status instead of raising an error. It is -1 if the connection is lost.
----@field run_line fun(self: Connection, line: string, hooks: ConnectionHooks): integer, Problem?
----@field run_script fun(self: Connection, script: ScriptFile, hooks: ConnectionHooks): integer, Problem?
---- Saves a verified backup as a new file, and returns the node's description of it.
----@field backup fun(self: Connection, file: string, option?: "--stale"|"--temporary"): string
----@field address fun(self: Connection): string
---- Returns how many console sessions it has opened.
----@field sessions fun(self: Connection): integer
-
 --- A RESP reply. An array's elements are the elements of this table, as text.
 ---@class NodeReply
 ---@field text? string
@@ -248,22 +236,21 @@ local native = {}
 --- Raises the store's feature level to the one that plugins need.
 ---@field allow_plugins fun(self: Draft)
 
---- The console's line editor, which a `<close>` variable can hold. It completes, hints and keeps the prompt current.
----@class Editor
---- Opens a session on the node, and waits briefly for the first prompt.
----@field connect fun(self: Editor)
---- Reads the line after the `unfinished` lines of a statement. The line is nil after Ctrl-C or at the end of the input.
----@field read fun(self: Editor, unfinished: string): line: string?, has_ended: boolean
---- Reads a line with `question` as the prompt. Tab completes what follows `typed`.
----@field ask fun(self: Editor, question: string, typed: string): string?
---- Queues lines, each with its newline, as if the user had pasted them.
----@field paste fun(self: Editor, lines: string)
---- Opens `file` in the user's editor, or `draft` if `file` is "". Returns the saved text, or "".
----@field edit fun(self: Editor, file: string, draft: string): string
---- Adds a statement to the history, and `masked` to the history file.
----@field remember fun(self: Editor, statement: string, masked?: string)
----@field print_history fun(self: Editor, count?: integer)
----@field node_stopping fun(self: Editor): boolean
+---@class Libedit
+--- Returns nil after Ctrl-C, at the end of the input, or if a callback ends the line.
+---@field read_line fun(self: Libedit): string?
+---@field typed fun(self: Libedit): before_cursor: string, after_cursor: string
+---@field insert fun(self: Libedit, text: string): boolean
+---@field set_prompt fun(self: Libedit, left: string, right: string)
+--- Draws the prompt and the line, starting at the cursor.
+---@field draw fun(self: Libedit)
+---@field resize fun(self: Libedit)
+---@field reset_mode fun(self: Libedit)
+---@field bind_key fun(self: Libedit, sequence: string, action: string)
+---@field remember fun(self: Libedit, statement: string)
+--- The numbers count how often the process was resumed after Ctrl-Z, and the log lines of a node in this process.
+---@field events fun(self: Libedit): is_node_stopping: boolean, resumptions: integer, log_lines: integer
+---@field close fun(self: Libedit)
 
 --- A past request that can be replayed. It comes from the Raft log, or from the file in which a leader records the
 --- requests that it rejected.

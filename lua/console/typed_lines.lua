@@ -9,7 +9,7 @@ local M = {}
 --- its last line is an expression, the chunk returns that value. Returns nil if the first line should run alone.
 ---@param text string
 ---@return string? statement The Lua chunk.
----@return string? bytes The number of bytes used from `text`, as a decimal string. The final newline is not counted.
+---@return integer? bytes The number of bytes used from `text`. The final newline is not counted.
 function M.pasted(text)
     if not text:find("^%s*local%s") then return nil end
     local newlines = {} -- The position of each newline.
@@ -20,8 +20,8 @@ function M.pasted(text)
         local last = newlines[i] - 1
         local head, tail = text:sub(1, newlines[i - 1]), text:sub(newlines[i - 1] + 1, last)
         local with_return = head .. "return " .. tail:gsub("^%s*=", "") -- The console accepts `= EXPRESSION` too.
-        if load(with_return, "=paste", "t") then return with_return, tostring(last) end
-        if load(head .. tail, "=paste", "t") then return head .. tail, tostring(last) end
+        if load(with_return, "=paste", "t") then return with_return, last end
+        if load(head .. tail, "=paste", "t") then return head .. tail, last end
     end
 end
 

@@ -1,5 +1,6 @@
 --- Runs the lines that a person types in the console. It asks for missing arguments and for confirmation, keeps the
 --- history, and handles `history` and `edit`.
+local line_editor = require "console.editor.line_editor"
 local line_help = require "console.line_help"
 local native = require "console.native"
 local program = require "console.program"
@@ -84,7 +85,7 @@ end
 ---@param session ConsoleSession
 return function(session)
     local o, previous = session.o, ""
-    local editor <close> = native.open_editor(session.connection, o.profile_name or "", o.node_stop)
+    local editor <close> = line_editor.open(session.connection, o.profile_name or "", o.node_stop)
     session.printer.paged = true
     program.say(("usher %s, connected to %s.\nType `help` for commands, Tab to complete, Ctrl-D to exit%s.")
         :format(native.version, session.connection:address(), o.node_stop and " (node keeps running)" or ""))

@@ -34,7 +34,7 @@ end
 function M.call(...)
     local words = { ... }
     for i, word in ipairs(words) do words[i] = tostring(word) end
-    local response, bytes = program.amending(function(problem) problem.code = problem.public_code or problem.code end,
+    local response, bytes = program.amending(function(problem) problem.code = native.public_code(problem) end,
         download, words)
     return core.json.decode(response), bytes
 end

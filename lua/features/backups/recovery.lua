@@ -5,6 +5,7 @@
 ---
 --- It changes nothing if a directory is in use, if the first is damaged or lacks the newest log, or if any other member
 --- is running, because that node would continue as part of the old cluster.
+local connections = require "console.connection"
 local host = require "base.host"
 local native = require "console.native"
 local program = require "console.program"
@@ -58,7 +59,7 @@ end
 
 local function fetch_status(o, address)
     local target = { addresses = { address }, user = o.user, password = o.password }
-    local connection <close> = native.connect(target, PROBE_MS)
+    local connection <close> = connections.open(target, PROBE_MS)
     return (host.json.decode(connection:call { "status" }))
 end
 

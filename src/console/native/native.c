@@ -22,7 +22,6 @@ void native_push_error(lua_State *L, const struct error *e)
 {
     lua_newtable(L);
     fields_set_string(L, "code", code_names[e->code != 0 ? e->code : ERR_INTERNAL]);
-    fields_set_string(L, "public_code", error_wire(e->code));
     fields_set_string(L, "message", e->message);
     fields_set_string(L, "hint", e->hint);
     lua_pushboolean(L, e->reason == REASON_UNKNOWN_COMMAND);
@@ -37,15 +36,28 @@ void native_check(lua_State *L, int code, const struct error *e)
     }
 }
 
-static int print_error(lua_State *L)
+/* Returns the code of the Problem in argument 1. */
+static int check_code(lua_State *L)
 {
-    struct error e;
-    const char *name = native_text_field(L, 1, "code"), *hint = native_text_field(L, 1, "hint");
+    const char *name = native_text_field(L, 1, "code");
     int code = ERR_INTERNAL;
     for (int i = ERR_OK + 1; i < ERR_COUNT_; i++) {
         code = name != NULL && strcmp(code_names[i], name) == 0 ? i : code;
     }
-    error_set(&e, code, "%s", native_text_field(L, 1, "message"));
+    return code;
+}
+
+static int public_code(lua_State *L)
+{
+    lua_pushstring(L, error_wire(check_code(L)));
+    return 1;
+}
+
+static int print_error(lua_State *L)
+{
+    struct error e;
+    const char *hint = native_text_field(L, 1, "hint");
+    error_set(&e, check_code(L), "%s", native_text_field(L, 1, "message"));
     error_hint(&e, "%s", hint != NULL ? hint : "");
     output_error(&e);
     return 0;
@@ -74,10 +86,7 @@ int native_push_file(lua_State *L, int fd)
 {
     FILE *file = fd >= 0 ? fdopen(fd, "w") : NULL;
     if (file == NULL) {
-        const char *why = strerror(errno);
-        lua_pushnil(L);
-        lua_pushstring(L, why);
-        return 2;
+        return luaL_fileresult(L, false, NULL);
     }
     luaL_Stream *stream = lua_newuserdatauv(L, sizeof *stream, 0);
     *stream = (luaL_Stream){ file, close_file };
@@ -144,7 +153,9 @@ char **native_texts(lua_State *L, int index)
 /* Provides the modules that are written in C, and pushes a function of console.main. */
 static void push_entry(lua_State *L, const char *function)
 {
-    static const luaL_Reg own[] = { { "print_error", print_error }, { NULL, NULL } };
+    static const luaL_Reg own[] = { { "print_error", print_error },
+                                    { "public_code", public_code },
+                                    { NULL, NULL } };
     const luaL_Reg *groups[] = { own,
                                  native_file_functions,
                                  native_process_functions,

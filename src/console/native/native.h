@@ -8,13 +8,13 @@
 
 #include "base/buf.h"
 #include "base/error.h"
-#include "console/client/client.h"
 #include "sandbox/lua_fields.h"
 
 extern const luaL_Reg native_file_functions[], native_process_functions[],
     native_terminal_functions[], native_client_functions[], native_draft_functions[],
     native_http_functions[], native_backup_functions[], native_sqlite_functions[],
     native_node_functions[], native_data_functions[], native_socket_functions[];
+int native_open_editor(lua_State *L);
 int native_generate_load(lua_State *L);
 
 /* Pushes `e` as a Problem. [-0, +1] */
@@ -24,8 +24,8 @@ void native_check(lua_State *L, int code, const struct error *e);
 /* Frees `text` in any case. If `code` is 0, pushes the text first and returns 1. Otherwise raises
  * `e`. */
 int native_result(lua_State *L, int code, struct buf *text, const struct error *e);
-/* Pushes a Lua file that owns the descriptor `fd`, and returns 1. If `fd` is negative, it pushes
- * nil and the text for errno instead, and returns 2. */
+/* Pushes a Lua file that owns the descriptor `fd`, and returns 1. If `fd` is negative, it reports
+ * errno like luaL_fileresult(). */
 int native_push_file(lua_State *L, int fd);
 /* Pushes a zeroed object of `size` bytes. `release` is its __gc, its __close and its method
  * `close`, so it may be called more than once. `methods` may be NULL. */
@@ -42,8 +42,5 @@ const char *native_text_field(lua_State *L, int index,
 const char *native_password_field(lua_State *L, int index); /* NULL without a user. */
 /* Converts a list of strings to an array that ends with NULL, and pushes its owner. [-0, +1] */
 char **native_texts(lua_State *L, int index);
-/* Reads the addresses and credentials of an Invocation, and pushes their owners. [-0, +2] */
-struct client_options native_client_options(lua_State *L, int index);
-struct client *native_client(lua_State *L, int index);
 
 #endif

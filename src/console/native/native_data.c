@@ -1,7 +1,8 @@
-/* The files of stopped nodes. */
+/* Backups, and the files of stopped nodes. */
 #include <stdio.h>
 
 #include "cluster/recovery/recover.h"
+#include "cluster/recovery/restore.h"
 #include "console/native/native.h"
 #include "console/programs/offline.h"
 #include "raftio/journal/opening/journal_inspect.h"
@@ -96,10 +97,21 @@ static int has_data(lua_State *L)
     return 1;
 }
 
+static int verify_backup(lua_State *L)
+{
+    struct error e = { 0 };
+    struct offline o;
+    struct restore_result result;
+    const char *path = luaL_checkstring(L, 1);
+    native_check(L, offline_open(&o, &e), &e);
+    int code = restore_verify(o.env, path, &result, &e);
+    offline_close(&o);
+    native_check(L, code, &e);
+    return 0;
+}
+
 const luaL_Reg native_data_functions[] = {
-    { "inspect_survivor", inspect_survivor },
-    { "compare_logs", compare_logs },
-    { "make_sole_member", make_sole_member },
-    { "has_data", has_data },
-    { NULL, NULL },
+    { "inspect_survivor", inspect_survivor }, { "compare_logs", compare_logs },
+    { "make_sole_member", make_sole_member }, { "has_data", has_data },
+    { "verify_backup", verify_backup },       { NULL, NULL },
 };

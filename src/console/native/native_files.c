@@ -5,11 +5,13 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/base64.h"
 #include "base/embed.h"
-#include "console/client/client.h"
+#include "base/text_decode.h"
 #include "console/native/native.h"
 #include "policy/engine/bundles/bundle_files.h"
 
@@ -85,6 +87,68 @@ static int open_output(lua_State *L)
     return native_push_file(L, open(luaL_checkstring(L, 1), flags, 0666));
 }
 
+static int open_private(lua_State *L)
+{
+    int fd =
+        open(luaL_checkstring(L, 1), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fd >= 0) {
+        (void)fchmod(fd, 0600);
+    }
+    return native_push_file(L, fd);
+}
+
+static int open_locked(lua_State *L)
+{
+    struct stat opened, named;
+    const char *path = luaL_checkstring(L, 1);
+    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    /* The lock's previous holder may have renamed or removed the file since it was opened. */
+    if (fd >= 0 &&
+        ((flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) || fstat(fd, &opened) != 0 ||
+         stat(path, &named) != 0 || opened.st_ino != named.st_ino)) {
+        (void)close(fd);
+        lua_pushboolean(L, false);
+        return 1;
+    }
+    return native_push_file(L, fd);
+}
+
+static int sync_file(lua_State *L)
+{
+    const luaL_Stream *stream = luaL_checkudata(L, 1, LUA_FILEHANDLE);
+    return luaL_fileresult(L, fsync(fileno(stream->f)) == 0, NULL);
+}
+
+static int link_or_rename(lua_State *L)
+{
+    const char *from = luaL_checkstring(L, 1), *to = luaL_checkstring(L, 2);
+    int rc = link(from, to);
+    if (rc != 0 && (errno == EPERM || errno == EOPNOTSUPP || errno == ENOSYS)) {
+        rc = renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE);
+    }
+    return luaL_fileresult(L, rc == 0, NULL);
+}
+
+static int modified_ns(lua_State *L)
+{
+    struct stat s;
+    bool exists = stat(luaL_checkstring(L, 1), &s) == 0;
+    lua_pushnumber(L, exists ? (double)s.st_mtim.tv_sec * 1e9 + (double)s.st_mtim.tv_nsec : 0);
+    return 1;
+}
+
+static int backdate(lua_State *L)
+{
+    static const struct timespec epoch[2] = { { 0, 0 }, { 0, 0 } };
+    return luaL_fileresult(L, utimensat(AT_FDCWD, luaL_checkstring(L, 1), epoch, 0) == 0, NULL);
+}
+
+static int error_name(lua_State *L)
+{
+    lua_pushstring(L, strerrorname_np((int)luaL_checkinteger(L, 1)));
+    return 1;
+}
+
 static int truncate_file(lua_State *L)
 {
     const luaL_Stream *stream = luaL_checkudata(L, 1, LUA_FILEHANDLE);
@@ -94,6 +158,77 @@ static int truncate_file(lua_State *L)
 }
 
 /* ---- Text ---- */
+
+static bool names_file(const char *arg) { return arg[0] == '@' && arg[1] != 0 && arg[1] != '@'; }
+
+/* Returns true if the bytes are a binary spreadsheet file. Files in .xls format and encrypted
+ * workbooks count too, so that the seating plan reader can explain why it does not support them. */
+static bool is_workbook(struct span bytes)
+{
+    if (bytes.len < 4) {
+        return false;
+    }
+    /* .xlsx and .ods files are ZIP archives ("PK"). An .xls or encrypted file has the OLE
+     * signature. */
+    if (memcmp(bytes.data, "PK\x03\x04", 4) != 0) {
+        return memcmp(bytes.data, "\xd0\xcf\x11\xe0", 4) == 0;
+    }
+    /* Look for a file name that is typical of an .xlsx or .ods archive. */
+    return memmem(bytes.data, bytes.len, "xl/", 3) != NULL ||
+           memmem(bytes.data, bytes.len, "content.xml", 11) != NULL;
+}
+
+/* Returns true if the bytes start like a PNG, JPEG or WebP file. */
+static bool is_picture(struct span bytes)
+{
+    return bytes.len >= 12 &&
+           (memcmp(bytes.data, "\x89PNG", 4) == 0 || memcmp(bytes.data, "\xff\xd8\xff", 3) == 0 ||
+            (memcmp(bytes.data, "RIFF", 4) == 0 && memcmp(bytes.data + 8, "WEBP", 4) == 0));
+}
+
+/* Reads a file like text_read(), but converts a spreadsheet (.xlsx, .ods) to a base64 `data:` URL.
+ * If `legacy` is TEXT_REFUSE_LEGACY, text_read() would reject a picture as invalid UTF-8, so that
+ * is converted too. `add-chart` and `--picture` accept such URLs. */
+static int read_file(FILE *in, const char *name, enum text_legacy legacy, struct buf *out,
+                     struct error *e)
+{
+    int code = text_read(in, name, legacy, out, e);
+    if (code != 0 || !(is_workbook(buf_span(out)) ||
+                       (legacy == TEXT_REFUSE_LEGACY && is_picture(buf_span(out))))) {
+        return code;
+    }
+    struct buf url = BUF_INIT;
+    buf_put_str(&url, "data:application/octet-stream;base64,");
+    base64_put(&url, buf_span(out));
+    buf_free(out);
+    *out = url;
+    return url.failed ? error_set(e, ERR_NOMEM, "out of memory") : 0;
+}
+
+/* Appends the value of a command-line argument to `out`. `@FILE` stands for the file's text, and
+ * `@@x` stands for "@x". Any other argument is copied unchanged. `legacy` specifies how to handle a
+ * file whose text is not UTF-8. If FILE does not exist on disk, the built-in file with the same
+ * path is used. */
+static int put_argument(const char *arg, enum text_legacy legacy, struct buf *out, struct error *e)
+{
+    if (!names_file(arg)) {
+        /* A leading "@@" stands for a literal "@". */
+        buf_put_str(out, arg[0] == '@' && arg[1] == '@' ? arg + 1 : arg);
+        return 0;
+    }
+    FILE *in = fopen(arg + 1, "re");
+    bool found = in != NULL;
+    const struct embed_file *built_in = !found && errno == ENOENT ? embed_find_path(arg + 1) : NULL;
+    if (built_in != NULL) {
+        buf_put(out, built_in->text, built_in->len);
+        return 0;
+    }
+    int code = read_file(in, arg + 1, legacy, out, e);
+    if (!found) {
+        error_hint(e, "an argument that starts with @ names a file; write @@ for a literal @");
+    }
+    return code;
+}
 
 static enum text_legacy legacy_at(lua_State *L, int index)
 {
@@ -106,14 +241,14 @@ static int read_text(lua_State *L)
     struct error e;
     const char *path = luaL_checkstring(L, 1);
     FILE *in = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
-    return native_result(L, client_read_file(in, path, legacy_at(L, 2), &text, &e), &text, &e);
+    return native_result(L, read_file(in, path, legacy_at(L, 2), &text, &e), &text, &e);
 }
 
 static int read_argument(lua_State *L)
 {
     struct buf text = BUF_INIT;
     struct error e;
-    int code = client_argument(luaL_checkstring(L, 1), legacy_at(L, 2), &text, &e);
+    int code = put_argument(luaL_checkstring(L, 1), legacy_at(L, 2), &text, &e);
     return native_result(L, code, &text, &e);
 }
 
@@ -175,5 +310,12 @@ const luaL_Reg native_file_functions[] = {
     { "read_policy", read_policy },
     { "read_plugin", read_plugin },
     { "read_script_modules", read_script_modules },
+    { "open_private", open_private },
+    { "open_locked", open_locked },
+    { "sync", sync_file },
+    { "link_or_rename", link_or_rename },
+    { "modified_ns", modified_ns },
+    { "backdate", backdate },
+    { "error_name", error_name },
     { NULL, NULL },
 };

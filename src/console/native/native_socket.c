@@ -3,7 +3,7 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include "console/client/client_impl.h"
+#include "console/client/client.h"
 #include "console/native/native.h"
 #include "console/terminal/terminal_io.h"
 #include "policy/trial/house.h"

@@ -144,6 +144,12 @@ static int clear_interrupts(lua_State *L)
     return 0;
 }
 
+static int count_interrupts(lua_State *L)
+{
+    lua_pushinteger(L, interrupt_count());
+    return 1;
+}
+
 static int was_interrupted(lua_State *L)
 {
     lua_pushboolean(L, interrupt_count() > 0);
@@ -157,7 +163,7 @@ const luaL_Reg native_terminal_functions[] = {
     { "ignore_output_errors", ignore_output_errors },
     { "take_output", take_output },
     { "read_line", read_line },
-    { "open_editor", terminal_open },
+    { "open_editor", native_open_editor },
     { "catch_interrupts", catch_interrupts },
     { "clear_interrupts", clear_interrupts },
     { "was_interrupted", was_interrupted },
@@ -165,5 +171,6 @@ const luaL_Reg native_terminal_functions[] = {
     { "restore_terminal", restore_terminal },
     { "disable_echo", disable_echo },
     { "read_byte", read_byte },
+    { "interrupt_count", count_interrupts },
     { NULL, NULL },
 };

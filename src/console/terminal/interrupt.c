@@ -56,6 +56,4 @@ void interrupt_clear(void)
 
 unsigned interrupt_count(void) { return (unsigned)count; }
 
-const volatile sig_atomic_t *interrupt_counter(void) { return &count; }
-
 int interrupt_fd(void) { return wake_pipe[0]; }

@@ -20,8 +20,6 @@ void interrupt_release(void);
 void interrupt_clear(void); /* Resets the count to 0. */
 /* Returns the number of interrupts since interrupt_clear() was last called. */
 unsigned interrupt_count(void);
-/* Returns the address of the interrupt count, for code that polls it. */
-const volatile sig_atomic_t *interrupt_counter(void);
 /* Returns a descriptor that becomes readable on Ctrl-C. It stays readable until the caller reads
  * from it or calls interrupt_clear(). */
 int interrupt_fd(void);
@@ -42,11 +40,5 @@ void output_flush(FILE *out);
 /* Flushes standard output before the process exits, and returns `status`. A failed flush is handled
  * as in output_flush(). */
 int output_finish(int status);
-
-/* ---- editor/terminal.c: the console's line editor ---- */
-
-struct lua_State;
-/* Implements open_editor() of lua/console/native.lua. */
-int terminal_open(struct lua_State *L);
 
 #endif

@@ -20,7 +20,7 @@
 
 #include "base/json.h"
 #include "base/mem.h"
-#include "console/client/client_impl.h"
+#include "console/client/client.h"
 
 #define READ_BYTES          (256 * 1024)
 #define RESPONSE_TIMEOUT_NS 10000000000u

@@ -2,18 +2,9 @@
 #ifndef USHER_CONSOLE_DATA_PROGRAMS_H
 #define USHER_CONSOLE_DATA_PROGRAMS_H
 
-#include <signal.h>
-
 #include "base/buf.h"
 #include "base/error.h"
 #include "cluster/recovery/archive_restore.h"
-#include "console/client/client.h"
-
-/* Downloads a backup, verifies it and stores it durably as `file`. If the connection is lost, the
- * download starts again from another node. `metadata` receives the node's description of the backup
- * as a JSON object. `interrupts` is the Ctrl-C counter. `option` is for USHER.BACKUP, or NULL. */
-int backup_download(struct client *c, const char *file, const char *option,
-                    const volatile sig_atomic_t *interrupts, struct buf *metadata, struct error *e);
 
 typedef void check_damage_cb(void *arg, const struct error *damage);
 /* Reads all files of a stopped node, appends a report to `json`, and calls `cb` for each damage. An
