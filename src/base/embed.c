@@ -39,18 +39,6 @@ const struct embed_file *embed_find_path(const char *path)
     return NULL;
 }
 
-const struct embed_file *embed_find_folder(const char *path, size_t *name_len)
-{
-    size_t len = strip_lua_folder(&path);
-    for (const struct embed_file *f = embed_files; f->name != NULL && len > 0; f++) {
-        if (strncmp(f->name, path, len) == 0 && f->name[len] == '/') {
-            *name_len = len + 1;
-            return f;
-        }
-    }
-    return NULL;
-}
-
 const char *embed_present_name(const char *name)
 {
     for (const struct embed_rename *r = embed_renames; r->former != NULL; r++) {

@@ -25,11 +25,6 @@ const struct embed_file *embed_find(const char *name); /* Returns NULL if there 
 /* Finds a built-in Lua file by its path in the source tree, such as "lua/hooks/mirror.lua". Returns
  * NULL if there is no such file. */
 const struct embed_file *embed_find_path(const char *path);
-/* Finds a built-in Lua folder by its path in the source tree. Returns the folder's first file, or
- * NULL. The folder's other files follow that file in embed_files. Sets *name_len to the length of
- * the folder's name, including a final slash. The names of built-in files omit the leading
- * "lua/". */
-const struct embed_file *embed_find_folder(const char *path, size_t *name_len);
 
 /* Returns the current name of a renamed file, or `name` itself if it was not renamed. */
 const char *embed_present_name(const char *name);

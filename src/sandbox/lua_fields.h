@@ -1,10 +1,19 @@
-/* Reads and writes the fields of Lua tables. Every function is [-0, +0] and MAY_RAISE. */
+/* Reads and writes the fields of Lua tables, and reads strings as spans. Every function is [-0, +0]
+ * and MAY_RAISE. */
 #ifndef USHER_SANDBOX_LUA_FIELDS_H
 #define USHER_SANDBOX_LUA_FIELDS_H
 
-#include <lua.h>
+#include <lauxlib.h>
 
 #include "base/buf.h"
+
+/* Like luaL_checklstring(). The span is valid as long as Lua holds the string. */
+static inline struct span fields_check_span(lua_State *L, int index)
+{
+    struct span text;
+    text.data = luaL_checklstring(L, index, &text.len);
+    return text;
+}
 
 /* ---- Writing to the table on top of the stack ---- */
 
