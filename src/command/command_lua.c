@@ -15,6 +15,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "command/command_secret.h"
+#include "sandbox/lua_fields.h"
 
 #define ARGS_MAX 64 /* The maximum number of arguments and options that one command may have. */
 
@@ -55,15 +56,6 @@ static char *text_member(lua_State *L, int t, const char *name)
     }
     lua_pop(L, 1);
     return copy;
-}
-
-/* Returns true if the field `name` of the table at index `t` is neither nil nor false. */
-static bool flag_member(lua_State *L, int t, const char *name)
-{
-    lua_getfield(L, t, name);
-    bool on = lua_toboolean(L, -1) != 0;
-    lua_pop(L, 1);
-    return on;
 }
 
 /* Raises an error if the table at `t` has a key that is neither in `names` nor an integer from 1 to
@@ -222,12 +214,12 @@ static void read_arg(lua_State *L, int t, lua_Integer type_at, struct arg_def *a
     arg->help = text_member(L, t, "help");
     arg->dflt = text_member(L, t, "default");
     arg->meta = text_member(L, t, "meta");
-    arg->many = flag_member(L, t, "many");
-    arg->pairs = flag_member(L, t, "pairs");
-    arg->or_text = flag_member(L, t, "or_text");
-    arg->secret = flag_member(L, t, "secret");
+    arg->many = fields_flag(L, t, "many");
+    arg->pairs = fields_flag(L, t, "pairs");
+    arg->or_text = fields_flag(L, t, "or_text");
+    arg->secret = fields_flag(L, t, "secret");
     arg->runs = text_member(L, t, "runs");
-    arg->optional = flag_member(L, t, "optional") || arg->dflt != NULL || arg->option;
+    arg->optional = fields_flag(L, t, "optional") || arg->dflt != NULL || arg->option;
 }
 
 /* Reads a list of arguments or options, such as { { "event", "event" }, ... }. */
@@ -526,18 +518,18 @@ static void read_guest(lua_State *L, int t, struct command_def *def)
     guest->contact = text_member(L, t, "contact");
     guest->access = enum_member(L, t, "access", access_parse, ACCESS_CLIENT);
     guest->priority = enum_member(L, t, "priority", priority_parse, PRIORITY_NORMAL);
-    guest->held = flag_member(L, t, "held");
-    guest->reserves = flag_member(L, t, "reserves");
-    guest->books = flag_member(L, t, "books");
-    guest->waiting_list = flag_member(L, t, "waiting_list");
-    guest->shared = flag_member(L, t, "shared");
+    guest->held = fields_flag(L, t, "held");
+    guest->reserves = fields_flag(L, t, "reserves");
+    guest->books = fields_flag(L, t, "books");
+    guest->waiting_list = fields_flag(L, t, "waiting_list");
+    guest->shared = fields_flag(L, t, "shared");
     list_member(L, t, "statuses", &guest->statuses);
     list_member(L, t, "public_fields", &guest->public_fields);
     /* READ_NONE means that the command is not read-only. */
     if (guest->access > ACCESS_CLIENT && def->read == READ_NONE) {
         luaL_error(L, "guest: only a read can give guests more than 'client' access");
     }
-    if (!flag_member(L, t, "inherited")) {
+    if (!fields_flag(L, t, "inherited")) {
         check_guest(L, def);
         check_guest_form(L, t, def);
     }
@@ -643,7 +635,7 @@ static void read_reference(lua_State *L, struct command_def *def)
 {
     def->since = text_member(L, 1, "since");
     def->response = text_member(L, 1, "response");
-    def->console_only = flag_member(L, 1, "console_only");
+    def->console_only = fields_flag(L, 1, "console_only");
     def->description = text_member(L, 1, "description");
     if (def->description != NULL) {
         unwrap_lines(def->description);

@@ -18,6 +18,7 @@
 #include "base/text_decode.h"
 #include "base/text_time.h"
 #include "sandbox/email_address.h"
+#include "sandbox/lua_fields.h"
 #include "sandbox/qr_code.h"
 #include "sandbox/sandbox.h"
 
@@ -122,8 +123,7 @@ static int codec_fold(lua_State *L)
 static int map_email(lua_State *L, struct span (*convert)(struct span, char *))
 {
     char out[EMAIL_TEXT_BYTES_MAX];
-    struct span text;
-    text.data = luaL_checklstring(L, 1, &text.len);
+    struct span text = fields_check_span(L, 1);
     lua_codecs_charge(L, text.len < sizeof out ? text.len : sizeof out);
     struct span result = convert(text, out);
     if (result.len == 0 && text.len > 0) {
@@ -445,8 +445,7 @@ static int codec_xml(lua_State *L)
 /* Implements qr(text, scale), which returns a PNG image, or an SVG image if `scale` is 0. */
 static int codec_qr(lua_State *L)
 {
-    struct span text;
-    text.data = luaL_checklstring(L, 1, &text.len);
+    struct span text = fields_check_span(L, 1);
     lua_Integer scale = luaL_checkinteger(L, 2);
     luaL_argcheck(L, text.len > 0 && text.len <= QR_TEXT_BYTES_MAX, 1, "out of range");
     luaL_argcheck(L, scale >= 0 && scale <= QR_SCALE_MAX, 2, "out of range");
@@ -482,9 +481,8 @@ static int codec_columns(lua_State *L)
 
 static int codec_duration(lua_State *L)
 {
-    struct span text;
     uint64_t ms;
-    text.data = luaL_checklstring(L, 1, &text.len);
+    struct span text = fields_check_span(L, 1);
     lua_codecs_charge(L, text.len / 16);
     if (!text_long_duration_ms(text, &ms)) {
         return 0;
@@ -495,9 +493,8 @@ static int codec_duration(lua_State *L)
 
 static int codec_date(lua_State *L)
 {
-    struct span text;
     struct written_date date;
-    text.data = luaL_checklstring(L, 1, &text.len);
+    struct span text = fields_check_span(L, 1);
     lua_codecs_charge(L, text.len / 16);
     if (!text_date_parse(text, &date) || date.zone.len > 0) {
         return 0;

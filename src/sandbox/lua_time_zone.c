@@ -6,13 +6,7 @@
 #include <lauxlib.h>
 
 #include "base/time_zone.h"
-
-static struct span check_span(lua_State *L, int index)
-{
-    size_t len;
-    const char *text = luaL_checklstring(L, index, &len);
-    return span_make(text, len);
-}
+#include "sandbox/lua_fields.h"
 
 /* Pushes nil, the message, the error code and the hint, and returns their number. */
 static int push_error(lua_State *L, const struct error *e)
@@ -28,7 +22,7 @@ static int push_error(lua_State *L, const struct error *e)
  * zone's name or the bytes of a TZif file. */
 static int zone_check(lua_State *L)
 {
-    struct span zone = check_span(L, 1);
+    struct span zone = fields_check_span(L, 1);
     struct tzif file;
     struct error e;
     /* If `zone` is not a valid TZif file, treat it as a zone's name. */
@@ -43,7 +37,7 @@ static int zone_check(lua_State *L)
  * seconds. `zone` is a zone's name or the bytes of a TZif file. */
 static int zone_offset(lua_State *L)
 {
-    struct span zone = check_span(L, 1);
+    struct span zone = fields_check_span(L, 1);
     int64_t utc_s = luaL_checkinteger(L, 2);
     int32_t offset_s;
     struct tzif file;
@@ -62,7 +56,7 @@ static int zone_offset(lua_State *L)
  * file. */
 static int zone_utc(lua_State *L)
 {
-    struct span zone = check_span(L, 1);
+    struct span zone = fields_check_span(L, 1);
     int64_t local_s = luaL_checkinteger(L, 2), utc_s;
     bool skipped;
     struct tzif file;
@@ -83,22 +77,18 @@ static int zone_utc(lua_State *L)
  * that time) and `zone` (the zone name in the text, if any). */
 static int zone_parse(lua_State *L)
 {
-    struct span zone = lua_isnoneornil(L, 2) ? SPAN_EMPTY : check_span(L, 2);
+    struct span zone = lua_isnoneornil(L, 2) ? SPAN_EMPTY : fields_check_span(L, 2);
     struct parsed_time time;
     struct error e;
-    if (time_zone_parse(check_span(L, 1), zone, &time, &e) != 0) {
+    if (time_zone_parse(fields_check_span(L, 1), zone, &time, &e) != 0) {
         return push_error(L, &e);
     }
     lua_createtable(L, 0, 4);
-    lua_pushinteger(L, time.utc_ms);
-    lua_setfield(L, -2, "ms");
-    lua_pushboolean(L, time.local);
-    lua_setfield(L, -2, "is_local");
-    lua_pushboolean(L, time.skipped);
-    lua_setfield(L, -2, "skipped");
+    fields_set_integer(L, "ms", time.utc_ms);
+    fields_set_bool(L, "is_local", time.local);
+    fields_set_bool(L, "skipped", time.skipped);
     if (time.zone.len > 0) {
-        lua_pushlstring(L, time.zone.data, time.zone.len);
-        lua_setfield(L, -2, "zone");
+        fields_set_span(L, "zone", time.zone);
     }
     return 1;
 }

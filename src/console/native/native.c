@@ -24,8 +24,7 @@ void native_push_error(lua_State *L, const struct error *e)
     fields_set_string(L, "code", code_names[e->code != 0 ? e->code : ERR_INTERNAL]);
     fields_set_string(L, "message", e->message);
     fields_set_string(L, "hint", e->hint);
-    lua_pushboolean(L, e->reason == REASON_UNKNOWN_COMMAND);
-    lua_setfield(L, -2, "unknown_command");
+    fields_set_bool(L, "unknown_command", e->reason == REASON_UNKNOWN_COMMAND);
 }
 
 void native_check(lua_State *L, int code, const struct error *e)

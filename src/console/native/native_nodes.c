@@ -50,12 +50,9 @@ static int load_profile(lua_State *L)
     fields_set_string(L, "archive", c->archive.dir);
     native_push_texts(L, (const char *const *)c->nodes);
     lua_setfield(L, -2, "nodes");
-    lua_pushlstring(L, (const char *)c->json.data, c->json.len);
-    lua_setfield(L, -2, "json");
-    lua_pushboolean(L, c->users_count > 0);
-    lua_setfield(L, -2, "has_users");
-    lua_pushboolean(L, c->tls.on && c->tls.certificate == NULL);
-    lua_setfield(L, -2, "has_authority");
+    fields_set_span(L, "json", buf_span(&c->json));
+    fields_set_bool(L, "has_users", c->users_count > 0);
+    fields_set_bool(L, "has_authority", c->tls.on && c->tls.certificate == NULL);
     return 1;
 }
 

@@ -20,6 +20,7 @@
 #include "policy/trial/house_scripts.h"
 #include "policy/trial/state_copy.h"
 #include "sandbox/lua_codecs.h"
+#include "sandbox/lua_fields.h"
 #include "sandbox/lua_json.h"
 #include "sandbox/lua_time_zone.h"
 
@@ -81,13 +82,6 @@ static struct state_copy *check_store_and_vm(lua_State *L)
     return c;
 }
 
-static struct span check_span(lua_State *L, int index)
-{
-    size_t len;
-    const char *s = luaL_checklstring(L, index, &len);
-    return span_make(s, len);
-}
-
 void house_push_span(lua_State *L, struct span s)
 {
     lua_pushlstring(L, s.data != NULL ? s.data : "", s.len);
@@ -129,7 +123,7 @@ static int vm_load(lua_State *L)
     struct error e = { 0 };
     struct span bundle = { NULL, 0 };
     if (!lua_isnoneornil(L, 2)) {
-        bundle = check_span(L, 2);
+        bundle = fields_check_span(L, 2);
     }
     lua_Integer version = luaL_optinteger(L, 3, 0);
     luaL_argcheck(L, version >= 0 && version <= UINT32_MAX, 3, "version expected");
@@ -295,7 +289,7 @@ static int store_define(lua_State *L)
 {
     struct box *b = check_store(L);
     state_copy_load_plugins(check_store_and_vm(L));
-    const struct command_def *def = registry_find(b->copy.registry, check_span(L, 3));
+    const struct command_def *def = registry_find(b->copy.registry, fields_check_span(L, 3));
     if (def == NULL) {
         return 0;
     }
@@ -334,10 +328,10 @@ static int store_record_policy(lua_State *L)
 {
     struct box *b = check_store(L);
     struct effect f = { .kind = EFFECT_POLICY_PUT,
-                        .text = check_span(L, 2),
+                        .text = fields_check_span(L, 2),
                         .version = (uint32_t)luaL_checkinteger(L, 3),
-                        .user = check_span(L, 5),
-                        .sha256 = check_span(L, 6) };
+                        .user = fields_check_span(L, 5),
+                        .sha256 = fields_check_span(L, 6) };
     struct error e = { 0 };
     uint64_t now_ms = (uint64_t)luaL_checkinteger(L, 4);
     return push_result(L, state_copy_apply(&b->copy, &f, 1, now_ms, &e), &e);
@@ -357,10 +351,8 @@ static int store_emits(lua_State *L)
     while (reader_left(&r) > 0 && effect_decode(&r, &f, &b->scratch, &e) == 0) {
         if (f.kind == EFFECT_EMIT) {
             lua_createtable(L, 0, 2);
-            house_push_span(L, f.id);
-            lua_setfield(L, -2, "name");
-            house_push_span(L, f.text);
-            lua_setfield(L, -2, "json");
+            fields_set_span(L, "name", f.id);
+            fields_set_span(L, "json", f.text);
             lua_rawseti(L, -2, ++n);
         }
     }
@@ -372,7 +364,7 @@ static int store_emits(lua_State *L)
 static int store_value(lua_State *L)
 {
     struct span json;
-    if (!store_kv(check_store(L)->copy.store, check_span(L, 2), &json)) {
+    if (!store_kv(check_store(L)->copy.store, fields_check_span(L, 2), &json)) {
         return 0;
     }
     house_push_span(L, json);
@@ -442,18 +434,6 @@ static int store_area_use(lua_State *L)
     return 2;
 }
 
-static void set_string(lua_State *L, const char *key, struct span value)
-{
-    house_push_span(L, value);
-    lua_setfield(L, -2, key);
-}
-
-static void set_integer(lua_State *L, const char *key, uint64_t value)
-{
-    lua_pushinteger(L, (lua_Integer)value);
-    lua_setfield(L, -2, key);
-}
-
 static void push_seat(lua_State *L, const struct event *ev, uint32_t number)
 {
     static const struct {
@@ -466,17 +446,16 @@ static void push_seat(lua_State *L, const struct event *ev, uint32_t number)
     struct chart_seat seat;
     chart_seat(ev->chart, number, &seat);
     lua_createtable(L, 0, 10);
-    set_string(L, "label", seat.label);
-    set_string(L, "category", chart_category_name(ev->chart, seat.category));
-    set_integer(L, "number", number);
+    fields_set_span(L, "label", seat.label);
+    fields_set_span(L, "category", chart_category_name(ev->chart, seat.category));
+    fields_set_integer(L, "number", number);
     /* The position in the row counts from 0 in C, and from 1 in Lua. */
-    set_integer(L, "position", (uint64_t)seat.position + 1);
+    fields_set_integer(L, "position", (lua_Integer)seat.position + 1);
     if (seat.table >= 0) {
-        set_string(L, "table", chart_table_name(ev->chart, (uint32_t)seat.table));
+        fields_set_span(L, "table", chart_table_name(ev->chart, (uint32_t)seat.table));
     }
     for (size_t i = 0; i < sizeof flags / sizeof *flags; i++) {
-        lua_pushboolean(L, (seat.flags & flags[i].flag) != 0);
-        lua_setfield(L, -2, flags[i].name);
+        fields_set_bool(L, flags[i].name, (seat.flags & flags[i].flag) != 0);
     }
 }
 
@@ -489,8 +468,8 @@ static void push_rows(lua_State *L, const struct event *ev)
     for (uint32_t r = 0; r < rows; r++) {
         struct chart_row row = chart_row(ev->chart, r);
         lua_createtable(L, (int)row.count, 2);
-        set_string(L, "name", row.name);
-        set_string(L, "section", chart_section_name(ev->chart, row.section));
+        fields_set_span(L, "name", row.name);
+        fields_set_span(L, "section", chart_section_name(ev->chart, row.section));
         for (uint32_t i = 0; i < row.count; i++) {
             push_seat(L, ev, row.first + i);
             lua_rawseti(L, -2, (lua_Integer)i + 1);
@@ -505,12 +484,12 @@ static void push_rows(lua_State *L, const struct event *ev)
 static int store_plan(lua_State *L)
 {
     const struct box *b = check_store(L);
-    const struct event *ev = store_event(b->copy.store, check_span(L, 2));
+    const struct event *ev = store_event(b->copy.store, fields_check_span(L, 2));
     if (ev == NULL) {
         return 0;
     }
     lua_createtable(L, 0, 4);
-    set_integer(L, "number", ev->number);
+    fields_set_integer(L, "number", ev->number);
     push_rows(L, ev);
     lua_setfield(L, -2, "rows");
     uint32_t areas = chart_areas(ev->chart);
@@ -518,10 +497,10 @@ static int store_plan(lua_State *L)
     for (uint32_t a = 0; a < areas; a++) {
         struct chart_area area = chart_area(ev->chart, a);
         lua_createtable(L, 0, 4);
-        set_string(L, "label", area.name);
-        set_string(L, "category", chart_category_name(ev->chart, area.category));
-        set_integer(L, "number", a);
-        set_integer(L, "capacity", area.capacity);
+        fields_set_span(L, "label", area.name);
+        fields_set_span(L, "category", chart_category_name(ev->chart, area.category));
+        fields_set_integer(L, "number", a);
+        fields_set_integer(L, "capacity", area.capacity);
         lua_rawseti(L, -2, (lua_Integer)a + 1);
     }
     lua_setfield(L, -2, "areas");
@@ -568,7 +547,7 @@ static int core_plugin_bundle(lua_State *L) { return push_read_bundle(L, plugin_
 /* bundle_of(text) returns a bundle whose policy.lua is `text`. */
 static int core_bundle_of(lua_State *L)
 {
-    struct span text = check_span(L, 1);
+    struct span text = fields_check_span(L, 1);
     struct box *owner = push_box(L, STORE_NAME); /* Its __gc frees the buffer. */
     policy_bundle_begin(&owner->scratch);
     policy_bundle_add(&owner->scratch, span_of("policy.lua"), text);

@@ -14,6 +14,7 @@
 #include "policy/trial/rehearse_report.h"
 #include "policy/trial/request_log.h"
 #include "policy/trial/state_copy.h"
+#include "sandbox/lua_fields.h"
 #include "store/effects/effect.h"
 
 #define REPLAY_TYPE "usher.replay"
@@ -153,16 +154,11 @@ static void push_request(lua_State *L, struct request_replay *r)
     lua_pushfstring(L, "%I.%s%d", (lua_Integer)request->index, request->logged ? "" : "r",
                     (int)request->number);
     lua_setfield(L, -2, "id");
-    lua_pushinteger(L, (lua_Integer)request->index);
-    lua_setfield(L, -2, "index");
-    lua_pushinteger(L, (lua_Integer)request->time_ms);
-    lua_setfield(L, -2, "time");
-    house_push_span(L, request->user);
-    lua_setfield(L, -2, "user");
-    lua_pushstring(L, request->code != 0 ? error_wire(request->code) : NULL);
-    lua_setfield(L, -2, "code");
-    lua_pushboolean(L, request->rebuilt);
-    lua_setfield(L, -2, "rebuilt");
+    fields_set_integer(L, "index", (lua_Integer)request->index);
+    fields_set_integer(L, "time", (lua_Integer)request->time_ms);
+    fields_set_span(L, "user", request->user);
+    fields_set_string(L, "code", request->code != 0 ? error_wire(request->code) : NULL);
+    fields_set_bool(L, "rebuilt", request->rebuilt);
     lua_createtable(L, (int)r->argc, 0);
     for (size_t i = 0; i < r->argc; i++) {
         house_push_span(L, r->argv[i]);

@@ -26,6 +26,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "sandbox/lua_fields.h"
 #include "sandbox/lua_json.h"
 #include "script/hooks/hooks_impl.h"
 
@@ -372,8 +373,7 @@ void push_handlers(lua_State *L, const struct vm *vm, const char *hook)
                       { "at", h->where },
                       { "where", h->leader_only ? "leader" : "each" } };
         for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
-            lua_pushstring(L, texts[i].text);
-            lua_setfield(L, -2, texts[i].key);
+            fields_set_string(L, texts[i].key, texts[i].text);
         }
         const struct {
             const char *key;
@@ -384,15 +384,13 @@ void push_handlers(lua_State *L, const struct vm *vm, const char *hook)
                         { "queued", h->queued },
                         { "skipped", h->skipped } };
         for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
-            lua_pushinteger(L, (lua_Integer)numbers[i].number);
-            lua_setfield(L, -2, numbers[i].key);
+            fields_set_integer(L, numbers[i].key, (lua_Integer)numbers[i].number);
         }
         if (h->job[0] != 0) {
             script_set_string(L, "job", h->job);
         }
         if (h->last_error[0] != 0) {
-            lua_pushstring(L, h->last_error);
-            lua_setfield(L, -2, "last_error");
+            fields_set_string(L, "last_error", h->last_error);
         }
         lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
     }

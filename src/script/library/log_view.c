@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "command/command_secret.h"
+#include "sandbox/lua_fields.h"
 #include "sandbox/lua_json.h"
 #include "script/library/library.h"
 #include "script/library/node_password.h"
@@ -37,12 +38,6 @@ static const char *effect_name(int kind)
 #undef X
     default: return "EFFECT_UNKNOWN";
     }
-}
-
-static void set_span(lua_State *L, const char *key, struct span s)
-{
-    lua_pushlstring(L, s.data != NULL ? s.data : "", s.len);
-    lua_setfield(L, -2, key);
 }
 
 /* [-0, +1] Pushes an argument, truncated for display. MAY_RAISE */
@@ -154,14 +149,13 @@ static void set_effects(lua_State *L, struct span effects)
 static void push_transaction(lua_State *L, const struct entry_tx *tx)
 {
     lua_createtable(L, 0, 6);
-    set_span(L, "command", tx->command);
-    set_span(L, "user", tx->user);
+    fields_set_span(L, "command", tx->command);
+    fields_set_span(L, "user", tx->user);
     /* Mask the request ID if it contains an email address. */
     struct span rest = tx->request;
-    set_span(L, "request", text_next_address(&rest).len > 0 ? span_of("***") : tx->request);
+    fields_set_span(L, "request", text_next_address(&rest).len > 0 ? span_of("***") : tx->request);
     if (tx->code != 0) {
-        lua_pushstring(L, error_wire(tx->code));
-        lua_setfield(L, -2, "code");
+        fields_set_string(L, "code", error_wire(tx->code));
     }
     set_arguments(L, tx->args);
     set_effects(L, tx->effects);
@@ -178,7 +172,7 @@ static void set_transactions(lua_State *L, struct span data)
     struct error e;
     lua_Integer n = 0;
     if (entry_open(&r, data.data, data.len, &head, &e) != 0) {
-        set_span(L, "unreadable", span_of(e.message));
+        fields_set_span(L, "unreadable", span_of(e.message));
         return;
     }
     script_set_integer(L, "time", head.time_ms);
@@ -217,8 +211,7 @@ static int node_entry(lua_State *L)
     script_set_integer(L, "index", (uint64_t)index);
     script_set_integer(L, "term", entry.term);
     script_set_integer(L, "bytes", entry.data.len);
-    lua_pushstring(L, kind_of_entry(&entry));
-    lua_setfield(L, -2, "kind");
+    fields_set_string(L, "kind", kind_of_entry(&entry));
     if (entry.command && entry.data.len > 0) {
         set_transactions(L, entry.data);
     }

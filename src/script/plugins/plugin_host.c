@@ -16,6 +16,7 @@
 #include "policy/plugins/plugin_access.h"
 #include "policy/plugins/plugin_store.h"
 #include "sandbox/chunks.h"
+#include "sandbox/lua_fields.h"
 #include "sandbox/lua_json.h"
 #include "sandbox/secret.h"
 #include "script/files/node_scripts.h"
@@ -160,14 +161,10 @@ static void push_native(lua_State *L, const struct vm *vm)
     lua_setfield(L, -2, "redact");
     lua_pushcfunction(L, set_global);
     lua_setfield(L, -2, "set_global");
-    lua_pushstring(L, profile != NULL ? profile->web.url : NULL);
-    lua_setfield(L, -2, "site");
-    lua_pushstring(L, profile != NULL ? profile->web.shop.name : NULL);
-    lua_setfield(L, -2, "venue");
-    lua_pushstring(L, profile != NULL ? profile->web.shop.address : NULL);
-    lua_setfield(L, -2, "venue_address");
-    lua_pushstring(L, profile != NULL ? profile->web.shop.logo : NULL);
-    lua_setfield(L, -2, "venue_logo");
+    fields_set_string(L, "site", profile != NULL ? profile->web.url : NULL);
+    fields_set_string(L, "venue", profile != NULL ? profile->web.shop.name : NULL);
+    fields_set_string(L, "venue_address", profile != NULL ? profile->web.shop.address : NULL);
+    fields_set_string(L, "venue_logo", profile != NULL ? profile->web.shop.logo : NULL);
     lua_newtable(L);
     for (size_t i = 0; settings != NULL && i < settings->secrets_count; i++) {
         secret_push(L, settings->secrets[i].name, span_of(settings->secrets[i].value));

@@ -12,6 +12,7 @@
 #include "policy/objects/object.h"
 #include "policy/rules/rules.h"
 #include "policy/vm/vm_values.h"
+#include "sandbox/lua_fields.h"
 #include "store/store.h"
 
 /* ---- History --------------------------------------------------------------------------------- */
@@ -189,20 +190,14 @@ static int tx_policy_record(lua_State *L)
     lua_createtable(L, 0, 6);
     if (history_find(vm_store(L), r.version, &h)) {
         if (h.name.len > 0) {
-            vm_push_span(L, h.name);
-            lua_setfield(L, -2, "name");
+            fields_set_span(L, "name", h.name);
         }
-        lua_pushinteger(L, h.restored);
-        lua_setfield(L, -2, "restored");
+        fields_set_integer(L, "restored", h.restored);
     }
-    lua_pushinteger(L, r.version);
-    lua_setfield(L, -2, "version");
-    lua_pushinteger(L, (lua_Integer)r.time_ms);
-    lua_setfield(L, -2, "time");
-    vm_push_span(L, r.author);
-    lua_setfield(L, -2, "author");
-    vm_push_span(L, r.sha256);
-    lua_setfield(L, -2, "sha256");
+    fields_set_integer(L, "version", r.version);
+    fields_set_integer(L, "time", (lua_Integer)r.time_ms);
+    fields_set_span(L, "author", r.author);
+    fields_set_span(L, "sha256", r.sha256);
     return 1;
 }
 
