@@ -210,10 +210,7 @@ static int load_tls(const struct config *config, struct env *env, struct tls **o
     if (code != 0) {
         error_prefix(e, "%s: %s.tls", config->file, config->profile);
     }
-    for (char **name = names; *name != NULL; name++) {
-        mem_free(*name);
-    }
-    mem_free(names);
+    free_strings(names);
     return code;
 }
 

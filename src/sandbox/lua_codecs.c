@@ -139,37 +139,9 @@ static int codec_normal_email(lua_State *L) { return map_email(L, email_normal);
 
 /* ---- Bytes ---- */
 
-/* Implements inflate(bytes, size). Returns nothing unless the raw DEFLATE data expands to exactly
- * `size` bytes. */
-static int codec_inflate(lua_State *L)
-{
-    luaL_Buffer result;
-    size_t len;
-    const char *packed = luaL_checklstring(L, 1, &len);
-    lua_Integer size = luaL_checkinteger(L, 2);
-    luaL_argcheck(L, len <= SANDBOX_BLOCK_BYTES_MAX, 1, "too long");
-    luaL_argcheck(L, size >= 0 && size <= SANDBOX_BLOCK_BYTES_MAX, 2, "out of range");
-    lua_codecs_charge(L, (len + (size_t)size) / 64);
-    z_stream z = { .next_in = (const Bytef *)packed,
-                   .avail_in = (uInt)len,
-                   .next_out = (Bytef *)luaL_buffinitsize(L, &result, (size_t)size),
-                   .avail_out = (uInt)size };
-    if (inflateInit2(&z, -MAX_WBITS) != Z_OK) { /* A negative window size selects raw DEFLATE. */
-        return luaL_error(L, "not enough memory");
-    }
-    bool complete = inflate(&z, Z_FINISH) == Z_STREAM_END && z.avail_out == 0;
-    (void)inflateEnd(&z);
-    if (!complete) {
-        return 0;
-    }
-    luaL_pushresultsize(&result, (size_t)size);
-    return 1;
-}
-
 #define GZIP_WINDOW_BITS (MAX_WBITS + 16)
 
-/* Implements gunzip(bytes, most). A gzip file is a series of members, and tar may add zeros. */
-static int codec_gunzip(lua_State *L)
+static int unpack(lua_State *L, bool is_gzip)
 {
     luaL_Buffer result;
     size_t len;
@@ -182,21 +154,30 @@ static int codec_gunzip(lua_State *L)
                    .avail_in = (uInt)len,
                    .next_out = (Bytef *)luaL_buffinitsize(L, &result, (size_t)most),
                    .avail_out = (uInt)most };
-    if (inflateInit2(&z, GZIP_WINDOW_BITS) != Z_OK) {
+    /* A negative window size selects raw DEFLATE. */
+    if (inflateInit2(&z, is_gzip ? GZIP_WINDOW_BITS : -MAX_WBITS) != Z_OK) {
         return luaL_error(L, "not enough memory");
     }
     int rc = inflate(&z, Z_FINISH);
-    while (rc == Z_STREAM_END && z.avail_in > 0 && *z.next_in != 0) {
+    while (is_gzip && rc == Z_STREAM_END && z.avail_in > 0 && *z.next_in != 0) {
         (void)inflateReset(&z);
         rc = inflate(&z, Z_FINISH);
     }
     (void)inflateEnd(&z);
-    if (rc != Z_STREAM_END && z.avail_out > 0) {
+    bool has_ended = rc == Z_STREAM_END, is_full = z.avail_out == 0;
+    if (is_gzip ? !has_ended && !is_full : !has_ended || !is_full) {
         return 0;
     }
     luaL_pushresultsize(&result, (size_t)most - z.avail_out);
     return 1;
 }
+
+/* Implements inflate(bytes, size). Returns nothing unless the raw DEFLATE data expands to exactly
+ * `size` bytes. */
+static int codec_inflate(lua_State *L) { return unpack(L, /*is_gzip=*/false); }
+
+/* Implements gunzip(bytes, most). A gzip file is a series of members, and tar may add zeros. */
+static int codec_gunzip(lua_State *L) { return unpack(L, /*is_gzip=*/true); }
 
 static int codec_gzip(lua_State *L)
 {

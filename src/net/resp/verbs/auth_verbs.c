@@ -39,12 +39,6 @@ static void job_free(struct auth_job *j)
     mem_free(j);
 }
 
-/* Returns a buffer's contents as a span whose pointer is never NULL. */
-static struct span non_null_span(const struct buf *b)
-{
-    return span_make(b->data != NULL ? (const char *)b->data : "", b->len);
-}
-
 static void put_hello(struct resp_conn *c, struct resp_request *req)
 {
     struct buf *b = resp_output(req);
@@ -106,7 +100,7 @@ static void reject_login(struct resp_conn *c, struct resp_request *req)
 static void job_run(uv_work_t *w)
 {
     struct auth_job *j = w->data;
-    access_attempt_run(&j->attempt, non_null_span(&j->password));
+    access_attempt_run(&j->attempt, buf_span(&j->password));
 }
 
 static void start_next_job(struct resp *r);
@@ -137,7 +131,7 @@ static void job_done(uv_work_t *w, int status)
     struct policy_user user = { .name = { "", 0 } };
     (void)status;
     enum access_result result =
-        access_attempt_end(r->o.access, &j->attempt, non_null_span(&j->password), &user);
+        access_attempt_end(r->o.access, &j->attempt, buf_span(&j->password), &user);
     /* ACCESS_SLOW here means that a configuration reload changed the account during the check. The
      * job then stays at the head of the queue, and the password is checked again. */
     if (result != ACCESS_SLOW) {
@@ -155,11 +149,10 @@ static void start_next_job(struct resp *r)
         struct auth_job *j = r->auth_jobs.first;
         struct policy_user user = { .name = { "", 0 } };
         /* If the client has disconnected, its password is not checked. */
-        enum access_result result = j->conn == NULL
-                                        ? ACCESS_DENIED
-                                        : access_check(r->o.access, non_null_span(&j->name),
-                                                       non_null_span(&j->password), &user);
-        access_attempt_begin(r->o.access, non_null_span(&j->name), &j->attempt);
+        enum access_result result = j->conn == NULL ? ACCESS_DENIED
+                                                    : access_check(r->o.access, buf_span(&j->name),
+                                                                   buf_span(&j->password), &user);
+        access_attempt_begin(r->o.access, buf_span(&j->name), &j->attempt);
         /* ACCESS_SLOW means that the password must be hashed on a background thread. If that work
          * cannot be queued, the login fails. */
         if (result == ACCESS_SLOW && uv_queue_work(r->o.loop, &j->work, job_run, job_done) == 0) {
