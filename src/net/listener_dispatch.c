@@ -2,7 +2,6 @@
  * known. A plain connection is passed as a descriptor. A TLS connection is passed as a stream,
  * after protocol detection on its first decrypted bytes. A rejected client gets an error in its own
  * protocol and is disconnected. */
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>

@@ -20,7 +20,6 @@
 #include <string.h>
 #include <uv.h>
 
-#include "base/log.h"
 #include "base/mem.h"
 #include "base/queue.h"
 #include "node/node.h"

@@ -1,6 +1,5 @@
 /* Creates and frees a node's `struct scripts`, and loads the built-in node commands. */
 #define LOG_MODULE "script"
-#include <stdio.h>
 #include <string.h>
 
 #include "base/embed.h"

@@ -12,7 +12,6 @@
 #include "store/effects/effect.h"
 
 #include "base/assert.h"
-#include "store/records/records.h"
 #include "store/undo.h"
 
 #define HEAD_BYTES   28

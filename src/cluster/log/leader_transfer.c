@@ -7,8 +7,6 @@
 
 #include "cluster/log/cluster_log.h"
 
-#include <string.h>
-
 #include "base/log.h"
 #include "cluster/core/core.h"
 #include "cluster/core/peers.h"

@@ -16,9 +16,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/log.h"
-#include "base/mem.h"
 #include "cluster/core/core.h"
 #include "cluster/core/peers.h"
 #include "cluster/health/health.h"

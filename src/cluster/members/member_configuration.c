@@ -15,9 +15,7 @@
 
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/log.h"
-#include "base/mem.h"
 #include "cluster/core/core.h"
 #include "cluster/log/cluster_log.h"
 #include "cluster/raft/driver.h"

@@ -21,7 +21,6 @@
 #include <string.h>
 
 #include "base/log.h"
-#include "base/text.h"
 #include "cluster/core/core.h"
 #include "cluster/log/cluster_log.h"
 #include "cluster/members/members.h"

@@ -26,12 +26,9 @@
 
 #include "cluster/raft/driver.h"
 
-#include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/log.h"
-#include "base/mem.h"
 #include "cluster/core/core.h"
 #include "cluster/raft/raft_state.h"
 #include "raftio/stages.h"

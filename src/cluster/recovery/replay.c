@@ -3,7 +3,6 @@
 
 #include <raft.h>
 
-#include "base/limits.h"
 #include "base/mem.h"
 #include "cluster/core/core.h"
 #include "cluster/snapshot/cluster_snapshot.h"

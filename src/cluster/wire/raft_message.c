@@ -14,7 +14,6 @@
 
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/limits.h"
 
 #define FORMAT_VERSION    1

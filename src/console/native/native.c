@@ -2,10 +2,8 @@
  * code reports its own errors. An error that escapes from it is printed here. */
 #include "console/native/native.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "console/console.h"
 #include "console/terminal/terminal_io.h"

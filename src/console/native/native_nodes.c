@@ -2,7 +2,6 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "console/client/client.h"
 #include "console/client/client_tls.h"
 #include "console/console.h"
 #include "console/native/native.h"

@@ -7,7 +7,6 @@
 #include "net/outgoing/http_client.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "base/limits.h"
 #include "base/list.h"

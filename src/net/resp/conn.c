@@ -18,8 +18,6 @@
  * has its response. */
 #include "net/resp/conn.h"
 
-#include <string.h>
-
 #include "base/assert.h"
 #include "base/mem.h"
 #include "raftio/stages.h"

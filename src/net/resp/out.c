@@ -1,7 +1,5 @@
 /* Encodes RESP values. Control characters in an error are replaced, because a CR or LF in the
  * message would end the response early. */
-#include <string.h>
-
 #include "net/resp/conn.h"
 
 /* Appends a RESP header line: the type character, a decimal number and CR LF. */

@@ -12,7 +12,6 @@
  * error, and the connection is closed (invariant N4 in conn.h). */
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/mem.h"
 #include "net/resp/conn.h"
 

@@ -1,8 +1,6 @@
 /* Keeps a connection's requests in order, so that their responses are sent in the same order
  * (invariant N1 in conn.h). Freed requests are pooled together with their buffers, so a busy node
  * does not allocate for each request. */
-#include <string.h>
-
 #include "base/assert.h"
 #include "base/mem.h"
 #include "net/resp/conn.h"

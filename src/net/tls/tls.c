@@ -7,7 +7,6 @@
  * keys are copied to the new context, so that clients can still resume their sessions. */
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
-#include <stdio.h>
 #include <string.h>
 #include <time.h>
 

@@ -16,7 +16,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/queue.h"
-#include "base/text.h"
 #include "net/webhooks/backlog_read.h"
 #include "net/webhooks/message_redact.h"
 #include "net/webhooks/webhook_signature.h"

@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "base/json.h"
-#include "base/limits.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "net/webhooks/backlog.h"

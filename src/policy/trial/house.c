@@ -11,10 +11,7 @@
 #include <string.h>
 
 #include "base/embed.h"
-#include "base/mem.h"
-#include "base/text.h"
 #include "base/ticket_cipher.h"
-#include "command/permission.h"
 #include "policy/engine/bundles/bundle_files.h"
 #include "policy/plugins/plugin_store.h"
 #include "policy/trial/house_scripts.h"

@@ -6,7 +6,6 @@
 #include "policy/trial/rehearse_plugin.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "base/hash.h"
 #include "base/json.h"

@@ -7,7 +7,6 @@
 
 #include "base/json.h"
 #include "command/command_secret.h"
-#include "store/effects/effect.h"
 
 static void add_decision(struct tally *t, int64_t seats, int64_t money)
 {

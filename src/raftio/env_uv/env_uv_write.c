@@ -18,7 +18,6 @@
  * modification time. After a slow submission, workers do the writes for a while. */
 #include <errno.h>
 #include <libaio.h>
-#include <string.h>
 #include <sys/eventfd.h>
 #include <sys/uio.h>
 #include <unistd.h>

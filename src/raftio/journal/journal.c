@@ -24,7 +24,6 @@
  *     field `direct` and of no other field.
  *   6 A batch switches segments at most once. The file of the next segment (the spare) has been
  *     created and synced before the switch. */
-#include <inttypes.h>
 #include <string.h>
 
 #define LOG_MODULE "journal"

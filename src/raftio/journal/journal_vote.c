@@ -18,7 +18,6 @@
  *   2 The mark never exceeds the position that had been synced before the mark was written. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #define LOG_MODULE "journal"
 #include "base/log.h"

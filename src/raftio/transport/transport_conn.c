@@ -31,7 +31,6 @@
 #include "raftio/transport/transport_conn.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "base/assert.h"
 #include "base/limits.h"

@@ -10,7 +10,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/embed.h"
 #include "base/hash.h"
 #include "base/limits.h"
@@ -19,7 +18,6 @@
 #include "base/text_decode.h"
 #include "sandbox/lua_json.h"
 #include "script/hooks/hooks.h"
-#include "script/tasks/await.h"
 #include "script/tasks/task.h"
 
 /* The scripts that every node loads. classic-console provides the commands of an earlier console

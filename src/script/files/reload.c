@@ -15,7 +15,6 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
-#include "base/limits.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "script/config.h"

@@ -7,7 +7,6 @@
 
 #include "base/json.h"
 #include "script/hooks/hooks_impl.h"
-#include "script/tasks/await.h"
 
 /* Appends JSON text as it is, or null if it is empty. */
 static void put_raw(struct buf *b, struct span json)

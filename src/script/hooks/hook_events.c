@@ -5,7 +5,6 @@
  * An event without handlers costs only a scan of a few short lists. */
 #define LOG_MODULE "script"
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/json.h"

@@ -1,7 +1,5 @@
 /* host.http() sends a request and suspends the task, without blocking the event loop. Scripts call
  * the wrapper http{...}, which is defined in lua/node/http_request.lua. */
-#include <string.h>
-
 #include "base/limits.h"
 #include "sandbox/lua_json.h"
 #include "sandbox/secret.h"

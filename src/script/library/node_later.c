@@ -1,7 +1,6 @@
 /* Implements node.later_changes(), with which `carry-over` reads the archive on a worker thread. */
 #include "cluster/recovery/later_changes.h"
 #include "sandbox/lua_json.h"
-#include "script/config.h"
 #include "script/library/library.h"
 #include "script/tasks/task.h"
 

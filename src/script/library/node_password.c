@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/pbkdf2.h"
-#include "script/library/library.h"
 #include "script/tasks/task.h"
 
 #define SALT_BYTES_MAX 64

@@ -1,7 +1,6 @@
 /* Lets the `policy download` command (lua/features/policies/node/replay_download.lua) read the
  * recent requests and snapshots that the node keeps for debugging. The node only copies the bytes.
  * The debugger that replays the requests runs in the client. */
-#include "base/mem.h"
 #include "cluster/recovery/replay.h"
 #include "policy/policy.h"
 #include "script/library/library.h"

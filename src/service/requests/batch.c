@@ -21,7 +21,6 @@
  *
  * Invariants: no client callback runs between cluster_batch_open() and the call that proposes or
  * abandons the batch. The entry and the store contain the same transactions in the same order. */
-#include "base/assert.h"
 #include "base/mem.h"
 #include "cluster/core/feature.h"
 #include "raftio/stages.h"

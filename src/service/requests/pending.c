@@ -12,7 +12,6 @@
 #include "base/assert.h"
 #include "base/list.h"
 #include "base/mem.h"
-#include "base/released_texts.h"
 #include "command/permission.h"
 #include "policy/plugins/plugin_access.h"
 #include "service/service_impl.h"

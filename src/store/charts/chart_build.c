@@ -13,7 +13,6 @@
 #include <math.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/text.h"

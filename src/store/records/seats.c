@@ -7,8 +7,6 @@
  * Every change goes through seat_set(), which maintains the counts and the digest. places_check()
  * temporarily marks the seats that it visits, so it detects duplicates without allocating or
  * sorting. */
-#include <string.h>
-
 #include "store/records/records.h"
 
 #define WORD_MARK (((uint32_t)SEAT_BLOCKED << WORD_SHIFT) | WORD_MASK)

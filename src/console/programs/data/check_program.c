@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/json.h"
-#include "base/mem.h"
 #include "cluster/recovery/inspect.h"
 #include "console/programs/data/data_programs.h"
 #include "console/programs/offline.h"

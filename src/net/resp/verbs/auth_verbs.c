@@ -4,9 +4,7 @@
  * connection's password is being checked, the server does not parse its further requests. The
  * connection is closed after AUTH_FAILURES_MAX wrong passwords. */
 #include <openssl/crypto.h>
-#include <string.h>
 
-#include "base/assert.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "net/resp/verbs.h"

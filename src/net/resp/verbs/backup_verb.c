@@ -12,7 +12,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/json.h"
 #include "base/mem.h"
 #include "cluster/recovery/backup_stream.h"

@@ -13,7 +13,6 @@
  * messages, or if the node installs a snapshot and so skips changes. It must then reconnect and
  * read `seats` again. A node that has lost contact with the cluster disconnects its subscribers, so
  * that they do not mistake its silence for an absence of changes. */
-#include <stdio.h>
 #include <string.h>
 
 #include "base/assert.h"

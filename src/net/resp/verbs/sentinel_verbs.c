@@ -7,7 +7,6 @@
  * library tries the next node.
  *
  *   https://redis.io/docs/latest/develop/reference/sentinel-clients/ */
-#include <inttypes.h>
 #include <stdio.h>
 
 #include "base/address.h"

@@ -2,7 +2,6 @@
  * stores and reads plugins. Plugins themselves never have these methods. */
 #include <lauxlib.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "base/base64.h"
 #include "base/hash.h"

@@ -3,7 +3,6 @@
 #include "policy/engine/loading/load.h"
 
 #include <lauxlib.h>
-#include <string.h>
 
 #include "base/embed.h"
 #include "command/command_lua.h"

@@ -9,7 +9,6 @@
  *   2 A read error counts as damage, just like wrong content.
  *   3 Damage to one kind of file does not hide damage to another. The exception is the identity
  *     file: it holds the node ID, without which the votes and the log cannot be verified. */
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -15,7 +15,6 @@
  *     that the numbers of blocks and bytes match the trailer. */
 #include "raftio/journal/snapshots/backup_format.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "base/hash.h"
