@@ -130,6 +130,8 @@
 ---@field trust_profile_later fun(choice: { file?: string, profile?: string })
 --- Adds "rediss://" to an address that uses TLS.
 ---@field address_with_scheme fun(address: string): string
+--- Quotes text for JSON. Invalid UTF-8 becomes U+FFFD.
+---@field json_string fun(text: string): string
 --- Returns the last element of a JSON list as text, and its position.
 ---@field last_element fun(json: string): string?, integer
 --- With `unlimited`, the draft may use minutes and gigabytes, where a node would stop.
@@ -150,10 +152,10 @@
 ---@field inspect_survivor fun(directory: string): Survivor
 ---@field compare_logs fun(a: userdata, b: userdata): integer
 ---@field make_sole_member fun(directory: string, handle: userdata, address: string): cluster_id: integer
---- Tells whether a data directory has a Raft term, log entries, snapshots or damaged files.
----@field has_data fun(directory: string): boolean
 ---@field verify_backup fun(path: string)
----@field check_data fun(directory: string): damage: Problem[], json: string
+--- Reads the files of a stopped node. `with_state` also rebuilds the state and checks its invariants. The result has
+--- the fields of `usher check`, the damage in `problems`, and the names of unknown files in `others`, each with a NUL.
+---@field inspect_data fun(directory: string, with_state?: boolean): table
 --- `settings` and the result follow `struct bench_load`. `broken` says why the run ended early.
 ---@field generate_load fun(settings: table, on_connected: fun()): table
 ---

@@ -11,6 +11,12 @@ local M = {}
 
 local TRIES, RETRY_MS = 40, 5000
 
+local function has_data(directory)
+    local found, problem = program.try(native.inspect_data, directory)
+    if problem and problem.code ~= "NOTFOUND" then error(problem) end
+    return found and (found.problems[1] or found.snapshots[1] or found.entries > 0 or (found.term or 0) > 0)
+end
+
 local function move_aside(directory)
     local aside = directory:gsub("(.)/+$", "%1") .. os.date "!.damaged-%Y%m%dT%H%M%SZ"
     local moved, why = os.rename(directory, aside)
@@ -34,7 +40,7 @@ function M.prepare(o, profile, id, directory)
         program.fail("CONFLICT", address .. " is the only node in the profile, so there is no node to rebuild it from",
             "restore a backup: usher restore FILE")
     end
-    if native.has_data(directory) then move_aside(directory) end
+    if has_data(directory) then move_aside(directory) end
     return host.json.encode(program.join(
         { "usher", "replace-node", address, address, "--yes", "--at", table.concat(others, ",") },
         o.user and { "--user", o.user } or {},

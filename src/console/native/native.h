@@ -33,6 +33,9 @@ void *native_new_object(lua_State *L, size_t size, const char *class, const luaL
                         lua_CFunction release);
 /* Pushes a Password that takes ownership of `password`, which may be NULL. */
 void native_push_password(lua_State *L, char *password);
+/* Sets the numbers of charts, events, orders and so on in the table on top of the stack. */
+struct store_stats;
+void native_set_counts(lua_State *L, const struct store_stats *n);
 void native_push_texts(lua_State *L, const char *const *texts); /* `texts` ends with NULL. */
 
 /* What these functions return is valid as long as the Lua value at `index` holds it. */

@@ -9,6 +9,7 @@
 
 #include "base/address.h"
 #include "base/assert.h"
+#include "base/json.h"
 #include "base/json_find.h"
 #include "console/client/client.h"
 #include "console/client/client_tls.h"
@@ -124,6 +125,13 @@ static int address_with_scheme(lua_State *L)
     return 1;
 }
 
+static int json_string(lua_State *L)
+{
+    struct buf json = BUF_INIT;
+    json_put_string(&json, native_span(L, 1));
+    return native_result(L, 0, &json, NULL);
+}
+
 static int last_element(lua_State *L)
 {
     struct span list = native_span(L, 1), last = json_last_element(list);
@@ -145,5 +153,6 @@ const luaL_Reg native_client_functions[] = {
     { "address_with_scheme", address_with_scheme },
     { "last_element", last_element },
     { "random_id", random_id },
+    { "json_string", json_string },
     { NULL, NULL },
 };

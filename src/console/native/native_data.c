@@ -1,6 +1,7 @@
 /* Backups, and the files of stopped nodes. */
 #include <stdio.h>
 
+#include "cluster/recovery/inspect.h"
 #include "cluster/recovery/recover.h"
 #include "cluster/recovery/restore.h"
 #include "console/native/native.h"
@@ -8,6 +9,17 @@
 #include "raftio/journal/opening/journal_inspect.h"
 
 #define FACTS_CLASS "usher.recover_facts"
+
+void native_set_counts(lua_State *L, const struct store_stats *n)
+{
+    fields_set_integer(L, "charts", (lua_Integer)n->charts);
+    fields_set_integer(L, "events", (lua_Integer)n->events);
+    fields_set_integer(L, "seats", (lua_Integer)n->seats);
+    fields_set_integer(L, "orders_live", (lua_Integer)n->orders_live);
+    fields_set_integer(L, "orders_ended", (lua_Integer)n->orders_ended);
+    fields_set_integer(L, "kv", (lua_Integer)n->kv);
+    fields_set_integer(L, "results", (lua_Integer)n->results);
+}
 
 static void push_members(lua_State *L, const struct recover_facts *f)
 {
@@ -45,9 +57,7 @@ static int inspect_survivor(lua_State *L)
     fields_set_integer(L, "time_ms", (lua_Integer)f->time_ms);
     fields_set_integer(L, "voters", (lua_Integer)f->voters);
     fields_set_integer(L, "quorum", (lua_Integer)f->quorum);
-    fields_set_integer(L, "events", (lua_Integer)f->stats.events);
-    fields_set_integer(L, "orders_live", (lua_Integer)f->stats.orders_live);
-    fields_set_integer(L, "orders_ended", (lua_Integer)f->stats.orders_ended);
+    native_set_counts(L, &f->stats);
     push_members(L, f);
     lua_setfield(L, -2, "members");
     return 1;
@@ -81,19 +91,88 @@ static int make_sole_member(lua_State *L)
     return 1;
 }
 
-static int has_data(lua_State *L)
+static void set_log(lua_State *L, const struct journal_inspection *in)
+{
+    const struct journal_recovery *log = &in->found;
+    if (in->has_identity) {
+        fields_set_integer(L, "node", (lua_Integer)log->identity.node_id);
+        fields_set_integer(L, "cluster", (lua_Integer)log->identity.cluster_id);
+        fields_set_string(L, "address", log->identity.address);
+    }
+    if (in->has_votes) {
+        fields_set_integer(L, "term", (lua_Integer)log->term);
+        fields_set_integer(L, "vote", (lua_Integer)log->vote);
+        fields_set_integer(L, "vote_copies", in->vote_bad < 0 ? 2 : 1);
+    }
+    if (log->entries_count > 0) {
+        fields_set_integer(L, "first_index", (lua_Integer)log->first_index);
+        fields_set_integer(L, "last_term", (lua_Integer)log->entries[log->entries_count - 1].term);
+    }
+    fields_set_integer(L, "entries", (lua_Integer)log->entries_count);
+    fields_set_integer(L, "torn_bytes", (lua_Integer)log->cut_bytes);
+    fields_set_integer(L, "segments", (lua_Integer)in->segments);
+    fields_set_integer(L, "log_bytes", (lua_Integer)in->log_bytes);
+}
+
+static void set_files(lua_State *L, const struct journal_inspection *in)
+{
+    fields_set_integer(L, "unfinished", (lua_Integer)in->unfinished);
+    fields_set_span(L, "others", buf_span(&in->others));
+    lua_newtable(L);
+    for (size_t i = 0; i < in->snapshots_count; i++) {
+        lua_newtable(L);
+        fields_set_integer(L, "index", (lua_Integer)in->snapshots[i].index);
+        fields_set_integer(L, "term", (lua_Integer)in->snapshots[i].term);
+        fields_set_integer(L, "bytes", (lua_Integer)in->snapshots[i].bytes);
+        fields_set_bool(L, "whole", in->snapshots[i].whole);
+        lua_rawseti(L, -2, (lua_Integer)i + 1);
+    }
+    lua_setfield(L, -2, "snapshots");
+    lua_newtable(L);
+    for (size_t i = 0; i < in->damage_count; i++) {
+        native_push_error(L, &in->damage[i]);
+        lua_rawseti(L, -2, (lua_Integer)i + 1);
+    }
+    lua_setfield(L, -2, "problems");
+}
+
+static void set_state(lua_State *L, const struct cluster_inspection *state)
+{
+    struct store_stats n;
+    struct buf members = BUF_INIT;
+    store_stats(state->store, &n);
+    native_set_counts(L, &n);
+    fields_set_integer(L, "index", (lua_Integer)state->index);
+    fields_set_integer(L, "digest", (lua_Integer)store_digest(state->store));
+    cluster_inspection_members(state, &members);
+    fields_set_span(L, "members", buf_span(&members));
+    buf_free(&members);
+}
+
+static int inspect_data(lua_State *L)
 {
     struct error e = { 0 };
     struct offline o;
     struct journal_inspection in;
+    struct cluster_inspection state = { 0 };
     const char *dir = luaL_checkstring(L, 1);
     native_check(L, offline_open(&o, &e), &e);
     int code = journal_inspect(o.env, dir, &in, &e);
-    lua_pushboolean(L, in.damage_count > 0 || in.found.term > 0 || in.found.entries_count > 0 ||
-                           in.snapshots_count > 0);
+    if (code == 0 && lua_toboolean(L, 2)) {
+        code = cluster_inspect(&in, &state, &e);
+    }
+    lua_newtable(L);
+    if (code == 0) {
+        set_log(L, &in);
+        set_files(L, &in);
+    }
+    if (code == 0 && state.store != NULL) {
+        set_state(L, &state);
+    }
+    cluster_inspection_free(&state);
     journal_inspection_free(&in);
     offline_close(&o);
-    native_check(L, code != ERR_NOTFOUND ? code : 0, &e);
+    native_check(L, code, &e);
     return 1;
 }
 
@@ -112,6 +191,6 @@ static int verify_backup(lua_State *L)
 
 const luaL_Reg native_data_functions[] = {
     { "inspect_survivor", inspect_survivor }, { "compare_logs", compare_logs },
-    { "make_sole_member", make_sole_member }, { "has_data", has_data },
-    { "verify_backup", verify_backup },       { NULL, NULL },
+    { "make_sole_member", make_sole_member }, { "verify_backup", verify_backup },
+    { "inspect_data", inspect_data },         { NULL, NULL },
 };

@@ -162,22 +162,6 @@ static int restore(lua_State *L)
     return 2;
 }
 
-static void add_damage(void *arg, const struct error *damage)
-{
-    lua_State *L = arg;
-    native_push_error(L, damage);
-    lua_rawseti(L, -2, luaL_len(L, -2) + 1);
-}
-
-static int check_data(lua_State *L)
-{
-    struct buf json = BUF_INIT;
-    struct error e = { 0 };
-    const char *dir = luaL_checkstring(L, 1);
-    lua_newtable(L);
-    return 1 + native_result(L, check_directory(dir, &json, add_damage, L, &e), &json, &e);
-}
-
 const luaL_Reg native_node_functions[] = {
     { "load_profile", load_profile },
     { "check_profile", check_profile },
@@ -188,7 +172,6 @@ const luaL_Reg native_node_functions[] = {
     { "run_node", run_node },
     { "adopt_owner", adopt_owner },
     { "restore", restore },
-    { "check_data", check_data },
     { "generate_load", native_generate_load },
     { NULL, NULL },
 };

@@ -6,12 +6,6 @@
 #include "base/error.h"
 #include "cluster/recovery/archive_restore.h"
 
-typedef void check_damage_cb(void *arg, const struct error *damage);
-/* Reads all files of a stopped node, appends a report to `json`, and calls `cb` for each damage. An
- * error means that the files could not be inspected. */
-int check_directory(const char *dir, struct buf *json, check_damage_cb *cb, void *arg,
-                    struct error *e);
-
 struct restore_options {
     const char *dir, *address;
     const char *file;        /* The backup, or NULL to use one from the archive. */
