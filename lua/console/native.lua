@@ -146,8 +146,8 @@
 --- Continues as the owner of a data directory (src/console/programs/data/file_owner.h).
 ---@field adopt_owner fun(directory: string)
 ---@field run_node fun(profile: Profile, id: integer, directory: string, o: Invocation)
---- Returns the summary as JSON and whether `carry-over` can run, or nil and what is wrong with the options.
----@field restore fun(profile: Profile, address: string, directory: string, o: Invocation): string?, any
+--- The caller keeps the Profile's `handle`, which has the keys.
+---@field restorer fun(handle: Closable): Restorer
 --- src/cluster/recovery/recover.h describes these three, which take a Survivor's `handle`.
 ---@field inspect_survivor fun(directory: string): Survivor
 ---@field compare_logs fun(a: userdata, b: userdata): integer
@@ -176,6 +176,24 @@ local native = {}
 
 --- A password, which Lua cannot read.
 ---@class Password: userdata
+
+--- Like `struct restore_point`, where -1 is no limit.
+---@alias RestorePoint { index: integer, time_ms: integer, cluster?: integer }
+
+--- One restore, which a `<close>` variable can hold. src/cluster/recovery describes the steps. A summary has the fields
+--- that `usher restore` prints.
+---@class Restorer
+--- Returns the `cluster`, `first_index` and `time` of each cluster. `newest`, and whatever takes a point, needs this.
+---@field open_archive fun(self: Restorer, folder: string, ignore_errors?: boolean): table[]
+---@field is_ambiguous fun(self: Restorer, point: RestorePoint): boolean
+---@field find fun(self: Restorer, point: RestorePoint, words: string, on_row: fun(row: table)): unreadable: string?
+--- Loads the state to restore. Call it once.
+---@field load fun(self: Restorer, point?: RestorePoint, file?: string): summary: table
+--- Describes the newest archived state, if it `is_loaded`. `incomplete` says why it may not be the newest. After
+--- `load`, `later` has the JSON members that list the changes since, unless the archive ends earlier.
+---@field newest fun(self: Restorer, cluster: integer, file?: string): summary: table
+---@field check_directory fun(self: Restorer, directory: string)
+---@field write_directory fun(self: Restorer, directory: string, address: string, marks: table): summary: table
 
 --- What the data directory of a stopped member contains.
 ---@class Survivor

@@ -339,8 +339,8 @@ return {
     },
     {
         name = "restore-guesses-cluster", breaks = "restore does not choose between unrelated clusters",
-        file = "src/console/programs/data/restore_program.c",
-        from = "o->file == NULL && archive_is_ambiguous(", to = "o->file != NULL && archive_is_ambiguous(",
+        file = "lua/features/backups/restoring.lua",
+        from = "not o.backup and restorer:is_ambiguous(", to = "o.backup and restorer:is_ambiguous(",
         spec = "spec/functional/lost_data_spec.lua", case = "disk is missing",
     },
     {

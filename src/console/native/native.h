@@ -15,6 +15,7 @@ extern const luaL_Reg native_file_functions[], native_process_functions[],
     native_http_functions[], native_backup_functions[], native_sqlite_functions[],
     native_node_functions[], native_data_functions[], native_socket_functions[];
 int native_open_editor(lua_State *L);
+int native_restorer(lua_State *L);
 int native_generate_load(lua_State *L);
 
 /* Pushes `e` as a Problem. [-0, +1] */

@@ -5,7 +5,6 @@
 #include "console/client/client_tls.h"
 #include "console/console.h"
 #include "console/native/native.h"
-#include "console/programs/data/data_programs.h"
 #include "console/programs/data/file_owner.h"
 #include "console/programs/node/node_programs.h"
 #include "net/tls/authority.h"
@@ -133,35 +132,6 @@ static int adopt_owner(lua_State *L)
     return 0;
 }
 
-static int restore(lua_State *L)
-{
-    const struct restore_options options = {
-        .keys = (const char *const *)check_config(L)->backup_keys,
-        .address = luaL_checkstring(L, 2),
-        .dir = luaL_checkstring(L, 3),
-        .file = native_text_field(L, 4, "backup"),
-        .until = native_text_field(L, 4, "until"),
-        .archive = native_text_field(L, 4, "archive"),
-        .cluster = native_text_field(L, 4, "cluster"),
-        .find = native_text_field(L, 4, "find"),
-        .is_temporary = fields_flag(L, 4, "is_temporary"),
-        .closed = fields_flag(L, 4, "closed"),
-        .dry_run = fields_flag(L, 4, "dry_run"),
-    };
-    struct restore_point until = { 0 };
-    struct restore_result result = { 0 };
-    struct buf json = BUF_INIT;
-    struct error e = { 0 };
-    if (restore_parse_point(&options, &until, &e) != 0) {
-        lua_pushnil(L);
-        lua_pushstring(L, e.message);
-        return 2;
-    }
-    (void)native_result(L, restore_run(&options, until, &result, &json, &e), &json, &e);
-    lua_pushboolean(L, result.can_carry_over);
-    return 2;
-}
-
 const luaL_Reg native_node_functions[] = {
     { "load_profile", load_profile },
     { "check_profile", check_profile },
@@ -171,7 +141,7 @@ const luaL_Reg native_node_functions[] = {
     { "hash_new_password", hash_new_password },
     { "run_node", run_node },
     { "adopt_owner", adopt_owner },
-    { "restore", restore },
+    { "restorer", native_restorer },
     { "generate_load", native_generate_load },
     { NULL, NULL },
 };

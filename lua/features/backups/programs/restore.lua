@@ -1,7 +1,6 @@
 --- Implements `usher restore`, which creates the first node of a new cluster from a backup or from a point in the log
 --- archive. If it fails, it has changed nothing.
 local host = require "base.host"
-local native = require "console.native"
 local node_choice = require "console.node_choice"
 local printers = require "console.printer"
 local program = require "console.program"
@@ -66,12 +65,13 @@ local function run(o)
             .. " needs --archive DIR, or `archive` in the profile")
     end
     local printer, address = printers.new(o.format), profile.nodes[id + 1]
-    local json, detail = program.amending(program.as_failure, native.restore, profile, address, directory, o)
-    if not json then program.usage_error(o, detail) end
+    local restoring = require "features.backups.restoring"
+    local json, summary = program.amending(program.as_failure, o.find and restoring.find or restoring.restore,
+        o, profile, o["until"] and restoring.point(o), address, directory)
     printer:print(json, o.find and host.json.encode(FIND_COLUMNS))
     if o.find then return program.note "To undo a command, restore with --until and the index before it." end
     if o.dry_run then return program.note "This state can be restored. Nothing was written." end
-    print_next_steps(o, address, host.json.decode(json).jobs_paused, detail)
+    print_next_steps(o, address, summary.jobs_paused, summary.can_carry_over)
 end
 
 ---@type Program

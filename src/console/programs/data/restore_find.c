@@ -1,18 +1,12 @@
 #include "console/programs/data/restore_find.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-
-#include "base/json.h"
-
-#define ROWS_MAX 200
+#include "sandbox/lua_fields.h"
 
 struct transaction_search {
     const char *words;
     struct restore_point until;
-    uint64_t cluster_id, found;
+    lua_State *L;
     struct buf scratch;
-    struct buf rows[ROWS_MAX]; /* A ring of the newest rows. */
 };
 
 /* Returns the ID of the first order, event or chart that the transaction changed and that equals
@@ -63,14 +57,14 @@ static bool has_all_words(struct transaction_search *s, const struct entry_tx *t
 static void put_row(struct transaction_search *s, uint64_t index, uint64_t time_ms,
                     const struct entry_tx *tx)
 {
-    struct buf *row = &s->rows[s->found++ % ROWS_MAX];
-    buf_clear(row);
-    buf_printf(row, "{\"index\":%" PRIu64, index);
-    json_field_int(row, "time", (int64_t)time_ms);
-    json_field_string(row, "user", tx->user);
-    json_field_string(row, "command", tx->command);
-    json_field_string(row, "changed", changed_id(s, tx, SPAN_EMPTY));
-    buf_printf(row, ",\"cluster\":\"%016" PRIx64 "\"}", s->cluster_id);
+    lua_pushvalue(s->L, -1);
+    lua_newtable(s->L);
+    fields_set_integer(s->L, "index", (lua_Integer)index);
+    fields_set_integer(s->L, "time", (lua_Integer)time_ms);
+    fields_set_span(s->L, "user", tx->user);
+    fields_set_span(s->L, "command", tx->command);
+    fields_set_span(s->L, "changed", changed_id(s, tx, SPAN_EMPTY));
+    lua_call(s->L, 1, 0);
 }
 
 static int search_entry(void *arg, const struct archive_entry *entry, struct error *e)
@@ -92,45 +86,11 @@ static int search_entry(void *arg, const struct archive_entry *entry, struct err
     return rc;
 }
 
-/* Advances *cluster to the one that began next. */
-static bool next_by_age(const struct archive *archive, struct archived_cluster *cluster)
+int restore_find(const struct archive *archive, const char *words, struct restore_point until,
+                 lua_State *L, struct error *e)
 {
-    const struct archived_cluster last = *cluster;
-    bool found = false;
-    for (struct archived_cluster c = { 0 }; archive_next_cluster(archive, &c);) {
-        bool is_later = c.first_ms != last.first_ms ? c.first_ms > last.first_ms : c.id > last.id;
-        if (is_later && (!found || c.first_ms < cluster->first_ms)) {
-            *cluster = c;
-            found = true;
-        }
-    }
-    return found;
-}
-
-void restore_find(struct archive *archive, const char *words, struct restore_point until,
-                  struct buf *json)
-{
-    struct transaction_search s = { .words = words, .until = until };
-    for (struct archived_cluster c = { 0 }; next_by_age(archive, &c);) {
-        struct error e = { 0 };
-        s.cluster_id = c.id;
-        if ((until.cluster_id == 0 || until.cluster_id == c.id) &&
-            archive_each_entry(archive, c.id, search_entry, &s, &e) != 0) {
-            (void)fprintf(stderr, "Some entries were not searched: %s\n", e.message);
-        }
-    }
+    struct transaction_search s = { .words = words, .until = until, .L = L };
+    int code = archive_each_entry(archive, until.cluster_id, search_entry, &s, e);
     buf_free(&s.scratch);
-    buf_put_u8(json, '[');
-    for (uint64_t i = s.found > ROWS_MAX ? s.found - ROWS_MAX : 0; i < s.found; i++) {
-        struct buf *row = &s.rows[i % ROWS_MAX];
-        json_put_comma(json);
-        buf_put(json, row->data, row->len);
-        buf_free(row);
-    }
-    buf_put_u8(json, ']');
-    if (s.found > ROWS_MAX) {
-        (void)fprintf(stderr,
-                      "These are the newest %d of %" PRIu64 ". Add more words, or --until.\n",
-                      ROWS_MAX, s.found);
-    }
+    return code;
 }

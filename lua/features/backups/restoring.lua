@@ -1,0 +1,131 @@
+--- Searches the log archive, and creates a data directory from it or from a backup. It runs in the client.
+local codecs = require "base.codecs"
+local native = require "console.native"
+local ordered = require "console.ordered_json"
+local program = require "console.program"
+
+local M = {}
+
+local ROWS_MAX = 200
+local NO_LIMIT = -1
+local NEW_KEYS = "data address #cluster #node first_index jobs_paused events_closed "
+local STATE_KEYS = "#from_cluster from_node index time #digest charts events seats orders_live orders_ended kv results"
+
+--- Parses --until and --cluster. A time needs its offset, because a guess would silently restore the wrong moment.
+---@param o Invocation
+---@return RestorePoint
+function M.point(o)
+    local point, index = { index = NO_LIMIT, time_ms = NO_LIMIT }, program.integer(o["until"])
+    local seconds, has_offset, fraction_ms = codecs.date(o["until"])
+    if index and index > 0 then
+        point.index = index
+    elseif seconds and has_offset and seconds >= 0 then
+        point.time_ms = seconds * 1000 + fraction_ms
+    elseif o["until"] ~= "end" then
+        program.usage_error(o, "--until takes a log index, `end`, or a time with an offset such as "
+            .. "2026-05-04T14:30+02:00, not " .. o["until"])
+    end
+    point.cluster = o.cluster and (#o.cluster == 16 and o.cluster:find "^%x+$" and tonumber(o.cluster, 16) or 0)
+    if point.cluster == 0 then
+        program.usage_error(o, "--cluster takes an ID of 16 hexadecimal digits, not " .. o.cluster)
+    end
+    return point
+end
+
+--- Returns the newest archived commands that match --find, as JSON.
+---@param o Invocation
+---@param profile Profile
+---@param point RestorePoint
+---@return string
+function M.find(o, profile, point)
+    local restorer <close> = native.restorer(profile.handle)
+    local clusters, rows, found = restorer:open_archive(o.archive), {}, 0
+    table.sort(clusters, function(a, b)
+        return a.time < b.time or a.time == b.time and math.ult(a.cluster, b.cluster)
+    end)
+    for _, entry in ipairs(clusters) do
+        local own = { index = point.index, time_ms = point.time_ms, cluster = entry.cluster }
+        local unreadable = (point.cluster or own.cluster) == own.cluster and restorer:find(own, o.find, function(row)
+            found, row.cluster = found + 1, own.cluster
+            rows[found], rows[found - ROWS_MAX] = row, nil
+        end)
+        if unreadable then program.note("Some entries were not searched: " .. unreadable) end
+    end
+    if found > ROWS_MAX then
+        program.note(("These are the newest %d of %d. Add more words, or --until."):format(ROWS_MAX, found))
+    end
+    local newest = table.move(rows, math.max(found - ROWS_MAX, 0) + 1, found, 1, {})
+    return ordered.list(newest, "index time user command changed #cluster").json
+end
+
+local function has_cluster(clusters, id)
+    for _, entry in ipairs(clusters) do
+        if entry.cluster == id then return true end
+    end
+    return false
+end
+
+local function time_text(ms) return os.date("!%Y-%m-%dT%H:%M:%SZ", ms // 1000) end
+
+--- Lists the archive's clusters, each of which is loaded to count its events and orders, and raises the error.
+local function ask_for_cluster(restorer, clusters, code, message)
+    program.note(("%-16s  %-20s  %-20s  events  orders"):format("cluster", "from", "to"))
+    for _, entry in ipairs(clusters) do
+        local newest = restorer:newest(entry.cluster)
+        local rest = ("%s  %6d  %6d")
+            :format(time_text(math.max(newest.time, entry.time)), newest.events, newest.orders_live)
+        program.note(("%016x  %s  %s")
+            :format(entry.cluster, time_text(entry.time), newest.is_loaded and rest or newest.incomplete))
+    end
+    program.fail(code, message, "choose one of those above with --cluster ID")
+end
+
+--- Returns the summary, whether the archive may have later changes, and the JSON members that describe those. The
+--- restore continues even if the later part of the archive is unreadable.
+local function load_point(restorer, o, point)
+    local clusters = restorer:open_archive(o.archive)
+    if point.cluster and not has_cluster(clusters, point.cluster) then
+        ask_for_cluster(restorer, clusters, "NOTFOUND", "the archive has no cluster " .. o.cluster)
+    elseif not o.backup and restorer:is_ambiguous(point) then
+        ask_for_cluster(restorer, clusters, "CONFLICT", "the archive holds unrelated clusters")
+    end
+    local summary = restorer:load(point, o.backup)
+    local newest = restorer:newest(summary.from_cluster, o.backup)
+    newest.clusters = ordered.list(clusters, "#cluster first_index time")
+    newest.archive_index = newest.later and newest.index
+    return summary, newest.incomplete or newest.index > summary.index,
+        { ordered.members(newest, "clusters incomplete archive_index"), newest.later }
+end
+
+--- Like `load_point`. A backup can be restored even if some or all of the archive is unreadable.
+local function load_backup(restorer, o)
+    local clusters = o.archive and restorer:open_archive(o.archive, true)
+    local summary = restorer:load(nil, o.backup)
+    return summary, has_cluster(clusters or {}, summary.from_cluster), {}
+end
+
+--- Creates the data directory of a new cluster's first node, or only loads the state for --dry-run. After an error,
+--- nothing has changed.
+---@param o Invocation
+---@param profile Profile
+---@param point? RestorePoint
+---@param address string
+---@param directory string
+---@return string json, table summary
+function M.restore(o, profile, point, address, directory)
+    if not o.dry_run then native.adopt_owner(directory) end
+    local restorer <close> = native.restorer(profile.handle)
+    if not o.dry_run then restorer:check_directory(directory) end
+    local summary, has_later, members = (point and load_point or load_backup)(restorer, o, point)
+    if not o.dry_run then
+        -- The node has another working directory, and cannot carry anything over from a temporary archive.
+        summary = restorer:write_directory(directory, address, { closed = o.closed,
+            archive = has_later and not o.is_temporary and native.absolute_path(o.archive),
+            file = o.backup and native.absolute_path(o.backup) })
+        summary.data, summary.address = directory, address
+    end
+    table.insert(members, ordered.members(summary, o.dry_run and STATE_KEYS or NEW_KEYS .. STATE_KEYS))
+    return "{" .. table.concat(members, ",") .. "}", summary
+end
+
+return M
