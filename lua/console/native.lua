@@ -7,7 +7,6 @@
 ---@field code? string A name from src/base/error.h without "ERR_", such as "BADARG" or "UNREACHABLE".
 ---@field message? string
 ---@field hint? string
----@field public_code? string The code as users see it. Only C sets this and the next field.
 ---@field unknown_command? boolean
 ---@field traceback? string
 ---@field text? string What to print instead of the code, the message and the hint.
@@ -18,6 +17,8 @@
 ---@field lua_release string
 --- Prints "CODE message; hint" on stderr.
 ---@field print_error fun(problem: Problem)
+--- Returns the code as users see it.
+---@field public_code fun(problem: Problem): string
 ---
 --- Files. `number` is the value of errno.
 ---@field file_kind fun(path: string): kind: "file"|"folder"|nil, why: string?, number: integer?
@@ -33,7 +34,19 @@
 ---@field read_link fun(path: string): string
 --- Opens a file for writing, and does not truncate it.
 ---@field open_output fun(path: string, must_be_new?: boolean): file: file*?, why: string?
----@field truncate fun(file: file*, bytes: integer): ok: true?, why: string?
+--- Opens a file for appending, and lets only its owner read it. It does not follow a symbolic link.
+---@field open_private fun(path: string): file: file*?, why: string?
+--- Opens a private file for writing and locks it, if the file system has locks. Returns false if the lock is taken.
+---@field open_locked fun(path: string): file: file*|false|nil, why: string?, number: integer?
+---@field truncate fun(file: file*, bytes: integer): ok: true?, why: string?, number: integer?
+---@field sync fun(file: file*): ok: true?, why: string?, number: integer?
+--- Makes a hard link, or renames the file if the file system has no links. It fails if `to` exists.
+---@field link_or_rename fun(from: string, to: string): ok: true?, why: string?, number: integer?
+--- Returns 0 if the file does not exist, and after `backdate`.
+---@field modified_ns fun(path: string): number
+---@field backdate fun(path: string): ok: true?, why: string?
+--- Returns a name such as "ENOENT".
+---@field error_name fun(number: integer): string
 --- Reads a file, or standard input for "-", as UTF-8. A workbook or a picture becomes a `data:` URL. Text in a legacy
 --- code page is an error without `keep_legacy`.
 ---@field read_text fun(path: string, keep_legacy?: boolean): string
@@ -51,7 +64,7 @@
 ---
 --- Processes. `argv` starts with the program's name.
 --- Runs this binary, and returns its exit status.
----@field run_usher fun(argv: string[], stdout_to_stderr?: boolean): integer
+---@field run_usher fun(argv: string[], stdout_to_stderr?: boolean, no_input?: boolean): integer
 --- Starts this binary in the background, with its output appended to `log` and the environment variable `variable` set
 --- to 1. The child gets SIGTERM when this process ends.
 ---@field start_usher fun(argv: string[], log: string, variable: string): pid: integer?, why: string?
@@ -71,10 +84,15 @@
 ---
 --- The terminal.
 ---@field is_terminal fun(file: file*): boolean
---- Returns 80 and 24 if the size is unknown.
----@field terminal_size fun(file: file*): columns: integer, rows: integer
---- Prints the text a screen at a time. Returns false, and prints nothing, if it fits. Ctrl-C must be caught.
----@field page fun(file: file*, text: string, color: boolean): boolean
+--- If the size is unknown, it returns `default_columns` or 80, and 24.
+---@field terminal_size fun(file: file*, default_columns?: integer): columns: integer, rows: integer
+--- Returns the mode of standard input, if that is a terminal.
+---@field terminal_mode fun(): userdata?
+---@field restore_terminal fun(mode?: userdata)
+--- Makes keys available at once and without echo. Ctrl-C raises SIGINT.
+---@field disable_echo fun()
+--- Returns "" at the end of the input. Returns nil after `ms` (-1 is never), a signal, or input on `other_descriptor`.
+---@field read_byte fun(ms: integer, other_descriptor?: integer): string?
 --- Ends the process if a write to the file has failed, unless `ignore_output_errors` was called.
 ---@field flush fun(file: file*)
 ---@field ignore_output_errors fun()
@@ -82,16 +100,23 @@
 ---@field take_output fun(): file: file*?, why: string?
 --- Reads a line with simple editing. Returns nil at the end of the input.
 ---@field read_line fun(prompt: string): string?
---- The caller keeps the connection and `profile` alive until it has closed the editor.
----@field open_editor fun(connection: Connection, profile: string, node_stop?: lightuserdata): Editor
+--- libedit calls the methods `on_key`, `on_tab` and `on_paste` of `owner`.
+---@field open_editor fun(owner: table, history_lines: integer, node_stop?: lightuserdata): Libedit
 --- Catches Ctrl-C until the result is closed. Calls must not be nested. `guard` also ignores Ctrl-Z and Ctrl-\.
 ---@field catch_interrupts fun(guard?: boolean): caught: Closable?, why: string?
 ---@field clear_interrupts fun()
+---@field interrupt_count fun(): integer
 ---@field was_interrupted fun(): boolean
 ---
 --- Nodes. The functions that choose the trusted certificates are described in src/console/client/client_tls.h.
---- `to` has the fields `addresses`, `user` and `password` of an Invocation.
+--- The same as `open` of console.connection.
 ---@field connect fun(to: table, timeout_ms?: integer): Connection
+--- Connects to one node, and logs in with the fields `user` and `password` of `login`.
+---@field dial fun(address: string, login: table): NodeSocket
+--- Returns 32 hex digits.
+---@field random_id fun(): string
+--- Parses "CODE message; hint".
+---@field parse_error fun(line: string): Problem
 --- Gets the password from the environment or from a prompt. Without a user, the password is empty.
 ---@field read_password fun(user?: string): Password
 --- Opens an HTTP client for one origin. `ca` is a PEM file to trust instead of the system's authorities. Its method
@@ -105,6 +130,8 @@
 ---@field trust_profile_later fun(choice: { file?: string, profile?: string })
 --- Adds "rediss://" to an address that uses TLS.
 ---@field address_with_scheme fun(address: string): string
+--- Quotes text for JSON. Invalid UTF-8 becomes U+FFFD.
+---@field json_string fun(text: string): string
 --- Returns the last element of a JSON list as text, and its position.
 ---@field last_element fun(json: string): string?, integer
 --- With `unlimited`, the draft may use minutes and gigabytes, where a node would stop.
@@ -119,12 +146,18 @@
 --- Continues as the owner of a data directory (src/console/programs/data/file_owner.h).
 ---@field adopt_owner fun(directory: string)
 ---@field run_node fun(profile: Profile, id: integer, directory: string, o: Invocation)
---- Returns the summary as JSON and whether `carry-over` can run, or nil and what is wrong with the options.
----@field restore fun(profile: Profile, address: string, directory: string, o: Invocation): string?, any
----@field recover fun(directories: string[], o: Invocation): status: integer
----@field check_data fun(directory: string): damage: Problem[], json: string
----@field bench fun(o: Invocation): status: integer
----@field print_bench_usage fun()
+--- The caller keeps the Profile's `handle`, which has the keys.
+---@field restorer fun(handle: Closable): Restorer
+--- src/cluster/recovery/recover.h describes these three, which take a Survivor's `handle`.
+---@field inspect_survivor fun(directory: string): Survivor
+---@field compare_logs fun(a: userdata, b: userdata): integer
+---@field make_sole_member fun(directory: string, handle: userdata, address: string): cluster_id: integer
+---@field verify_backup fun(path: string)
+--- Reads the files of a stopped node. `with_state` also rebuilds the state and checks its invariants. The result has
+--- the fields of `usher check`, the damage in `problems`, and the names of unknown files in `others`, each with a NUL.
+---@field inspect_data fun(directory: string, with_state?: boolean): table
+--- `settings` and the result follow `struct bench_load`. `broken` says why the run ended early.
+---@field generate_load fun(settings: table, on_connected: fun()): table
 ---
 --- The debugger (src/policy/trial/replay_lib.c).
 --- `replay` opens a cursor over recorded requests. The cursor can run the requests only if `snapshot` is given.
@@ -144,6 +177,41 @@ local native = {}
 --- A password, which Lua cannot read.
 ---@class Password: userdata
 
+--- Like `struct restore_point`, where -1 is no limit.
+---@alias RestorePoint { index: integer, time_ms: integer, cluster?: integer }
+
+--- One restore, which a `<close>` variable can hold. src/cluster/recovery describes the steps. A summary has the fields
+--- that `usher restore` prints.
+---@class Restorer
+--- Returns the `cluster`, `first_index` and `time` of each cluster. `newest`, and whatever takes a point, needs this.
+---@field open_archive fun(self: Restorer, folder: string, ignore_errors?: boolean): table[]
+---@field is_ambiguous fun(self: Restorer, point: RestorePoint): boolean
+---@field find fun(self: Restorer, point: RestorePoint, words: string, on_row: fun(row: table)): unreadable: string?
+--- Loads the state to restore. Call it once.
+---@field load fun(self: Restorer, point?: RestorePoint, file?: string): summary: table
+--- Describes the newest archived state, if it `is_loaded`. `incomplete` says why it may not be the newest. After
+--- `load`, `later` has the JSON members that list the changes since, unless the archive ends earlier.
+---@field newest fun(self: Restorer, cluster: integer, file?: string): summary: table
+---@field check_directory fun(self: Restorer, directory: string)
+---@field write_directory fun(self: Restorer, directory: string, address: string, marks: table): summary: table
+
+--- What the data directory of a stopped member contains.
+---@class Survivor
+---@field directory string
+---@field address string
+---@field handle userdata
+---@field members { id: integer, address: string, is_voter: boolean, is_self: boolean }[]
+---@field node_id integer
+---@field cluster_id integer
+---@field last_index integer
+---@field last_term integer
+---@field time_ms integer
+---@field voters integer
+---@field quorum integer
+---@field events integer
+---@field orders_live integer
+---@field orders_ended integer
+
 ---@class Profile
 ---@field name string
 ---@field file string
@@ -156,34 +224,22 @@ local native = {}
 ---@field has_authority boolean Whether the cluster issues its own certificates.
 ---@field handle Closable Closing it frees the settings.
 
---- Ctrl-C affects a request only if it is caught, and `on_waiting` or `close_on_interrupt` is set.
----@class ConnectionHooks
----@field on_frame? fun(kind: string, text: string, columns: string)
----@field on_waiting? fun() Called at the second Ctrl-C. The first cancels the request, and the third disconnects.
----@field close_on_interrupt? boolean
+--- A RESP reply. An array's elements are the elements of this table, as text.
+---@class NodeReply
+---@field text? string
+---@field error? string
+---@field [integer] string
 
----@class ScriptFile
----@field name string
----@field text string
----@field args string[]
----@field modules? string A bundle.
----@field dry_run? boolean
-
---- A connection to a cluster, which a `<close>` variable can hold. Responses are JSON. src/console/client/client.h says
---- what is retried.
----@class Connection
----@field call fun(self: Connection, words: string[]): string
----@field stream fun(self: Connection, words: string[], hooks: ConnectionHooks): string
---- Returns the response of `commands`, without retries.
----@field definitions fun(self: Connection): string
---- These two return a status instead of raising an error. It is -1 if the connection is lost.
----@field run_line fun(self: Connection, line: string, hooks: ConnectionHooks): integer, Problem?
----@field run_script fun(self: Connection, script: ScriptFile, hooks: ConnectionHooks): integer, Problem?
---- Saves a verified backup as a new file, and returns the node's description of it.
----@field backup fun(self: Connection, file: string, option?: "--stale"|"--temporary"): string
----@field address fun(self: Connection): string
---- Returns how many console sessions it has opened.
----@field sessions fun(self: Connection): integer
+--- A connection to one node, which a `<close>` variable can hold. If it is lost, a method returns nil and the reason.
+---@class NodeSocket
+---@field call fun(self: NodeSocket, words: string[], timeout_ms?: integer): NodeReply?, string?
+---@field send fun(self: NodeSocket, words: string[]): true?, string?
+--- Waits for bytes and stores them. Returns false after `ms`, or after a caught Ctrl-C if it is `interruptible`.
+---@field receive fun(self: NodeSocket, ms: integer, interruptible?: any): boolean?, string?
+--- Returns the next reply if it has been received completely.
+---@field take_reply fun(self: NodeSocket): NodeReply?, string?
+---@field descriptor fun(self: NodeSocket): integer
+---@field close fun(self: NodeSocket)
 
 --- A policy VM and an empty store in this process, which a `<close>` variable can hold.
 ---@class Draft
@@ -200,22 +256,21 @@ local native = {}
 --- Raises the store's feature level to the one that plugins need.
 ---@field allow_plugins fun(self: Draft)
 
---- The console's line editor, which a `<close>` variable can hold. It completes, hints and keeps the prompt current.
----@class Editor
---- Opens a session on the node, and waits briefly for the first prompt.
----@field connect fun(self: Editor)
---- Reads the line after the `unfinished` lines of a statement. The line is nil after Ctrl-C or at the end of the input.
----@field read fun(self: Editor, unfinished: string): line: string?, has_ended: boolean
---- Reads a line with `question` as the prompt. Tab completes what follows `typed`.
----@field ask fun(self: Editor, question: string, typed: string): string?
---- Queues lines, each with its newline, as if the user had pasted them.
----@field paste fun(self: Editor, lines: string)
---- Opens `file` in the user's editor, or `draft` if `file` is "". Returns the saved text, or "".
----@field edit fun(self: Editor, file: string, draft: string): string
---- Adds a statement to the history, and `masked` to the history file.
----@field remember fun(self: Editor, statement: string, masked?: string)
----@field print_history fun(self: Editor, count?: integer)
----@field node_stopping fun(self: Editor): boolean
+---@class Libedit
+--- Returns nil after Ctrl-C, at the end of the input, or if a callback ends the line.
+---@field read_line fun(self: Libedit): string?
+---@field typed fun(self: Libedit): before_cursor: string, after_cursor: string
+---@field insert fun(self: Libedit, text: string): boolean
+---@field set_prompt fun(self: Libedit, left: string, right: string)
+--- Draws the prompt and the line, starting at the cursor.
+---@field draw fun(self: Libedit)
+---@field resize fun(self: Libedit)
+---@field reset_mode fun(self: Libedit)
+---@field bind_key fun(self: Libedit, sequence: string, action: string)
+---@field remember fun(self: Libedit, statement: string)
+--- The numbers count how often the process was resumed after Ctrl-Z, and the log lines of a node in this process.
+---@field events fun(self: Libedit): is_node_stopping: boolean, resumptions: integer, log_lines: integer
+---@field close fun(self: Libedit)
 
 --- A past request that can be replayed. It comes from the Raft log, or from the file in which a leader records the
 --- requests that it rejected.

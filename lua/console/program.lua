@@ -95,6 +95,13 @@ function M.as_failure(problem) problem.status = problem.status or M.FAILED end
 ---@param problem Problem
 function M.as_wrong_name(problem) problem.status = problem.code == "NOTFOUND" and M.USAGE or problem.status end
 
+--- For `amending`: the message starts with `prefix` and a colon.
+---@param prefix string
+---@return fun(problem: Problem)
+function M.prefixed(prefix)
+    return function(problem) problem.message = ("%s: %s"):format(prefix, problem.message) end
+end
+
 --- Prints a Problem on stderr, and returns the exit status for it.
 ---@param problem Problem|string
 ---@return integer
@@ -186,6 +193,10 @@ end
 ---@param word? string
 ---@return integer?
 function M.integer(word) return word and word:find "^%-?%d+$" and math.tointeger(tonumber(word)) or nil end
+
+--- Returns a word of a shell command, in quotes if the shell would otherwise interpret it.
+---@param word string
+function M.shell_word(word) return word:find "^[%w_.,:/-]+$" and word or "'" .. word:gsub("'", [['\'']]) .. "'" end
 
 --- Tells whether `word` is `--help` or `-h`.
 ---@param word? string

@@ -22,14 +22,7 @@ struct node_console {
 };
 /* Runs the console until the user closes it or the node stops. It blocks, so give it a thread. */
 void console_in_node(struct node_console *console);
-
-struct console_options {
-    const char *const *addresses; /* NULL-terminated list of node addresses. */
-    const char *user, *password;  /* Credentials, or NULL for none. */
-    const char *format;           /* Output format from -w, or NULL for a table. */
-};
-/* Runs `usher bench`, the load generator, and returns the exit status. */
-int bench_main(const struct console_options *o, int argc, char **argv);
-void bench_usage(FILE *out);
+/* Runs rejoin() of lua/console/rebuild.lua with the text `command`, as a thread's main function. */
+void *console_rejoin(void *command);
 
 #endif

@@ -2,10 +2,8 @@
  * code reports its own errors. An error that escapes from it is printed here. */
 #include "console/native/native.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "console/console.h"
 #include "console/terminal/terminal_io.h"
@@ -21,12 +19,10 @@ static const char *const code_names[ERR_COUNT_] = { ERROR_MAP(NAME_OF) };
 void native_push_error(lua_State *L, const struct error *e)
 {
     lua_newtable(L);
-    native_set_text(L, "code", code_names[e->code != 0 ? e->code : ERR_INTERNAL]);
-    native_set_text(L, "public_code", error_wire(e->code));
-    native_set_text(L, "message", e->message);
-    native_set_text(L, "hint", e->hint);
-    lua_pushboolean(L, e->reason == REASON_UNKNOWN_COMMAND);
-    lua_setfield(L, -2, "unknown_command");
+    fields_set_string(L, "code", code_names[e->code != 0 ? e->code : ERR_INTERNAL]);
+    fields_set_string(L, "message", e->message);
+    fields_set_string(L, "hint", e->hint);
+    fields_set_bool(L, "unknown_command", e->reason == REASON_UNKNOWN_COMMAND);
 }
 
 void native_check(lua_State *L, int code, const struct error *e)
@@ -37,15 +33,28 @@ void native_check(lua_State *L, int code, const struct error *e)
     }
 }
 
-static int print_error(lua_State *L)
+/* Returns the code of the Problem in argument 1. */
+static int check_code(lua_State *L)
 {
-    struct error e;
-    const char *name = native_text_field(L, 1, "code"), *hint = native_text_field(L, 1, "hint");
+    const char *name = native_text_field(L, 1, "code");
     int code = ERR_INTERNAL;
     for (int i = ERR_OK + 1; i < ERR_COUNT_; i++) {
         code = name != NULL && strcmp(code_names[i], name) == 0 ? i : code;
     }
-    error_set(&e, code, "%s", native_text_field(L, 1, "message"));
+    return code;
+}
+
+static int public_code(lua_State *L)
+{
+    lua_pushstring(L, error_wire(check_code(L)));
+    return 1;
+}
+
+static int print_error(lua_State *L)
+{
+    struct error e;
+    const char *hint = native_text_field(L, 1, "hint");
+    error_set(&e, check_code(L), "%s", native_text_field(L, 1, "message"));
     error_hint(&e, "%s", hint != NULL ? hint : "");
     output_error(&e);
     return 0;
@@ -74,10 +83,7 @@ int native_push_file(lua_State *L, int fd)
 {
     FILE *file = fd >= 0 ? fdopen(fd, "w") : NULL;
     if (file == NULL) {
-        const char *why = strerror(errno);
-        lua_pushnil(L);
-        lua_pushstring(L, why);
-        return 2;
+        return luaL_fileresult(L, false, NULL);
     }
     luaL_Stream *stream = lua_newuserdatauv(L, sizeof *stream, 0);
     *stream = (luaL_Stream){ file, close_file };
@@ -99,12 +105,6 @@ void *native_new_object(lua_State *L, size_t size, const char *class, const luaL
     }
     lua_setmetatable(L, -2);
     return object;
-}
-
-void native_set_text(lua_State *L, const char *key, const char *text)
-{
-    lua_pushstring(L, text);
-    lua_setfield(L, -2, key);
 }
 
 void native_push_texts(lua_State *L, const char *const *texts)
@@ -132,22 +132,6 @@ const char *native_text_field(lua_State *L, int index, const char *key)
     return text;
 }
 
-bool native_flag_field(lua_State *L, int index, const char *key)
-{
-    lua_getfield(L, index, key);
-    bool flag = lua_toboolean(L, -1);
-    lua_pop(L, 1);
-    return flag;
-}
-
-lua_Integer native_integer_field(lua_State *L, int index, const char *key)
-{
-    lua_getfield(L, index, key);
-    lua_Integer number = lua_tointeger(L, -1);
-    lua_pop(L, 1);
-    return number;
-}
-
 char **native_texts(lua_State *L, int index)
 {
     size_t count;
@@ -166,7 +150,9 @@ char **native_texts(lua_State *L, int index)
 /* Provides the modules that are written in C, and pushes a function of console.main. */
 static void push_entry(lua_State *L, const char *function)
 {
-    static const luaL_Reg own[] = { { "print_error", print_error }, { NULL, NULL } };
+    static const luaL_Reg own[] = { { "print_error", print_error },
+                                    { "public_code", public_code },
+                                    { NULL, NULL } };
     const luaL_Reg *groups[] = { own,
                                  native_file_functions,
                                  native_process_functions,
@@ -176,7 +162,9 @@ static void push_entry(lua_State *L, const char *function)
                                  native_http_functions,
                                  native_backup_functions,
                                  native_sqlite_functions,
-                                 native_node_functions };
+                                 native_node_functions,
+                                 native_data_functions,
+                                 native_socket_functions };
     (void)luaL_getsubtable(L, LUA_REGISTRYINDEX, LUA_PRELOAD_TABLE);
     lua_pushcfunction(L, luaopen_usher_house);
     lua_setfield(L, -2, "usher.house");
@@ -186,8 +174,8 @@ static void push_entry(lua_State *L, const char *function)
     for (size_t i = 0; i < sizeof groups / sizeof groups[0]; i++) {
         luaL_setfuncs(L, groups[i], 0);
     }
-    native_set_text(L, "version", USHER_VERSION);
-    native_set_text(L, "lua_release", LUA_RELEASE);
+    fields_set_string(L, "version", USHER_VERSION);
+    fields_set_string(L, "lua_release", LUA_RELEASE);
     lua_setfield(L, -2, "console/native");
     lua_host_require(L, "console.main");
     lua_getfield(L, -1, function);
@@ -219,11 +207,19 @@ static int run_node_console(lua_State *L)
     lua_setfield(L, -2, "password");
     native_push_texts(L, (const char *const[]){ console->address, NULL });
     lua_setfield(L, -2, "addresses");
-    native_set_text(L, "profile_name", console->profile);
-    native_set_text(L, "file", console->file);
-    native_set_text(L, "user", console->user);
+    fields_set_string(L, "profile_name", console->profile);
+    fields_set_string(L, "file", console->file);
+    fields_set_string(L, "user", console->user);
     lua_pushlightuserdata(L, (void *)(uintptr_t)&console->stop);
     lua_setfield(L, -2, "node_stop");
+    lua_call(L, 1, 0);
+    return 0;
+}
+
+static int run_rejoin(lua_State *L)
+{
+    push_entry(L, "rejoin");
+    lua_pushstring(L, lua_touserdata(L, 1));
     lua_call(L, 1, 0);
     return 0;
 }
@@ -244,3 +240,9 @@ int console_main(char **arguments, const char *commit)
 }
 
 void console_in_node(struct node_console *console) { run_host(run_node_console, console); }
+
+void *console_rejoin(void *command)
+{
+    run_host(run_rejoin, command);
+    return NULL;
+}

@@ -2,11 +2,9 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "console/client/client.h"
 #include "console/client/client_tls.h"
 #include "console/console.h"
 #include "console/native/native.h"
-#include "console/programs/data/data_programs.h"
 #include "console/programs/data/file_owner.h"
 #include "console/programs/node/node_programs.h"
 #include "net/tls/authority.h"
@@ -43,19 +41,16 @@ static int load_profile(lua_State *L)
     lua_setfield(L, -2, "handle");
     native_check(L, config_load_changed(file, name, changes, &loaded, &e), &e);
     *c = loaded;
-    native_set_text(L, "file", c->file);
-    native_set_text(L, "name", c->profile);
-    native_set_text(L, "data", c->data != NULL ? c->data : "data");
-    native_set_text(L, "web_listen", c->web.listen);
-    native_set_text(L, "archive", c->archive.dir);
+    fields_set_string(L, "file", c->file);
+    fields_set_string(L, "name", c->profile);
+    fields_set_string(L, "data", c->data != NULL ? c->data : "data");
+    fields_set_string(L, "web_listen", c->web.listen);
+    fields_set_string(L, "archive", c->archive.dir);
     native_push_texts(L, (const char *const *)c->nodes);
     lua_setfield(L, -2, "nodes");
-    lua_pushlstring(L, (const char *)c->json.data, c->json.len);
-    lua_setfield(L, -2, "json");
-    lua_pushboolean(L, c->users_count > 0);
-    lua_setfield(L, -2, "has_users");
-    lua_pushboolean(L, c->tls.on && c->tls.certificate == NULL);
-    lua_setfield(L, -2, "has_authority");
+    fields_set_span(L, "json", buf_span(&c->json));
+    fields_set_bool(L, "has_users", c->users_count > 0);
+    fields_set_bool(L, "has_authority", c->tls.on && c->tls.certificate == NULL);
     return 1;
 }
 
@@ -121,10 +116,9 @@ static int run_node(lua_State *L)
         .dir = luaL_checkstring(L, 3),
         .user = native_text_field(L, 4, "user"),
         .file = native_text_field(L, 4, "file"),
-        .profile = native_text_field(L, 4, "profile"),
-        .no_console = native_flag_field(L, 4, "no_console"),
-        .found = native_flag_field(L, 4, "found"),
-        .rebuild = native_flag_field(L, 4, "rebuild"),
+        .no_console = fields_flag(L, 4, "no_console"),
+        .found = fields_flag(L, 4, "found"),
+        .rejoin = native_text_field(L, 4, "rejoin"),
     };
     struct error e = { 0 };
     native_check(L, node_program(&options, &e), &e);
@@ -138,80 +132,6 @@ static int adopt_owner(lua_State *L)
     return 0;
 }
 
-static int restore(lua_State *L)
-{
-    const struct restore_options options = {
-        .keys = (const char *const *)check_config(L)->backup_keys,
-        .address = luaL_checkstring(L, 2),
-        .dir = luaL_checkstring(L, 3),
-        .file = native_text_field(L, 4, "backup"),
-        .until = native_text_field(L, 4, "until"),
-        .archive = native_text_field(L, 4, "archive"),
-        .cluster = native_text_field(L, 4, "cluster"),
-        .find = native_text_field(L, 4, "find"),
-        .is_temporary = native_flag_field(L, 4, "is_temporary"),
-        .closed = native_flag_field(L, 4, "closed"),
-        .dry_run = native_flag_field(L, 4, "dry_run"),
-    };
-    struct restore_point until = { 0 };
-    struct restore_result result = { 0 };
-    struct buf json = BUF_INIT;
-    struct error e = { 0 };
-    if (restore_parse_point(&options, &until, &e) != 0) {
-        lua_pushnil(L);
-        lua_pushstring(L, e.message);
-        return 2;
-    }
-    (void)native_result(L, restore_run(&options, until, &result, &json, &e), &json, &e);
-    lua_pushboolean(L, result.can_carry_over);
-    return 2;
-}
-
-static int recover(lua_State *L)
-{
-    const struct recover_options options = { .user = native_text_field(L, 2, "user"),
-                                             .password = native_password_field(L, 2),
-                                             .address = native_text_field(L, 2, "address"),
-                                             .yes = native_flag_field(L, 2, "yes"),
-                                             .dirs = (const char *const *)native_texts(L, 1) };
-    lua_pushinteger(L, recover_main(&options));
-    return 1;
-}
-
-static void add_damage(void *arg, const struct error *damage)
-{
-    lua_State *L = arg;
-    native_push_error(L, damage);
-    lua_rawseti(L, -2, luaL_len(L, -2) + 1);
-}
-
-static int check_data(lua_State *L)
-{
-    struct buf json = BUF_INIT;
-    struct error e = { 0 };
-    const char *dir = luaL_checkstring(L, 1);
-    lua_newtable(L);
-    return 1 + native_result(L, check_directory(dir, &json, add_damage, L, &e), &json, &e);
-}
-
-static int bench(lua_State *L)
-{
-    const struct client_options client = native_client_options(L, 1);
-    const struct console_options options = { client.addresses, client.user, client.password,
-                                             native_text_field(L, 1, "format") };
-    lua_getfield(L, 1, "args");
-    int count = (int)luaL_len(L, -1);
-    lua_pushinteger(L, bench_main(&options, count, native_texts(L, -1)));
-    return 1;
-}
-
-static int print_bench_usage(lua_State *L)
-{
-    (void)L;
-    bench_usage(stdout);
-    return 0;
-}
-
 const luaL_Reg native_node_functions[] = {
     { "load_profile", load_profile },
     { "check_profile", check_profile },
@@ -221,10 +141,7 @@ const luaL_Reg native_node_functions[] = {
     { "hash_new_password", hash_new_password },
     { "run_node", run_node },
     { "adopt_owner", adopt_owner },
-    { "restore", restore },
-    { "recover", recover },
-    { "check_data", check_data },
-    { "bench", bench },
-    { "print_bench_usage", print_bench_usage },
+    { "restorer", native_restorer },
+    { "generate_load", native_generate_load },
     { NULL, NULL },
 };

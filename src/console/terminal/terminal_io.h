@@ -1,4 +1,4 @@
-/* Terminal and standard I/O handling for client subcommands: Ctrl-C, write errors and paging. */
+/* Terminal and standard I/O handling for client subcommands: Ctrl-C and write errors. */
 #ifndef USHER_CONSOLE_TERMINAL_IO_H
 #define USHER_CONSOLE_TERMINAL_IO_H
 
@@ -20,8 +20,6 @@ void interrupt_release(void);
 void interrupt_clear(void); /* Resets the count to 0. */
 /* Returns the number of interrupts since interrupt_clear() was last called. */
 unsigned interrupt_count(void);
-/* Returns the address of the interrupt count, for code that polls it. */
-const volatile sig_atomic_t *interrupt_counter(void);
 /* Returns a descriptor that becomes readable on Ctrl-C. It stays readable until the caller reads
  * from it or calls interrupt_clear(). */
 int interrupt_fd(void);
@@ -42,19 +40,5 @@ void output_flush(FILE *out);
 /* Flushes standard output before the process exits, and returns `status`. A failed flush is handled
  * as in output_flush(). */
 int output_finish(int status);
-
-/* ---- editor/terminal.c: the console's line editor ---- */
-
-struct lua_State;
-/* Implements open_editor() of lua/console/native.lua. */
-int terminal_open(struct lua_State *L);
-
-/* ---- pager.c: long output ---- */
-
-/* Prints `text` and a newline, pausing after each screen. Space shows the next page, Enter shows
- * the next line, and q or Ctrl-C quits. The caller must have called interrupt_catch(), so that
- * SIGINT cannot leave the terminal in raw mode. Returns false without printing if the text fits or
- * standard input is not a terminal. */
-bool pager_show(FILE *out, struct span text, bool color);
 
 #endif
