@@ -1,4 +1,4 @@
--- Generates the metrics reference from the names, types and help texts in the C files that write /metrics.
+-- Generates the metrics reference from the names, types and help texts in the files that write /metrics.
 -- spec/functional/command_reference_spec.lua checks that the page lists everything that a node exports.
 local markdown = require "lib.markdown"
 
@@ -30,9 +30,10 @@ access level `operator`, or an API key with `--access metrics`. Counters start a
 metrics cover every interface: HTTP, RESP, the console and scripts.
 [Monitor a cluster](../operate/monitor.md) explains how to collect them.]]
 
--- Returns the C files that write metrics as one text, with adjacent string literals joined.
+-- Returns the files that write metrics as one text, with adjacent string literals joined.
 local function read_sources()
-    local pipe <close> = assert(io.popen "grep -rl --include='*.c' '# HELP ' src | xargs cat")
+    local pipe <close> = assert(io.popen [[{ grep -rl --include='*.c' '# HELP ' src
+        grep -rlF 'node.gauge(' lua/features; } | xargs cat]])
     return (pipe:read("a"):gsub('([^\\])"%s+"', "%1"))
 end
 
@@ -54,6 +55,7 @@ local function text()
     end
     for name, kind, help in source:gmatch '%(&?b,%s+"([%l_]+)",%s+"(%l+)",%s+"([^"]*)"' do add(name, kind, help) end
     for name, help, kind in source:gmatch "# HELP ([%l_]+) (.-)\\n# TYPE [%l_]+ (%l+)" do add(name, kind, help) end
+    for name, help in source:gmatch 'node%.gauge%("([%l_]+)",%s+"([^"]*)"' do add(name, "gauge", help) end
     for label, meaning in pairs(LABELS) do labels[#labels + 1] = { "`" .. label .. "`", meaning } end
     for _, rows in ipairs { metrics, labels } do
         table.sort(rows, function(a, b) return a[1]:sub(1, -2) < b[1]:sub(1, -2) end)

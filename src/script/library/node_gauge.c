@@ -1,34 +1,37 @@
-/* Keeps the values of script/gauges.h in the registry of the built-in commands' VM. */
+/* Keeps the text of each metric of script/gauges.h, by its name, in the registry of the built-in
+ * commands' VM. */
 #include "script/gauges.h"
 #include "script/library/library.h"
 #include "script/tasks/script_vm.h"
 
-static const char *const names[] = { "usher_offsite_lag_seconds",
-                                     "usher_certificate_overdue_seconds", NULL };
-static const char *const headers[] = {
-    ("# HELP usher_offsite_lag_seconds How long the off-site store has lacked the newest entries. "
-     "Absent without a store.\n"
-     "# TYPE usher_offsite_lag_seconds gauge\n"),
-    ("# HELP usher_certificate_overdue_seconds How long this node has needed a new certificate. "
-     "0 without `acme`.\n"
-     "# TYPE usher_certificate_overdue_seconds gauge\n"),
-};
+static const char gauges_key = 0;
 
 int node_gauge(lua_State *L)
 {
-    int i = luaL_checkoption(L, 1, NULL, names);
-    lua_settop(L, 2);
-    lua_rawsetp(L, LUA_REGISTRYINDEX, headers[i]);
+    const char *name = luaL_checkstring(L, 1), *help = luaL_checkstring(L, 2);
+    lua_settop(L, 3);
+    if (lua_rawgetp(L, LUA_REGISTRYINDEX, &gauges_key) != LUA_TTABLE) {
+        lua_newtable(L);
+        lua_pushvalue(L, -1);
+        lua_rawsetp(L, LUA_REGISTRYINDEX, &gauges_key);
+    }
+    if (lua_isnil(L, 3)) {
+        lua_pushnil(L);
+    } else {
+        lua_pushfstring(L, "# HELP %s %s\n# TYPE %s gauge\n%s %I\n", name, help, name, name,
+                        luaL_checkinteger(L, 3));
+    }
+    lua_setfield(L, -2, name);
     return 0;
 }
 
 void scripts_gauges(const struct scripts *s, struct buf *out)
 {
     lua_State *L = s->shipped->sandbox.L;
-    for (size_t i = 0; i < sizeof headers / sizeof headers[0]; i++) {
-        if (lua_rawgetp(L, LUA_REGISTRYINDEX, headers[i]) == LUA_TNUMBER) {
-            buf_printf(out, "%s%s %lld\n", headers[i], names[i], (long long)lua_tointeger(L, -1));
+    if (lua_rawgetp(L, LUA_REGISTRYINDEX, &gauges_key) == LUA_TTABLE) {
+        for (lua_pushnil(L); lua_next(L, -2) != 0; lua_pop(L, 1)) {
+            buf_put_str(out, lua_tostring(L, -1));
         }
-        lua_pop(L, 1);
     }
+    lua_pop(L, 1);
 }

@@ -11,7 +11,9 @@ every_ms(1000, function() uploader.tick(node) end)
 -- It has a timer of its own, because a round waits for a store that hangs.
 every_ms(1000, function()
     local state = uploader.state(node)
-    node.gauge("usher_offsite_lag_seconds", state and uploader.lag_ms(state) // 1000)
+    node.gauge("usher_offsite_lag_seconds",
+        "How long the off-site store has lacked the newest entries. Absent without a store.",
+        state and uploader.lag_ms(state) // 1000)
 end)
 
 local function copy_now(ctx, req)

@@ -4,17 +4,22 @@ local renewal = node.require "features.certificates.node.renewal"
 local served = node.require "features.certificates.node.served"
 
 local TICK_MS, POLL_SECONDS, TIMEOUT_MS = 250, 0.1, 120000
-local GAUGE = "usher_certificate_overdue_seconds"
 
 local settings = node.every and node.config().acme -- The reference generator loads this file without a node.
 
-if node.gauge then node.gauge(GAUGE, 0) end
+---@param seconds integer
+local function set_overdue(seconds)
+    node.gauge("usher_certificate_overdue_seconds",
+        "How long this node has needed a new certificate. 0 without `acme`.", seconds)
+end
+
+if node.gauge then set_overdue(0) end
 if settings then
     node.every(TICK_MS, function() renewal.tick(node, settings) end)
     -- It has a timer of its own, because a renewal waits for an authority that hangs.
     node.every(TICK_MS, function()
         local due_ms = served.update(node, settings).due_ms
-        node.gauge(GAUGE, math.max(0, now() - due_ms) // 1000)
+        set_overdue(math.max(0, now() - due_ms) // 1000)
     end)
 end
 
