@@ -53,6 +53,13 @@ describe("the page", function()
         assert.same({ "no-store", "no-referrer" }, { headers["cache-control"], headers["referrer-policy"] })
     end)
 
+    it("lets only a service worker's file serve the pages from the root", function()
+        for file, scope in pairs { ["worker.js"] = "../../../", ["install.js"] = false } do
+            local status, _, headers = web:get(1, "/page/staff/door/" .. file)
+            assert.same({ 200, scope }, { status, headers["service-worker-allowed"] or false })
+        end
+    end)
+
     it("supports ETags, and compresses files for clients that accept gzip", function()
         local _, plain, headers = web:get(1, "/embed.js")
         assert.is_nil(headers["content-encoding"])

@@ -46,31 +46,10 @@ static void put_content_security_policy(struct http_exchange *x, struct span nam
     buf_free(&frame_ancestors);
 }
 
-static bool is_html(struct span name)
+static bool has_suffix(struct span name, const char *suffix)
 {
-    return name.len > 5 && memcmp(name.data + name.len - 5, ".html", 5) == 0;
-}
-
-/* Adds the security and caching headers for the file `name`. The URL of an order's page must stay
- * private, because it serves as the buyer's ticket. Such a page therefore keeps the default of no
- * caching, and its URL is never sent as a referrer. */
-static void put_headers(struct http_exchange *x, struct span name)
-{
-    bool is_order_page = x->in.path.len > 8 && memcmp(x->in.path.data, "/orders/", 8) == 0;
-    put_content_security_policy(x, name);
-    response_add_header(x, "Referrer-Policy", is_order_page ? "no-referrer" : "same-origin");
-    if (span_is(name, "staff.html")) {
-        /* The page has the login's proof, so no cache may keep it, and a page that opens it in a
-         * window must not reach into it. */
-        response_add_header(x, "Cross-Origin-Opener-Policy", "same-origin");
-    } else if (!is_order_page) {
-        x->cache = is_html(name) ? CACHE_PRIVATE : CACHE_SHARED;
-    }
-    if (span_is(name, "staff/door/worker.js")) {
-        /* It also handles /staff/door and /t/, which are outside its folder. */
-        response_add_header(x, "Service-Worker-Allowed", "../../../");
-    }
-    response_add_header(x, "Vary", "Accept-Encoding");
+    size_t len = strlen(suffix);
+    return name.len > len && memcmp(name.data + name.len - len, suffix, len) == 0;
 }
 
 /* Appends the URL of the node's root, without the final slash. If the public path prefix is
@@ -92,6 +71,31 @@ static void put_root(const struct http_exchange *x, struct buf *out)
         }
     }
     buf_put_str(out, depth > 0 ? "" : ".");
+}
+
+/* Adds the security and caching headers for the file `name`. The URL of an order's page must stay
+ * private, because it serves as the buyer's ticket. Such a page therefore keeps the default of no
+ * caching, and its URL is never sent as a referrer. */
+static void put_headers(struct http_exchange *x, struct span name)
+{
+    bool is_order_page = x->in.path.len > 8 && memcmp(x->in.path.data, "/orders/", 8) == 0;
+    put_content_security_policy(x, name);
+    response_add_header(x, "Referrer-Policy", is_order_page ? "no-referrer" : "same-origin");
+    if (span_is(name, "staff.html")) {
+        /* The page has the login's proof, so no cache may keep it, and a page that opens it in a
+         * window must not reach into it. */
+        response_add_header(x, "Cross-Origin-Opener-Policy", "same-origin");
+    } else if (!is_order_page) {
+        x->cache = has_suffix(name, ".html") ? CACHE_PRIVATE : CACHE_SHARED;
+    }
+    if (has_suffix(name, "/worker.js")) {
+        /* A service worker serves pages, whose URLs are outside the folder of its file. */
+        struct buf root = BUF_INIT;
+        put_root(x, &root);
+        response_add_header(x, "Service-Worker-Allowed", "%.*s/", SPAN_ARG(buf_span(&root)));
+        buf_free(&root);
+    }
+    response_add_header(x, "Vary", "Accept-Encoding");
 }
 
 void page_redirect(struct http_exchange *x)
@@ -154,7 +158,7 @@ static void send_html(struct http_exchange *x, struct span name, struct buf *htm
 static void send_file(struct http_exchange *x, struct span name, struct span text, uint64_t hash,
                       struct span compressed)
 {
-    if (!is_html(name)) {
+    if (!has_suffix(name, ".html")) {
         send_text(x, name, text, hash, compressed);
         return;
     }
