@@ -436,7 +436,7 @@ int do_event_rechart(struct store *s, const struct effect *f, struct error *e)
 {
     struct event_object *ev = event_find(s, f->id);
     struct chart_cell *cell;
-    uint32_t *seats;
+    uint32_t *seats = NULL;
     if (ev == NULL) {
         return error_set(e, ERR_NOTFOUND, "event %.*s does not exist", SPAN_ARG(f->id));
     }
