@@ -152,6 +152,7 @@ describe("doctor's comparison of profiles", function()
         plain = files.read(c.config)
         write_profile {}
         c:start(1)
+        process.wait_for("node 1 has read its profile", 60, function() return c:call(1, "status") end)
     end)
     teardown(function() c:close() end)
 

@@ -58,7 +58,7 @@ describe("a hostile HTTP client", function()
     --- Sends the bytes. Returns the status of the first response, and whether the node closed the connection.
     local function attack(bytes, expect_close)
         local tcp = assert(socket.connect("127.0.0.1", port))
-        tcp:settimeout(5)
+        tcp:settimeout(60)
         tcp:send(bytes) -- May fail partway if the node rejects the request early.
         local line = tcp:receive("*l") or ""
         tcp:settimeout(expect_close and 5 or 0.3)

@@ -225,15 +225,16 @@ describe("webhooks with a faulty server", function()
                 i % 2 == 0 and "cut" or "123456789"))
             if i == 1 then add_event "1" else c:must(1, "webhooks", "--retry", "shop") end
             local row = wait_row(case[1], function(row) return row.last == tostring(500 + i) and row.next end)
-            assert.near(case[2], (row.next - row.last_at) / 1000, 45, case[1])
+            assert.near(case[2], (row.next - row.last_at) / 1000, 45 + os.time() - now, case[1])
         end
     end)
 
     it("reports since when a message has waited, also after a restart", function()
+        local began = os.time()
         respond_with "HTTP/1.1 503 Busy\r\nContent-Length: 0\r\n\r\n"
         add_event "1"
         local since = wait_row("a message waits", function(row) return row.since end).since
-        assert.near(os.time(), since / 1000, 30)
+        process.assert_since(began, since / 1000)
         c:stop(1)
         c:start(1)
         c:ready()

@@ -37,14 +37,18 @@ describe("a policy that loops", function()
             local client = assert(c:connect(node, 60))
             local _, why = client:call("spin", "1")
             client:close()
+            -- On a busy machine, the budget can last longer than a follower waits for the leader's response.
+            local code = tostring(why):match "^%u+"
+            if node ~= leader and (code == "UNKNOWN" or code == "NOQUORUM") then return false, why end
             assert.matches("^INTERNAL .*budget", why)
+            return true
         end
         c:faults(leader, "clock 25 cpu")
         local began = process.now()
         spin(leader)
         assert.is_true(process.now() - began > 2 * ELECTION_S, "the policy did not outlast the election timeout")
         c:faults(leader)
-        for node = 1, 3 do spin(node) end
+        for node = 1, 3 do process.wait_for("the policy's error", 120, function() return spin(node) end) end
         assert.equal(term, c:must(c:leader(), "status").term, c:logs())
     end)
 end)

@@ -17,6 +17,7 @@ describe("webhooks", function()
     end)
 
     it("send signed messages for changes to orders and events", function()
+        local began = os.time()
         shop = start_shop()
         c = cluster.new { n = 1, profile = profile(shop.port) }
         c:must(1, "add-event", "1", '[{"row":"A","seats":4}]')
@@ -58,7 +59,7 @@ describe("webhooks", function()
             assert.equal("POST", request.method)
             assert.equal("/usher", request.path)
             assert.equal(signature(request, SECRET), request.headers["webhook-signature"])
-            assert.truthy(math.abs(os.time() - request.headers["webhook-timestamp"]) < 30)
+            process.assert_since(began, tonumber(request.headers["webhook-timestamp"]))
             assert.truthy(json.decode(request.body).timestamp:find "^%d+%-%d%d%-%d%dT%d%d:%d%d:%d%d%.%d%d%dZ$")
         end
     end)

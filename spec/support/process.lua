@@ -35,6 +35,12 @@ function M.wait_for(what, seconds, check)
     return result
 end
 
+--- Checks that a Unix time lies between `began`, which is from os.time(), and now.
+function M.assert_since(began, seconds)
+    local now = uv.gettimeofday()
+    assert(began <= seconds and seconds <= now + 1, ("%s is not between %d and %d"):format(seconds, began, now))
+end
+
 local Process = {}
 Process.__index = Process
 

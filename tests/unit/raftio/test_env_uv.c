@@ -184,20 +184,26 @@ static void deferring_timer(void *arg)
     ops->defer(t->f->env, &t->d[1]);
 }
 
+static void tick_and_stop(void *arg)
+{
+    struct tick *t = arg;
+    on_tick(t);
+    uv_stop(&t->f->loop);
+}
+
 static void test_defer_from_timer(void **state)
 {
     struct fixture *f = *state;
     struct turn t = { .f = f };
     struct tick ran = { .f = f }, late = { .f = f };
-    t.d[1].cb = on_tick;
+    t.d[1].cb = tick_and_stop;
     t.d[1].arg = &ran;
     struct env_timer *soon = ops->timer_new(f->env, deferring_timer, &t);
     struct env_timer *alarm = ops->timer_new(f->env, on_tick, &late);
-    uint64_t start = ops->mono_ms(f->env);
     ops->timer_start(soon, 1);
-    ops->timer_start(alarm, 1000);
+    ops->timer_start(alarm, DEADLINE_MS);
     loop_run_until(f, &ran.fired);
-    assert_true(ran.at_ms < start + 900); /* The loop did not sleep until the second timer. */
+    assert_false(late.fired); /* The loop did not sleep until the second timer. */
     ops->timer_free(soon);
     ops->timer_free(alarm);
 }
