@@ -67,10 +67,43 @@ local function has_ended(row)
     return false
 end
 
+local known_places = {}
+
+local function is_place(event, word)
+    local key = event.event .. " " .. word
+    if known_places[key] == nil then
+        local _, _, code = usher.call("usher:import-booking", "--lookup", "--", event.event, "anyone", "any", word)
+        known_places[key] = code ~= "NOTFOUND"
+    end
+    return known_places[key]
+end
+
+--- Returns the area that a text such as `General Admission` names. An area's own name cannot have spaces.
+local function area_named(event, text)
+    local function plain(name) return (name:lower():gsub("[%s_-]", "")) end
+    local names, matches = {}, {}
+    for i, area in ipairs(event.areas) do
+        names[i] = area.area
+        if plain(area.area) == plain(text) then matches[#matches + 1] = area.area end
+    end
+    if #matches == 1 then return matches[1] end
+    reject("event %s has no seat or area `%s`; write seats like `A1 A2`%s", event.event, text,
+        names[1] and ", or one of the areas " .. table.concat(names, ", ") or "")
+end
+
+--- Returns a cell as a list of places. It is a single name if it has a word that is neither numbered nor a place.
+local function places_of(event, cell)
+    if not cell:find "%s" then return cell end
+    for word in cell:gmatch "[^%s,;]+" do
+        if not word:find "%d" and not is_place(event, word) then return area_named(event, cell) end
+    end
+    return cell
+end
+
 --- Returns a row's seats as arguments. A `quantity` multiplies one area, and must match any other list of seats.
-local function seats_of(row)
+local function seats_of(row, event)
     local seats, count = {}, 0
-    for seat in row.seats:gmatch "[^%s,;]+" do
+    for seat in places_of(event, row.seats):gmatch "[^%s,;]+" do
         local first, last = seat:match "(%d+)%.%.%D*(%d+)"
         seats[#seats + 1] = seat
         local in_range = first and math.abs(tonumber(last) - tonumber(first)) + 1
@@ -80,6 +113,14 @@ local function seats_of(row)
     if not quantity or quantity == count then return seats end
     if count ~= 1 or quantity < 1 then reject("the quantity `%s` does not match `%s`", row.quantity, row.seats) end
     return { (seats[1]:gsub("^([^=*]*)[^=]*", "%1*" .. quantity, 1)) }
+end
+
+--- Returns seats as `import-booking` compares them: in any order, and without counts and ticket types.
+local function labels_of(seats)
+    local labels = {}
+    for i, seat in ipairs(seats) do labels[i] = seat:lower():match "^[^*=]*" end
+    table.sort(labels)
+    return table.concat(labels, " ")
 end
 
 --- Returns the options of `import-booking` for a row that is to be booked at `date`.
@@ -111,10 +152,10 @@ local function command_of(row)
         reject("`%s` is not a customer ID; use 1 to %d bytes without spaces, `: * = / ,` or a leading `-`",
             row.customer, CUSTOMER_BYTES_MAX)
     end
-    local date, seats = must(script.iso_date(row.booked_at, date_order)), seats_of(row)
+    local date, seats = must(script.iso_date(row.booked_at, date_order)), seats_of(row, event)
     local minute = date:sub(1, 16):gsub("T", " ") -- A spreadsheet drops the seconds when it saves the file.
     local words = { "--", row.event, row.customer, minute, table.unpack(seats) }
-    local identity = table.concat(words, " ")
+    local identity = table.concat({ row.event, row.customer, minute, labels_of(seats) }, " ")
     seen[identity] = (seen[identity] or 0) + 1
     local ended = has_ended(row)
     local command = { "usher:import-booking", "--nth", seen[identity], ended = ended,

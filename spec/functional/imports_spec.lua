@@ -45,6 +45,14 @@ describe("an import", function()
         assert.matches("imported: 5, already there: 0", bookings(0, file))
     end)
 
+    it("keeps all standing tickets that a customer bought at one time", function()
+        add "same"
+        local file = HEADER .. ("FLOOR FLOOR*1 FLOOR*2 FLOOR*3=child "):gsub("(%S+) ", "\nsame,s1,%1,9,2021-10-01")
+        assert.matches("imported: 4, already there: 0", bookings(0, file))
+        assert.matches("imported: 0, already there: 4", bookings(0, file))
+        assert.equal(7, tickets "same")
+    end)
+
     it("recognizes what an earlier release imported with `book`", function()
         add "earlier"
         c:must(1, "book", "earlier", "e1", "FLOOR*2", "--set-price", "4000", "--booked-at", "2021-10-01T10:00Z")
@@ -81,6 +89,21 @@ describe("an import", function()
         assert.same({ 40, 123550, 1732908600000 }, { tickets "forms", order.paid, order.booked_at })
         assert.same({ name = "Ria Moss", email = "ria@example.org" }, order.contact)
         assert.equal("credit-card", c:must(1, "ledger", order.order)[1].method)
+    end)
+
+    it("reads an area's name with spaces as one place, and reports other words in the seats", function()
+        c:must(1, "add-event", "words", [[{"rows":[{"row":"A","seats":[{"label":"LEFT"},{"label":"RIGHT"}]}],
+            "areas":[{"name":"General-Admission","capacity":9}]}]], "--currency", "USD")
+        local function file(seats, quantity)
+            return ("%s,qty\nwords,w%d,%s,20,2021-10-01,%d\n"):format(HEADER, quantity, seats, quantity)
+        end
+        for quantity = 1, 2 do
+            assert.matches("no seat or area `Early Bird`.*nothing was", bookings(1, file("Early Bird", quantity)))
+            bookings(0, file("General admission", quantity))
+        end
+        assert.matches("no seat or area `Row 1 Seat 2`", bookings(1, file("Row 1 Seat 2", 1)))
+        bookings(0, file("LEFT RIGHT", 2))
+        assert.equal(5, tickets "words")
     end)
 
     it("joins a schedule's day and time, and never starts at midnight silently", function()

@@ -49,7 +49,7 @@ int node_archive(lua_State *L);
 int node_offsite(lua_State *L);
 /* Implements node.every(ms, f), the timer for the top level of a built-in command file. */
 int node_every(lua_State *L);
-/* Implements node.gauge(name, integer or nil), which sets a metric of script/gauges.h. */
+/* Implements node.gauge(name, help, integer or nil), which sets a metric of script/gauges.h. */
 int node_gauge(lua_State *L);
 /* Implements node.read_archive(name, offset, count), which returns up to `count` bytes of a file in
  * this node's archive, or nil, message, code. Without arguments, it returns a line "NAME BYTES" for
