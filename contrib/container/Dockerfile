@@ -1,15 +1,18 @@
-# An image that contains the Debian package. Run these commands in the root of the checkout:
+# The Debian package as an image (docs/start/install.md). In the root of the checkout:
 #   ./dev package && docker build -t usher -f contrib/container/Dockerfile build/package
-#   docker run -it usher          starts the demo
-# compose.yaml in this directory runs three nodes.
 FROM debian:13-slim
 COPY usher_*.deb /tmp/
-RUN apt-get update \
-    && apt-get install -y --no-install-recommends ca-certificates tzdata /tmp/usher_*.deb \
-    && rm -rf /tmp/usher_*.deb /var/lib/apt/lists/*
-RUN cp /usr/share/usher/config.lua /etc/usher/
-USER usher
+# The user has a fixed number, because volumes outlive the image.
+RUN groupadd --system --gid 999 usher \
+    && useradd --system --uid 999 --gid 999 --home-dir /var/lib/usher --shell /usr/sbin/nologin usher \
+    && apt-get update \
+    && apt-get install -y --no-install-recommends ca-certificates tzdata curl tini /tmp/usher_*.deb \
+    && rm -rf /tmp/usher_*.deb /var/lib/apt/lists/* \
+    && cp /usr/share/usher/container/demo.lua /etc/usher/config.lua
+USER 999:999
 WORKDIR /var/lib/usher
 VOLUME /var/lib/usher
-ENTRYPOINT ["/usr/bin/usher"]
+EXPOSE 80 443 6000 8000
+HEALTHCHECK --interval=10s --timeout=5s --start-period=60s CMD ["/usr/share/usher/container/health"]
+ENTRYPOINT ["/usr/bin/tini", "--", "/usr/share/usher/container/start"]
 CMD ["demo"]

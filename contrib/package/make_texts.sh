@@ -1,8 +1,8 @@
 #!/bin/sh
-# make_texts.sh PROGRAM OUT LICENSE LUA_H writes the manual page and the copyright file. The copyright file has the
+# make_texts.sh PROGRAM OUT LICENSE LUA_H [EMULATOR] writes the manual page and the copyright file, which has the
 # licences of Usher and of the statically linked libraries, taken from lua.h and from their Debian packages.
 set -eu
-program=$1 out=$2 licence=$3 lua_h=$4
+program=$1 out=$2 licence=$3 lua_h=$4 emulator=${5:-}
 # Fail if the program needs a shared library that the package's Depends (package.cmake) do not provide.
 for library in $(LC_ALL=C readelf -d "$program" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p'); do
     case $library in
@@ -10,7 +10,8 @@ for library in $(LC_ALL=C readelf -d "$program" | sed -n 's/.*(NEEDED).*\[\(.*\)
     *) echo "make_texts.sh: the program needs $library, which the package does not depend on" >&2; exit 1 ;;
     esac
 done
-"$program" --man | gzip -9n >"$out/usher.1.gz"
+$emulator "$program" --man >"$out/usher.1"
+gzip -9nf "$out/usher.1"
 {
     printf 'Usher\n=====\n\n'
     cat "$licence"

@@ -17,6 +17,9 @@ install(DIRECTORY docs/ DESTINATION ${share}/doc/usher COMPONENT package EXCLUDE
         FILES_MATCHING PATTERN "*.md")
 install_package(FILES contrib/nginx/usher.conf contrib/caddy/Caddyfile
                 DESTINATION ${share}/doc/usher/examples)
+install_package(PROGRAMS contrib/container/start contrib/container/health
+                DESTINATION ${share}/usher/container)
+install_package(FILES contrib/container/demo.lua DESTINATION ${share}/usher/container)
 install_package(FILES contrib/grafana-dashboard.json DESTINATION ${share}/doc/usher)
 install_package(DIRECTORY contrib/prometheus DESTINATION ${share}/usher)
 install_package(FILES ${package}/completion/usher.bash RENAME usher
@@ -45,7 +48,7 @@ set(made ${PROJECT_BINARY_DIR}/made)
 add_custom_command(
   OUTPUT ${made}/usher.1.gz ${made}/copyright
   COMMAND ${package}/make_texts.sh $<TARGET_FILE:usher> ${made} ${PROJECT_SOURCE_DIR}/LICENSE
-          ${LUA_FOLDER}/lua.h
+          ${LUA_FOLDER}/lua.h ${CMAKE_CROSSCOMPILING_EMULATOR}
   DEPENDS usher ${package}/make_texts.sh LICENSE
   VERBATIM)
 add_custom_target(usher_texts DEPENDS ${made}/usher.1.gz ${made}/copyright)
@@ -73,9 +76,12 @@ set(CPACK_PACKAGE_DESCRIPTION
 set(CPACK_DEBIAN_PACKAGE_RELEASE ${release})
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION database)
+# A program that is built on Debian 13 does not start with the C library of Debian 12.
+execute_process(COMMAND getconf GNU_LIBC_VERSION OUTPUT_VARIABLE glibc ERROR_QUIET)
+string(REGEX MATCH "[0-9.]+" glibc "${glibc}")
 # Newer distributions have renamed some of these packages, but still provide the old names.
 set(CPACK_DEBIAN_PACKAGE_DEPENDS
-    "libc6 (>= 2.36), libssl3 (>= 3.0.0), libcurl4 (>= 7.88), libuv1 (>= 1.44), libedit2 (>= 3.1), libsqlite3-0 (>= 3.40), libqrencode4 (>= 4.1), zlib1g, libexpat1, libidn2-0, passwd, ca-certificates, tzdata")
+    "libc6 (>= ${glibc}), libssl3 (>= 3.0.0), libcurl4 (>= 7.88), libuv1 (>= 1.44), libedit2 (>= 3.1), libsqlite3-0 (>= 3.40), libqrencode4 (>= 4.1), zlib1g, libexpat1, libidn2-0, passwd, ca-certificates, tzdata")
 set(CPACK_DEBIAN_PACKAGE_SUGGESTS "lua-busted, git") # for `usher policy test`, and for Git URLs
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${package}/debian/postinst ${package}/debian/prerm
     ${package}/debian/postrm ${package}/debian/conffiles)

@@ -163,7 +163,7 @@ local function local_zone()
 end
 
 --- A failure of the theatre does not stop the demo, because the user may need the console to fix the cause, such as
---- their own policy or data.
+--- their own policy or data. Returns whether the theatre is complete.
 local function set_up_venues(o)
     local connection <close> = native.connect(o, PROBE_MS)
     run_script(connection, "scripts/import-cinema", { host.source "scripts/cinema.json", show_date() })
@@ -174,6 +174,7 @@ local function set_up_venues(o)
         native.print_error { code = problem.code, message = "the sample theatre is incomplete: " .. problem.message,
             hint = problem.hint }
     end
+    return not problem
 end
 
 local function print_greeting(profile, shift)
@@ -185,16 +186,38 @@ local function print_greeting(profile, shift)
             .. nodes[1])
     end
     if profile.web_listen then
-        program.note(("The shop is at http://%s, and the box office is at /staff."):format(profile.web_listen))
+        program.note(("The shop is at http://%s, and the box office is at /staff.")
+            :format((profile.web_listen:gsub("^%*:", "localhost:"))))
         program.note "Payments are pretended, the code WELCOME gives a discount, and mails appear at /x/mail/box."
     end
-    program.note "Try: programme   seats 1 --full   hold 1 ann C1 C2   confirm ORDER   nodes   help"
-    program.note "The nodes stop when you leave this console. Their data is kept."
+end
+
+--- A single node may stop, so that the user can watch a failover.
+local function wait_for_interrupt(nodes)
+    local _ <close> = native.catch_interrupts()
+    program.note "The nodes run until you press Ctrl-C. Their data is kept."
+    while not native.was_interrupted() do
+        local any_runs = false
+        for _, node in ipairs(nodes) do any_runs = is_running(node) or any_runs end
+        if not any_runs then check_running(nodes[1]) end
+        native.sleep_ms(200)
+    end
+end
+
+--- Real nodes must not get sample sales, and they do not have the demo's variable.
+local function fill_running_nodes(o, profile)
+    if not os.getenv(node_choice.DEMO_VARIABLE) then
+        program.fail("CONFLICT", "--no-nodes adds sample sales to a running cluster",
+            ("if it sells no real tickets, set %s=1 for its nodes and here"):format(node_choice.DEMO_VARIABLE))
+    end
+    o.addresses = profile.nodes
+    return set_up_venues(o) and program.DONE or program.FAILED
 end
 
 local function run_demo(o)
     local configured = load_profile(o)
     o.password = native.read_password(o.user)
+    if o.no_nodes then return fill_running_nodes(o, configured) end
     local profile, shift, lock <close> = choose_ports(configured) -- luacheck: ignore 211 (held until the demo ends)
     o.addresses, o.profile_name, o.file = profile.nodes, profile.name, profile.file
     local nodes <close> = setmetatable({}, { __close = stop_nodes })
@@ -202,15 +225,19 @@ local function run_demo(o)
     wait_until_ready(o, nodes)
     set_up_venues(o)
     print_greeting(profile, shift)
+    if o.no_console then return wait_for_interrupt(nodes) end
+    program.note "Try: programme   seats 1 --full   hold 1 ann C1 C2   confirm ORDER   nodes   help"
+    program.note "The nodes stop when you leave this console. Their data is kept."
     return require("console.session").run(o)
 end
 
 ---@type Program
 return {
     position = 50,
-    usage = "usher demo [--config PROFILE] [--file config.lua]   start a local cluster with a sample theater and a "
-        .. "cinema\n",
-    options = { ["--config"] = "profile", ["--file"] = "file", ["--user"] = "user" },
+    usage = "usher demo [--config PROFILE] [--file config.lua] [--no-console]   start a local cluster with a sample "
+        .. "theater and a cinema\nusher demo --no-nodes   add the samples to running demo nodes\n",
+    options = { ["--config"] = "profile", ["--file"] = "file", ["--user"] = "user", ["--no-console"] = "no_console?",
+        ["--no-nodes"] = "no_nodes?" },
     only_first = true,
     run = function(o)
         native.ignore_output_errors() -- A failed write must not keep the demo from stopping its nodes.
