@@ -27,7 +27,9 @@ end
 ---@return string? master_key 64 hexadecimal digits.
 ---@return string? problem It never quotes the key.
 function M.master_key(recovery_key)
-    local text = recovery_key:upper():gsub("[%s-]", ""):gsub("[OIL]", LOOKALIKES)
+    -- A word processor turns hyphens into dashes (U+2010 to U+2015), and spaces into no-break spaces.
+    local plain = recovery_key:gsub("\xE2\x80[\x90-\x95]", ""):gsub("\u{A0}", "")
+    local text = plain:upper():gsub("[%s-]", ""):gsub("[OIL]", LOOKALIKES)
     if #text ~= RANDOM_CHARACTERS + CHECK_CHARACTERS then
         return nil, ("a recovery key has 32 letters and digits, not %d"):format(#text)
     end

@@ -110,6 +110,15 @@ local function shift_ports(name, profile, shift)
     if profile.web then profile.web.listen = shifted(profile.web.listen) end
 end
 
+--- Appends the addresses in `text` that `nodes` lacks, so that every --id keeps its meaning.
+local function add_peers(nodes, text)
+    local is_listed = {}
+    for _, address in ipairs(nodes) do is_listed[address] = true end
+    for address in text:gmatch "([%w.:%%_%[%]-]+:%d+)\r?\n" do
+        if not is_listed[address] then nodes[#nodes + 1], is_listed[address] = address, true end
+    end
+end
+
 --- Changes a profile for `usher demo`:
 --- - Enables the test payment provider. A plugin secret acts as the switch.
 --- - Removes the mail settings. Another secret makes the mail plugin store mails instead of sending them.
@@ -261,6 +270,7 @@ end
 ---@field port_shift integer
 ---@field demo boolean
 ---@field quote function Encodes a JSON string.
+---@field read fun(path: string): string?
 ---@field running? string For a reload, the `source` of the profile that the node runs with.
 ---@field part? "settings"|"scripts" The keys that the reload takes from the file.
 ---@field unseal? function Opens a stored secret. If it is set, `profiles` has the stored settings for `running`.
@@ -290,6 +300,10 @@ function M.resolve(profiles, options)
     local shared, source = shared_text(profile, quote), source_of(profile)
     local guests_source = profile.web and profile.web.guests and source_of(profile.web.guests) or ""
     local settings = shared_settings.list(profile_keys, profile)
+    -- The peers are not in `source`, so a reload asks for no restart because of them.
+    if profile.peers_file and not options.unseal then
+        add_peers(profile.nodes, options.read(profile.peers_file) or "")
+    end
     if options.demo then adapt_for_demo(profile) end
     local has_demo_shop = options.demo and profile.web and profile.web.shop == nil and not next(profile.users or {})
     local stored, granted

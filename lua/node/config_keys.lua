@@ -254,6 +254,7 @@ local user = types.with_short_form("table", types.record {
 
 local CA = { "ca", types.string, per_node = true, show = false, default_text = "the system's certificate authorities",
     help = "A PEM file with the certificate authority to trust when connecting to this server." }
+local SHOWN_CA = { "ca", types.string, per_node = true, default_text = CA.default_text, help = CA.help }
 
 local outgoing = types.with_short_form("URL or table", types.record {
     { "url", outgoing_url, required = '"https://hooks.example"', help = "An origin or a URL prefix." },
@@ -332,7 +333,7 @@ local offsite = types.record {
     { "key_id", types.text("key ID", "^[%w_.+=@-]+$", "copy it from the store"), required = '"ACCESS_KEY_ID"',
         help = "The ID of an access key that may list, read, write and delete objects." },
     { "secret", types.string, required = 'env "SOME_VARIABLE"', show = false, help = "The secret of that key." },
-    CA,
+    SHOWN_CA,
 }
 
 local domain = types.text("domain", function(text)
@@ -352,7 +353,7 @@ local acme = types.with_short_form("table", types.record {
         help = "The contact address with which the account at the certificate authority is created." },
     { "directory", types.text("directory URL", "^https://[%w%.%-_%[%]:]+/%S*$", "write https://ca.example/directory"),
         default = ACME_DIRECTORY, help = "The ACME directory of the certificate authority." },
-    CA,
+    SHOWN_CA,
     { "http_port", types.integer(1, 65535), default = ACME_PORT, per_node = true,
         help = "The port, on the host of `web.listen`, that answers the authority's challenges and redirects to HTTPS. "
             .. "Nodes on the same machine use consecutive ports." },
@@ -385,6 +386,10 @@ return {
         help = "The nodes, as `\"host:port\"` or `\"[IPv6]:port\"`. `--id N` selects a node from this list, "
             .. "counting from 0. The first node bootstraps a new cluster.",
         reload = "The list defines the members only at the first start. Use `add-node` and `remove-node` after that." },
+    { "peers_file", types.text("full path", function(text) return text:find "^/" and #text <= 1000 end,
+        "write /etc/usher/peers/list"), per_node = true,
+        help = "A file in which the node lists the other members. Those that `nodes` lacks are appended to it. "
+            .. "The node must be able to write to the file's folder." },
     { "listen", listen_address, per_node = true, default_text = "the node's address in `nodes`",
         help = "Where the node listens if its address is forwarded to it, such as `\"*:6000\"`." },
     { "login", types.string, per_node = true,

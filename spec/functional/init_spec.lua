@@ -122,6 +122,7 @@ describe("a shop from `usher init`", function()
         rejects("^NOTFOUND .*no DNS record.*127.0.0.1", "typo.usher.test")
         rejects("^CONFLICT the AAAA record .*2001:db8::1.*%-%-forwarded", "moved.usher.test")
         rejects("^BADARG .*acme.email", "moved.usher.test", "--forwarded", "--email", "nobody")
+        rejects("^BADARG .*acme.ca", NAME, "--acme-ca", "../getent")
         for _, port in ipairs { http_port, web.port, first.address:match "%d+$" } do
             local other = assert(socket.bind("127.0.0.1", port))
             rejects("^CONFLICT cannot listen on port " .. port, NAME)
@@ -169,6 +170,21 @@ describe("a shop from `usher init`", function()
         end)
     end)
 
+    it("adds the new nodes to the profiles of the earlier machines", function()
+        local function nodes(m) return m:must("config", "show").nodes end
+        for _, m in ipairs { first, second, third } do
+            process.wait_for("three nodes", 30, function() return nodes(m)[3] end)
+            assert.same({ first.address, second.address, third.address }, nodes(m))
+        end
+        assert.equal("root", first:must("whoami", "--at", third.address).name)
+        assert.same({}, first:must("reload").need_restart)
+    end)
+
+    it("has a profile that is invalid without the file in `acme.ca`", function()
+        files.write(first.root .. "/other.lua", (files.read(first.dir .. "/config.lua"):gsub("ca%.pem", "lost.pem")))
+        assert.matches("acme.ca: .*lost.pem", select(2, first:run("config", "check", "--file", "../other.lua")))
+    end)
+
     it("renews its certificate across a failover while it sells", function()
         local old = assert(certificate(first))
         first:must("transfer-leader", second.address)
@@ -194,13 +210,27 @@ describe("a shop from `usher init`", function()
         machines.close()
         local m = machines.new(1, web.port)
         m.env.AWS_ACCESS_KEY_ID, m.env.AWS_SECRET_ACCESS_KEY, m.env.AWS_REGION = KEY_ID, STORE_SECRET, "eu-test-1"
+        m.env.TMPDIR = m.root
         local function rebuild(key)
             files.write(m.root .. "/key", key)
             return (init(m, NAME, "--dir=.", "--restore", store_url, "--recovery-key", "../key"))
         end
         assert.matches("encrypted", rebuild(select(2, m:run("config", "recovery-key")):match ": (%S+)\n"))
         assert.is_true(m:is_empty())
-        assert.matches(("Restored %d orders"):format(#sold), rebuild(recovery_key))
+        for _, signal in ipairs { "sigint", "sighup" } do
+            local silent = assert(socket.bind("127.0.0.1", 0))
+            silent:settimeout(60)
+            local child = m:start("init", NAME, "--dir=.", "--address", m.address, "--web", m.web, "--acme",
+                ca.directory, "--http-port=" .. http_port, "--recovery-key", "../key", "--restore",
+                ("http://%s:%d/backups"):format(silent:getsockname()))
+            local download = assert(silent:accept())
+            child:signal(signal)
+            download:close()
+            silent:close()
+            child:wait(60)
+            assert.is_true(m:is_empty())
+        end
+        assert.matches(("Restored %d orders"):format(#sold), rebuild((recovery_key:gsub("%-", "\u{A0}\u{2013}"))))
         for _, order in ipairs(sold) do assert.equal(1, api("admit", { order = order }).admitted) end
         assert.equal(200, (web:post(1, "/v1/login/password", { email = EMAIL, password = PASSWORD })))
         m:must "backup-offsite"

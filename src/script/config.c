@@ -228,6 +228,8 @@ static void resolve_profile(lua_State *L, struct config_source *source)
     lua_pushlightuserdata(L, &source->quoted);
     lua_pushcclosure(L, l_quote, 1);
     lua_setfield(L, -2, "quote");
+    lua_pushcfunction(L, l_read_file);
+    lua_setfield(L, -2, "read");
     if (source->running != NULL) {
         /* This is a reload. Pass the profile in use, and which group of keys to read again. */
         lua_pushstring(L, source->running->source);

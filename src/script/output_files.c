@@ -25,7 +25,7 @@
 struct file_op {
     struct file_op *next;
     bool replace;
-    char name[ID_BYTES_MAX + 1];
+    char name[1024];
     struct buf text;
     struct await *await; /* The waiting append() call, or NULL. */
     int code;
@@ -102,7 +102,7 @@ bool file_queue_idle(const struct file_queue *q) { return q->ops.first == NULL; 
 static int rotate_files(const struct file_queue *q, const char *path, struct error *e)
 {
     const struct env_ops *ops = q->env->ops;
-    char from[4500], to[4500];
+    char from[5200], to[5200];
     for (int i = APPEND_FILES_KEPT; i > 0; i--) {
         (void)snprintf(to, sizeof to, "%s.%d", path, i);
         (void)snprintf(from, sizeof from, "%s.%d", path, i - 1);
@@ -153,7 +153,7 @@ static int replace_op(const struct file_queue *q, struct file_op *op, const char
 {
     const struct env_ops *ops = q->env->ops;
     struct env_file *f;
-    char temp_path[4500];
+    char temp_path[5200];
     (void)snprintf(temp_path, sizeof temp_path, "%s.part", path);
     int code =
         ops->file_open(q->env, temp_path, ENV_WRITE | ENV_CREATE | ENV_TRUNCATE, &f, &op->error);
@@ -171,11 +171,11 @@ static void job_run(struct env_job *job)
 {
     struct file_queue *q = job->arg;
     struct file_op *op = q->ops.first;
-    char path[4400];
+    char path[sizeof q->dir + sizeof "/files/" + sizeof op->name];
     error_clear(&op->error);
     if (op->replace) {
         (void)snprintf(path, sizeof path, "%s/%s", q->dir, op->name);
-        op->code = replace_op(q, op, path);
+        op->code = replace_op(q, op, op->name[0] == '/' ? op->name : path);
         return;
     }
     (void)snprintf(path, sizeof path, "%s/files", q->dir);
@@ -243,6 +243,13 @@ static bool put_op(struct file_queue *q, const char *name, bool replace, struct 
 void file_queue_replace(struct file_queue *q, const char *name, struct span text)
 {
     (void)put_op(q, name, /*replace=*/true, text, /*await=*/NULL);
+}
+
+int node_replace_file(lua_State *L)
+{
+    file_queue_replace(script_vm(L)->scripts->out, luaL_checkstring(L, 1),
+                       span_of(luaL_checkstring(L, 2)));
+    return 0;
 }
 
 /* Returns true if `name` is a plain file name: up to 100 letters, digits, '.', '_' and '-', not

@@ -12,8 +12,10 @@ struct file_queue *file_queue_new(struct scripts *s, const char *dir, uint64_t r
 void file_queue_set_limit(struct file_queue *q, uint64_t rotate_bytes);
 void file_queue_free(struct file_queue *q); /* The queue must be idle. */
 bool file_queue_idle(const struct file_queue *q);
-/* Queues an atomic replacement of a file in the data directory. */
+/* Queues an atomic replacement of a file. A relative name is in the data directory. */
 void file_queue_replace(struct file_queue *q, const char *name, struct span text);
+/* Implements node.replace_file(name, text) for built-in commands. A failure is only logged. */
+int node_replace_file(lua_State *L);
 /* Reads a number that was saved in a file of the data directory. Returns false if the file is
  * missing or does not contain a valid number. It blocks, so call it only at startup. The number is
  * the non-negative integer on the file's first line. */

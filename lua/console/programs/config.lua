@@ -26,7 +26,7 @@ local function run(o)
     end
     local profile = program.amending(program.as_failure, native.load_profile, o.file, o.args[2] or o.profile)
     if verb == "show" then return printers.new(o.format):print(profile.json) end
-    program.amending(program.as_failure, native.check_profile, profile)
+    program.amending(program.as_failure, require "console.profile_check", profile)
     program.say(("%s is valid: profile %s has %s")
         :format(profile.file, profile.name, program.counted(#profile.nodes, "node")))
 end

@@ -29,6 +29,7 @@ local function sender(server)
         for name, value in pairs(request.headers) do headers[#headers + 1] = name .. ": " .. value end
         for attempt = 1, ATTEMPTS do
             local ok, status, body = pcall(server.get, server, request.url, headers)
+            if native.was_interrupted() then program.fail("CANCELED", "interrupted") end
             if ok and (status < 500 or attempt == ATTEMPTS) then return { status = status, body = body } end
             if attempt == ATTEMPTS then return nil, status.message end
             native.sleep_ms(RETRY_MS)

@@ -1,5 +1,6 @@
 --- The files and the node that `usher init` creates on this machine: a service of systemd, or a folder and a child
 --- process.
+local check_profile = require "console.profile_check"
 local files = require "console.files"
 local native = require "console.native"
 local program = require "console.program"
@@ -14,6 +15,7 @@ local USER = "usher"
 ---@field folder string
 ---@field file string The profile.
 ---@field secrets string A folder.
+---@field peers string A folder that the node writes. It outlasts `data`, so an emptied node founds no second cluster.
 ---@field data string A folder.
 ---@field nodes string[] This machine's node is the last.
 ---@field listen? string
@@ -38,7 +40,8 @@ function Machine.new(folder)
     self.folder = folder and (native.absolute_path(folder) or folder) or root .. "/etc/usher"
     self.data = folder and self.folder .. "/data" or root .. "/var/lib/usher"
     self.file, self.secrets = self.folder .. "/config.lua", self.folder .. "/secrets"
-    for _, path in ipairs { self.file, self.folder .. "/config.json", self.secrets, self.data .. "/default",
+    self.peers = self.folder .. "/peers"
+    for _, path in ipairs { self.file, self.folder .. "/config.json", self.secrets, self.peers, self.data .. "/default",
         self.data .. "/archive" } do
         if native.file_kind(path) or native.read_link(path) ~= "" then
             program.fail("CONFLICT", path .. " already exists, and init overwrites nothing",
@@ -70,7 +73,9 @@ end
 function Machine:write(text, secrets)
     self:make_folder(self.folder, READABLE)
     self:make_folder(self.secrets, PRIVATE)
+    self:make_folder(self.peers, PRIVATE)
     self:make_folder(self.data, PRIVATE)
+    table.insert(self.created, self.data .. "/default") -- A restore creates it.
     for name, value in pairs(secrets) do
         if not name:find "^%w[%w_.-]*$" then program.fail("BADARG", "a secret has an invalid file name") end
         files.create(self.secrets, name, value)
@@ -78,11 +83,14 @@ function Machine:write(text, secrets)
     end
     files.create(self.folder, "config.lua", text)
     table.insert(self.created, self.file)
-    if self.is_service then must_run("install the Debian package", "chgrp", "-R", USER, self.file, self.secrets) end
+    if self.is_service then
+        must_run("install the Debian package", "chgrp", "-R", USER, self.file, self.secrets, self.peers)
+        must_run(nil, "chmod", "g=rwx", self.peers)
+    end
     must_run(nil, "chmod", "-R", self.is_service and "u=rwX,g=rX,o=" or "u=rwX,go=", self.file, self.secrets)
     must_run(nil, "sync", self.file, self.secrets, self.folder)
     local profile = native.load_profile(self.file)
-    native.check_profile(profile)
+    check_profile(profile)
     return profile
 end
 

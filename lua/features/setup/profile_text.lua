@@ -12,6 +12,7 @@ local machine = {}
 return {
     default = {
         nodes = machine.nodes,
+        peers_file = machine.peers .. "/list", -- The node records here who joins later.
         listen = machine.listen,
         data = machine.data,
         archive = machine.data .. "/archive",
@@ -29,14 +30,15 @@ local TRIAL = 'plugins = { ["test-pay"] = { secrets = { allow = "free tickets" }
 
 --- Returns a profile whose table `machine` is empty.
 ---@param url string
----@param acme? table<string, string|integer> `name` and the keys of `acme`. A trial has none.
+---@param acme? table<string, string|integer> `name` and the keys of `acme`, with `ca` among the secrets.
 ---@return string
 function M.new(url, acme)
     if not acme then return TEMPLATE:format(url, TRIAL) end
     local fields = { ("domains = { %q }"):format(acme.name) }
-    for _, key in ipairs { "email", "directory", "ca", "http_port" } do
+    for _, key in ipairs { "email", "directory", "http_port" } do
         fields[#fields + 1] = acme[key] and ("%s = %q"):format(key, acme[key])
     end
+    fields[#fields + 1] = acme.ca and ('ca = machine.secrets .. "/%s"'):format(acme.ca)
     return TEMPLATE:format(url, ("acme = { %s },"):format(table.concat(fields, ", ")))
 end
 
@@ -53,7 +55,7 @@ function M.for_machine(text, machine)
     for i, address in ipairs(machine.nodes) do nodes[i] = ("%q"):format(address) end
     local lines = { "\nlocal machine = {",
         ("    nodes = { %s }, -- This is node %d."):format(table.concat(nodes, ", "), #nodes - 1) }
-    for _, key in ipairs { "listen", "web", "data", "secrets" } do
+    for _, key in ipairs { "listen", "web", "data", "secrets", "peers" } do
         lines[#lines + 1] = machine[key] and ("    %s = %q,"):format(key, machine[key])
     end
     return (text:gsub(MACHINE, function() return table.concat(lines, "\n") .. "\n}" end, 1))

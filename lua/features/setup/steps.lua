@@ -12,6 +12,7 @@ local recovery_key = require "base.recovery_key"
 local tokens = require "features.setup.token"
 
 local CERTIFICATE_MS, LISTEN_MS = 45000, 5000
+local ACME_CA = "acme-ca.pem" -- A copy among the secrets, which the service can read and joining machines get.
 
 local function say(format, ...)
     program.say(format:format(...))
@@ -23,9 +24,9 @@ local function default_address()
     return (ip:find ":" and "[%s]:6000" or "%s:6000"):format(ip)
 end
 
---- Writes the files, checks the ports, and returns the profile.
+--- Returns the shop's host, and by how much its ports are raised.
 ---@param machine Machine
-local function prepare(machine, text, secrets)
+local function check_ports(machine)
     local own_host, own_port = network.split("--address", machine.nodes[#machine.nodes])
     local web_host, web_port = network.split("--web", machine.web)
     if machine.listen then
@@ -38,6 +39,13 @@ local function prepare(machine, text, secrets)
         if network.split("--address", address) == own_host then shift = shift + 1 end
     end
     network.check_port("--web", web_host, web_port + shift)
+    return web_host, shift
+end
+
+--- Checks the ports, writes the files, and returns the profile.
+---@param machine Machine
+local function prepare(machine, text, secrets)
+    local web_host, shift = check_ports(machine)
     local profile = machine:write(profile_text.for_machine(text, machine), secrets)
     local acme = host.json.decode(profile.json).acme
     if acme then network.check_port("--http-port", web_host, acme.http_port + shift) end
@@ -50,8 +58,7 @@ local function acme_settings(o, name)
     return { name = name, email = o.email, directory = o.acme,
         http_port = o.http_port and (program.integer(o.http_port)
             or program.usage_error(o, "--http-port takes a number")),
-        ca = o.acme_ca and (native.absolute_path(o.acme_ca)
-            or program.fail("BADARG", ("--acme-ca: there is no file %s"):format(o.acme_ca))) }
+        ca = o.acme_ca and ACME_CA }
 end
 
 local function given_recovery_key(o)
@@ -60,14 +67,20 @@ local function given_recovery_key(o)
         or program.fail("BADARG", "--restore needs the recovery key", "give --recovery-key FILE")
 end
 
----@param profile Profile
-local function restore(o, profile)
+--- Like `prepare`, and also returns the restore's summary. The long download precedes all writing, so that even a lost
+--- terminal leaves nothing in the way of another attempt.
+---@param machine Machine
+local function prepare_restored(o, machine, text, secrets)
+    check_ports(machine)
+    local caught <close> = native.catch_interrupts()
     local folder, _ <close> = files.temporary_folder "usher-restore-"
     require "features.backups.offsite_download"(o.restore, folder, true)
+    local profile = prepare(machine, text, secrets)
     local address = profile.nodes[1]
     o.archive, o.is_temporary, o["until"] = folder, true, "end"
     local json, wrong = native.restore(profile, address, ("%s/default/%s"):format(profile.data, address), o)
-    return host.json.decode(json or program.usage_error(o, wrong))
+    if caught and native.was_interrupted() then program.fail("CANCELED", "interrupted") end
+    return profile, host.json.decode(json or program.usage_error(o, wrong))
 end
 
 --- Waits for the shop's certificate, and returns a Problem if it does not come.
@@ -95,9 +108,15 @@ local function found(o, machine, name)
     local key = o.restore and given_recovery_key(o) or recovery_key.new()
     local master, typo = recovery_key.master_key(key)
     if not master then program.fail("BADARG", typo --[[@as string]]) end
-    local profile = prepare(machine, profile_text.new(url, name and acme_settings(o, name)),
-        { master = master, cluster = crypto.hex(crypto.random(32)), root = crypto.hex(crypto.random(24)) })
-    local restored = o.restore and restore(o, profile)
+    local text = profile_text.new(url, name and acme_settings(o, name))
+    local secrets = { master = master, cluster = crypto.hex(crypto.random(32)), root = crypto.hex(crypto.random(24)),
+        [ACME_CA] = o.acme_ca and native.read_text(o.acme_ca) }
+    local profile, restored
+    if o.restore then
+        profile, restored = prepare_restored(o, machine, text, secrets)
+    else
+        profile = prepare(machine, text, secrets)
+    end
     machine:keep()
     say("The profile is %s, and the data is in %s.", machine.file, machine.data)
     if restored then

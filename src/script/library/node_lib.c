@@ -13,6 +13,7 @@
 #include "script/hooks/hooks.h"
 #include "script/library/library.h"
 #include "script/live_profile.h"
+#include "script/output_files.h"
 #include "script/plugins/plugin_host.h"
 #include "script/queries/queries.h"
 #include "script/tasks/task.h"
@@ -386,6 +387,7 @@ int script_push_node(lua_State *L)
         { "use_certificate", node_use_certificate },
         { "offsite", node_offsite },
         { "read_archive", node_read_archive },
+        { "replace_file", node_replace_file },
         { "later_changes", node_later_changes },
         { "backup", node_backup },
         { "transfer", node_transfer },
