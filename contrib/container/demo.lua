@@ -1,4 +1,5 @@
 -- The profile of the image's demo. The script `start` creates the two files.
+-- luacheck: read globals env file
 return {
     default = {
         nodes = { "localhost:6000", "localhost:6001", "localhost:6002" },
