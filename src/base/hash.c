@@ -5,6 +5,9 @@
 
 #include "base/assert.h"
 
+/* Read with memcpy(). The default of xxHash 0.8.3 breaks the aliasing rules, so GCC drops stores to
+ * a struct that is then hashed, and the digest is wrong. */
+#define XXH_FORCE_MEMORY_ACCESS 0
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
