@@ -76,11 +76,12 @@ return {
         example = "usher node --id 0",
     },
     {
-        name = "demo", since = "0.1.0", usage = "demo [--config PROFILE] [--file FILE]",
+        name = "demo", since = "0.1.0", usage = "demo [--config PROFILE] [--file FILE] [--no-console] [--no-nodes]",
         description = "Starts the nodes of a profile on this machine, loads a sample theater and a cinema, and "
             .. "opens a console. The nodes stop when you leave the console. If a port is in use, all ports are "
             .. "shifted by ten.",
-        options = { CONFIG, FILE },
+        options = { CONFIG, FILE, { "--no-console", "Run until Ctrl-C." },
+            { "--no-nodes", "Only load the samples into running nodes. It needs `USHER_DEMO_NODE=1`." } },
         example = "echo events | usher demo",
     },
     {
